@@ -1,10 +1,10 @@
 /**
- * Adapts the size of transactions to the bandwidth of the database. Data then waits in the node and not in the link, where the
- * renewals of leases would wait behind it.
+ * Adapts the size of transactions to the bandwidth of the database. Excess data then waits in the node instead of on
+ * the connection, where it would delay the renewal of leases.
  */
 
 const BYTES_MAX = 8 * 1024 * 1024
-const BYTES_FIRST = 64 * 1024
+const BYTES_INITIAL = 64 * 1024
 /** Only a timeout makes transactions smaller than this. */
 const BYTES_MIN = 16 * 1024
 /** Transactions shrink if they take longer than this, and grow if they take less than half of it. */
@@ -14,8 +14,11 @@ export const TIMEOUT_DIVISOR = 8
 
 export class BatchSize {
   /** A transaction takes no further row once it has this many bytes. */
-  maxBytes: number = BYTES_FIRST
-  /** The time of the last transaction that was about as small as possible. Shrinking wouldn't save it, so it doesn't count. */
+  maxBytes: number = BYTES_INITIAL
+  /**
+   * The duration of the last transaction of about the minimum size. Smaller batches can't reduce this latency, so it is
+   * subtracted from each measured duration.
+   */
   #latencyMs = 0
 
   took(rows: number, bytes: number, tookMs: number): void {

@@ -1,4 +1,4 @@
-/** Reads that arrive while others are under way share the next statement: a thousand names wake at once. */
+/** Batches reads: those that arrive during a read share the next statement. This helps when many processes wake. */
 import { Cause, Effect, Exit } from "effect"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BatchSize, TIMEOUT_DIVISOR } from "./BatchSize.ts"
@@ -6,7 +6,7 @@ import { isAboutRows, isTimedOut } from "./errors.ts"
 
 const ROWS_MAX = 64
 
-/** The result for a row that an answer had no room for. It is asked for again. */
+/** Marks a row that didn't fit into the response. The row is requested again. */
 export const LEFT_OUT: unique symbol = Symbol("left out")
 
 export type BatchResults<Out> = Effect.Effect<ReadonlyArray<Out | typeof LEFT_OUT>, SnapshotStoreError>
@@ -22,13 +22,13 @@ interface WaitingRead<In, Out> {
 
 export class GroupRead<In, Out> {
   readonly #read: (rows: ReadonlyArray<In>) => BatchResults<Out>
-  #waiting: Array<WaitingRead<In, Out>> = []
+  #queuedReads: Array<WaitingRead<In, Out>> = []
   #isReading = false
-  /** Falls when a read times out, and rises by one with each that succeeds. */
-  #rows = ROWS_MAX
-  readonly #size = new BatchSize()
+  /** The current limit of rows per batch. It falls when a read times out, and rises by one after each success. */
+  #maxRows = ROWS_MAX
+  readonly #batchSize = new BatchSize()
   /** The mean size of the rows that were read last, which is the estimate for the next ones. */
-  #rowBytes = 0
+  #meanRowBytes = 0
   readonly #bytesOf: (result: Out) => number
   readonly #nowMs: () => number
 
@@ -45,59 +45,64 @@ export class GroupRead<In, Out> {
 
   get(row: In): Effect.Effect<Out, SnapshotStoreError> {
     return Effect.callback<Out, SnapshotStoreError>((resume) => {
-      const one: WaitingRead<In, Out> = { row, resume }
-      this.#waiting.push(one)
+      const pendingRead: WaitingRead<In, Out> = { row, resume }
+      this.#queuedReads.push(pendingRead)
       if (!this.#isReading) {
         this.#isReading = true
-        // others that begin in this turn join in
-        queueMicrotask(() => this.#next())
+        // The microtask lets other reads that begin in this turn of the event loop join the batch.
+        queueMicrotask(() => this.#readNextBatch())
       }
       return Effect.sync(() => {
-        one.isCancelled = true
-        this.#waiting = this.#waiting.filter((other) => other !== one)
+        pendingRead.isCancelled = true
+        this.#queuedReads = this.#queuedReads.filter((other) => other !== pendingRead)
       })
     })
   }
 
-  #next(): void {
-    const batch = this.#waiting.splice(0, Math.min(this.#rows, Math.ceil(this.#size.maxBytes / this.#rowBytes)))
+  #readNextBatch(): void {
+    const batch = this.#queuedReads.splice(
+      0,
+      Math.min(this.#maxRows, Math.ceil(this.#batchSize.maxBytes / this.#meanRowBytes))
+    )
     this.#isReading = batch.length > 0
     if (!this.#isReading) return
-    Effect.runFork(this.#answer(batch)).addObserver(() => this.#next())
+    Effect.runFork(this.#readBatch(batch)).addObserver(() => this.#readNextBatch())
   }
 
   #measure(results: ReadonlyArray<Out | typeof LEFT_OUT>, tookMs: number): void {
     const sizes = results.flatMap((result) => result === LEFT_OUT ? [] : [this.#bytesOf(result)])
     const bytes = sizes.reduce((sum, size) => sum + size, 0)
-    this.#size.took(sizes.length, bytes, tookMs)
-    this.#rowBytes = bytes / sizes.length
-    this.#rows = Math.min(ROWS_MAX, this.#rows + 1)
+    this.#batchSize.took(sizes.length, bytes, tookMs)
+    this.#meanRowBytes = bytes / sizes.length
+    this.#maxRows = Math.min(ROWS_MAX, this.#maxRows + 1)
   }
 
-  /** Reads a batch. If a row can't be read, each is read alone, so that only that one fails. */
-  #answer(batch: ReadonlyArray<WaitingRead<In, Out>>): Effect.Effect<void> {
-    const sinceMs = this.#nowMs()
+  /** Reads a batch. If one row causes an error, each row is read separately, so that only that row fails. */
+  #readBatch(batch: ReadonlyArray<WaitingRead<In, Out>>): Effect.Effect<void> {
+    const startMs = this.#nowMs()
     const read = Effect.suspend(() => this.#read(batch.map(({ row }) => row)))
     return Effect.flatMap(Effect.exit(read), (exit) => {
-      const isOfOneRow = exit._tag === "Failure" &&
+      const isCausedByRow = exit._tag === "Failure" &&
         exit.cause.reasons.some((reason) => Cause.isFailReason(reason) && isAboutRows(reason.error))
-      if (isOfOneRow && batch.length > 1) return Effect.forEach(batch, (one) => this.#answer([one]), { discard: true })
-      if (exit._tag === "Success") this.#measure(exit.value, this.#nowMs() - sinceMs)
+      if (isCausedByRow && batch.length > 1) {
+        return Effect.forEach(batch, (pendingRead) => this.#readBatch([pendingRead]), { discard: true })
+      }
+      if (exit._tag === "Success") this.#measure(exit.value, this.#nowMs() - startMs)
       else if (batch.length > 1 && isTimedOut(Cause.squash(exit.cause))) {
-        this.#rows = Math.ceil(batch.length / TIMEOUT_DIVISOR)
+        this.#maxRows = Math.ceil(batch.length / TIMEOUT_DIVISOR)
         if (batch.every(({ isRepeated }) => isRepeated !== true)) {
-          for (const one of batch) one.isRepeated = true
-          this.#waiting.unshift(...batch.filter(({ isCancelled }) => isCancelled !== true))
+          for (const pendingRead of batch) pendingRead.isRepeated = true
+          this.#queuedReads.unshift(...batch.filter(({ isCancelled }) => isCancelled !== true))
           return Effect.void
         }
       }
-      const rest: Array<WaitingRead<In, Out>> = []
-      for (const [at, one] of batch.entries()) {
-        if (exit._tag === "Failure") one.resume(Exit.failCause(exit.cause))
-        else if (exit.value[at] !== LEFT_OUT) one.resume(Exit.succeed(exit.value[at] as Out))
-        else if (one.isCancelled !== true) rest.push(one)
+      const omittedReads: Array<WaitingRead<In, Out>> = []
+      for (const [at, pendingRead] of batch.entries()) {
+        if (exit._tag === "Failure") pendingRead.resume(Exit.failCause(exit.cause))
+        else if (exit.value[at] !== LEFT_OUT) pendingRead.resume(Exit.succeed(exit.value[at] as Out))
+        else if (pendingRead.isCancelled !== true) omittedReads.push(pendingRead)
       }
-      return rest.length === 0 ? Effect.void : this.#answer(rest)
+      return omittedReads.length === 0 ? Effect.void : this.#readBatch(omittedReads)
     })
   }
 }

@@ -1,4 +1,4 @@
-/** Copies of a store's SQLite file, made while nodes use it. */
+/** Creates backups of a store's SQLite file while nodes are using it. */
 import { Effect, type Scope } from "effect"
 import { access, open, rename, rm } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
@@ -36,48 +36,48 @@ export interface BackupContent {
 export const backup = (options: BackupOptions): Effect.Effect<BackupContent, SnapshotStoreError> => {
   const { copy, file } = reportOptions("Sql.backup", Known.backup, options)
   const partial = `${copy}.partial`
-  const failing = (detail: string) => new SnapshotStoreError({ detail })
-  const trying = <A>(work: () => Promise<A>) =>
-    Effect.tryPromise({ try: work, catch: (error) => failing(`cannot write ${copy}: ${String(error)}`) })
+  const errorOf = (detail: string) => new SnapshotStoreError({ detail })
+  const tryWriting = <A>(work: () => Promise<A>) =>
+    Effect.tryPromise({ try: work, catch: (error) => errorOf(`cannot write ${copy}: ${String(error)}`) })
   const exists = (path: string) => Effect.promise(() => access(path).then(() => true, () => false))
   const write = Effect.gen(function* () {
-    yield* trying(() => createEmpty(partial))
+    yield* tryWriting(() => createEmpty(partial))
     yield* Effect.scoped(Effect.flatMap(
       openExisting(file, [], STEP_MS_MAX),
       (store) => store.read({ sql: "VACUUM INTO ?", params: [partial] })
     ))
-    const content = yield* Effect.scoped(check(partial))
-    yield* trying(() => publish(partial, copy))
+    const content = yield* Effect.scoped(verifyAndCount(partial))
+    yield* tryWriting(() => publish(partial, copy))
     return content
   })
   return Effect.gen(function* () {
-    if (!(yield* exists(file))) return yield* failing(`there is no ${file}`)
+    if (!(yield* exists(file))) return yield* errorOf(`there is no ${file}`)
     if (isPartOf(file, copy) || isPartOf(file, partial)) {
-      return yield* failing(`the copy would overwrite a file of the store ${file}: give it another name`)
+      return yield* errorOf(`the copy would overwrite a file of the store ${file}: give it another name`)
     }
-    if (yield* exists(copy)) return yield* failing(`${copy} exists already: give the copy another name`)
+    if (yield* exists(copy)) return yield* errorOf(`${copy} exists already: give the copy another name`)
     return yield* Effect.onError(write, () => Effect.promise(() => rm(partial, { force: true })))
   })
 }
 
-/** Whether the path is the store's file, or one that SQLite keeps beside it. */
+/** Whether `path` is the store's file, or one of the log and journal files that SQLite creates beside it. */
 const isPartOf = (store: string, path: string): boolean =>
-  ["", "-wal", "-shm", "-journal"].some((ending) => resolve(store + ending) === resolve(path))
+  ["", "-wal", "-shm", "-journal"].some((suffix) => resolve(store + suffix) === resolve(path))
 
-/** SQLite writes into an empty file, so the copy is never readable by others. */
+/** Creates the file with restricted permissions before SQLite fills it, so that other users can never read it. */
 const createEmpty = async (path: string): Promise<void> => {
-  // a backup that was killed has left it
+  // An earlier backup that was killed may have left this file behind.
   await rm(path, { force: true })
   await (await open(path, "wx", FILE_MODE)).close()
 }
 
-const check = (path: string): Effect.Effect<BackupContent, SnapshotStoreError, Scope.Scope> =>
+const verifyAndCount = (path: string): Effect.Effect<BackupContent, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
     const { read } = yield* openExisting(path, [], STEP_MS_MAX)
     const [result] = yield* read({ sql: "PRAGMA integrity_check(1)", params: [] })
-    const found = Object.values(result ?? {})[0]
-    if (found !== "ok") {
-      const detail = `the file of the store is damaged, put an earlier backup in its place: ${String(found)}`
+    const integrity = Object.values(result ?? {})[0]
+    if (integrity !== "ok") {
+      const detail = `the file of the store is damaged, put an earlier backup in its place: ${String(integrity)}`
       return yield* new SnapshotStoreError({ detail })
     }
     const count = (rows: string) =>
@@ -88,12 +88,12 @@ const check = (path: string): Effect.Effect<BackupContent, SnapshotStoreError, S
     }
   })
 
-/** Gives the copy its name once it is on the disk. */
+/** Flushes the backup to disk, and then renames it to its final path. */
 const publish = async (partial: string, copy: string): Promise<void> => {
   const file = await open(partial, "r+")
   await file.sync().finally(() => file.close())
   await rename(partial, copy)
-  // Windows can't flush folders
+  // Windows can't flush folders.
   if (process.platform === "win32") return
   const folder = await open(dirname(copy), "r")
   await folder.sync().catch(() => {}).finally(() => folder.close())

@@ -1,4 +1,4 @@
-/** Any SQLite or PostgreSQL database behind a `SqlClient`. */
+/** Implements `Database` for any SQLite or PostgreSQL `SqlClient`. */
 import { Context, Effect, Schedule } from "effect"
 import type { SqlClient, SqlError } from "effect/sql"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
@@ -17,7 +17,7 @@ import { type StoreConnections, storeConnectionsOf } from "./reserving.ts"
 export const RESPONSE_MS_MAX = 15_000
 const LIMITS = { lockMs: 2000, statementMs: RESPONSE_MS_MAX, idleMs: 5000 }
 
-/** Conflicts with other transactions: this one has changed nothing, and can run again. */
+/** These errors are conflicts with other transactions. The failed transaction has changed nothing, so it is retried. */
 const CONFLICTS: ReadonlyArray<string> = ["DeadlockError", "LockTimeoutError", "SerializationError"]
 const RETRIES = 10
 
@@ -35,8 +35,11 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
   }
   const sql = client.withoutTransforms()
 
-  /** Transactions of the caller's own don't include the store, which has to be durable before they end. */
-  const alone = <A>(
+  /**
+   * Runs an effect outside any transaction of the caller, because the store's writes must be durable before that
+   * transaction ends. Also retries conflicts and applies the time limit.
+   */
+  const runIsolated = <A>(
     effect: Effect.Effect<A, SqlError.SqlError>,
     waitsForLocks = true
   ): Effect.Effect<A, SnapshotStoreError> =>
@@ -46,7 +49,7 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
         times: RETRIES,
         schedule: Schedule.jittered(Schedule.exponential("5 millis"))
       }),
-      inTime,
+      withTimeout,
       Effect.updateContext((context: Context.Context<never>) =>
         Context.omit(sql.transactionService)(context as Context.Context<SqlClient.TransactionConnection>)
       )
@@ -56,52 +59,60 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
     return Effect.map(storeConnectionsOf(client), ({ queryIfFree, reserve }): Database => ({
       dialect,
       read: (statement) => {
-        const reserving = () => alone(readInPostgres(reserve, statement))
+        const withReservation = () => runIsolated(readInPostgres(reserve, statement))
         const isRepeatable = (error: SqlError.SqlError): boolean => hasLostConnection(error) || isConflict(error)
-        return hasPage(statement) ? reserving() : atOnceOr(queryIfFree, statement, reserving, isRepeatable)
+        return hasPage(statement)
+          ? withReservation()
+          : queryOrReserve(queryIfFree, statement, withReservation, isRepeatable)
       },
       write: (statements, _, lockMs, isConditional) =>
-        alone(
+        runIsolated(
           writeInPostgres(reserve, statements, { ...LIMITS, lockMs: lockMs ?? LIMITS.lockMs }, isConditional),
           lockMs === undefined
         ),
-      send: (statement) => atOnceOr(queryIfFree, statement, () => inTime(sendToPostgres(reserve, statement)))
+      send: (statement) => queryOrReserve(queryIfFree, statement, () => withTimeout(sendToPostgres(reserve, statement)))
     }))
   }
-  // as in thread.ts: drivers on Node 22 make NULL of empty bytes
+  // Drivers on Node 22 bind an empty byte array as NULL, so an empty string is passed instead, as in thread.ts.
   const run = ({ params, sql: text }: Statement) =>
-    sql.unsafe<SqlRows[number]>(text, params.map((one) => one instanceof Uint8Array && one.length === 0 ? "" : one))
-  // no spans, since each poll would be a trace
+    sql.unsafe<SqlRows[number]>(
+      text,
+      params.map((param) => param instanceof Uint8Array && param.length === 0 ? "" : param)
+    )
+  // Tracing is disabled, since each poll would create a trace.
   return Effect.succeed({
     dialect,
-    read: (statement) => Effect.withTracerEnabled(alone(run(statement)), false),
+    read: (statement) => Effect.withTracerEnabled(runIsolated(run(statement)), false),
     write: (statements) => {
-      const all = statements.map(run)
-      // with libSQL a batch takes one round trip; releases before effect 4.2 have none
-      const ran = "batch" in sql ? sql.batch(all) : Effect.all(all)
-      return Effect.withTracerEnabled(alone(sql.withTransaction(ran)), false)
+      const queries = statements.map(run)
+      // With libSQL, a batch takes one round trip. Releases before effect 4.2 have no `batch`.
+      const runQueries = "batch" in sql ? sql.batch(queries) : Effect.all(queries)
+      return Effect.withTracerEnabled(runIsolated(sql.withTransaction(runQueries)), false)
     }
   })
 }
 
-/** Runs a statement on a free connection. `reserving` runs it if there is none, or after an error that `isRepeatable`. */
-const atOnceOr = (
+/**
+ * Runs a statement on a free connection. If no connection is free, or after an error that `isRepeatable` accepts,
+ * `withReservation` runs the statement instead.
+ */
+const queryOrReserve = (
   queryIfFree: StoreConnections["queryIfFree"],
   { params, sql }: Statement,
-  reserving: () => Effect.Effect<SqlRows, SnapshotStoreError>,
+  withReservation: () => Effect.Effect<SqlRows, SnapshotStoreError>,
   isRepeatable?: (error: SqlError.SqlError) => boolean
 ): Effect.Effect<SqlRows, SnapshotStoreError> =>
   Effect.matchEffect(queryIfFree(numbered(sql), params), {
-    onSuccess: (rows) => rows === undefined ? reserving() : Effect.succeed(rows),
+    onSuccess: (rows) => rows === undefined ? withReservation() : Effect.succeed(rows),
     onFailure: (error) => {
       if (error === "no response") return Effect.fail(noResponse(RESPONSE_MS_MAX))
-      return isRepeatable?.(error) === true ? reserving() : Effect.fail(toStoreError(error))
+      return isRepeatable?.(error) === true ? withReservation() : Effect.fail(toStoreError(error))
     }
   })
 
 const toStoreError = (error: SqlError.SqlError): SnapshotStoreError => storeError("the database", failureOf(error))
 
-const inTime = <A>(effect: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SnapshotStoreError> =>
+const withTimeout = <A>(effect: Effect.Effect<A, SqlError.SqlError>): Effect.Effect<A, SnapshotStoreError> =>
   Effect.timeoutOrElse(Effect.mapError(effect, toStoreError), {
     duration: RESPONSE_MS_MAX,
     orElse: () => Effect.fail(noResponse(RESPONSE_MS_MAX))

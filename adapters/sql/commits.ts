@@ -18,10 +18,13 @@ import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
 import { type EncodedCommit, idOfRow, IS_LATER, newWriter } from "./encodedRows.ts"
 import { commitStatements, shortcutOf } from "./singleStatements.ts"
 
-/** For fewer rows, `VALUES` is the shorter statement. */
-const PACKED_FROM = 8
+/** From this many rows on, parameters are packed. For fewer rows, `VALUES` gives the shorter statement. */
+const MIN_ROWS_TO_PACK = 8
 
-/** PostgreSQL compares the version again after it has waited for a row's lock. A repeated commit takes that lock, too. */
+/**
+ * Builds the conditional upsert of rows. PostgreSQL checks the version again after it has waited for a row's lock. A
+ * retried commit also takes that lock.
+ */
 const upsertRows = (
   tables: Tables,
   dialect: Dialect,
@@ -32,14 +35,15 @@ const upsertRows = (
   const revision = `(SELECT n.revision FROM ${tables.names} n WHERE n.sworm = v.column1 AND n.name = v.column2${
     dialect === "pg" ? " FOR UPDATE" : ""
   })`
-  // V8 would pretenure a literal after slow writes, and keep each row until a full collection
+  // `Array.of` avoids an array literal, which V8 would allocate in the old generation after slow writes. Each row would
+  // then stay in memory until a full garbage collection.
   const cells = Array.of<PackedCell>()
   for (const { commit: { data, over, record, version }, id, name, sworm } of rows) {
     cells.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over))
     if (hasRecords) cells.push(record === undefined ? null : record.revision - 1)
   }
   const types = [bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []]
-  const { params, sql: values } = dialect === "pg" && rows.length >= PACKED_FROM
+  const { params, sql: values } = dialect === "pg" && rows.length >= MIN_ROWS_TO_PACK
     ? { sql: packedTable(types), params: packedParams(types.length, cells) }
     : { sql: valuesOf(types, rows.length), params: cells }
   return {
@@ -66,20 +70,21 @@ interface EncodedItem {
 }
 
 /**
- * Selects the items whose commits have written their rows. Each row is looked up once: beside a long transaction, PostgreSQL visits
- * all its versions. The sworm of items is a subquery for the reason that `OPAQUE` gives.
+ * Selects the items of those commits whose rows were written. Each row is looked up only once, because PostgreSQL
+ * visits all versions of a row while a long transaction is open. The items' sworm is a subquery, for the reason given
+ * at `OPAQUE`.
  */
-const ofWinners = (tables: Tables, dialect: Dialect, items: ReadonlyArray<EncodedItem>): Statement => {
+const itemsOfWrittenRows = (tables: Tables, dialect: Dialect, items: ReadonlyArray<EncodedItem>): Statement => {
   const bytes = BYTES[dialect]
-  const distinct = [...new Set(items.map(({ row }) => row))]
-  const rows = dialect === "pg" ? distinct : filledUp(distinct)
-  const winners = `SELECT v.column4 FROM ${valuesOf([bytes, bytes, bytes, "BIGINT"], rows.length)}
+  const distinctRows = [...new Set(items.map(({ row }) => row))]
+  const rows = dialect === "pg" ? distinctRows : filledUp(distinctRows)
+  const writtenRows = `SELECT v.column4 FROM ${valuesOf([bytes, bytes, bytes, "BIGINT"], rows.length)}
     WHERE ${idOfRow(tables)} = v.column3`
   const types = items[0]!.cells.map(() => bytes)
   return {
     sql: `SELECT (SELECT CAST('' AS ${bytes})), ${types.map((_, at) => `v.column${at + 2}`).join(", ")}
       FROM ${valuesOf(["BIGINT", ...types], items.length)}
-      WHERE v.column1 ${dialect === "pg" ? `= ANY(ARRAY(${winners}))` : `IN (${winners})`}`,
+      WHERE v.column1 ${dialect === "pg" ? `= ANY(ARRAY(${writtenRows}))` : `IN (${writtenRows})`}`,
     params: [
       ...items.flatMap(({ cells, row }) => [rows.indexOf(row), ...cells]),
       ...rows.flatMap(({ id, name, sworm }, at) => [sworm, name, id, at])
@@ -91,14 +96,16 @@ const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<Encode
   const items = rows.flatMap((row) =>
     row.commit.items.map(([key, value]) => ({ row, cells: [toBytes(key), ...value === undefined ? [] : [value]] }))
   )
-  const withCells = (count: number): ReadonlyArray<Statement> =>
-    partsOf(items.filter(({ cells }) => cells.length === count)).map((part) => ofWinners(tables, dialect, part))
-  const puts = withCells(2).map(({ params, sql }) => ({
+  const selectItemsWithCellCount = (count: number): ReadonlyArray<Statement> =>
+    partsOf(items.filter(({ cells }) => cells.length === count)).map((part) =>
+      itemsOfWrittenRows(tables, dialect, part)
+    )
+  const puts = selectItemsWithCellCount(2).map(({ params, sql }) => ({
     sql: `INSERT INTO ${tables.snapshots} (sworm, name, data) ${sql}
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data`,
     params
   }))
-  const removals = withCells(1).map(({ params, sql }) => ({
+  const removals = selectItemsWithCellCount(1).map(({ params, sql }) => ({
     sql: `DELETE FROM ${tables.snapshots} WHERE (sworm, name) IN (${sql})`,
     params
   }))
@@ -106,23 +113,27 @@ const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<Encode
 }
 
 /**
- * The statements before and after the commits that write first records. `FOR UPDATE` locks no missing record, so PostgreSQL would
- * let another transaction insert it after the row is written. A placeholder at revision 0 makes that one wait, or waits for it.
+ * Returns the statements that run before and after commits that create a name's first record. `FOR UPDATE` can't lock a
+ * missing record, so another transaction could insert the record after the row is written. A placeholder record at
+ * revision 0 makes one of the two transactions wait for the other.
  */
-const lockMissing = (
+const lockMissingRecords = (
   { names }: Tables,
   dialect: Dialect,
   rows: ReadonlyArray<EncodedCommit>
 ): readonly [ReadonlyArray<Statement>, ReadonlyArray<Statement>] => {
-  const first = dialect === "pg" ? sortedByPlace(rows.filter(({ commit }) => commit.record?.revision === 1)) : []
-  if (first.length === 0) return [[], []]
-  const places = valuesOf([BYTES.pg, BYTES.pg], first.length)
-  const params = first.flatMap(({ name, sworm }) => [sworm, name])
+  const newRecordRows = dialect === "pg"
+    ? sortedByPlace(rows.filter(({ commit }) => commit.record?.revision === 1))
+    : []
+  if (newRecordRows.length === 0) return [[], []]
+  const places = valuesOf([BYTES.pg, BYTES.pg], newRecordRows.length)
+  const params = newRecordRows.flatMap(({ name, sworm }) => [sworm, name])
   const insert = `INSERT INTO ${names} (sworm, name, revision, data, writer)
     SELECT v.column1, v.column2, 0, '', 0 FROM ${places} ON CONFLICT DO NOTHING`
-  // with a join, PostgreSQL would read the whole table until it has statistics
-  const unused = `SELECT n.ctid FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2 AND n.revision = 0`
-  const remove = `DELETE FROM ${names} WHERE ctid = ANY(ARRAY(SELECT (${unused}) FROM ${places}))`
+  // With a join, PostgreSQL would read the whole table until it has statistics.
+  const placeholderQuery =
+    `SELECT n.ctid FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2 AND n.revision = 0`
+  const remove = `DELETE FROM ${names} WHERE ctid = ANY(ARRAY(SELECT (${placeholderQuery}) FROM ${places}))`
   return [[{ sql: insert, params }], [{ sql: remove, params }]]
 }
 
@@ -139,8 +150,8 @@ const planUpdates = (tables: Tables, rows: ReadonlyArray<EncodedCommit>): Planne
   return {
     statements: [{ sql, params, times: rows.length }, ...writeItems(tables, "sqlite", rows)],
     results: ([unchanged]) => {
-      const refused = new Set(unchanged!.map(({ at }) => at))
-      return rows.map((_, at) => !refused.has(at))
+      const rejectedIndexes = new Set(unchanged!.map(({ at }) => at))
+      return rows.map((_, at) => !rejectedIndexes.has(at))
     }
   }
 }
@@ -160,10 +171,10 @@ export const commits = (tables: Tables, { canRepeat, dialect, send }: Database):
     const records = rows.flatMap(({ commit: { record }, id, name, sworm }) =>
       record === undefined ? [] : [{ sworm, name, record, id, writer: newWriter() }]
     )
-    const recording = records.length === 0 ? [] : planNames(tables, dialect, records, idOfRow(tables)).statements
-    const [locks, unlocks] = lockMissing(tables, dialect, rows)
+    const recordWrites = records.length === 0 ? [] : planNames(tables, dialect, records, idOfRow(tables)).statements
+    const [locks, unlocks] = lockMissingRecords(tables, dialect, rows)
     return {
-      statements: [...locks, ...upserts, ...writeItems(tables, dialect, rows), ...recording, ...unlocks],
+      statements: [...locks, ...upserts, ...writeItems(tables, dialect, rows), ...recordWrites, ...unlocks],
       results: (returned) => areWritten(rows, returned.slice(locks.length, locks.length + upserts.length).flat())
     }
   }

@@ -9,8 +9,8 @@ export interface Statement {
   readonly sql: string
   readonly params: ReadonlyArray<Value>
   /**
-   * Runs it this many times, each with its share of `params`, in a database that `canRepeat`. It then returns a row `{ at }` for
-   * each run that has changed nothing.
+   * Runs the statement this many times, each time with the next equal slice of `params`. Only a database with
+   * `canRepeat` supports this. The result has a row `{ at }` for each run that changed nothing.
    */
   readonly times?: number | undefined
 }
@@ -20,7 +20,7 @@ export type SqlRows = ReadonlyArray<SqlRow>
 
 export type Dialect = "sqlite" | "pg"
 
-/** How long the writes of all names wait for a row that another transaction has locked. */
+/** How long a batch of writes waits for a row that another transaction has locked. It delays all names in the batch. */
 export const SHARED_LOCK_MS = 100
 
 export interface Database {
@@ -29,10 +29,11 @@ export interface Database {
   readonly canRepeat?: boolean
   readonly read: (statement: Statement) => Effect.Effect<SqlRows, SnapshotStoreError>
   /**
-   * Runs statements as one transaction, which is durable when this succeeds. Returns the rows of each. With
-   * `isForPrograms`, a power failure that ends all programs using the database may undo it. With `lockMs`, PostgreSQL waits only
-   * that long for a locked row, and the transaction is not repeated then. With `isConditional`, which says that a late or repeated
-   * transaction does no harm, it takes one round trip.
+   * Runs statements as one transaction, which is durable when this effect succeeds. Returns the rows of each statement.
+   *
+   * - With `isForPrograms`, a power failure that ends all programs using the database may roll the transaction back.
+   * - With `lockMs`, PostgreSQL waits only that long for a locked row, and a lock timeout is not retried.
+   * - `isConditional` says that a late or repeated transaction does no harm, so that one round trip is enough.
    */
   readonly write: (
     statements: ReadonlyArray<Statement>,
@@ -41,8 +42,8 @@ export interface Database {
     isConditional?: boolean
   ) => Effect.Effect<ReadonlyArray<SqlRows>, SnapshotStoreError>
   /**
-   * Runs a statement of `singleStatements.ts` as a transaction of its own, in one round trip. If this fails, the statement may
-   * still be executed, even after later writes. Only in PostgreSQL.
+   * Runs a statement of `singleStatements.ts` as its own transaction, in one round trip. After a failure, the statement
+   * may still be executed, even after later writes. Only PostgreSQL has this method.
    */
   readonly send?: (statement: Statement) => Effect.Effect<SqlRows, SnapshotStoreError>
 }
@@ -51,8 +52,8 @@ export interface Database {
 export const BYTES: Readonly<Record<Dialect, string>> = { sqlite: "BLOB", pg: "BYTEA" }
 
 /**
- * A parameter of bytes whose value the planner doesn't see. PostgreSQL expects one row for a sworm that is newer than its
- * statistics, so it would search by the sworm alone.
+ * A byte parameter whose value is hidden from the planner. If a sworm is newer than the table's statistics, PostgreSQL
+ * expects it to have one row, and would search by the sworm alone.
  */
 export const OPAQUE: Readonly<Record<Dialect, string>> = { sqlite: "CAST(? AS BLOB)", pg: "(SELECT CAST(? AS BYTEA))" }
 
@@ -72,13 +73,13 @@ export const partsOf = <A>(rows: ReadonlyArray<A>): Array<ReadonlyArray<A>> => {
   return parts
 }
 
-/** Repeats the last row up to the next power of two: a condition with as many rows is one of a few statements. */
+/** Pads rows to the next power of two by repeating the last row, so that only a few different statements exist. */
 export const filledUp = <A>(rows: ReadonlyArray<A>): ReadonlyArray<A> => {
   const length = 2 ** Math.ceil(Math.log2(rows.length))
   return [...rows, ...Array.from({ length: length - rows.length }, () => rows.at(-1)!)]
 }
 
-/** Rows of parameters. */
+/** Returns a `VALUES` list of typed parameters with the given number of rows. */
 export const rowsOf = (types: ReadonlyArray<string>, rows: number): string => {
   const row = `(${types.map((type) => `CAST(? AS ${type})`).join(", ")})`
   return `VALUES ${row}${`, ${row}`.repeat(rows - 1)}`

@@ -18,23 +18,26 @@ export interface EncodedName {
   readonly record: WrittenName
   /** Identifies this write in the stored record, so that a repeated attempt recognizes an earlier one that has succeeded. */
   readonly writer: number
-  /** The commit that must have written the name's row. */
+  /** The id of the commit that must have written the name's row, or else the record is not written. */
   readonly id?: Uint8Array
 }
 
 export const newWriter = (): number => Math.floor(Math.random() * Number.MAX_SAFE_INTEGER)
 
-/** Fractions and infinity have no place in a column of integers. */
+/** Rounds a time down and clamps it, because an integer column can't store fractions or infinity. */
 export const integer = (ms: number): number =>
   Math.min(Number.MAX_SAFE_INTEGER, Math.max(Number.MIN_SAFE_INTEGER, Math.floor(ms)))
 
 export const integerOrNull = (ms: number | undefined): number | null => ms === undefined ? null : integer(ms)
 
-/** Aliases and groups as JSON, which writes NUL as an escape; most names have none. */
+/** Encodes aliases and groups as JSON, which escapes NUL. Returns `null` for a name with neither, as most names are. */
 export const keysOf = ({ aliases, groups }: StoredName): string | null =>
   aliases.length + groups.length === 0 ? null : toAsciiJson([aliases, groups])
 
-/** The column `copy` has the id of the last commit. With a join, SQLite would search the whole table instead. */
+/**
+ * A subquery for a row's column `copy`, which holds the id of its last commit. With a join, SQLite would scan the whole
+ * table.
+ */
 export const idOfRow = ({ snapshots }: Tables): string =>
   `(SELECT o.copy FROM ${snapshots} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
 

@@ -1,11 +1,11 @@
-/** Errors of databases, with what to do about them. */
+/** Turns database errors into store errors that say what to do. */
 import type { SqlError } from "effect/sql"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 
 export const SQLITE_BUSY = 5
 
-/** Primary result codes of SQLite: the lowest byte of the extended ones. */
-const ofSqlite: Readonly<Record<number, string>> = {
+/** Advice for each primary result code of SQLite, which is the lowest byte of the extended code. */
+const sqliteAdvice: Readonly<Record<number, string>> = {
   3: "this program may not write there: give its user the rights",
   [SQLITE_BUSY]:
     "another program has locked it for too long: end that, or look for a long transaction or a stalled node",
@@ -17,8 +17,8 @@ const ofSqlite: Readonly<Record<number, string>> = {
   26: "this is not a file of SQLite, or it is damaged: choose another one, or put a backup in its place"
 }
 
-/** SQLSTATE codes of PostgreSQL, or their first two characters. */
-const ofPostgres: Readonly<Record<string, string>> = {
+/** Advice for each SQLSTATE code of PostgreSQL, or for its class (the first two characters). */
+const postgresAdvice: Readonly<Record<string, string>> = {
   "08": "there is no connection to the server: is it running?",
   "25006": "the server is read-only: connect to the primary",
   "28": "the server refuses this user",
@@ -31,7 +31,7 @@ const ofPostgres: Readonly<Record<string, string>> = {
 }
 
 export interface Failure {
-  /** A number from SQLite, a text from PostgreSQL. */
+  /** SQLite's codes are numbers, and PostgreSQL's are strings. */
   readonly code?: unknown
   readonly message: string
 }
@@ -39,42 +39,45 @@ export interface Failure {
 /** Extracts the database's own code, which drivers name in several ways. */
 export const failureOf = ({ message, reason: { cause } }: SqlError.SqlError): Failure => {
   const { code, errcode, errno } = (cause ?? {}) as { readonly [name: string]: unknown }
-  const isOfSocket = typeof errno === "number" && errno < 0
+  const isSocketError = typeof errno === "number" && errno < 0
   return {
-    code: errcode ?? (isOfSocket ? code : errno ?? code),
+    code: errcode ?? (isSocketError ? code : errno ?? code),
     message: cause instanceof Error ? cause.message : message
   }
 }
 
-/** The server has ended the session (shutdown, crash, a time limit), or its socket is broken. */
+/** Whether the server has ended the session (shutdown, crash or time limit), or the socket is broken. */
 export const isConnectionLost = ({ code }: Failure): boolean =>
   typeof code === "string" && /^(08...|25P0[34]|57P0[125]|ECONNRESET|EPIPE)$/.test(code)
 
-/** The database's code of each error, which the public class has no field for. */
+/** The database's code for each error. It is kept here because the public error class has no field for it. */
 const codes = new WeakMap<SnapshotStoreError, unknown>()
 
-export const storeError = (what: string, { code, message }: Failure): SnapshotStoreError => {
+export const storeError = (subject: string, { code, message }: Failure): SnapshotStoreError => {
   const advice = typeof code === "number"
-    ? ofSqlite[code & 0xff]
+    ? sqliteAdvice[code & 0xff]
     : typeof code === "string"
-    ? ofPostgres[code] ?? ofPostgres[code.slice(0, 2)]
+    ? postgresAdvice[code] ?? postgresAdvice[code.slice(0, 2)]
     : undefined
   const error = new SnapshotStoreError({
-    detail: `${what}: ${advice === undefined ? message : `${advice} (${message})`}`
+    detail: `${subject}: ${advice === undefined ? message : `${advice} (${message})`}`
   })
   codes.set(error, code)
   return error
 }
 
 /** `SQLITE_CORRUPT`, `SQLITE_TOOBIG`, `SQLITE_CONSTRAINT` and `SQLITE_MISMATCH`. */
-const rowFaultsOfSqlite: ReadonlyArray<number> = [11, 18, 19, 20]
-/** Invalid data, a constraint, a limit such as that of an index entry, a trigger's exception, and damaged data. */
-const rowFaultsOfPostgres = /^((22|23|54|P0)...|XX00[12])$/
+const sqliteRowErrorCodes: ReadonlyArray<number> = [11, 18, 19, 20]
+/**
+ * Matches invalid data, violated constraints, exceeded limits (such as index entry size), exceptions from triggers, and
+ * corrupt data.
+ */
+const postgresRowErrorCodes = /^((22|23|54|P0)...|XX00[12])$/
 
-/** Whether the database has refused a statement because of some of its rows. Its transaction has then changed nothing. */
+/** Whether the database has rejected a statement because of some of its rows. The transaction has changed nothing. */
 export const isAboutRows = (error: SnapshotStoreError): boolean => {
   const code = codes.get(error)
-  return typeof code === "number" ? rowFaultsOfSqlite.includes(code & 0xff) : rowFaultsOfPostgres.test(String(code))
+  return typeof code === "number" ? sqliteRowErrorCodes.includes(code & 0xff) : postgresRowErrorCodes.test(String(code))
 }
 
 /** Whether PostgreSQL has given up waiting for a lock. The transaction has then changed nothing. */
@@ -88,7 +91,10 @@ export const noResponse = (millis: number): SnapshotStoreError => {
   return error
 }
 
-/** Whether the client has stopped waiting for a statement, or PostgreSQL has cancelled it. It may have been executed. */
+/**
+ * Whether the client has stopped waiting for a statement, or PostgreSQL has cancelled it. The statement may have been
+ * executed nevertheless.
+ */
 export const isTimedOut = (error: unknown): error is SnapshotStoreError =>
   error instanceof SnapshotStoreError && [NO_RESPONSE, "57014"].includes(String(codes.get(error)))
 

@@ -9,9 +9,9 @@ import type { Database, SqlRow, SqlRows, Statement } from "./database.ts"
 export const SLICE_BYTES: number = 1024 * 1024
 
 export interface DataQuery {
-  /** The columns beside `data`, with their table if that is needed: `n.name`. */
+  /** The columns to select in addition to `data`, qualified where necessary, as in `n.name`. */
   readonly columns: ReadonlyArray<string>
-  /** What follows `FROM`. Only one of its tables has a column `data`. */
+  /** The SQL that follows `FROM`. Exactly one of its tables must have a column `data`. */
   readonly from: string
   readonly params: Statement["params"]
 }
@@ -20,20 +20,22 @@ export const selectWithData = (database: Database, query: DataQuery): Effect.Eff
   const { columns, from, params } = query
   const select = (data: string): string => `SELECT ${columns.join(", ")}, ${data} FROM ${from}`
   if (database.dialect === "sqlite") return database.read({ sql: select("data"), params })
-  const small = select(`CASE WHEN length(data) <= ${SLICE_BYTES} THEN data END AS data, length(data) AS bytes`)
-  return Effect.flatMap(database.read({ sql: small, params }), (rows) => {
+  const smallValuesQuery = select(
+    `CASE WHEN length(data) <= ${SLICE_BYTES} THEN data END AS data, length(data) AS bytes`
+  )
+  return Effect.flatMap(database.read({ sql: smallValuesQuery, params }), (rows) => {
     if (rows.every(({ bytes }) => Number(bytes) <= SLICE_BYTES)) return Effect.succeed(rows)
-    // all rows are read again by one statement, so that they and their slices are of one moment. `||` decompresses a value
-    // once instead of for each slice, and `OFFSET 0` keeps the planner from undoing that
+    // One statement reads all rows again, so that the rows and their slices are consistent. `||` decompresses a value
+    // once instead of once per slice, and `OFFSET 0` stops the planner from optimizing that away.
     const sql = `SELECT ${columns.map((column) => column.split(".").at(-1)).join(", ")}, place, start,
         length(data) AS bytes, substring(data FROM start + 1 FOR ${SLICE_BYTES}) AS data
       FROM (SELECT row_number() OVER () AS place, * FROM (${select("data || CAST('' AS BYTEA) AS data")} OFFSET 0) q) r,
         generate_series(0, greatest(length(data) - 1, 0), ${SLICE_BYTES}) start`
-    return Effect.map(database.read({ sql, params }), joined)
+    return Effect.map(database.read({ sql, params }), joinSlices)
   })
 }
 
-const joined = (slices: SqlRows): SqlRows => {
+const joinSlices = (slices: SqlRows): SqlRows => {
   const rows: Array<SqlRow> = []
   for (const slice of slices) {
     const { bytes, data, place, start } = slice

@@ -23,17 +23,18 @@ import { type EncodedName, integer, integerOrNull, keysOf, newWriter } from "./e
 import { recordStatements, shortcutOf } from "./singleStatements.ts"
 
 const COLUMNS = ["n.name", "n.revision", "n.keys", "n.due", "n.ended"]
-const READ_AT_ONCE = 256
+const READ_CHUNK_NAMES = 256
 
-/** Names that end are deleted in parts of this size, so that others don't wait for long. */
-const FORGOTTEN_AT_ONCE = 1_000
+/** Expired tombstones are deleted in chunks of this size, so that other writes don't wait for long. */
+const DELETE_CHUNK_ROWS = 1_000
 
 /**
- * A subquery for the first name that has an alias. In a join, PostgreSQL would expect as many names for an alias as the
- * average group has.
+ * Returns a subquery for the first name that has an alias. In a join, PostgreSQL would overestimate the result: it
+ * expects as many names per alias as the average group has members.
  */
 export const ownerOfAlias = (keys: string, dialect: Dialect, sworm: string, key: string): string => {
-  // With `=`, the index by name would have this order as well, and a plan for a small table would read all of that index.
+  // `BETWEEN` is used because with `=`, the index by name would also yield this order, and a plan made for a small
+  // table would scan that whole index.
   const owners = `SELECT k.name FROM ${keys} k WHERE k.sworm = ${sworm} AND k.key BETWEEN ${key} AND ${key}
     ORDER BY k.key, k.name`
   // SQLite takes the first row by itself. With `LIMIT`, PostgreSQL would need a transaction (see `readInPostgres`).
@@ -42,24 +43,24 @@ export const ownerOfAlias = (keys: string, dialect: Dialect, sworm: string, key:
 
 export const makeNames = (database: Database, queue: GroupCommit, tables: Tables, id: string): NameStore => {
   const { keys, names } = tables
-  const writing = writeNames(tables, database)
-  const select = (sworm: string, rest: string, ...params: Statement["params"]) =>
+  const nameWrites = writeNames(tables, database)
+  const select = (sworm: string, fromClause: string, ...params: Statement["params"]) =>
     Effect.map(
-      selectWithData(database, { columns: COLUMNS, from: rest, params }),
+      selectWithData(database, { columns: COLUMNS, from: fromClause, params }),
       (rows) => rows.map((row) => recordOf(sworm, row))
     )
   /**
-   * Selects the records whose names a query returns, which takes the sworm before each value. With one condition for the sworm,
-   * PostgreSQL reads all of its rows until it has statistics.
+   * Selects the records whose names `query` returns. The query takes pairs of the sworm and a value, because with a
+   * single condition on the sworm, PostgreSQL reads all rows of the sworm until it has statistics.
    */
   const selectEach = (sworm: string, values: ReadonlyArray<string>, query: (pairs: number) => string) => {
-    const [asked, own] = [filledUp(values), toBytes(sworm)]
-    const rest = `${names} n WHERE (n.sworm, n.name) IN (${query(asked.length)})`
-    return select(sworm, rest, ...asked.flatMap((value) => [own, toBytes(value)]))
+    const [paddedValues, swormBytes] = [filledUp(values), toBytes(sworm)]
+    const fromClause = `${names} n WHERE (n.sworm, n.name) IN (${query(paddedValues.length)})`
+    return select(sworm, fromClause, ...paddedValues.flatMap((value) => [swormBytes, toBytes(value)]))
   }
   const bytes = BYTES[database.dialect]
   const byName = (pairs: number): string => `SELECT * FROM ${valuesOf([bytes, bytes], pairs)}`
-  const ofKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ${OPAQUE[database.dialect]} AND key = ?`
+  const namesWithKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ${OPAQUE[database.dialect]} AND key = ?`
   const owner = ownerOfAlias(keys, database.dialect, "v.column1", "v.column2")
   const byAlias = (pairs: number): string => `SELECT v.column1, ${owner} FROM ${valuesOf([bytes, bytes], pairs)}`
   const withAliases = (sworm: string, aliases: ReadonlyArray<string>) =>
@@ -67,25 +68,25 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       found.sort((a, b) => compareUtf8(a.name, b.name))
       return aliases.map((alias) => found.find((record) => record.aliases.includes(alias)))
     })
-  /** Each new name is looked for among the aliases of its sworm. */
+  /** Alias lookups are batched per sworm, because every new name is checked against the aliases of its sworm. */
   const aliasReads = new Map<string, GroupRead<string, StoredName | undefined>>()
   return {
     id,
-    read: (sworm, wanted) =>
+    read: (sworm, requestedNames) =>
       Effect.gen(function* () {
         const found = new Map<string, StoredName>()
-        const all = [...new Set(wanted)]
-        for (let at = 0; at < all.length; at += READ_AT_ONCE) {
-          const part = selectEach(sworm, all.slice(at, at + READ_AT_ONCE), byName)
+        const all = [...new Set(requestedNames)]
+        for (let at = 0; at < all.length; at += READ_CHUNK_NAMES) {
+          const part = selectEach(sworm, all.slice(at, at + READ_CHUNK_NAMES), byName)
           for (const record of yield* part) found.set(record.name, record)
         }
-        return wanted.map((name) => found.get(name))
+        return requestedNames.map((name) => found.get(name))
       }),
     withAlias: (sworm, alias) => {
       if (!aliasReads.has(sworm)) aliasReads.set(sworm, new GroupRead((aliases) => withAliases(sworm, aliases)))
       return aliasReads.get(sworm)!.get(alias)
     },
-    write: (records) => Effect.suspend(() => queue.write(writing, records.map(encoded))),
+    write: (records) => Effect.suspend(() => queue.write(nameWrites, records.map(encodeRecord))),
     list: (sworm, { after, group, isBounded, limit, prefix = "" }) => {
       const start = toBytes(prefix)
       const end = afterPrefix(start)
@@ -94,21 +95,21 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
         ...end === undefined ? [] : [["<", end] as const],
         ...after === undefined ? [] : [[">", toBytes(after)] as const]
       ]
-      const page = `${conditions.map(([compared]) => `AND name ${compared} ? `).join("")}ORDER BY name LIMIT ?`
+      const page = `${conditions.map(([operator]) => `AND name ${operator} ? `).join("")}ORDER BY name LIMIT ?`
       const bounds = [...conditions.map(([, name]) => name), limit]
       if (group === undefined) {
         const from = `${names} n WHERE sworm = ? AND ended IS NULL ${page}`
         const all = { columns: COLUMNS, from, params: [toBytes(sworm), ...bounds] }
         return select(sworm, isBounded === true ? boundedPage(names, database.dialect, all).from : from, ...all.params)
       }
-      // the page is taken before the join, or PostgreSQL would read all names before it
-      const members = `(${ofKey} ${page}) v
+      // The page is selected before the join, or PostgreSQL would read all names that precede the page.
+      const members = `(${namesWithKey} ${page}) v
         JOIN ${names} n ON n.sworm = v.sworm AND n.name = v.name ORDER BY v.name`
       return select(sworm, members, toBytes(sworm), toBytes(GROUP + group), ...bounds)
     },
     countPage: (sworm, { after = "", limit }) => {
       const page = `SELECT name FROM ${names} WHERE sworm = ? AND ended IS NULL AND name > ? ORDER BY name LIMIT ?`
-      // PostgreSQL before 18 has no max of bytes
+      // PostgreSQL before version 18 has no `max` for bytes, so the last name is found by sorting.
       const sql = `WITH page AS (${page})
         SELECT count(*) AS size, (SELECT name FROM page ORDER BY name DESC LIMIT 1) AS name FROM page`
       return Effect.map(database.read({ sql, params: [toBytes(sworm), toBytes(after), limit] }), ([row]) => {
@@ -125,18 +126,19 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       ),
     forget: (beforeMs) => {
       const oldest = (row: string): string =>
-        `SELECT ${row} FROM ${names} WHERE ended >= ? AND ended < ? ORDER BY ended LIMIT ${FORGOTTEN_AT_ONCE}`
-      // PostgreSQL would read the whole table for a subquery; rows that others change stay until the next time
-      const those = database.dialect === "sqlite"
+        `SELECT ${row} FROM ${names} WHERE ended >= ? AND ended < ? ORDER BY ended LIMIT ${DELETE_CHUNK_ROWS}`
+      // PostgreSQL would scan the whole table for an `IN` subquery. Locked rows are skipped until the next call.
+      const isInChunk = database.dialect === "sqlite"
         ? `rowid IN (${oldest("rowid")})`
         : `ctid = ANY(ARRAY(${oldest("ctid")} FOR UPDATE SKIP LOCKED))`
-      const sql = `DELETE FROM ${names} WHERE ${those} RETURNING ended`
-      // each part begins where the last one has ended: beside a long transaction, deleted rows stay in the index
+      const sql = `DELETE FROM ${names} WHERE ${isInChunk} RETURNING ended`
+      // Each chunk begins where the previous one ended, because deleted rows stay in the index while a long transaction
+      // is open.
       const forgetFrom = (fromMs: number): ReturnType<NameStore["forget"]> =>
         Effect.flatMap(
           database.write([{ sql, params: [fromMs, integer(beforeMs)] }]),
           ([deleted]) =>
-            deleted!.length < FORGOTTEN_AT_ONCE
+            deleted!.length < DELETE_CHUNK_ROWS
               ? Effect.void
               : forgetFrom(Math.max(...deleted!.map(({ ended }) => Number(ended))))
         )
@@ -147,12 +149,12 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
 
 // ---- rows
 
-/** The first character of a key says what it is. */
+/** The first character of a key in the table `keys` says whether the key is an alias or a group. */
 export const ALIAS = "a"
 const GROUP = "g"
 
-// the caller may change its buffer meanwhile, which may also be part of a much larger one
-const encoded = (record: WrittenName): EncodedName => ({
+// The data is copied, because the caller may reuse its buffer, which may also be a view of a much larger one.
+const encodeRecord = (record: WrittenName): EncodedName => ({
   sworm: toBytes(record.sworm),
   name: toBytes(record.name),
   record: { ...record, data: new Uint8Array(record.data) },
@@ -186,7 +188,10 @@ const writeNames = (tables: Tables, { dialect, send }: Database): WriteKind<Enco
   plan: (rows) => planNames(tables, dialect, rows)
 })
 
-/** `idOfRow` is the query for the id of a row, if records are written only with their rows. */
+/**
+ * Plans the writes of name records. With `idOfRow`, a query for the id of a row's last commit, a record is written only
+ * if its commit has written the row.
+ */
 export const planNames = (
   tables: Tables,
   dialect: Dialect,
@@ -196,12 +201,12 @@ export const planNames = (
   const sorted = sortedByPlace(rows)
   // The statements of a transaction are not prepared in PostgreSQL, so they can have any number of rows.
   const upserts = (dialect === "pg" ? [sorted] : partsOf(sorted)).map((part) => upsert(tables, dialect, part, idOfRow))
-  const rekeyed = sorted.filter(({ record }) => record.hasSameKeys !== true)
-  // the first record of a name has no keys to replace
-  const replacing = rekeyed.filter(({ record }) => record.revision > 1)
-  const removals = partsOf(replacing).map((part) => removeKeys(tables, dialect, part))
-  const added = rekeyed.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
-  const additions = partsOf(added).map((part) => addKeys(tables, dialect, part))
+  const rowsWithNewKeys = sorted.filter(({ record }) => record.hasSameKeys !== true)
+  // The first record of a name has no keys to replace.
+  const rowsWithOldKeys = rowsWithNewKeys.filter(({ record }) => record.revision > 1)
+  const removals = partsOf(rowsWithOldKeys).map((part) => removeKeys(tables, dialect, part))
+  const newKeyRows = rowsWithNewKeys.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
+  const additions = partsOf(newKeyRows).map((part) => addKeys(tables, dialect, part))
   return {
     statements: [...upserts, ...removals, ...additions],
     results: (returned) => areWritten(rows, returned.slice(0, upserts.length).flat())
@@ -209,8 +214,8 @@ export const planNames = (
 }
 
 /**
- * Writes records whose revision is the next one, or that an earlier attempt has written. PostgreSQL compares again after it has
- * waited for a row's lock.
+ * Writes each record that has the next revision, or that an earlier attempt of the same write has stored. PostgreSQL
+ * checks this condition again after it has waited for a row's lock.
  */
 const upsert = (
   { names }: Tables,
@@ -249,7 +254,9 @@ const upsert = (
   }
 }
 
-/** Whether the writer in `column3` has written the name. With a join, SQLite would search the whole table instead. */
+/**
+ * The condition that the writer in `column3` has written the record. With a join, SQLite would scan the whole table.
+ */
 const isWritten = (names: string): string =>
   `(SELECT n.writer FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2) = v.column3`
 

@@ -1,10 +1,10 @@
 /**
- * A table of parameters for PostgreSQL, as one buffer and one array of numbers. With `VALUES`, the driver binds each cell, and the
- * text of the statement depends on the number of rows.
+ * Packs a table of parameters for PostgreSQL into one buffer and one array of numbers. With `VALUES`, the driver would
+ * bind each cell separately, and the text of the statement would depend on the number of rows.
  */
 import type { Statement } from "./database.ts"
 
-/** Numbers must not be negative. */
+/** A cell of a packed table. Numbers must not be negative, because -1 encodes NULL. */
 export type PackedCell = Uint8Array | number | null
 
 const NULL = -1
@@ -14,7 +14,8 @@ export const packedParams = (width: number, cells: ReadonlyArray<PackedCell>): S
   const bytes = new Uint8Array(
     cells.reduce<number>((sum, cell) => sum + (cell instanceof Uint8Array ? cell.length : 0), 0)
   )
-  // each row has the position of its bytes, and then for each cell its length or its number
+  // Each row starts with the position of its bytes. Then each cell adds its byte length, or its value if it is a
+  // number.
   const numbers: Array<number> = []
   let position = 0
   cells.forEach((cell, at) => {
@@ -37,7 +38,7 @@ export const packedTable = (types: ReadonlyArray<string>): string => {
     start += ` + greatest(p.n[i + ${at + 1}], 0)`
     return column
   })
-  // `OFFSET 0` keeps the planner from copying an expression to each of its uses
+  // `OFFSET 0` keeps the planner from copying an expression to each of its uses.
   return `(SELECT ${columns.join(", ")}
     FROM (SELECT CAST(? AS BYTEA) AS bytes, CAST(CAST(? AS TEXT) AS BIGINT[]) AS n OFFSET 0) p,
       generate_series(1, cardinality(p.n), ${types.length + 1}) i OFFSET 0) AS v`

@@ -5,15 +5,21 @@ import type { SqlRows, Statement } from "./database.ts"
 import { failureOf, isConnectionLost } from "./errors.ts"
 import type { Reserve, StoreConnection } from "./reserving.ts"
 
-/** Every connection of a pool may have been ended while it was idle. `@effect/sql-pg` has 10 by default. */
+/**
+ * The retry limit for lost connections. The server may have closed every idle connection of a pool, and
+ * `@effect/sql-pg` has 10 by default.
+ */
 const LOST_CONNECTIONS_MAX = 32
 const ROLLBACK_MS_MAX = 2_000
 
-/** The conditions of all writes are checked again after a wait for a row, so a stricter level would only add conflicts. */
+/**
+ * READ COMMITTED is enough: PostgreSQL checks the condition of each write again after it has waited for a row. A
+ * stricter isolation level would only add conflicts.
+ */
 const BEGIN: Statement = { sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }
 const COMMIT: Statement = { sql: "COMMIT", params: [] }
 
-/** A database may be set to answer before a change is durable. */
+/** Turns `synchronous_commit` on, because a server may be configured to respond before a change is durable. */
 export const WAIT_FOR_DISK: string =
   `CASE WHEN current_setting('synchronous_commit') IN ('off', 'local', 'remote_write')
   THEN set_config('synchronous_commit', 'on', true) END`
@@ -26,8 +32,9 @@ export interface TransactionLimits {
 }
 
 /**
- * The first statement of a transaction. Its settings end with the transaction, so they work behind a pooler. A client that is
- * lost in the middle of a batch doesn't count as idle: TCP's keepalive ends that one, and since PostgreSQL 17 `transaction_timeout`.
+ * Returns the first statement of a transaction. The settings end with the transaction, so they work behind a pooler. A
+ * client that disappears in the middle of a batch doesn't count as idle, so TCP keepalive ends its session, as does
+ * `transaction_timeout` since PostgreSQL 17.
  */
 export const settingsOf = ({ idleMs, lockMs, statementMs }: TransactionLimits): Statement => {
   const settings = Object.entries({
@@ -37,21 +44,22 @@ export const settingsOf = ({ idleMs, lockMs, statementMs }: TransactionLimits): 
     tcp_keepalives_idle: Math.ceil(idleMs / 1000),
     tcp_keepalives_interval: 1
   }).map(([name, value]) => `set_config('${name}', '${value}', true)`)
-  const whole = `CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL
+  const transactionTimeout = `CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL
     THEN set_config('transaction_timeout', '${statementMs + idleMs}', true) END`
-  return { sql: `SELECT ${[WAIT_FOR_DISK, ...settings, whole].join(", ")}`, params: [] }
+  return { sql: `SELECT ${[WAIT_FOR_DISK, ...settings, transactionTimeout].join(", ")}`, params: [] }
 }
 
 /**
- * Makes PostgreSQL read a page in the order of an index. Without statistics it expects few rows, so it would read and sort the
- * whole range. A sort that it can't avoid then looks so expensive that it would compile the statement (JIT).
+ * Makes PostgreSQL read a page in index order. Without statistics, the planner expects few rows, and would read and
+ * sort the whole range. JIT is turned off as well, because an unavoidable sort would now look expensive enough to
+ * trigger compilation.
  */
-const BY_INDEX: Statement = {
+const PREFER_INDEX_ORDER: Statement = {
   sql: "SELECT set_config('enable_sort', 'off', true), set_config('jit', 'off', true)",
   params: []
 }
 
-/** Whether a statement reads a page, which takes a transaction with the settings `BY_INDEX`. */
+/** Whether a statement reads a page, and therefore needs a transaction with the settings `PREFER_INDEX_ORDER`. */
 export const hasPage = ({ sql }: Statement): boolean => sql.includes("LIMIT ")
 
 export const readInPostgres = (
@@ -60,7 +68,7 @@ export const readInPostgres = (
 ): Effect.Effect<SqlRows, SqlError.SqlError> =>
   onLiveConnection(reserve, (connection) => {
     if (!hasPage(statement)) return run(connection, statement)
-    const read = runAll(connection, [BEGIN, BY_INDEX, statement, COMMIT])
+    const read = runAll(connection, [BEGIN, PREFER_INDEX_ORDER, statement, COMMIT])
     return Effect.map(Effect.onError(read, () => rollBack(connection)), (returned) => returned[2]!)
   })
 
@@ -69,9 +77,12 @@ export const sendToPostgres = (reserve: Reserve, statement: Statement): Effect.E
   Effect.scoped(Effect.flatMap(reserve, (connection) => run(connection, statement)))
 
 /**
- * Unless `isConditional`, `COMMIT` takes a round trip of its own. So the rows are locked before anything can be committed,
- * and a transaction that is given up can't arrive after the next one, and overwrite it. A conditional one is repeated if its
- * connection is lost. The write of a record can then be refused because of itself, which its writer finds by reading it.
+ * Runs statements in a transaction. Unless `isConditional` is set, `COMMIT` takes its own round trip. The rows are then
+ * locked before anything can be committed, so an abandoned transaction can't arrive after the next one and overwrite
+ * it.
+ *
+ * A conditional transaction is retried if its connection is lost. The retry of a record's write can then be rejected
+ * because the first attempt has succeeded, which the writer discovers by reading the record.
  */
 export const writeInPostgres = (
   reserve: Reserve,
@@ -79,15 +90,17 @@ export const writeInPostgres = (
   limits: TransactionLimits,
   isConditional = false
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
-  onLiveConnection(reserve, (connection, committing) => {
-    const opening = [BEGIN, settingsOf(limits), ...statements.some(hasPage) ? [BY_INDEX] : []]
+  onLiveConnection(reserve, (connection, markCommitting) => {
+    const openingStatements = [BEGIN, settingsOf(limits), ...statements.some(hasPage) ? [PREFER_INDEX_ORDER] : []]
     return Effect.gen(function* () {
-      const all = [...opening, ...statements]
-      if (isConditional) return (yield* runAll(connection, [...all, COMMIT])).slice(opening.length, -1)
-      const returned = yield* runAll(connection, all)
-      committing()
+      const allStatements = [...openingStatements, ...statements]
+      if (isConditional) {
+        return (yield* runAll(connection, [...allStatements, COMMIT])).slice(openingStatements.length, -1)
+      }
+      const returned = yield* runAll(connection, allStatements)
+      markCommitting()
       yield* run(connection, COMMIT)
-      return returned.slice(opening.length)
+      return returned.slice(openingStatements.length)
     }).pipe(Effect.onError(() => rollBack(connection)))
   })
 
@@ -98,17 +111,17 @@ export const hasLostConnection = (error: SqlError.SqlError): boolean =>
   error.reason._tag === "ConnectionError" || isConnectionLost(failureOf(error))
 
 /**
- * Repeats `use` on another connection if its own turns out to be lost. That ends with `committing`: afterwards the outcome is
- * unknown.
+ * Retries `use` on another connection if its connection turns out to be lost. Retries stop once `use` has called
+ * `markCommitting`, because the outcome is unknown from then on.
  */
 const onLiveConnection = <A>(
   reserve: Reserve,
-  use: (connection: StoreConnection, committing: () => void) => Effect.Effect<A, SqlError.SqlError>
+  use: (connection: StoreConnection, markCommitting: () => void) => Effect.Effect<A, SqlError.SqlError>
 ): Effect.Effect<A, SqlError.SqlError> =>
   Effect.suspend(() => {
     let isRepeatable = false
     const attempt = Effect.suspend(() => {
-      // a server that accepts no connection is reported at once
+      // A failure to connect is reported immediately, without a retry.
       isRepeatable = false
       return Effect.scoped(Effect.flatMap(reserve, (connection) => {
         isRepeatable = true
@@ -132,8 +145,8 @@ const runAll = (
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
   connection.batch(statements.map(({ params, sql }) => [numbered(sql), params]))
 
-/** PostgreSQL numbers its parameters. */
+/** Replaces each `?` with PostgreSQL's numbered placeholders `$1`, `$2` and so on. */
 export const numbered = (text: string): string => {
-  let last = 0
-  return text.replaceAll("?", () => `$${++last}`)
+  let paramCount = 0
+  return text.replaceAll("?", () => `$${++paramCount}`)
 }

@@ -1,4 +1,7 @@
-/** Reserves the stores' connections to PostgreSQL: their own if the client offers some, otherwise those of the program. */
+/**
+ * Reserves connections to PostgreSQL for the stores. The stores use dedicated connections if the client offers them,
+ * and otherwise share the program's pool.
+ */
 import { Effect, type Scope } from "effect"
 import type { SqlClient, SqlConnection, SqlError } from "effect/sql"
 import { warn } from "../../src/util/log.ts"
@@ -7,7 +10,7 @@ import type { SqlRows } from "./database.ts"
 
 type Params = ReadonlyArray<unknown>
 
-/** What the stores use of a connection. */
+/** The part of a connection that the stores use. */
 export interface StoreConnection {
   readonly query: (sql: string, params: Params) => Effect.Effect<SqlRows, SqlError.SqlError>
   readonly batch: (
@@ -20,8 +23,8 @@ export type Reserve = Effect.Effect<StoreConnection, SqlError.SqlError, Scope.Sc
 export interface StoreConnections {
   readonly reserve: Reserve
   /**
-   * Runs a statement on a connection that is open and free, which takes no scope, fiber or timer. Returns `undefined`, without
-   * sending anything, if there is no such connection. Fails with `"no response"` after `RESPONSE_MS_MAX`.
+   * Runs a statement on a connection that is open and free, which needs no scope, fiber or timer. Returns `undefined`,
+   * without sending anything, if there is no such connection. Fails with `"no response"` after `RESPONSE_MS_MAX`.
    */
   readonly queryIfFree: (
     sql: string,
@@ -29,15 +32,15 @@ export interface StoreConnections {
   ) => Effect.Effect<SqlRows | undefined, SqlError.SqlError | "no response">
 }
 
-/** Connections that a client keeps apart from the program's. They fall back on `shared` if the server refuses them. */
+/** The connections that a client dedicates to the stores. If the server rejects them, the stores use `shared`. */
 export const ownConnections: WeakMap<SqlClient.SqlClient, (shared: Reserve) => StoreConnections> = new WeakMap()
 
 /** Nothing is prepared on the program's connections, since their settings and their plans belong to the program. */
-const ofProgram = (connection: SqlConnection.Connection): StoreConnection => {
+const wrapSharedConnection = (connection: SqlConnection.Connection): StoreConnection => {
   const query: StoreConnection["query"] = (sql, params) => connection.executeUnprepared(sql, params, undefined)
   return {
     query,
-    // A batch takes one round trip, but drivers before effect 4.2 have none.
+    // A batch takes one round trip, but drivers before effect 4.2 don't support batches.
     batch: (statements) =>
       "executeBatch" in connection && typeof connection.executeBatch === "function"
         ? connection.executeBatch(statements)
@@ -48,20 +51,22 @@ const ofProgram = (connection: SqlConnection.Connection): StoreConnection => {
 const LONG_WAIT_MS = 1000
 const WARN_EVERY_MS = 10_000
 
-const WAITS = "The store waits for a connection of the pool that it shares with the program. If the server can be " +
+const POOL_WAIT_WARNING =
+  "The store waits for a connection of the pool that it shares with the program. If the server can be " +
   "reached, the program's own statements hold all of them"
 
 export const storeConnectionsOf = (client: SqlClient.SqlClient): Effect.Effect<StoreConnections> =>
   Effect.map(Effect.context<never>(), (context) => {
-    const own = ownConnections.get(client)
-    const advice = own === undefined
+    const makeOwnConnections = ownConnections.get(client)
+    const advice = makeOwnConnections === undefined
       ? "give Sql.layer a client of its own, or use Postgres.layerSqlClient"
       : "the server has refused further connections, so raise its limit, or lower maxConnections"
-    const limit = new RateLimit(WARN_EVERY_MS, () => performance.now())
-    const report = (): void => void (limit.take("") && Effect.runForkWith(context)(warn(`${WAITS}: ${advice}`)))
+    const warningLimit = new RateLimit(WARN_EVERY_MS, () => performance.now())
+    const report = (): void =>
+      void (warningLimit.take("") && Effect.runForkWith(context)(warn(`${POOL_WAIT_WARNING}: ${advice}`)))
     const shared = Effect.suspend(() => {
       const timer = setTimeout(report, LONG_WAIT_MS)
-      return Effect.ensuring(Effect.map(client.reserve, ofProgram), Effect.sync(() => clearTimeout(timer)))
+      return Effect.ensuring(Effect.map(client.reserve, wrapSharedConnection), Effect.sync(() => clearTimeout(timer)))
     })
-    return own?.(shared) ?? { reserve: shared, queryIfFree: () => Effect.undefined }
+    return makeOwnConnections?.(shared) ?? { reserve: shared, queryIfFree: () => Effect.undefined }
   })

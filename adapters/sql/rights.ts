@@ -11,7 +11,10 @@ export type NeededRights = Readonly<Record<string, ReadonlyArray<Privilege>>>
 
 export const READ_WRITE: ReadonlyArray<Privilege> = ["SELECT", "INSERT", "UPDATE", "DELETE"]
 
-/** The statement that selects what is missing, with this placeholder for `rightsParam`. It leaves out what doesn't exist. */
+/**
+ * Returns the query for missing privileges, with `placeholder` for the value of `rightsParam`. The query skips tables
+ * and functions that don't exist.
+ */
 export const missingRightsSql = (placeholder: string): string =>
   `SELECT quote_ident(current_user) AS grantee, object, privilege
     FROM json_to_recordset(CAST(CAST(${placeholder} AS TEXT) AS JSON)) AS needed (object TEXT, privilege TEXT)
@@ -19,9 +22,14 @@ export const missingRightsSql = (placeholder: string): string =>
       ELSE has_table_privilege(to_regclass(object), privilege) END`
 
 export const rightsParam = (needed: NeededRights): string =>
-  JSON.stringify(Object.entries(needed).flatMap(([object, all]) => all.map((privilege) => ({ object, privilege }))))
+  JSON.stringify(
+    Object.entries(needed).flatMap(([object, privileges]) => privileges.map((privilege) => ({ object, privilege })))
+  )
 
-/** Describes the rows of that statement, with the statements that grant them; `undefined` if there are none. */
+/**
+ * Describes the result of `missingRightsSql` with the `GRANT` statements that fix it, or returns `undefined` if nothing
+ * is missing.
+ */
 export const lackIn = (missing: SqlRows): string | undefined => {
   if (missing.length === 0) return undefined
   const grantee = String(missing[0]!["grantee"])
@@ -34,7 +42,7 @@ export const lackIn = (missing: SqlRows): string | undefined => {
   return `role ${grantee} lacks rights, which the tables' owner gives with: ${grants.join(" ")}`
 }
 
-export const lackWarning = (lack: string): string => `Requests to PostgreSQL will fail, since ${lack}`
+export const lackWarning = (missingRights: string): string => `Requests to PostgreSQL will fail, since ${missingRights}`
 
 /**
  * Selects a `policy` for each table that looks empty to this role: row-level security without a policy hides all rows, and raises no

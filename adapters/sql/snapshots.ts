@@ -47,7 +47,7 @@ interface SnapshotRow extends Place {
 }
 
 interface RowRemoval extends Place {
-  /** The commit that must have written it. */
+  /** If set, the row is removed only if the commit with this id wrote it last. */
   readonly id?: string
 }
 
@@ -55,16 +55,20 @@ interface Fence extends Place {
   readonly epoch: number
 }
 
-/** Consecutive requests mostly have the same sworm. */
-let last = { sworm: "", bytes: toBytes(""), key: "snapshot 0/" }
+/** The encoding of the last sworm is cached, because consecutive requests mostly have the same sworm. */
+let lastSworm = { sworm: "", bytes: toBytes(""), key: "snapshot 0/" }
 
-const at = (sworm: string, name: string): Place => {
-  if (sworm !== last.sworm) last = { sworm, bytes: toBytes(sworm), key: `snapshot ${sworm.length}/${sworm}` }
-  return { sworm: last.bytes, name: toBytes(name), key: last.key + name }
+const encodePlace = (sworm: string, name: string): Place => {
+  if (sworm !== lastSworm.sworm) lastSworm = { sworm, bytes: toBytes(sworm), key: `snapshot ${sworm.length}/${sworm}` }
+  return { sworm: lastSworm.bytes, name: toBytes(name), key: lastSworm.key + name }
 }
 
-const putOf = ({ key, name, sworm }: Place, snapshot: Uint8Array, writer: SnapshotWriter | undefined): SnapshotRow => {
-  // the caller may change its buffer meanwhile, which may also be part of a much larger one
+const snapshotRowOf = (
+  { key, name, sworm }: Place,
+  snapshot: Uint8Array,
+  writer: SnapshotWriter | undefined
+): SnapshotRow => {
+  // The data is copied, because the caller may reuse its buffer, which may also be a view of a much larger one.
   const data = allocate(snapshot.length)
   data.set(snapshot)
   return { sworm, name, key, data, writer }
@@ -78,21 +82,24 @@ export const makeSnapshots = (
 ): SnapshotStore => {
   const { snapshots } = tables
   const { dialect } = database
-  const [putting, committing] = [puts(tables, dialect), commits(tables, database)]
-  const [fencing, removing] = [fences(tables, dialect), removals(tables, dialect)]
+  const [putWrites, commitWrites] = [puts(tables, dialect), commits(tables, database)]
+  const [fenceWrites, removalWrites] = [fences(tables, dialect), removals(tables, dialect)]
   const put = (sworm: string, name: string, data: Uint8Array, writer?: SnapshotWriter) =>
-    Effect.suspend(() => queue.writeOne(putting, putOf(at(sworm, name), data, writer)))
-  const reading = new GroupRead(
+    Effect.suspend(() => queue.writeOne(putWrites, snapshotRowOf(encodePlace(sworm, name), data, writer)))
+  const batchedReads = new GroupRead(
     (places: ReadonlyArray<Place>) => readAll(database, snapshots, places),
     (data) => data?.length ?? 0
   )
   const store: SnapshotStore = {
     put: (sworm, name, snapshot) => Effect.asVoid(put(sworm, name, snapshot)),
-    get: (sworm, name) => reading.get(at(sworm, name)),
-    remove: (sworm, name) => Effect.asVoid(queue.write(removing, [at(sworm, name)])),
+    get: (sworm, name) => batchedReads.get(encodePlace(sworm, name)),
+    remove: (sworm, name) => Effect.asVoid(queue.write(removalWrites, [encodePlace(sworm, name)])),
     fenced: {
       fence: (sworm, name, epoch) =>
-        Effect.andThen(queue.write(fencing, [{ ...at(sworm, name), epoch }]), reading.get(at(sworm, name))),
+        Effect.andThen(
+          queue.write(fenceWrites, [{ ...encodePlace(sworm, name), epoch }]),
+          batchedReads.get(encodePlace(sworm, name))
+        ),
       put
     }
   }
@@ -100,21 +107,24 @@ export const makeSnapshots = (
     names,
     lookUp: makeLookUp(database, tables),
     commit: (commit) => {
-      const { key, name, sworm } = at(commit.sworm, commit.name)
-      return queue.writeOne(committing, { sworm, name, key, id: toBytes(commit.id), commit })
+      const { key, name, sworm } = encodePlace(commit.sworm, commit.name)
+      return queue.writeOne(commitWrites, { sworm, name, key, id: toBytes(commit.id), commit })
     },
     range: (range) =>
       Effect.map(
-        selectWithData(database, boundedPage(snapshots, dialect, within(snapshots, dialect, range), range.isReversed)),
+        selectWithData(
+          database,
+          boundedPage(snapshots, dialect, rangeQuery(snapshots, dialect, range), range.isReversed)
+        ),
         (rows) => rows.map((row) => [toText(row["name"]), row["data"] as Uint8Array] as const)
       ),
-    items: (sworm, name, query) => readItems(database, snapshots, at(sworm, name), query),
+    items: (sworm, name, query) => readItems(database, snapshots, encodePlace(sworm, name), query),
     removeRange: (range) => removeRange(database, snapshots, range),
-    removeRow: (sworm, name, id) => Effect.asVoid(queue.write(removing, [{ ...at(sworm, name), id }]))
+    removeRow: (sworm, name, id) => Effect.asVoid(queue.write(removalWrites, [{ ...encodePlace(sworm, name), id }]))
   })
 }
 
-const within = (
+const rangeQuery = (
   snapshots: string,
   dialect: Dialect,
   { from, isReversed, limit, sworm, to }: RowRange
@@ -133,10 +143,11 @@ const removeRange = (
   snapshots: string,
   range: RowRange
 ): Effect.Effect<string | undefined, SnapshotStoreError> => {
-  const { from, params } = within(snapshots, dialect, range)
+  const { from, params } = rangeQuery(snapshots, dialect, range)
   const page = `WITH page AS (SELECT name FROM ${from})`
   const remove = `DELETE FROM ${snapshots} WHERE sworm = ${OPAQUE[dialect]} AND name`
-  // PostgreSQL would read the whole table for `IN`, and `RETURNING` would lack the rows that another node deletes meanwhile
+  // PostgreSQL needs its own form: it would scan the whole table for `IN`, and `RETURNING` would omit the rows that
+  // another node deletes meanwhile.
   const sql = dialect === "sqlite"
     ? `${page} ${remove} IN page RETURNING name`
     : `${page}, gone AS (${remove} = ANY(ARRAY(TABLE page))) TABLE page ORDER BY name DESC LIMIT 1`
@@ -146,7 +157,7 @@ const removeRange = (
   })
 }
 
-/** The id of the row comes as an item without a name. */
+/** Reads items together with the id of their row's last commit, which the query returns as an item without a name. */
 const readItems = (
   database: Database,
   snapshots: string,
@@ -155,16 +166,16 @@ const readItems = (
 ): Effect.Effect<FoundItems, SnapshotStoreError> => {
   const byKeys = (places: ReadonlyArray<Place>): DataQuery => ({
     columns: ["name"],
-    from: `${snapshots} WHERE ${among(database.dialect, places.length)}`,
-    params: placesIn(places)
+    from: `${snapshots} WHERE ${placeCondition(database.dialect, places.length)}`,
+    params: paramsOfPlaces(places)
   })
   const isReversed = "from" in query && query.isReversed === true
-  const all = "keys" in query
-    ? byKeys(filledUp(query.keys.map((key) => at(ITEMS, key))))
-    : within(snapshots, database.dialect, { ...query, sworm: ITEMS })
+  const unboundedQuery = "keys" in query
+    ? byKeys(filledUp(query.keys.map((key) => encodePlace(ITEMS, key))))
+    : rangeQuery(snapshots, database.dialect, { ...query, sworm: ITEMS })
   const { from, params } = "keys" in query && query.keys.length === 1
-    ? all
-    : boundedPage(snapshots, database.dialect, all, isReversed)
+    ? unboundedQuery
+    : boundedPage(snapshots, database.dialect, unboundedQuery, isReversed)
   const read = selectWithData(database, {
     columns: ["name"],
     from:
@@ -186,13 +197,16 @@ const readAll = (
   snapshots: string,
   places: ReadonlyArray<Place>
 ): BatchResults<Uint8Array | undefined> => {
-  const asked = filledUp(places)
-  const all = {
+  const paddedPlaces = filledUp(places)
+  const unboundedQuery = {
     columns: ["sworm", "name"],
-    from: `${snapshots} WHERE ${among(database.dialect, asked.length)}`,
-    params: placesIn(asked)
+    from: `${snapshots} WHERE ${placeCondition(database.dialect, paddedPlaces.length)}`,
+    params: paramsOfPlaces(paddedPlaces)
   }
-  const read = selectWithData(database, places.length === 1 ? all : boundedPage(snapshots, database.dialect, all))
+  const read = selectWithData(
+    database,
+    places.length === 1 ? unboundedQuery : boundedPage(snapshots, database.dialect, unboundedQuery)
+  )
   return Effect.map(read, (rows) => {
     const found = new Map(rows.map((row) => [placeIn(row), dataIn(row)]))
     const isFull = [...found.values()].reduce((sum, data) => sum + (data?.length ?? 0), 0) >= MAX_REQUEST_BYTES
@@ -205,17 +219,17 @@ const dataIn = ({ data }: SqlRow): Uint8Array | undefined =>
 
 const placeIn = ({ name, sworm }: SqlRow): string => placeOf(sworm as Uint8Array, name as Uint8Array)
 
-const isSnapshot = ({ key }: Place): string => key
+const recordKeyOf = ({ key }: Place): string => key
 
 const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<SnapshotRow, boolean> => ({
-  placeOf: isSnapshot,
+  placeOf: recordKeyOf,
   bytesOf: ({ data, name }) => 200 + name.length + data.length,
   plan: (rows) => ({
-    // PostgreSQL gets no prepared statements, and locks the rows of `VALUES` in their order
+    // In PostgreSQL these statements aren't prepared, so one can take all rows. It locks them in the order of `VALUES`.
     statements: (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part): Statement => {
       const bytes = BYTES[dialect]
       return {
-        // a write without an epoch is one of `put`, and leaves the last writer as it is
+        // A write without an epoch comes from the unfenced `put`, and leaves the recorded writer unchanged.
         sql: `INSERT INTO ${snapshots} AS s (sworm, name, data, epoch, copy)
           ${rowsOf([bytes, bytes, bytes, "BIGINT", bytes], part.length)}
           ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data,
@@ -233,16 +247,17 @@ const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<SnapshotRow, b
   })
 })
 
-/** Selects rows of a table by parameters. */
-const among = (dialect: Dialect, rows: number): string =>
+/** Returns the condition that `(sworm, name)` is one of `rows` pairs of parameters. */
+const placeCondition = (dialect: Dialect, rows: number): string =>
   `(sworm, name) IN (SELECT * FROM ${valuesOf([BYTES[dialect], BYTES[dialect]], rows)})`
 
-const placesIn = (rows: ReadonlyArray<Place>): Statement["params"] => rows.flatMap(({ name, sworm }) => [sworm, name])
+const paramsOfPlaces = (rows: ReadonlyArray<Place>): Statement["params"] =>
+  rows.flatMap(({ name, sworm }) => [sworm, name])
 
-/** Fences keep out copies in other programs, so they need no flush where those end with the machine. */
+/** A fence only locks out instances in other running programs, so it needn't survive a power failure that ends them. */
 const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void> => ({
   isForPrograms: true,
-  placeOf: isSnapshot,
+  placeOf: recordKeyOf,
   bytesOf: ({ name }) => 200 + name.length,
   plan: (rows) => {
     const bytes = BYTES[dialect]
@@ -261,15 +276,15 @@ const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void>
 })
 
 const removals = ({ snapshots }: Tables, dialect: Dialect): WriteKind<RowRemoval, void> => ({
-  placeOf: isSnapshot,
+  placeOf: recordKeyOf,
   bytesOf: ({ name }) => 200 + name.length,
   plan: (rows): PlannedWrites<void> => ({
     statements: partsOf(sortedByPlace(rows.filter(({ id }) => id === undefined))).flatMap(
       (part): ReadonlyArray<Statement> => {
-        const [those, params] = [among(dialect, part.length), placesIn(part)]
-        const remove = { sql: `DELETE FROM ${snapshots} WHERE ${those}`, params }
-        // PostgreSQL deletes in any order
-        const lock = `SELECT 1 FROM ${snapshots} WHERE ${those} ORDER BY sworm, name FOR UPDATE`
+        const [condition, params] = [placeCondition(dialect, part.length), paramsOfPlaces(part)]
+        const remove = { sql: `DELETE FROM ${snapshots} WHERE ${condition}`, params }
+        // PostgreSQL deletes rows in any order, so they are first locked in sorted order to avoid deadlocks.
+        const lock = `SELECT 1 FROM ${snapshots} WHERE ${condition} ORDER BY sworm, name FOR UPDATE`
         return dialect === "sqlite" ? [remove] : [{ sql: lock, params }, remove]
       }
     ).concat(

@@ -1,4 +1,4 @@
-/** A SQLite file, by the module that the runtime brings. */
+/** Opens a SQLite file with the runtime's built-in SQLite module. */
 import { Effect, type Scope } from "effect"
 import { randomUUID } from "node:crypto"
 import { existsSync, writeFileSync } from "node:fs"
@@ -17,14 +17,14 @@ export const FILE_MODE = 0o600
 const DIRECTORY_MODE = 0o700
 
 const setup: ReadonlyArray<string> = [
-  // the thread waits for locks itself
+  // The worker thread implements its own waiting for locks.
   "PRAGMA busy_timeout = 0",
   "PRAGMA journal_mode = WAL",
-  // on a Mac flushes go down to the disk itself only with this
+  // On macOS, a flush reaches the physical disk only with this setting.
   "PRAGMA fullfsync = ON",
-  // otherwise the state of a name that has ended stays in free pages
+  // Without this setting, the state of a deleted process would remain in free pages.
   "PRAGMA secure_delete = ON",
-  // the log grows while a backup reads, and shrinks to this many bytes afterwards
+  // The write-ahead log grows while a backup reads, and shrinks to this many bytes afterwards.
   "PRAGMA journal_size_limit = 67108864"
 ]
 
@@ -41,7 +41,7 @@ type ThreadResponse =
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly error: Failure }
 
-/** Opens the file, and creates it if it is missing. It is closed with the scope, after all that was requested. */
+/** Opens the file, and creates it if it is missing. The file closes with the scope, after all pending requests. */
 export const openSqlite = (path: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> => {
   const created = Effect.tryPromise({
     try: () => create(path),
@@ -50,25 +50,25 @@ export const openSqlite = (path: string): Effect.Effect<Database, SnapshotStoreE
   return Effect.andThen(created, openExisting(path, setup, RESPONSE_MS_MAX))
 }
 
-/** Opens a file as it is. Each request may take `limitMs`. */
+/** Opens an existing file, and runs the `setup` statements. Each request times out after `limitMs`. */
 export const openExisting = (
   path: string,
   setup: ReadonlyArray<string>,
   limitMs: number
 ): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
-    // absolute, since SQLite gives some names another meaning, like ":memory:"
+    // The path is made absolute, since SQLite gives some names a special meaning, such as ":memory:".
     const file = resolve(path)
-    const failing = (failure: Failure): SnapshotStoreError =>
+    const toStoreError = (failure: Failure): SnapshotStoreError =>
       failure.code === "NoModule"
         ? new SnapshotStoreError({ detail: `${NO_MODULE} (${failure.message})` })
         : storeError(file, failure)
     const thread = yield* Effect.acquireRelease(
-      // Node's permission model can forbid threads
-      Effect.try({ try: () => new SqliteThread(limitMs), catch: (error) => failing({ message: String(error) }) }),
+      // Node's permission model can forbid threads.
+      Effect.try({ try: () => new SqliteThread(limitMs), catch: (error) => toStoreError({ message: String(error) }) }),
       (thread) => Effect.ignore(Effect.andThen(thread.request({ close: true }), thread.end))
     )
-    const request = (one: ThreadRequest) => Effect.mapError(thread.request(one), failing)
+    const request = (threadRequest: ThreadRequest) => Effect.mapError(thread.request(threadRequest), toStoreError)
     yield* request({ open: { file, setup } })
     return {
       dialect: "sqlite",
@@ -85,39 +85,40 @@ export const openExisting = (
 const NEW_FILE = { flag: "wx", mode: FILE_MODE } as const
 
 /**
- * Creates a missing store as an empty file, so that it has our mode and not SQLite's. A store is never opened here: closing
- * any descriptor of a file drops all POSIX locks that this program holds on it, SQLite's included, and the next program to
- * close the store would delete its log. So the file is closed before it gets its name, under
- * which another thread may open it at once.
+ * Creates a missing store as an empty file, so that it gets `FILE_MODE` instead of SQLite's default mode.
+ *
+ * This function must never open an existing store. Closing any descriptor of a file drops all POSIX locks that this
+ * program holds on the file, including SQLite's, and the next program to close the store would delete its log. The new
+ * file is therefore closed before it gets its final name, under which another thread may open it immediately.
  */
 const create = async (file: string): Promise<void> => {
   if (existsSync(file)) return
   await mkdir(dirname(file), { recursive: true, mode: DIRECTORY_MODE })
-  const empty = join(dirname(file), `.sworm-${randomUUID()}`)
-  await writeFile(empty, "", NEW_FILE)
+  const tempFile = join(dirname(file), `.sworm-${randomUUID()}`)
+  await writeFile(tempFile, "", NEW_FILE)
   try {
-    // some file systems have no hard links
-    await link(empty, file).catch(() => writeFileSync(file, "", NEW_FILE))
+    // Some file systems have no hard links.
+    await link(tempFile, file).catch(() => writeFileSync(file, "", NEW_FILE))
   } catch (error) {
     if ((error as { readonly code?: string }).code !== "EEXIST") throw error
   } finally {
-    await rm(empty)
+    await rm(tempFile)
   }
 }
 
-/** The thread, and the requests that it has not responded to. It doesn't keep the program running. */
+/** The worker thread and its pending requests. An idle thread doesn't keep the program running. */
 class SqliteThread {
   readonly #worker = new Worker(program, { eval: true })
-  readonly #waiting = new Map<number, (response: Effect.Effect<unknown, Failure>) => void>()
+  readonly #pendingRequests = new Map<number, (response: Effect.Effect<unknown, Failure>) => void>()
   readonly #limitMs: number
   #lastId = 0
-  #ended: Failure | undefined
+  #exitFailure: Failure | undefined
 
   constructor(limitMs: number) {
     this.#limitMs = limitMs
     this.#worker.unref()
     this.#worker.on("message", (response: ThreadResponse) => {
-      this.#waiting.get(response.id)?.(
+      this.#pendingRequests.get(response.id)?.(
         "error" in response ? Effect.fail(response.error) : Effect.succeed(response.value)
       )
     })
@@ -125,32 +126,32 @@ class SqliteThread {
     this.#worker.on("exit", () => this.#end("it was ended"))
   }
 
-  #end(why: string): void {
-    this.#ended ??= { message: `the thread that writes it has ended, restart this program: ${why}` }
-    for (const respond of this.#waiting.values()) respond(Effect.fail(this.#ended))
+  #end(reason: string): void {
+    this.#exitFailure ??= { message: `the thread that writes it has ended, restart this program: ${reason}` }
+    for (const respond of this.#pendingRequests.values()) respond(Effect.fail(this.#exitFailure))
   }
 
   /** A request that is interrupted is executed nevertheless. */
   request(request: ThreadRequest): Effect.Effect<unknown, Failure> {
     return Effect.callback<unknown, Failure>((resume) => {
-      if (this.#ended !== undefined) return resume(Effect.fail(this.#ended))
+      if (this.#exitFailure !== undefined) return resume(Effect.fail(this.#exitFailure))
       const id = ++this.#lastId
       this.#worker.postMessage({ id, ...request })
-      const forget = (): void => {
+      const cleanUp = (): void => {
         clearTimeout(timer)
-        this.#waiting.delete(id)
+        this.#pendingRequests.delete(id)
       }
       const respond = (response: Effect.Effect<unknown, Failure>): void => {
-        forget()
+        cleanUp()
         resume(response)
       }
-      // the timer keeps the program running, too
+      // The timer also keeps the program running while the request is pending.
       const timer = setTimeout(
         () => respond(Effect.fail({ message: `the disk has not responded for ${this.#limitMs / 1000} seconds` })),
         this.#limitMs
       )
-      this.#waiting.set(id, respond)
-      return Effect.sync(forget)
+      this.#pendingRequests.set(id, respond)
+      return Effect.sync(cleanUp)
     })
   }
 

@@ -20,44 +20,52 @@ import {
 
 const VERSION = 1
 
-/** Added to `neededVersion` while `sworm copy` fills the tables, so that nodes of every release refuse them. */
+/** This offset is added to `neededVersion` while `sworm copy` fills the tables, so that every release rejects them. */
 export const INCOMPLETE = 1_000_000
 
-/** A row of `about` in PostgreSQL, which stores of 0.1.3 and earlier lack: `Setup` puts the backend into the stores' schema. */
+/**
+ * The key of a row of `about` in PostgreSQL. The row tells `Setup` to put the backend's tables into the stores' schema.
+ * Stores created by 0.1.3 or earlier lack it.
+ */
 export const ONE_SCHEMA = "oneSchema"
 
 export interface Tables {
-  /** The quoted name of their schema in PostgreSQL; `undefined` for that of the `search_path`. */
+  /** The quoted name of the tables' schema in PostgreSQL, or `undefined` for the schema of the `search_path`. */
   readonly schema: string | undefined
-  /** `version` and `neededVersion` of the tables, and the store's `id`. */
+  /** The table of metadata: the `version` and `neededVersion` of the tables, and the store's `id`. */
   readonly about: string
   readonly names: string
-  /** The aliases and groups by which names are found. */
+  /** The table that maps aliases and groups to names. */
   readonly keys: string
   readonly snapshots: string
 }
 
-/** `schema` and `prefix` contain nothing that needs an escape. */
+/** Returns the names of the tables. `schema` and `prefix` must contain nothing that needs escaping. */
 export const tablesOf = (prefix: string, schema?: string): Tables => {
-  const start = schema === undefined ? prefix : `"${schema}".${prefix}`
+  const qualifiedPrefix = schema === undefined ? prefix : `"${schema}".${prefix}`
   return {
     schema: schema === undefined ? undefined : `"${schema}"`,
-    about: `${start}about`,
-    names: `${start}names`,
-    keys: `${start}keys`,
-    snapshots: `${start}snapshots`
+    about: `${qualifiedPrefix}about`,
+    names: `${qualifiedPrefix}names`,
+    keys: `${qualifiedPrefix}keys`,
+    snapshots: `${qualifiedPrefix}snapshots`
   }
 }
 
-/** An index is in the schema of its table, and its name has none. */
+/**
+ * Returns the `name ON table` part of `CREATE INDEX`. An index is in its table's schema, so its name is unqualified.
+ */
 const indexOf = (table: string, name: string): string => `${table.split(".").at(-1)}_${name} ON ${table}`
 
-const creation = ({ about, keys, names, schema, snapshots }: Tables, dialect: Dialect): ReadonlyArray<string> => {
+const createStatements = (
+  { about, keys, names, schema, snapshots }: Tables,
+  dialect: Dialect
+): ReadonlyArray<string> => {
   const bytes = BYTES[dialect]
-  // SQLite otherwise has two copies of tables that are little more than their key
-  const small = dialect === "sqlite" ? " WITHOUT ROWID" : ""
+  // Without this option, SQLite would store a table that is little more than its key twice: as rows and as an index.
+  const withoutRowId = dialect === "sqlite" ? " WITHOUT ROWID" : ""
   return [
-    // IF NOT EXISTS would need the right to create schemas even if it exists
+    // `IF NOT EXISTS` would need the right to create schemas even if the schema exists.
     ...schema === undefined
       ? []
       : [`DO $$ BEGIN IF to_regnamespace('${schema}') IS NULL THEN CREATE SCHEMA ${schema}; END IF; END $$`],
@@ -69,68 +77,72 @@ const creation = ({ about, keys, names, schema, snapshots }: Tables, dialect: Di
     `CREATE INDEX ${indexOf(names, "due")} (sworm, due, name) WHERE due IS NOT NULL AND ended IS NULL`,
     `CREATE INDEX ${indexOf(names, "ended")} (ended) WHERE ended IS NOT NULL`,
     `CREATE TABLE ${keys} (sworm ${bytes} NOT NULL, key ${bytes} NOT NULL, name ${bytes} NOT NULL,
-      PRIMARY KEY (sworm, key, name))${small}`,
+      PRIMARY KEY (sworm, key, name))${withoutRowId}`,
     `CREATE INDEX ${indexOf(keys, "name")} (sworm, name)`,
     `CREATE TABLE ${snapshots} (sworm ${bytes} NOT NULL, name ${bytes} NOT NULL, data ${bytes},
       epoch BIGINT, copy ${bytes}, PRIMARY KEY (sworm, name))`
   ]
 }
 
-const plain = (sql: string): Statement => ({ sql, params: [] })
+const withoutParams = (sql: string): Statement => ({ sql, params: [] })
 
 /** Creates the tables if they are missing, and returns the store's id. Several nodes may do this at the same time. */
 export const prepareTables = (database: Database, tables: Tables): Effect.Effect<string, SnapshotStoreError> =>
   Effect.gen(function* () {
     const { about } = tables
     const { dialect } = database
-    const select = plain(`SELECT key, value FROM ${about}`)
+    const select = withoutParams(`SELECT key, value FROM ${about}`)
     const insert = (key: string, value: string): Statement => ({
       sql: `INSERT INTO ${about} (key, value) VALUES (?, ?)`,
       params: [key, value]
     })
-    const lock = dialect === "pg" ? [plain("SELECT pg_advisory_xact_lock(hashtext('sworm tables'))")] : []
+    const lock = dialect === "pg" ? [withoutParams("SELECT pg_advisory_xact_lock(hashtext('sworm tables'))")] : []
     const read = Effect.map(database.read(select), settingsOf)
-    // a user without the right to create tables can use those that exist
-    const found = yield* Effect.result(read)
-    if (found._tag === "Success" && dialect === "pg") yield* refuseHiddenRows(database, tables)
-    if (found._tag === "Success" && found.success.has("id")) {
-      const lack = yield* missingRights(database, tables)
-      if (lack !== undefined) yield* warn(lackWarning(lack))
-      return yield* checked(found.success)
+    // The tables are read first, so that a user without the right to create tables can use existing ones.
+    const firstRead = yield* Effect.result(read)
+    if (firstRead._tag === "Success" && dialect === "pg") yield* failIfRowsAreHidden(database, tables)
+    if (firstRead._tag === "Success" && firstRead.success.has("id")) {
+      const missingGrants = yield* missingRights(database, tables)
+      if (missingGrants !== undefined) yield* warn(lackWarning(missingGrants))
+      return yield* checkVersionAndGetId(firstRead.success)
     }
-    if (found._tag === "Failure" && isDenied(found.failure)) {
-      return yield* explained(found.failure, (yield* missingRights(database, tables)) ?? NEEDS_USAGE)
+    if (firstRead._tag === "Failure" && isDenied(firstRead.failure)) {
+      return yield* withExplanation(firstRead.failure, (yield* missingRights(database, tables)) ?? NEEDS_USAGE)
     }
     if (yield* MustExist) {
-      if (found._tag === "Failure" && !isTableMissing(found.failure)) return yield* found.failure
+      if (firstRead._tag === "Failure" && !isTableMissing(firstRead.failure)) return yield* firstRead.failure
       return yield* new SnapshotStoreError({
         detail: `there is no table ${about}, and so nothing to read: check the database and the schema`
       })
     }
-    const created = database.write([
+    const createTables = database.write([
       ...lock,
-      ...creation(tables, dialect).map(plain),
+      ...createStatements(tables, dialect).map(withoutParams),
       insert("version", String(VERSION)),
       insert("neededVersion", String(VERSION)),
       ...dialect === "pg" ? [insert(ONE_SCHEMA, "true")] : [],
       insert("id", crypto.randomUUID())
     ])
-    // fails if another node was first
-    const failed = yield* Effect.result(created)
-    const now = yield* Effect.result(read)
-    if (now._tag === "Success" && now.success.has("id")) return yield* checked(now.success)
-    if (now._tag === "Failure" && !isTableMissing(now.failure)) return yield* now.failure
-    if (failed._tag === "Success") return yield* new SnapshotStoreError({ detail: `${about} is empty` })
-    return yield* isDenied(failed.failure) ? explained(failed.failure, NEEDS_CREATE) : failed.failure
+    // The creation fails if another node has created the tables first, so the next read decides the outcome.
+    const creationResult = yield* Effect.result(createTables)
+    const secondRead = yield* Effect.result(read)
+    if (secondRead._tag === "Success" && secondRead.success.has("id")) {
+      return yield* checkVersionAndGetId(secondRead.success)
+    }
+    if (secondRead._tag === "Failure" && !isTableMissing(secondRead.failure)) return yield* secondRead.failure
+    if (creationResult._tag === "Success") return yield* new SnapshotStoreError({ detail: `${about} is empty` })
+    return yield* isDenied(creationResult.failure)
+      ? withExplanation(creationResult.failure, NEEDS_CREATE)
+      : creationResult.failure
   })
 
-/** Set by readers of a store, who must not take a new and empty one for it. */
+/** Tools that only read a store set this reference, so that a missing store is an error instead of being created. */
 export const MustExist: Context.Reference<boolean> = Context.Reference<boolean>("sworm/sql/MustExist", {
   defaultValue: () => false
 })
 
-const explained = ({ detail }: SnapshotStoreError, why: string): SnapshotStoreError =>
-  new SnapshotStoreError({ detail: `${detail}: ${why}` })
+const withExplanation = ({ detail }: SnapshotStoreError, explanation: string): SnapshotStoreError =>
+  new SnapshotStoreError({ detail: `${detail}: ${explanation}` })
 
 const missingRights = Effect.fnUntraced(function* (
   database: Database,
@@ -146,12 +158,12 @@ const missingRights = Effect.fnUntraced(function* (
   return yield* Effect.orElseSucceed(Effect.map(missing, lackIn), () => undefined)
 })
 
-const refuseHiddenRows = Effect.fnUntraced(function* (
+const failIfRowsAreHidden = Effect.fnUntraced(function* (
   database: Database,
   { about, keys, names, snapshots }: Tables
 ): Effect.fn.Return<void, SnapshotStoreError> {
   const read = database.read({ sql: MISSING_POLICIES_SQL, params: [JSON.stringify([about, names, keys, snapshots])] })
-  // the catalog may be closed to this role
+  // This role may not be allowed to read the catalog. The check is then skipped.
   const missing = yield* Effect.orElseSucceed(read, () => [])
   if (missing.length === 0) return
   const policies = missing.map(({ policy }) => policy).join(" ")
@@ -162,7 +174,7 @@ const refuseHiddenRows = Effect.fnUntraced(function* (
 
 const settingsOf = (rows: SqlRows): ReadonlyMap<unknown, unknown> => new Map(rows.map(({ key, value }) => [key, value]))
 
-const checked = (about: ReadonlyMap<unknown, unknown>): Effect.Effect<string, SnapshotStoreError> => {
+const checkVersionAndGetId = (about: ReadonlyMap<unknown, unknown>): Effect.Effect<string, SnapshotStoreError> => {
   const needed = Number(about.get("neededVersion"))
   if (needed <= VERSION) return Effect.succeed(String(about.get("id")))
   if (needed > INCOMPLETE) {

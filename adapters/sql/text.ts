@@ -1,16 +1,16 @@
-/** Names as bytes, in UTF-8. */
+/** Converts names to and from UTF-8 bytes. */
 import type { Dialect, SqlRows } from "./database.ts"
 import { allocate } from "../../src/protocol/wire/slabs.ts"
 
-// a name may begin with the character that a decoder drops by default
+// A name may begin with a byte order mark, which a decoder drops by default.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
 const encoder = new TextEncoder()
 
-/** Up to this length, a loop is faster than the encoder, which allocates a buffer for each text. */
+/** Up to this length, a loop is faster than the encoder, which allocates a buffer for each string. */
 const SHORT_BYTES = 64
 
-/** Text that is not well-formed Unicode gets bytes of its own, too: lone surrogates are encoded like other characters. */
+/** Encodes a string as UTF-8. Lone surrogates are encoded like other characters, so different strings never collide. */
 export const toBytes = (text: string): Uint8Array =>
   shortAscii(text) ?? (text.isWellFormed() ? encoder.encode(text) : Uint8Array.from(
     Array.from(text, (char) => {
@@ -34,10 +34,10 @@ const shortAscii = (text: string): Uint8Array | undefined => {
 
 export const toText = (bytes: unknown): string => decoder.decode(bytes as Uint8Array)
 
-/** A key for maps: different for different pairs of names. */
+/** Returns a map key that is unique for each pair of sworm and name. */
 export const placeOf = (sworm: Uint8Array, name: Uint8Array): string => `${hexOf(sworm)}/${hexOf(name)}`
 
-/** The same key for the columns `sworm` and `name`, in SQL. Drivers return one text faster than two arrays of bytes. */
+/** Computes the key of `placeOf` in SQL. Drivers return one string faster than two byte arrays. */
 export const PLACE: Readonly<Record<Dialect, string>> = {
   sqlite: "lower(hex(sworm) || '/' || hex(name)) AS place",
   pg: "encode(sworm, 'hex') || '/' || encode(name, 'hex') AS place"
@@ -47,7 +47,7 @@ const HEX: ReadonlyArray<string> = Array.from({ length: 256 }, (_, byte) => byte
 
 const hexOf = (bytes: Uint8Array): string => bytes.reduce((hex, byte) => hex + HEX[byte]!, "")
 
-/** Orders bytes as databases do. All transactions lock rows in this order, so that none wait for each other. */
+/** Orders bytes as databases do. All transactions lock rows in this order, which prevents deadlocks. */
 export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
   if (a === b) return 0
   const common = Math.min(a.length, b.length)
@@ -55,7 +55,7 @@ export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
   return a.length - b.length
 }
 
-/** The first bytes after all that begin with `prefix`; `undefined` if there are none. */
+/** Returns the smallest value above all values that begin with `prefix`, or `undefined` if there is no such value. */
 export const afterPrefix = (prefix: Uint8Array): Uint8Array | undefined => {
   const end = prefix.findLastIndex((byte) => byte < 0xff)
   if (end < 0) return undefined
@@ -76,7 +76,7 @@ interface BytePlace {
 export const sortedByPlace = <A extends BytePlace>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
   rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
 
-/** Tells for each row whether a statement has returned its `PLACE`. */
+/** Returns for each row whether it was written, that is, whether the statement has returned its `PLACE`. */
 export const areWritten = (rows: ReadonlyArray<BytePlace>, written: SqlRows): ReadonlyArray<boolean> => {
   if (written.length === rows.length) return rows.map(() => true)
   const places = new Set(written.map(({ place }) => place))

@@ -1,8 +1,9 @@
 /**
  * Copies a store from a SQLite file to PostgreSQL, in two passes over each table in the order of its primary key.
  *
- * The first pass skips the batches that the target has from an earlier run, deletes what follows them there, and appends the
- * rest. The second reads both tables again and compares every value. Only then can nodes use the target.
+ * The first pass skips the batches that an earlier run has already copied, deletes the target's rows after them, and
+ * appends the rest. The second pass reads both tables again and compares every value. Only then can nodes use the
+ * target.
  */
 import { Effect, type Scope } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
@@ -26,7 +27,7 @@ export interface CopyOptions {
   readonly database: Database
   /** Prefix of the tables in the database. */
   readonly prefix: string
-  /** Their schema. Default: that of the `search_path`. */
+  /** The schema of the tables in the database. Default: that of the `search_path`. */
   readonly schema?: string | undefined
   /** Runs after each batch. */
   readonly onProgress: (progress: CopyProgress) => Effect.Effect<void>
@@ -35,9 +36,9 @@ export interface CopyOptions {
 export interface CopyResult {
   readonly names: number
   readonly endedNames: number
-  /** States, and parts of their keyed answers. */
+  /** The number of stored states, and of the parts of their stored responses to idempotent calls. */
   readonly snapshots: number
-  /** Whether the database had it all before. */
+  /** Whether the database already had the complete copy before this run. */
   readonly wasComplete: boolean
 }
 
@@ -53,17 +54,17 @@ type UseBatch = (
   after: CopiedRow | undefined
 ) => Effect.Effect<void, SnapshotStoreError>
 
-const refuse = (detail: string): Effect.Effect<never, SnapshotStoreError> =>
+const failWith = (detail: string): Effect.Effect<never, SnapshotStoreError> =>
   Effect.fail(new SnapshotStoreError({ detail }))
 
 export const copyStore = (options: CopyOptions): Effect.Effect<CopyResult, SnapshotStoreError> =>
   Effect.scoped(Effect.gen(function* (): Effect.fn.Return<CopyResult, SnapshotStoreError, Scope.Scope> {
     const { database, file, fromPrefix, prefix, schema } = options
-    if (![fromPrefix, prefix].every((one) => /^[a-z_][a-z0-9_]{0,29}$/.test(one))) {
-      return yield* refuse("a prefix can't begin the names of tables: use up to 30 of a-z, 0-9 and _")
+    if (![fromPrefix, prefix].every((candidate) => /^[a-z_][a-z0-9_]{0,29}$/.test(candidate))) {
+      return yield* failWith("a prefix can't begin the names of tables: use up to 30 of a-z, 0-9 and _")
     }
     if (schema !== undefined && !/^[a-z_][a-z0-9_]{0,62}$/.test(schema)) {
-      return yield* refuse("the schema can't be used: use up to 63 of a-z, 0-9 and _")
+      return yield* failWith("the schema can't be used: use up to 63 of a-z, 0-9 and _")
     }
     const source = yield* openSource(file, fromPrefix)
     const target = yield* CopyTarget.open(database, tablesOf(prefix, schema), source.about)
@@ -73,15 +74,15 @@ export const copyStore = (options: CopyOptions): Effect.Effect<CopyResult, Snaps
     )
     if (!target.isComplete) {
       yield* target.begin(source.about)
-      for (const pair of pairs) yield* eachBatch(options, source, pair, "copying", writing(target, pair))
+      for (const pair of pairs) yield* eachBatch(options, source, pair, "copying", batchWriter(target, pair))
     }
-    for (const pair of pairs) yield* eachBatch(options, source, pair, "verifying", comparing(target, pair))
+    for (const pair of pairs) yield* eachBatch(options, source, pair, "verifying", batchVerifier(target, pair))
     const [names, , snapshots] = pairs
     const endedNames = yield* names!.from.count("ended IS NOT NULL")
     const result = {
       names: names!.total - endedNames,
       endedNames,
-      // the mark of the cluster that uses the store has no sworm
+      // The condition excludes rows without a sworm, such as the marker of the cluster that uses the store.
       snapshots: yield* snapshots!.from.count("data IS NOT NULL AND length(sworm) > 0"),
       wasComplete: target.isComplete
     }
@@ -91,7 +92,7 @@ export const copyStore = (options: CopyOptions): Effect.Effect<CopyResult, Snaps
     return result
   }))
 
-/** Runs `use` for each batch of the source, and for the empty one at its end. */
+/** Runs `use` for each batch of the source, including the final empty batch. */
 const eachBatch = Effect.fnUntraced(function* (
   { file, onProgress }: CopyOptions,
   source: CopySource,
@@ -110,10 +111,10 @@ const eachBatch = Effect.fnUntraced(function* (
     after = batch.at(-1)
   } while (after !== undefined)
   if (rows === total) return
-  return yield* refuse(`${from.name} has ${total} rows, and its index ${rows}: ${file} is damaged, copy a backup`)
+  return yield* failWith(`${from.name} has ${total} rows, and its index ${rows}: ${file} is damaged, copy a backup`)
 })
 
-const writing = (target: CopyTarget, { to }: TablePair): UseBatch => {
+const batchWriter = (target: CopyTarget, { to }: TablePair): UseBatch => {
   let isAppending = false
   return Effect.fnUntraced(function* (rows, after) {
     if (!isAppending) {
@@ -125,10 +126,10 @@ const writing = (target: CopyTarget, { to }: TablePair): UseBatch => {
   })
 }
 
-const comparing = ({ isComplete }: CopyTarget, { to }: TablePair): UseBatch => (rows, after) =>
+const batchVerifier = ({ isComplete }: CopyTarget, { to }: TablePair): UseBatch => (rows, after) =>
   Effect.flatMap(to.batch(after), (copied) => {
     if (areSame(rows, copied)) return Effect.void
-    return refuse(
+    return failWith(
       isComplete
         ? `the database has this store already, but ${to.name} differs: nodes have used one of the two since. Nothing ` +
           `was changed. Keep the database as it is, or ${OTHER_DATA}`

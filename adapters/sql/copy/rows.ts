@@ -5,21 +5,24 @@ import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 import { BYTES, type Database, type Statement } from "../database.ts"
 import type { Tables } from "../tables.ts"
 
-/** Limits of a batch. A row that is larger is a batch of its own. */
+/** These limits bound a batch. A single row that exceeds the byte limit forms a batch of its own. */
 const ROWS_MAX = 2000
 const BYTES_MAX = 4 * 1024 * 1024
 
 export type ColumnKind = "bytes" | "integer" | "json"
 
 export interface TableLayout {
-  /** Its name without the prefix. */
+  /** The name of the table without the prefix. */
   readonly name: "names" | "keys" | "snapshots"
   /** The columns of the primary key come first, and are bytes. */
   readonly columns: Readonly<Record<string, ColumnKind>>
   readonly keyLength: number
 }
 
-/** All tables besides `about`. Keyed answers are rows of `snapshots`, and ended names rows of `names`. */
+/**
+ * The layouts of all tables except `about`. Responses to idempotent calls are rows of `snapshots`, and the tombstones
+ * of deleted processes are rows of `names`.
+ */
 export const layouts: ReadonlyArray<TableLayout> = [
   {
     name: "names",
@@ -43,7 +46,7 @@ export const layouts: ReadonlyArray<TableLayout> = [
   }
 ]
 
-/** The values of a row as ASCII, which every encoding of a database holds: bytes in base64, and JSON with escapes. */
+/** The values of a row as ASCII, which every database encoding can store. Bytes are base64, and JSON is escaped. */
 export type CopiedRow = ReadonlyArray<string | null>
 
 const cellOf = (value: unknown, kind: ColumnKind): string | null => {
@@ -67,7 +70,10 @@ export class StoreTable {
     this.name = tables[layout.name]
   }
 
-  /** The rows behind `after`, or all, as the end of a query. An upper bound would make PostgreSQL read the whole sworm. */
+  /**
+   * Returns the `FROM` clause for the rows that follow `after`, or for all rows. The clause has no upper bound, because
+   * that would make PostgreSQL read the whole sworm.
+   */
   behind(after: CopiedRow | undefined): Statement {
     const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
     const values = key.map(() => `CAST(? AS ${BYTES[this.#database.dialect]})`)
@@ -78,22 +84,22 @@ export class StoreTable {
     }
   }
 
-  /** Reads the batch behind `after`; it is empty at the end. Equal tables have equal batches. */
+  /** Reads the batch that follows `after`, which is empty at the end of the table. Equal tables yield equal batches. */
   batch(after: CopiedRow | undefined): Effect.Effect<ReadonlyArray<CopiedRow>, SnapshotStoreError> {
     const { params, sql } = this.behind(after)
     const columns = Object.entries(this.layout.columns)
-    const select = (what: string, limit: number) =>
-      this.#database.read({ sql: `SELECT ${what} ${sql} LIMIT CAST(? AS BIGINT)`, params: [...params, limit] })
+    const select = (expressions: string, limit: number) =>
+      this.#database.read({ sql: `SELECT ${expressions} ${sql} LIMIT CAST(? AS BIGINT)`, params: [...params, limit] })
     return Effect.gen({ self: this }, function* () {
       const limit = "data" in this.layout.columns
-        ? fitting((yield* select("length(data) AS bytes", ROWS_MAX)).map(({ bytes }) => Number(bytes)))
+        ? countFittingRows((yield* select("length(data) AS bytes", ROWS_MAX)).map(({ bytes }) => Number(bytes)))
         : ROWS_MAX
       const rows = yield* select(columns.map(([column]) => column).join(", "), limit)
       return rows.map((row) => columns.map(([column, kind]) => cellOf(row[column], kind)))
     })
   }
 
-  /** Returns the primary key of the row that is `distance` rows behind `after`, if there is one. */
+  /** Returns the primary key of the row that comes `distance` rows after `after`, if that row exists. */
   keyBehind(after: CopiedRow | undefined, distance: number): Effect.Effect<CopiedRow | undefined, SnapshotStoreError> {
     const { params, sql } = this.behind(after)
     const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
@@ -107,11 +113,11 @@ export class StoreTable {
   }
 }
 
-/** The number of rows of these sizes that make a batch. */
-const fitting = (sizes: ReadonlyArray<number>): number => {
+/** Returns how many rows of these sizes fit into one batch. */
+const countFittingRows = (sizes: ReadonlyArray<number>): number => {
   let sum = 0
-  const over = sizes.findIndex((size) => (sum += size) > BYTES_MAX)
-  return over < 0 ? sizes.length : Math.max(1, over)
+  const firstExcessIndex = sizes.findIndex((size) => (sum += size) > BYTES_MAX)
+  return firstExcessIndex < 0 ? sizes.length : Math.max(1, firstExcessIndex)
 }
 
 /** Reads the table `about`. */

@@ -18,58 +18,70 @@ export interface CopySource {
   readonly unchanged: Effect.Effect<void, SnapshotStoreError>
 }
 
-const refuse = (detail: string): Effect.Effect<never, SnapshotStoreError> =>
+const failWith = (detail: string): Effect.Effect<never, SnapshotStoreError> =>
   Effect.fail(new SnapshotStoreError({ detail }))
 
 export const openSource = Effect.fnUntraced(function* (
   file: string,
   prefix: string
 ): Effect.fn.Return<CopySource, SnapshotStoreError, Scope.Scope> {
-  if (!existsSync(file)) return yield* refuse(`there is no ${file}`)
+  if (!existsSync(file)) return yield* failWith(`there is no ${file}`)
   if (yield* isInUse(file)) {
-    return yield* refuse(
+    return yield* failWith(
       `another program has ${file} open, and what it writes later would be lost: stop all nodes, and copy again`
     )
   }
   const database = yield* openExisting(file, ["PRAGMA query_only = ON"], STEP_MS_MAX)
-  // changes with each commit of another connection
+  // SQLite changes `data_version` whenever another connection commits.
   const version = Effect.map(database.read({ sql: "PRAGMA data_version", params: [] }), ([row]) => row!["data_version"])
-  const first = yield* version
+  const initialVersion = yield* version
   yield* checkTables(database, file, prefix)
   const tables = tablesOf(prefix)
   const about = yield* aboutOf(database, tables)
-  if (!about.has("id")) return yield* refuse(`the store in ${file} has no id: it is damaged, put a backup in its place`)
-  const changed = `${file} has changed while it was copied: stop all nodes that use it, and copy again`
+  if (!about.has("id")) {
+    return yield* failWith(`the store in ${file} has no id: it is damaged, put a backup in its place`)
+  }
+  const changedMessage = `${file} has changed while it was copied: stop all nodes that use it, and copy again`
   return {
     about,
     tables: layouts.map((layout) => new StoreTable(database, tables, layout)),
-    unchanged: Effect.flatMap(version, (now) => now === first ? Effect.void : refuse(changed))
+    unchanged: Effect.flatMap(
+      version,
+      (currentVersion) => currentVersion === initialVersion ? Effect.void : failWith(changedMessage)
+    )
   }
 })
 
-/** Finds idle nodes, too: with a write-ahead log, each connection holds a shared lock for as long as it is open. */
+/**
+ * Whether another program has the file open. This also detects idle nodes: with a write-ahead log, each open connection
+ * holds a shared lock.
+ */
 const isInUse = (file: string): Effect.Effect<boolean> =>
   Effect.match(
     Effect.scoped(openExisting(file, ["PRAGMA locking_mode = EXCLUSIVE", "PRAGMA schema_version"], STEP_MS_MAX)),
     { onFailure: ({ detail }) => detail.includes("database is locked"), onSuccess: () => false }
   )
 
-/** Refuses a store with other tables or columns than this release knows, since they would be left behind. */
+/** Rejects a store whose tables or columns differ from this release's, since unknown data would not be copied. */
 const checkTables = Effect.fnUntraced(function* (database: Database, file: string, prefix: string) {
   const rows = yield* database.read({
     sql: `SELECT t.name || '.' || c.name AS name FROM sqlite_master t, pragma_table_info(t.name) c
       WHERE t.type = 'table' AND t.name GLOB ?`,
     params: [`${prefix}*`]
   })
-  const found = new Set(rows.map(({ name }) => String(name)))
-  if (!found.has(`${prefix}about.key`)) return yield* refuse(`${file} has no store whose tables begin with "${prefix}"`)
-  const known = [{ name: "about", columns: { key: "", value: "" } }, ...layouts]
+  const foundColumns = new Set(rows.map(({ name }) => String(name)))
+  if (!foundColumns.has(`${prefix}about.key`)) {
+    return yield* failWith(`${file} has no store whose tables begin with "${prefix}"`)
+  }
+  const knownColumns = [{ name: "about", columns: { key: "", value: "" } }, ...layouts]
     .flatMap(({ columns, name }) => Object.keys(columns).map((column) => `${prefix}${name}.${column}`))
-  const missing = known.find((name) => !found.delete(name))
-  if (missing !== undefined) return yield* refuse(`${file} lacks ${missing}: it is damaged, put a backup in its place`)
-  const [unknown] = found
+  const missingColumn = knownColumns.find((name) => !foundColumns.delete(name))
+  if (missingColumn !== undefined) {
+    return yield* failWith(`${file} lacks ${missingColumn}: it is damaged, put a backup in its place`)
+  }
+  const [unknown] = foundColumns
   if (unknown === undefined) return
-  return yield* refuse(
+  return yield* failWith(
     `${file} has ${unknown}, which this release of Sworm doesn't know: copy it with the release that has written it, or ` +
       `give tables of your own a name that doesn't begin with "${prefix}"`
   )

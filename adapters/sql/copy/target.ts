@@ -1,9 +1,9 @@
 /**
  * The target of a copy: the tables of a store in PostgreSQL.
  *
- * While a copy is incomplete, `about` has the source's `id`, a row `copy` with a token of the run, and a `neededVersion` that
- * no release has, so that every node refuses the tables. Each write is one statement that checks the token: a run that
- * another has replaced writes nothing more.
+ * While a copy is incomplete, `about` has the source's `id`, a row `copy` with a token that identifies the run, and a
+ * `neededVersion` that no release supports, so that every node rejects the tables. Each write is one statement that
+ * checks the token, so a run writes nothing more once a later run has replaced it.
  */
 import { Effect } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
@@ -13,13 +13,13 @@ import { aboutOf, type ColumnKind, type CopiedRow, layouts, StoreTable } from ".
 
 /** The value of the row `copy` once the copy is complete. */
 const COMPLETE = "complete"
-const DELETED_AT_ONCE = 5000
+const DELETE_CHUNK_ROWS = 5000
 
 /** Rows of `about` that describe the tables of one database, and are not copied. */
-const OWN_ROWS: ReadonlyArray<string> = ["version", "neededVersion", "copy"]
+const UNCOPIED_ABOUT_KEYS: ReadonlyArray<string> = ["version", "neededVersion", "copy"]
 
-/** Selects the mark of the cluster that uses the store. The last node to shut down removes it. */
-const IS_MARK = "sworm = '' AND name = 'used by cluster'"
+/** Selects the marker row of the cluster that uses the store. The last node to shut down removes that row. */
+const CLUSTER_MARK_CONDITION = "sworm = '' AND name = 'used by cluster'"
 
 export const OTHER_DATA = "copy into another database, or give the tables another prefix"
 
@@ -30,25 +30,30 @@ const valueOf = (kind: ColumnKind, at: number): string =>
 
 export class CopyTarget {
   readonly #database: Database
-  readonly #about: string
+  readonly #aboutTable: string
   readonly #neededVersion: number
-  /** The row of `about` that a write expects: that of the last run at first, then this run's. */
-  #guard: AboutRow
+  /**
+   * The row of `about` that each write requires. It is the previous run's row until `begin` writes this run's token.
+   */
+  #guardRow: AboutRow
   readonly tables: ReadonlyArray<StoreTable>
-  /** Whether it is a complete store with the source's id, which nodes may have used: it must not be written. */
+  /** Whether the target is already a complete copy of the source. Nodes may have used it, so it must not be written. */
   readonly isComplete: boolean
 
   private constructor(database: Database, tables: Tables, about: ReadonlyMap<string, string>, id: string) {
     const run = about.get("copy") ?? COMPLETE
     this.#database = database
-    this.#about = tables.about
+    this.#aboutTable = tables.about
     this.#neededVersion = Number(about.get("neededVersion")) % INCOMPLETE
-    this.#guard = run === COMPLETE ? ["id", about.get("id")!] : ["copy", run]
+    this.#guardRow = run === COMPLETE ? ["id", about.get("id")!] : ["copy", run]
     this.tables = layouts.map((layout) => new StoreTable(database, tables, layout))
     this.isComplete = run === COMPLETE && about.get("id") === id
   }
 
-  /** Creates the tables if they are missing. Fails if they have names, states or nodes of another store than that of this `about`. */
+  /**
+   * Creates the tables if they are missing. Fails if they hold names or states of a store other than `source`, or if
+   * nodes use them.
+   */
   static open(
     database: Database,
     tables: Tables,
@@ -67,18 +72,18 @@ export class CopyTarget {
       }
       const target = new CopyTarget(database, tables, about, source.get("id")!)
       if (about.get("id") === source.get("id")) return target
-      const has = (table: string, condition: string) =>
+      const hasRows = (table: string, condition: string) =>
         Effect.map(
           database.read({ sql: `SELECT 1 AS one FROM ${table} WHERE ${condition} LIMIT 1`, params: [] }),
           (rows) => rows.length > 0
         )
       for (const { name } of target.tables) {
-        // rows without a sworm belong to a state, or are bookkeeping that every start of a node writes
-        if (!(yield* has(name, "length(sworm) > 0"))) continue
+        // Rows without a sworm are ignored: they belong to a state, or are bookkeeping that every starting node writes.
+        if (!(yield* hasRows(name, "length(sworm) > 0"))) continue
         const detail = `the database has the data of another store in ${name}, and nothing was changed: ${OTHER_DATA}`
         return yield* new SnapshotStoreError({ detail })
       }
-      if (yield* has(tables.snapshots, IS_MARK)) {
+      if (yield* hasRows(tables.snapshots, CLUSTER_MARK_CONDITION)) {
         const detail = "nodes use the database, or have not shut down cleanly, and nothing was changed: " +
           `stop them, or ${OTHER_DATA}`
         return yield* new SnapshotStoreError({ detail })
@@ -87,23 +92,23 @@ export class CopyTarget {
     })
   }
 
-  /** Closes the tables to nodes, and to earlier runs. */
+  /** Marks the tables as incomplete, which locks out nodes and earlier runs of the copy. */
   begin(source: ReadonlyMap<string, string>): Effect.Effect<void, SnapshotStoreError> {
     const run: AboutRow = ["copy", crypto.randomUUID()]
-    const copied = [...source].filter(([key]) => !OWN_ROWS.includes(key))
+    const copied = [...source].filter(([key]) => !UNCOPIED_ABOUT_KEYS.includes(key))
     return Effect.map(
       this.#setAbout([...copied, ["neededVersion", String(INCOMPLETE + this.#neededVersion)], run]),
-      () => void (this.#guard = run)
+      () => void (this.#guardRow = run)
     )
   }
 
-  /** Gathers statistics. They only make the first queries faster, so a failure doesn't count. */
+  /** Gathers planner statistics. They only make the first queries faster, so a failure is ignored. */
   get analyze(): Effect.Effect<void> {
     const sql = `ANALYZE ${this.tables.map(({ name }) => name).join(", ")}`
     return Effect.ignore(this.#database.read({ sql, params: [] }))
   }
 
-  /** Opens the tables to nodes. */
+  /** Marks the copy as complete, so that nodes can use the tables. */
   get finish(): Effect.Effect<void, SnapshotStoreError> {
     return this.#setAbout([["neededVersion", String(this.#neededVersion)], ["copy", COMPLETE]])
   }
@@ -117,24 +122,25 @@ export class CopyTarget {
     })
   }
 
-  /** Deletes what an earlier run has written behind a row. */
+  /** Deletes the rows that an earlier run has written after the row `after`. */
   deleteBehind(table: StoreTable, after: CopiedRow | undefined): Effect.Effect<void, SnapshotStoreError> {
     const { params, sql } = table.behind(after)
-    const deleteSome = this.#write({
+    const deleteChunk = this.#write({
       sql: `DELETE FROM ${table.name}
-        WHERE ctid = ANY(ARRAY(SELECT ctid ${sql} LIMIT ${DELETED_AT_ONCE})) AND EXISTS (TABLE own)`,
+        WHERE ctid = ANY(ARRAY(SELECT ctid ${sql} LIMIT ${DELETE_CHUNK_ROWS})) AND EXISTS (TABLE own)`,
       params
     })
-    // each part begins where the last one has ended: beside a long transaction, deleted rows stay in the index
+    // Each chunk begins where the previous one ended, because deleted rows stay in the index while a long transaction
+    // is open.
     return Effect.flatMap(
-      Effect.tap(table.keyBehind(after, DELETED_AT_ONCE), deleteSome),
+      Effect.tap(table.keyBehind(after, DELETE_CHUNK_ROWS), deleteChunk),
       (last) => last === undefined ? Effect.void : this.deleteBehind(table, last)
     )
   }
 
   #setAbout(rows: ReadonlyArray<AboutRow>): Effect.Effect<void, SnapshotStoreError> {
     return this.#write({
-      sql: `INSERT INTO ${this.#about} (key, value)
+      sql: `INSERT INTO ${this.#aboutTable} (key, value)
         SELECT r->>0, r->>1 FROM jsonb_array_elements(CAST(? AS JSONB)) r WHERE EXISTS (TABLE own)
         ON CONFLICT (key) DO UPDATE SET value = excluded.value`,
       params: [JSON.stringify(rows)]
@@ -145,9 +151,9 @@ export class CopyTarget {
   #write({ params, sql }: Statement): Effect.Effect<void, SnapshotStoreError> {
     const written = Effect.suspend(() =>
       this.#database.write([{
-        sql: `WITH own AS (SELECT 1 FROM ${this.#about} WHERE key = ? AND value = ? FOR UPDATE), done AS (${sql})
+        sql: `WITH own AS (SELECT 1 FROM ${this.#aboutTable} WHERE key = ? AND value = ? FOR UPDATE), done AS (${sql})
           SELECT count(*) AS own FROM own`,
-        params: [...this.#guard, ...params]
+        params: [...this.#guardRow, ...params]
       }])
     )
     return Effect.flatMap(written, ([rows]) => {
