@@ -2,9 +2,9 @@
 import { Effect } from "effect"
 import { warn } from "../../src/util/log.ts"
 import {
-  lackIn,
-  lackWarning,
+  describeMissingRights,
   missingRightsSql,
+  missingRightsWarning,
   type NeededRights,
   NEEDS_CREATE,
   NEEDS_USAGE,
@@ -79,12 +79,12 @@ export const prepare = (
     ).pipe(Effect.mapError(withMissingPrivilege(NEEDS_USAGE)))
     yield* checkSettings(serverInfo!)
     if (serverInfo!["there"] === true) {
-      const missingRights = lackIn(yield* run(missingRightsSql("$1"), [rightsParam(rights)]))
+      const missingRights = describeMissingRights(yield* run(missingRightsSql("$1"), [rightsParam(rights)]))
       const [state] = yield* Effect.mapError(
         run(`select version, needed from ${tables.state}`),
         withMissingPrivilege(missingRights)
       )
-      if (missingRights !== undefined) yield* warn(lackWarning(missingRights))
+      if (missingRights !== undefined) yield* warn(missingRightsWarning(missingRights))
       if (state !== undefined && !isSupportedVersion(numberIn(state, "needed"))) {
         return yield* failWith(
           "Invalid",

@@ -21,7 +21,7 @@ export class BatchSize {
    */
   #latencyMs = 0
 
-  took(rows: number, bytes: number, tookMs: number): void {
+  recordDuration(rows: number, bytes: number, tookMs: number): void {
     this.#latencyMs = rows === 1 || (bytes <= 2 * BYTES_MIN && this.maxBytes >= BYTES_MIN)
       ? tookMs
       : Math.min(this.#latencyMs, tookMs)
@@ -33,7 +33,7 @@ export class BatchSize {
     }
   }
 
-  timedOut(bytes: number): void {
+  recordTimeout(bytes: number): void {
     this.maxBytes = Math.max(1, Math.min(this.maxBytes, bytes / TIMEOUT_DIVISOR))
   }
 }

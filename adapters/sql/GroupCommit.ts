@@ -1,50 +1,55 @@
 /**
- * Group commit: writes that arrive while a transaction runs share the next one, and its flush of the disk. So the more
- * there is to write, the less each write costs. A transaction that is refused because of a row is split in halves, until
- * that row fails alone. If the row is locked, that happens beside the queue, so that it holds up no other. The rows of a
- * transaction that times out are repeated in smaller ones.
+ * Group commit: writes that arrive while a transaction runs share the next transaction and its disk flush, so each
+ * write costs less under load.
+ *
+ * If the database rejects a transaction because of one row, the batch is split in halves until that row fails alone. If
+ * the row is locked, the halves are retried in the background, so that the queue keeps moving. The rows of a
+ * transaction that times out are retried in smaller transactions.
  */
 import { Cause, Effect, type Scope, Semaphore } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BatchSize } from "./BatchSize.ts"
 import { type Database, SHARED_LOCK_MS, type SqlRows, type Statement } from "./database.ts"
-import { isAboutRows, isLocked, isTimedOut } from "./errors.ts"
+import { isLocked, isRowError, isTimedOut } from "./errors.ts"
 import * as Plain from "../../src/util/plain.ts"
 
-/** A kind of write, which its rows share. */
+/** Describes how to write rows of one kind, such as snapshots or name records. */
 export interface WriteKind<In, Out> {
   /** Identifies the record that a row changes. A transaction changes no record twice. */
   readonly placeOf: (row: In) => string
   readonly bytesOf: (row: In) => number
   readonly plan: (rows: ReadonlyArray<In>) => PlannedWrites<Out>
-  /** Whether a late or repeated write does no harm. */
+  /** Whether the write is conditional, so that a late or repeated attempt does no harm. */
   readonly isConditional?: boolean
-  /** Writes rows without a transaction, if it can. After a failure they are written again by one. */
+  /** Writes rows without a transaction, or returns `undefined` if it can't. After a failure, a transaction is used. */
   readonly shortcut?: ((rows: ReadonlyArray<In>) => Effect.Effect<ReadonlyArray<Out>, unknown> | undefined) | undefined
-  /** Whether it matters only as long as a program uses the database. */
-  readonly isForPrograms?: boolean
+  /** Whether the write matters only to running programs, so that it needn't survive a power failure. */
+  readonly isVolatile?: boolean
 }
 
 export interface PlannedWrites<Out> {
   readonly statements: ReadonlyArray<Statement>
-  /** The result for each row, from what the statements have returned. */
+  /** Computes the result for each row from the rows that the statements have returned. */
   readonly results: (returned: ReadonlyArray<SqlRows>) => ReadonlyArray<Out>
 }
 
-/** Limit of one transaction, so that others don't wait for long. */
+/** The maximum number of rows in one transaction, so that later writes don't wait for long. */
 const ROWS_MAX = 1_000
-/** Limit of all that waits. */
+/** The maximum total size of the queued writes. */
 const WAITING_BYTES_MAX = 256 * 1024 * 1024
-/** Limit of a row in PostgreSQL, which ends a session for a message of 1 GB: that would fail the other rows, too. */
+/** The maximum size of a row in PostgreSQL. A message of 1 GB ends the session, which would fail the whole batch. */
 const POSTGRES_ROW_BYTES_MAX = 256 * 1024 * 1024
-/** Transactions at a time in PostgreSQL, so that a write need not wait for the round trip of another. */
+/** The number of concurrent transactions in PostgreSQL, so that a write needn't wait for another write's round trip. */
 const POSTGRES_WRITERS = 3
-/** A locked row is tried again this often before its write fails. Later writes of it get one try, until one succeeds. */
+/**
+ * The write of a locked row is retried this many times before it fails. Later writes of that row get a single attempt
+ * each, until one of them succeeds.
+ */
 const LOCKED_RETRIES = 10
-const LOCKED_PLACES_MAX = 10_000
+const LOCKED_KEYS_MAX = 10_000
 
-/** One of this many lone writes yields all the same, or a synchronous driver would starve the event loop. */
-const LONE_WRITES_PER_TURN = 16
+/** Writes that arrive one at a time yield once per this many, or a synchronous driver would starve the event loop. */
+const SINGLE_WRITES_PER_YIELD = 16
 
 interface Write {
   readonly kind: WriteKind<unknown, unknown>
@@ -54,7 +59,7 @@ interface Write {
   readonly call: PendingCall
   /** The position in the call's results. */
   readonly at: number
-  /** Set once its transaction has timed out. */
+  /** Whether the write is being retried after its transaction has timed out. */
   readonly isRepeated?: boolean
 }
 
@@ -70,52 +75,52 @@ interface Submission {
 class PendingCall implements Plain.Interruptible {
   readonly #requester: Plain.Requester<unknown, SnapshotStoreError>
   readonly #results: Array<unknown> | undefined
-  #left: number
-  /** Whether it has got its response, or was interrupted. */
-  isOver = false
+  #remainingRows: number
+  /** Whether the caller has received its response, or was interrupted. */
+  isSettled = false
 
   constructor(requester: Plain.Requester<unknown, SnapshotStoreError>, { isSingle, rows }: Submission) {
     this.#requester = requester
     this.#results = isSingle ? undefined : new Array(rows.length)
-    this.#left = rows.length
+    this.#remainingRows = rows.length
   }
 
   succeed(at: number, result: unknown): void {
     if (this.#results !== undefined) this.#results[at] = result
-    if (--this.#left === 0) this.end(Effect.succeed(this.#results ?? result))
+    if (--this.#remainingRows === 0) this.end(Effect.succeed(this.#results ?? result))
   }
 
   end(response: Effect.Effect<unknown, SnapshotStoreError>): void {
-    if (this.isOver) return
-    this.isOver = true
+    if (this.isSettled) return
+    this.isSettled = true
     this.#requester.answer(response)
   }
 
   interrupt(): Effect.Effect<void> {
-    this.isOver = true
+    this.isSettled = true
     return Effect.void
   }
 }
 
 export class GroupCommit {
   readonly #database: Database
-  /** Resumes the writers that have no transaction. */
-  readonly #idle: Array<(pause: Effect.Effect<void>) => void> = []
+  /** The callbacks that resume the idle writer fibers. */
+  readonly #idleWriters: Array<(pause: Effect.Effect<void>) => void> = []
   /** Whether a writer is about to take the waiting writes. */
-  #isWaking = false
-  /** How many of the latest transactions have had one write each. */
-  #loneWrites = 0
-  readonly #size = new BatchSize()
+  #isWakingWriter = false
+  /** The number of consecutive transactions, up to the latest, that contained a single write. */
+  #singleWriteStreak = 0
+  readonly #batchSize = new BatchSize()
   readonly #nowMs: () => number
-  #waiting: Array<Write> = []
-  #waitingBytes = 0
-  /** Records that are being written beside the queue, by one transaction at a time. */
-  readonly #aside = new Set<string>()
-  readonly #asideTurn = Semaphore.makeUnsafe(1)
-  /** Records whose last write has failed for a lock. */
-  readonly #locked = new Set<string>()
-  /** Records that the transactions under way change. */
-  readonly #writing = new Set<string>()
+  #queuedWrites: Array<Write> = []
+  #queuedBytes = 0
+  /** The keys of the records that are being retried in the background, by one transaction at a time. */
+  readonly #backgroundKeys = new Set<string>()
+  readonly #backgroundLock = Semaphore.makeUnsafe(1)
+  /** The keys of the records whose last write failed because another transaction held their lock. */
+  readonly #lockedKeys = new Set<string>()
+  /** The keys of the records that the running transactions change. */
+  readonly #inFlightKeys = new Set<string>()
   #isClosed = false
 
   constructor(database: Database, nowMs: () => number = () => performance.now()) {
@@ -142,24 +147,26 @@ export class GroupCommit {
 
   #enqueue(requester: Plain.Requester<unknown, SnapshotStoreError>, submission: Submission): PendingCall | undefined {
     const { kind, rows } = submission as Submission & { readonly kind: WriteKind<unknown, unknown> }
-    let mostBytes = 0
-    for (const row of rows) mostBytes = Math.max(mostBytes, kind.bytesOf(row))
-    const refusal = this.#refusal(mostBytes)
-    if (refusal !== undefined) return void requester.answer(Effect.fail(new SnapshotStoreError({ detail: refusal })))
+    let largestRowBytes = 0
+    for (const row of rows) largestRowBytes = Math.max(largestRowBytes, kind.bytesOf(row))
+    const rejection = this.#rejectionReason(largestRowBytes)
+    if (rejection !== undefined) {
+      return void requester.answer(Effect.fail(new SnapshotStoreError({ detail: rejection })))
+    }
     if (rows.length === 0) return void requester.answer(Effect.succeed([]))
     const call = new PendingCall(requester, submission)
     for (let at = 0; at < rows.length; at++) {
       const row = rows[at]
-      const bytes = rows.length === 1 ? mostBytes : kind.bytesOf(row)
-      this.#waitingBytes += bytes
+      const bytes = rows.length === 1 ? largestRowBytes : kind.bytesOf(row)
+      this.#queuedBytes += bytes
       const place = kind.placeOf(row)
-      this.#waiting.push({ kind, row, place, bytes, call, at })
-      if (!this.#isWaking && this.#isFree(place)) this.#wakeWriter()
+      this.#queuedWrites.push({ kind, row, place, bytes, call, at })
+      if (!this.#isWakingWriter && this.#isFree(place)) this.#wakeWriter()
     }
     return call
   }
 
-  #refusal(rowBytes: number): string | undefined {
+  #rejectionReason(rowBytes: number): string | undefined {
     if (this.#isClosed) return CLOSED
     if (this.#database.dialect === "pg" && rowBytes > POSTGRES_ROW_BYTES_MAX) {
       return `a value of ${rowBytes} bytes is more than the ${
@@ -167,17 +174,17 @@ export class GroupCommit {
       } MiB that are stored ` +
         "in PostgreSQL: keep less in the state"
     }
-    if (this.#waitingBytes < WAITING_BYTES_MAX) return undefined
+    if (this.#queuedBytes < WAITING_BYTES_MAX) return undefined
     return `more than ${WAITING_BYTES_MAX / 1024 / 1024} MB wait to be written: the database is too slow`
   }
 
-  /** Writes until the scope closes. */
+  /** Starts the writer fibers, which run until the scope closes. */
   get run(): Effect.Effect<void, never, Scope.Scope> {
-    const woken = Effect.callback<void>((resume) => {
-      this.#idle.push(resume)
+    const awaitWakeUp = Effect.callback<void>((resume) => {
+      this.#idleWriters.push(resume)
       this.#wakeWriter()
     })
-    const loop = Effect.forever(Effect.flatMap(woken, () => this.#writeBatch()), { disableYield: true })
+    const loop = Effect.forever(Effect.flatMap(awaitWakeUp, () => this.#writeBatch()), { disableYield: true })
     const loops = Effect.replicateEffect(loop, this.#database.dialect === "pg" ? POSTGRES_WRITERS : 1, {
       concurrency: "unbounded"
     })
@@ -186,69 +193,78 @@ export class GroupCommit {
 
   /** A writer waits one turn of the event loop for further writes, unless writes have been arriving one at a time. */
   #wakeWriter(): void {
-    if (this.#isWaking || this.#idle.length === 0 || !this.#waiting.some(({ place }) => this.#isFree(place))) return
-    this.#isWaking = true
+    if (
+      this.#isWakingWriter || this.#idleWriters.length === 0 ||
+      !this.#queuedWrites.some(({ place }) => this.#isFree(place))
+    ) return
+    this.#isWakingWriter = true
     queueMicrotask(() => {
-      const isLone = this.#waiting.length === 1 && this.#writing.size === 0
-      this.#idle.pop()!(isLone && this.#loneWrites % LONE_WRITES_PER_TURN > 0 ? Effect.void : Effect.yieldNow)
+      const isSingleWrite = this.#queuedWrites.length === 1 && this.#inFlightKeys.size === 0
+      this.#idleWriters.pop()!(
+        isSingleWrite && this.#singleWriteStreak % SINGLE_WRITES_PER_YIELD > 0 ? Effect.void : Effect.yieldNow
+      )
     })
   }
 
   #isFree(place: string): boolean {
-    return !this.#writing.has(place) && (this.#aside.size === 0 || !this.#aside.has(place))
+    return !this.#inFlightKeys.has(place) && (this.#backgroundKeys.size === 0 || !this.#backgroundKeys.has(place))
   }
 
   #writeBatch(): Effect.Effect<void, never, Scope.Scope> {
-    const batch = this.#take()
-    this.#isWaking = false
+    const batch = this.#takeBatch()
+    this.#isWakingWriter = false
     if (batch.length === 0) return Effect.void
-    this.#loneWrites = this.#writing.size === 1 ? this.#loneWrites + 1 : 0
+    this.#singleWriteStreak = this.#inFlightKeys.size === 1 ? this.#singleWriteStreak + 1 : 0
     this.#wakeWriter()
-    const sinceMs = this.#nowMs()
-    const committed = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closed())))
+    const startMs = this.#nowMs()
+    const committed = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closedError())))
     return Effect.map(committed, () => {
-      for (const { place } of batch) this.#writing.delete(place)
-      this.#size.took(batch.length, bytesOf(batch), this.#nowMs() - sinceMs)
+      for (const { place } of batch) this.#inFlightKeys.delete(place)
+      this.#batchSize.recordDuration(batch.length, bytesOf(batch), this.#nowMs() - startMs)
     })
   }
 
   #close(): void {
     this.#isClosed = true
-    fail(this.#waiting, closed())
-    this.#waiting = []
+    fail(this.#queuedWrites, closedError())
+    this.#queuedWrites = []
   }
 
-  /** The next writes in order, without those that change the same as an earlier one. */
-  #take(): ReadonlyArray<Write> {
+  /** Takes the next batch from the queue, in order. A write stays queued while its record is being written. */
+  #takeBatch(): ReadonlyArray<Write> {
     const batch: Array<Write> = []
-    const later: Array<Write> = []
+    const deferredWrites: Array<Write> = []
     let bytes = 0
     let at = 0
-    while (at < this.#waiting.length && batch.length < ROWS_MAX && bytes < this.#size.maxBytes) {
-      const write = this.#waiting[at++]!
-      if (write.call.isOver) {
-        this.#waitingBytes -= write.bytes
+    while (at < this.#queuedWrites.length && batch.length < ROWS_MAX && bytes < this.#batchSize.maxBytes) {
+      const write = this.#queuedWrites[at++]!
+      if (write.call.isSettled) {
+        this.#queuedBytes -= write.bytes
       } else if (!this.#isFree(write.place)) {
-        later.push(write)
+        deferredWrites.push(write)
       } else {
-        this.#writing.add(write.place)
+        this.#inFlightKeys.add(write.place)
         batch.push(write)
         bytes += write.bytes
       }
     }
-    this.#waiting = [...later, ...this.#waiting.slice(at)]
-    this.#waitingBytes -= bytes
+    this.#queuedWrites = [...deferredWrites, ...this.#queuedWrites.slice(at)]
+    this.#queuedBytes -= bytes
     return batch
   }
 
   #commit(batch: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
-    const locked = this.#locked.size === 0 ? [] : batch.filter(({ place }) => this.#locked.has(place))
+    const locked = this.#lockedKeys.size === 0 ? [] : batch.filter(({ place }) => this.#lockedKeys.has(place))
     if (locked.length > 0) {
-      const others = batch.filter(({ place }) => !this.#locked.has(place))
-      return Effect.andThen(Effect.forEach(locked, (write) => this.#setAside([write])), () => this.#commit(others))
+      const others = batch.filter(({ place }) => !this.#lockedKeys.has(place))
+      return Effect.andThen(
+        Effect.forEach(locked, (write) => this.#retryInBackground([write])),
+        () => this.#commit(others)
+      )
     }
     if (batch.length === 0) return Effect.void
-    // PostgreSQL commits transactions side by side; and each locks its rows in order only if it has one kind
+    // PostgreSQL commits transactions concurrently. Each kind gets its own transaction, because only then are the rows
+    // locked in a consistent order.
     const transactions = this.#database.dialect === "sqlite" || batch.length === 1 ? [batch] : byKind(batch)
     if (transactions.length === 1) return this.#send(batch)
     return Effect.forEach(transactions, (writes) => this.#send(writes), { concurrency: "unbounded", discard: true })
@@ -262,7 +278,9 @@ export class GroupCommit {
       {
         onFailure: (cause) => {
           const error = Cause.squash(cause)
-          return isTimedOut(error) && writes.length > 1 ? this.#repeatSmaller(writes, error) : this.#transact(writes)
+          return isTimedOut(error) && writes.length > 1
+            ? this.#retryInSmallerBatches(writes, error)
+            : this.#transact(writes)
         },
         onSuccess: (results) => Effect.sync(() => writes.forEach((write, at) => succeed(write, results[at])))
       }
@@ -271,52 +289,64 @@ export class GroupCommit {
 
   #transact(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
     return Effect.catch(this.#attempt(writes, SHARED_LOCK_MS), ({ error, isCausedByRows }) => {
-      if (isLocked(error)) return this.#setAside(writes)
-      if (isTimedOut(error) && writes.length > 1) return this.#repeatSmaller(writes, error)
+      if (isLocked(error)) return this.#retryInBackground(writes)
+      if (isTimedOut(error) && writes.length > 1) return this.#retryInSmallerBatches(writes, error)
       return isCausedByRows && writes.length > 1
         ? Effect.forEach(halvesOf(writes), (half) => this.#transact(half), { discard: true })
         : Effect.sync(() => fail(writes, error))
     })
   }
 
-  /** Queues rows again, once: a database that is away must fail them. The first attempt may yet arrive, so only conditional ones. */
-  #repeatSmaller(writes: ReadonlyArray<Write>, error: SnapshotStoreError): Effect.Effect<void> {
+  /**
+   * Queues the rows of a timed-out transaction again. Each row is retried only once, so that writes fail while the
+   * database is unavailable. Only conditional writes are retried, because the first attempt may still arrive.
+   */
+  #retryInSmallerBatches(writes: ReadonlyArray<Write>, error: SnapshotStoreError): Effect.Effect<void> {
     return Effect.sync(() => {
-      this.#size.timedOut(bytesOf(writes))
+      this.#batchSize.recordTimeout(bytesOf(writes))
       fail(writes.filter(({ isRepeated, kind }) => isRepeated === true || kind.isConditional !== true), error)
-      const again = writes.filter(({ call }) => !call.isOver).map((write) => ({ ...write, isRepeated: true }))
-      this.#waiting.unshift(...again)
-      this.#waitingBytes += bytesOf(again)
+      const retriedWrites = writes.filter(({ call }) => !call.isSettled).map((write) => ({
+        ...write,
+        isRepeated: true
+      }))
+      this.#queuedWrites.unshift(...retriedWrites)
+      this.#queuedBytes += bytesOf(retriedWrites)
     })
   }
 
-  /** Writes rows of which some are locked, in the background. Later writes of the same records wait for that. */
-  #setAside(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
-    for (const { place } of writes) this.#aside.add(place)
-    const written = Effect.onInterrupt(this.#writeAside(writes), () => Effect.sync(() => fail(writes, closed())))
+  /** Retries a batch that contains locked rows in the background. Later writes of the same records wait for it. */
+  #retryInBackground(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
+    for (const { place } of writes) this.#backgroundKeys.add(place)
+    const written = Effect.onInterrupt(
+      this.#writeLockedRows(writes),
+      () => Effect.sync(() => fail(writes, closedError()))
+    )
     return Effect.asVoid(Effect.forkScoped(written, { startImmediately: true }))
   }
 
-  #writeAside(writes: ReadonlyArray<Write>, retries = LOCKED_RETRIES): Effect.Effect<void> {
+  #writeLockedRows(writes: ReadonlyArray<Write>, retries = LOCKED_RETRIES): Effect.Effect<void> {
     const end = (error?: SnapshotStoreError): void => {
-      if (this.#locked.size >= LOCKED_PLACES_MAX) this.#locked.clear()
+      if (this.#lockedKeys.size >= LOCKED_KEYS_MAX) this.#lockedKeys.clear()
       for (const { place } of writes) {
-        this.#aside.delete(place)
-        if (error !== undefined && isLocked(error)) this.#locked.add(place)
-        else this.#locked.delete(place)
+        this.#backgroundKeys.delete(place)
+        if (error !== undefined && isLocked(error)) this.#lockedKeys.add(place)
+        else this.#lockedKeys.delete(place)
       }
       this.#wakeWriter()
       if (error !== undefined) fail(writes, error)
     }
-    return Effect.matchEffect(this.#asideTurn.withPermits(1)(this.#attempt(writes, 1)), {
+    return Effect.matchEffect(this.#backgroundLock.withPermits(1)(this.#attempt(writes, 1)), {
       onSuccess: () => Effect.sync(() => end()),
       onFailure: ({ error, isCausedByRows }) => {
         if (writes.length > 1 && (isCausedByRows || isLocked(error))) {
-          return Effect.forEach(halvesOf(writes), (half) => this.#writeAside(half), { concurrency: 2, discard: true })
+          return Effect.forEach(halvesOf(writes), (half) => this.#writeLockedRows(half), {
+            concurrency: 2,
+            discard: true
+          })
         }
         const { call, place } = writes[0]!
-        return isLocked(error) && retries > 0 && !call.isOver && !this.#locked.has(place)
-          ? Effect.delay(this.#writeAside(writes, retries - 1), SHARED_LOCK_MS)
+        return isLocked(error) && retries > 0 && !call.isSettled && !this.#lockedKeys.has(place)
+          ? Effect.delay(this.#writeLockedRows(writes, retries - 1), SHARED_LOCK_MS)
           : Effect.sync(() => end(error))
       }
     })
@@ -329,9 +359,9 @@ export class GroupCommit {
     })
     return Effect.try({ try: () => byKind(writes).map(groupOf), catch: (defect) => failureOf(defect, true) }).pipe(
       Effect.flatMap((groups) =>
-        Effect.mapError(this.#write(groups, lockMs), (error) => ({ error, isCausedByRows: isAboutRows(error) }))
+        Effect.mapError(this.#write(groups, lockMs), (error) => ({ error, isCausedByRows: isRowError(error) }))
       ),
-      // a defect of the driver must not end the loop
+      // A defect of the driver must not end the writer's loop.
       Effect.catchDefect((defect) => Effect.fail(failureOf(defect, false)))
     )
   }
@@ -339,7 +369,7 @@ export class GroupCommit {
   #write(groups: ReadonlyArray<Group>, lockMs: number): Effect.Effect<void, SnapshotStoreError> {
     const written = this.#database.write(
       groups.flatMap(({ plan }) => plan.statements),
-      groups.every(({ writes: [write] }) => write!.kind.isForPrograms === true),
+      groups.every(({ writes: [write] }) => write!.kind.isVolatile === true),
       lockMs,
       groups.every(({ writes: [write] }) => write!.kind.isConditional === true)
     )
@@ -354,11 +384,11 @@ export class GroupCommit {
 }
 
 const CLOSED = "the store is closed"
-const closed = (): SnapshotStoreError => new SnapshotStoreError({ detail: CLOSED })
+const closedError = (): SnapshotStoreError => new SnapshotStoreError({ detail: CLOSED })
 
 interface FailedAttempt {
   readonly error: SnapshotStoreError
-  /** Whether some of the rows are the cause. After other failures they may have been written. */
+  /** Whether particular rows have caused the failure. After any other failure, the rows may have been written. */
   readonly isCausedByRows: boolean
 }
 

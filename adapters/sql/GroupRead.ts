@@ -2,14 +2,14 @@
 import { Cause, Effect, Exit } from "effect"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BatchSize, TIMEOUT_DIVISOR } from "./BatchSize.ts"
-import { isAboutRows, isTimedOut } from "./errors.ts"
+import { isRowError, isTimedOut } from "./errors.ts"
 
 const ROWS_MAX = 64
 
 /** Marks a row that didn't fit into the response. The row is requested again. */
-export const LEFT_OUT: unique symbol = Symbol("left out")
+export const OMITTED: unique symbol = Symbol("left out")
 
-export type BatchResults<Out> = Effect.Effect<ReadonlyArray<Out | typeof LEFT_OUT>, SnapshotStoreError>
+export type BatchResults<Out> = Effect.Effect<ReadonlyArray<Out | typeof OMITTED>, SnapshotStoreError>
 
 type ResumeRead<Out> = (result: Exit.Exit<Out, SnapshotStoreError>) => void
 
@@ -69,10 +69,10 @@ export class GroupRead<In, Out> {
     Effect.runFork(this.#readBatch(batch)).addObserver(() => this.#readNextBatch())
   }
 
-  #measure(results: ReadonlyArray<Out | typeof LEFT_OUT>, tookMs: number): void {
-    const sizes = results.flatMap((result) => result === LEFT_OUT ? [] : [this.#bytesOf(result)])
+  #measure(results: ReadonlyArray<Out | typeof OMITTED>, tookMs: number): void {
+    const sizes = results.flatMap((result) => result === OMITTED ? [] : [this.#bytesOf(result)])
     const bytes = sizes.reduce((sum, size) => sum + size, 0)
-    this.#batchSize.took(sizes.length, bytes, tookMs)
+    this.#batchSize.recordDuration(sizes.length, bytes, tookMs)
     this.#meanRowBytes = bytes / sizes.length
     this.#maxRows = Math.min(ROWS_MAX, this.#maxRows + 1)
   }
@@ -83,7 +83,7 @@ export class GroupRead<In, Out> {
     const read = Effect.suspend(() => this.#read(batch.map(({ row }) => row)))
     return Effect.flatMap(Effect.exit(read), (exit) => {
       const isCausedByRow = exit._tag === "Failure" &&
-        exit.cause.reasons.some((reason) => Cause.isFailReason(reason) && isAboutRows(reason.error))
+        exit.cause.reasons.some((reason) => Cause.isFailReason(reason) && isRowError(reason.error))
       if (isCausedByRow && batch.length > 1) {
         return Effect.forEach(batch, (pendingRead) => this.#readBatch([pendingRead]), { discard: true })
       }
@@ -99,7 +99,7 @@ export class GroupRead<In, Out> {
       const omittedReads: Array<WaitingRead<In, Out>> = []
       for (const [at, pendingRead] of batch.entries()) {
         if (exit._tag === "Failure") pendingRead.resume(Exit.failCause(exit.cause))
-        else if (exit.value[at] !== LEFT_OUT) pendingRead.resume(Exit.succeed(exit.value[at] as Out))
+        else if (exit.value[at] !== OMITTED) pendingRead.resume(Exit.succeed(exit.value[at] as Out))
         else if (pendingRead.isCancelled !== true) omittedReads.push(pendingRead)
       }
       return omittedReads.length === 0 ? Effect.void : this.#readBatch(omittedReads)

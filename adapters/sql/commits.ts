@@ -5,7 +5,7 @@ import {
   BYTES,
   type Database,
   type Dialect,
-  filledUp,
+  padToPowerOfTwo,
   partsOf,
   type Statement,
   type Value,
@@ -77,7 +77,7 @@ interface EncodedItem {
 const itemsOfWrittenRows = (tables: Tables, dialect: Dialect, items: ReadonlyArray<EncodedItem>): Statement => {
   const bytes = BYTES[dialect]
   const distinctRows = [...new Set(items.map(({ row }) => row))]
-  const rows = dialect === "pg" ? distinctRows : filledUp(distinctRows)
+  const rows = dialect === "pg" ? distinctRows : padToPowerOfTwo(distinctRows)
   const writtenRows = `SELECT v.column4 FROM ${valuesOf([bytes, bytes, bytes, "BIGINT"], rows.length)}
     WHERE ${idOfRow(tables)} = v.column3`
   const types = items[0]!.cells.map(() => bytes)

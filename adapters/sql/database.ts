@@ -31,13 +31,13 @@ export interface Database {
   /**
    * Runs statements as one transaction, which is durable when this effect succeeds. Returns the rows of each statement.
    *
-   * - With `isForPrograms`, a power failure that ends all programs using the database may roll the transaction back.
+   * - With `isVolatile`, a power failure that ends all programs using the database may roll the transaction back.
    * - With `lockMs`, PostgreSQL waits only that long for a locked row, and a lock timeout is not retried.
    * - `isConditional` says that a late or repeated transaction does no harm, so that one round trip is enough.
    */
   readonly write: (
     statements: ReadonlyArray<Statement>,
-    isForPrograms?: boolean,
+    isVolatile?: boolean,
     lockMs?: number,
     isConditional?: boolean
   ) => Effect.Effect<ReadonlyArray<SqlRows>, SnapshotStoreError>
@@ -74,7 +74,7 @@ export const partsOf = <A>(rows: ReadonlyArray<A>): Array<ReadonlyArray<A>> => {
 }
 
 /** Pads rows to the next power of two by repeating the last row, so that only a few different statements exist. */
-export const filledUp = <A>(rows: ReadonlyArray<A>): ReadonlyArray<A> => {
+export const padToPowerOfTwo = <A>(rows: ReadonlyArray<A>): ReadonlyArray<A> => {
   const length = 2 ** Math.ceil(Math.log2(rows.length))
   return [...rows, ...Array.from({ length: length - rows.length }, () => rows.at(-1)!)]
 }

@@ -75,7 +75,7 @@ const sqliteRowErrorCodes: ReadonlyArray<number> = [11, 18, 19, 20]
 const postgresRowErrorCodes = /^((22|23|54|P0)...|XX00[12])$/
 
 /** Whether the database has rejected a statement because of some of its rows. The transaction has changed nothing. */
-export const isAboutRows = (error: SnapshotStoreError): boolean => {
+export const isRowError = (error: SnapshotStoreError): boolean => {
   const code = codes.get(error)
   return typeof code === "number" ? sqliteRowErrorCodes.includes(code & 0xff) : postgresRowErrorCodes.test(String(code))
 }

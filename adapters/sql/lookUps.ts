@@ -6,15 +6,15 @@ import { Effect } from "effect"
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import type { LookUp, StoredParts } from "../../src/model/rows/transactions.ts"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
-import { BYTES, type Database, type Dialect, filledUp, rowsOf, type SqlRows } from "./database.ts"
-import { isAboutRows } from "./errors.ts"
+import { BYTES, type Database, type Dialect, padToPowerOfTwo, rowsOf, type SqlRows } from "./database.ts"
+import { isRowError } from "./errors.ts"
 import { GroupRead } from "./GroupRead.ts"
 import { selectWithData, SLICE_BYTES } from "./largeRows.ts"
 import { ALIAS, ownerOfAlias, recordOf } from "./names.ts"
 import type { Tables } from "./tables.ts"
 import { toBytes } from "./text.ts"
 
-interface NameRequest {
+interface LookUpRequest {
   readonly sworm: string
   readonly name: string
   readonly withRow: boolean
@@ -30,19 +30,19 @@ const PADDING_NAME = Uint8Array.of(0xff)
 
 export const makeLookUp = (database: Database, tables: Tables): LookUp => {
   const readAll = (
-    requests: ReadonlyArray<NameRequest>
+    requests: ReadonlyArray<LookUpRequest>
   ): Effect.Effect<ReadonlyArray<StoredParts>, SnapshotStoreError> => {
-    const params = filledUp(requests).flatMap(({ name, sworm, withRow }, at) =>
+    const params = padToPowerOfTwo(requests).flatMap(({ name, sworm, withRow }, at) =>
       at < requests.length
         ? [at, toBytes(sworm), toBytes(name), toBytes(ALIAS + name), Number(withRow)]
         : [at, PADDING_NAME, PADDING_NAME, PADDING_NAME, 0]
     )
-    const from = partsOfNames(tables, database.dialect, filledUp(requests).length)
+    const from = partsOfNames(tables, database.dialect, padToPowerOfTwo(requests).length)
     return selectWithData(database, { columns: COLUMNS, from, params }).pipe(
       Effect.map((rows) => toStoredParts(rows, requests)),
       // A corrupt row must not hide the name's record, which is needed to reset the process.
       Effect.catchIf(
-        (error) => isAboutRows(error) && requests.some(({ withRow }) => withRow),
+        (error) => isRowError(error) && requests.some(({ withRow }) => withRow),
         () => readAll(requests.map((request) => ({ ...request, withRow: false })))
       )
     )
@@ -72,7 +72,7 @@ const partsOfNames = ({ keys, names, snapshots }: Tables, dialect: Dialect, coun
       FROM ${joinByName(snapshots, "v.column3")} WHERE v.column5 = 1) parts`
 }
 
-const toStoredParts = (rows: SqlRows, requests: ReadonlyArray<NameRequest>): ReadonlyArray<StoredParts> => {
+const toStoredParts = (rows: SqlRows, requests: ReadonlyArray<LookUpRequest>): ReadonlyArray<StoredParts> => {
   const found = requests.map(({ withRow }): { -readonly [Part in keyof StoredParts]: StoredParts[Part] } => ({
     own: undefined,
     aliased: undefined,

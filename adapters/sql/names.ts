@@ -6,8 +6,8 @@ import {
   BYTES,
   type Database,
   type Dialect,
-  filledUp,
   OPAQUE,
+  padToPowerOfTwo,
   partsOf,
   type SqlRow,
   type Statement,
@@ -54,7 +54,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
    * single condition on the sworm, PostgreSQL reads all rows of the sworm until it has statistics.
    */
   const selectEach = (sworm: string, values: ReadonlyArray<string>, query: (pairs: number) => string) => {
-    const [paddedValues, swormBytes] = [filledUp(values), toBytes(sworm)]
+    const [paddedValues, swormBytes] = [padToPowerOfTwo(values), toBytes(sworm)]
     const fromClause = `${names} n WHERE (n.sworm, n.name) IN (${query(paddedValues.length)})`
     return select(sworm, fromClause, ...paddedValues.flatMap((value) => [swormBytes, toBytes(value)]))
   }

@@ -30,7 +30,7 @@ export const rightsParam = (needed: NeededRights): string =>
  * Describes the result of `missingRightsSql` with the `GRANT` statements that fix it, or returns `undefined` if nothing
  * is missing.
  */
-export const lackIn = (missing: SqlRows): string | undefined => {
+export const describeMissingRights = (missing: SqlRows): string | undefined => {
   if (missing.length === 0) return undefined
   const grantee = String(missing[0]!["grantee"])
   const grants = [...new Set(missing.map(({ object }) => String(object)))].map((object) => {
@@ -42,7 +42,8 @@ export const lackIn = (missing: SqlRows): string | undefined => {
   return `role ${grantee} lacks rights, which the tables' owner gives with: ${grants.join(" ")}`
 }
 
-export const lackWarning = (missingRights: string): string => `Requests to PostgreSQL will fail, since ${missingRights}`
+export const missingRightsWarning = (missingRights: string): string =>
+  `Requests to PostgreSQL will fail, since ${missingRights}`
 
 /**
  * Selects a `policy` for each table that looks empty to this role: row-level security without a policy hides all rows, and raises no

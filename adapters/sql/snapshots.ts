@@ -7,8 +7,8 @@ import {
   BYTES,
   type Database,
   type Dialect,
-  filledUp,
   OPAQUE,
+  padToPowerOfTwo,
   partsOf,
   rowsOf,
   type SqlRow,
@@ -20,7 +20,7 @@ import { makeLookUp } from "./lookUps.ts"
 import type { Tables } from "./tables.ts"
 import { areWritten, compareBytes, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
-import { type BatchResults, GroupRead, LEFT_OUT } from "./GroupRead.ts"
+import { type BatchResults, GroupRead, OMITTED } from "./GroupRead.ts"
 import type { NameStore } from "../../src/NameStore.ts"
 import {
   type FoundItems,
@@ -171,7 +171,7 @@ const readItems = (
   })
   const isReversed = "from" in query && query.isReversed === true
   const unboundedQuery = "keys" in query
-    ? byKeys(filledUp(query.keys.map((key) => encodePlace(ITEMS, key))))
+    ? byKeys(padToPowerOfTwo(query.keys.map((key) => encodePlace(ITEMS, key))))
     : rangeQuery(snapshots, database.dialect, { ...query, sworm: ITEMS })
   const { from, params } = "keys" in query && query.keys.length === 1
     ? unboundedQuery
@@ -197,7 +197,7 @@ const readAll = (
   snapshots: string,
   places: ReadonlyArray<Place>
 ): BatchResults<Uint8Array | undefined> => {
-  const paddedPlaces = filledUp(places)
+  const paddedPlaces = padToPowerOfTwo(places)
   const unboundedQuery = {
     columns: ["sworm", "name"],
     from: `${snapshots} WHERE ${placeCondition(database.dialect, paddedPlaces.length)}`,
@@ -210,7 +210,7 @@ const readAll = (
   return Effect.map(read, (rows) => {
     const found = new Map(rows.map((row) => [placeIn(row), dataIn(row)]))
     const isFull = [...found.values()].reduce((sum, data) => sum + (data?.length ?? 0), 0) >= MAX_REQUEST_BYTES
-    return places.map(({ name, sworm }) => found.get(placeOf(sworm, name)) ?? (isFull ? LEFT_OUT : undefined))
+    return places.map(({ name, sworm }) => found.get(placeOf(sworm, name)) ?? (isFull ? OMITTED : undefined))
   })
 }
 
@@ -256,7 +256,7 @@ const paramsOfPlaces = (rows: ReadonlyArray<Place>): Statement["params"] =>
 
 /** A fence only locks out instances in other running programs, so it needn't survive a power failure that ends them. */
 const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void> => ({
-  isForPrograms: true,
+  isVolatile: true,
   placeOf: recordKeyOf,
   bytesOf: ({ name }) => 200 + name.length,
   plan: (rows) => {

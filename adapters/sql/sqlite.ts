@@ -74,8 +74,8 @@ export const openExisting = (
       dialect: "sqlite",
       canRepeat: true,
       read: (statement) => request({ read: packStatements([statement]) }) as Effect.Effect<SqlRows, SnapshotStoreError>,
-      write: (statements, isForPrograms = false) =>
-        request({ write: { ...packStatements(statements), isFlushed: !isForPrograms } }) as Effect.Effect<
+      write: (statements, isVolatile = false) =>
+        request({ write: { ...packStatements(statements), isFlushed: !isVolatile } }) as Effect.Effect<
           ReadonlyArray<SqlRows>,
           SnapshotStoreError
         >

@@ -8,10 +8,10 @@ import { warn } from "../../src/util/log.ts"
 import { BYTES, type Database, type Dialect, type SqlRows, type Statement } from "./database.ts"
 import { isDenied, isTableMissing } from "./errors.ts"
 import {
-  lackIn,
-  lackWarning,
+  describeMissingRights,
   MISSING_POLICIES_SQL,
   missingRightsSql,
+  missingRightsWarning,
   NEEDS_CREATE,
   NEEDS_USAGE,
   READ_WRITE,
@@ -103,7 +103,7 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
     if (firstRead._tag === "Success" && dialect === "pg") yield* failIfRowsAreHidden(database, tables)
     if (firstRead._tag === "Success" && firstRead.success.has("id")) {
       const missingGrants = yield* missingRights(database, tables)
-      if (missingGrants !== undefined) yield* warn(lackWarning(missingGrants))
+      if (missingGrants !== undefined) yield* warn(missingRightsWarning(missingGrants))
       return yield* checkVersionAndGetId(firstRead.success)
     }
     if (firstRead._tag === "Failure" && isDenied(firstRead.failure)) {
@@ -155,7 +155,7 @@ const missingRights = Effect.fnUntraced(function* (
       : { [about]: ["SELECT"], [names]: READ_WRITE, [keys]: ["SELECT", "INSERT", "DELETE"], [snapshots]: READ_WRITE }
   )
   const missing = database.read({ sql: missingRightsSql("?"), params: [needed] })
-  return yield* Effect.orElseSucceed(Effect.map(missing, lackIn), () => undefined)
+  return yield* Effect.orElseSucceed(Effect.map(missing, describeMissingRights), () => undefined)
 })
 
 const failIfRowsAreHidden = Effect.fnUntraced(function* (

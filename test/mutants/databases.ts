@@ -123,14 +123,14 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "bad-row-fails-batch",
     what: "a row that the database refuses fails the others of its transaction",
     rule: "stores",
-    edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isAboutRows(error)", "isCausedByRows: false"),
+    edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isRowError(error)", "isCausedByRows: false"),
     test: ["test/sql/groupCommit.test.ts", "fails only the row that the database refuses"]
   },
   {
     id: "unknown-commit-repeated",
     what: "a transaction that may have been committed is repeated in halves",
     rule: "stores",
-    edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isAboutRows(error)", "isCausedByRows: true"),
+    edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isRowError(error)", "isCausedByRows: true"),
     test: ["test/sql/groupCommit.test.ts", "repeats no transaction that may have been committed"]
   }
 ]

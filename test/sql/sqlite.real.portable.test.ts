@@ -33,8 +33,8 @@ describe("a store in a SQLite file", () => {
       const { read, write } = yield* openSqlite(file)
       const [FULL, NORMAL] = [2, 1]
       const levels: Array<unknown> = []
-      for (const [at, isForPrograms] of [false, true, false, true, undefined].entries()) {
-        yield* write([], isForPrograms)
+      for (const [at, isVolatile] of [false, true, false, true, undefined].entries()) {
+        yield* write([], isVolatile)
         // its result is part of the prepared statement, so each needs a text of its own
         levels.push(...yield* read({ sql: `PRAGMA synchronous -- ${at}`, params: [] }))
       }

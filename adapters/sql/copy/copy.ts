@@ -11,7 +11,7 @@ import type { Database } from "../database.ts"
 import { tablesOf } from "../tables.ts"
 import { areSame, type CopiedRow, type StoreTable } from "./rows.ts"
 import { type CopySource, openSource } from "./source.ts"
-import { CopyTarget, OTHER_DATA } from "./target.ts"
+import { CopyTarget, OTHER_TARGET_ADVICE } from "./target.ts"
 
 export interface CopyProgress {
   readonly step: "copying" | "verifying"
@@ -119,7 +119,7 @@ const batchWriter = (target: CopyTarget, { to }: TablePair): UseBatch => {
   return Effect.fnUntraced(function* (rows, after) {
     if (!isAppending) {
       if (areSame(rows, yield* to.batch(after))) return
-      yield* target.deleteBehind(to, after)
+      yield* target.deleteAfter(to, after)
       isAppending = true
     }
     if (rows.length > 0) yield* target.append(to, rows)
@@ -132,7 +132,7 @@ const batchVerifier = ({ isComplete }: CopyTarget, { to }: TablePair): UseBatch 
     return failWith(
       isComplete
         ? `the database has this store already, but ${to.name} differs: nodes have used one of the two since. Nothing ` +
-          `was changed. Keep the database as it is, or ${OTHER_DATA}`
+          `was changed. Keep the database as it is, or ${OTHER_TARGET_ADVICE}`
         : `${to.name} differs from what was written: stop all programs that use the database's tables, and copy again`
     )
   })

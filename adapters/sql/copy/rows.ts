@@ -74,7 +74,7 @@ export class StoreTable {
    * Returns the `FROM` clause for the rows that follow `after`, or for all rows. The clause has no upper bound, because
    * that would make PostgreSQL read the whole sworm.
    */
-  behind(after: CopiedRow | undefined): Statement {
+  rowsAfter(after: CopiedRow | undefined): Statement {
     const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
     const values = key.map(() => `CAST(? AS ${BYTES[this.#database.dialect]})`)
     const where = after === undefined ? "" : ` WHERE (${key.join(", ")}) > (${values.join(", ")})`
@@ -86,7 +86,7 @@ export class StoreTable {
 
   /** Reads the batch that follows `after`, which is empty at the end of the table. Equal tables yield equal batches. */
   batch(after: CopiedRow | undefined): Effect.Effect<ReadonlyArray<CopiedRow>, SnapshotStoreError> {
-    const { params, sql } = this.behind(after)
+    const { params, sql } = this.rowsAfter(after)
     const columns = Object.entries(this.layout.columns)
     const select = (expressions: string, limit: number) =>
       this.#database.read({ sql: `SELECT ${expressions} ${sql} LIMIT CAST(? AS BIGINT)`, params: [...params, limit] })
@@ -100,8 +100,11 @@ export class StoreTable {
   }
 
   /** Returns the primary key of the row that comes `distance` rows after `after`, if that row exists. */
-  keyBehind(after: CopiedRow | undefined, distance: number): Effect.Effect<CopiedRow | undefined, SnapshotStoreError> {
-    const { params, sql } = this.behind(after)
+  nthKeyAfter(
+    after: CopiedRow | undefined,
+    distance: number
+  ): Effect.Effect<CopiedRow | undefined, SnapshotStoreError> {
+    const { params, sql } = this.rowsAfter(after)
     const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
     const read = this.#database.read({ sql: `SELECT ${key.join(", ")} ${sql} LIMIT 1 OFFSET ${distance - 1}`, params })
     return Effect.map(read, ([row]) => row && key.map((column) => cellOf(row[column], "bytes")))

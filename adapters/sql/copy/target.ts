@@ -21,7 +21,7 @@ const UNCOPIED_ABOUT_KEYS: ReadonlyArray<string> = ["version", "neededVersion", 
 /** Selects the marker row of the cluster that uses the store. The last node to shut down removes that row. */
 const CLUSTER_MARK_CONDITION = "sworm = '' AND name = 'used by cluster'"
 
-export const OTHER_DATA = "copy into another database, or give the tables another prefix"
+export const OTHER_TARGET_ADVICE = "copy into another database, or give the tables another prefix"
 
 type AboutRow = readonly [key: string, value: string]
 
@@ -80,12 +80,13 @@ export class CopyTarget {
       for (const { name } of target.tables) {
         // Rows without a sworm are ignored: they belong to a state, or are bookkeeping that every starting node writes.
         if (!(yield* hasRows(name, "length(sworm) > 0"))) continue
-        const detail = `the database has the data of another store in ${name}, and nothing was changed: ${OTHER_DATA}`
+        const detail =
+          `the database has the data of another store in ${name}, and nothing was changed: ${OTHER_TARGET_ADVICE}`
         return yield* new SnapshotStoreError({ detail })
       }
       if (yield* hasRows(tables.snapshots, CLUSTER_MARK_CONDITION)) {
         const detail = "nodes use the database, or have not shut down cleanly, and nothing was changed: " +
-          `stop them, or ${OTHER_DATA}`
+          `stop them, or ${OTHER_TARGET_ADVICE}`
         return yield* new SnapshotStoreError({ detail })
       }
       return target
@@ -123,8 +124,8 @@ export class CopyTarget {
   }
 
   /** Deletes the rows that an earlier run has written after the row `after`. */
-  deleteBehind(table: StoreTable, after: CopiedRow | undefined): Effect.Effect<void, SnapshotStoreError> {
-    const { params, sql } = table.behind(after)
+  deleteAfter(table: StoreTable, after: CopiedRow | undefined): Effect.Effect<void, SnapshotStoreError> {
+    const { params, sql } = table.rowsAfter(after)
     const deleteChunk = this.#write({
       sql: `DELETE FROM ${table.name}
         WHERE ctid = ANY(ARRAY(SELECT ctid ${sql} LIMIT ${DELETE_CHUNK_ROWS})) AND EXISTS (TABLE own)`,
@@ -133,8 +134,8 @@ export class CopyTarget {
     // Each chunk begins where the previous one ended, because deleted rows stay in the index while a long transaction
     // is open.
     return Effect.flatMap(
-      Effect.tap(table.keyBehind(after, DELETE_CHUNK_ROWS), deleteChunk),
-      (last) => last === undefined ? Effect.void : this.deleteBehind(table, last)
+      Effect.tap(table.nthKeyAfter(after, DELETE_CHUNK_ROWS), deleteChunk),
+      (last) => last === undefined ? Effect.void : this.deleteAfter(table, last)
     )
   }
 
