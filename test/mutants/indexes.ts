@@ -17,14 +17,14 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "index-built-blindly",
     what: "a host builds an index without knowing the present members",
     rule,
-    edits: edit("src/storage/indexes/hostedIndex.ts", "if (sync)", "if (false)"),
+    edits: edit("src/storage/indexes/hostedIndex.ts", "if (catchUp)", "if (false)"),
     test: [UNSEEN, "who has joined"]
   },
   {
     id: "index-entry-dropped",
     what: "a host removes the entry of an index that it lacks, and leaves the build valid",
     rule,
-    edits: edit("src/storage/indexes/indexing.ts", "this.#has(sworm, entry)", "true"),
+    edits: edit("src/storage/indexes/indexing.ts", "this.#hasIndexFor(sworm, entry)", "true"),
     test: [UNSEEN, "never met"]
   },
   {
@@ -63,7 +63,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "index-not-voided",
     what: "a program without an index leaves its build valid",
     rule,
-    edits: edit("src/storage/indexes/indexing.ts", "if (!this.#has(sworm, prefix))", "if (false)"),
+    edits: edit("src/storage/indexes/indexing.ts", "if (!this.#hasIndexFor(sworm, prefix))", "if (false)"),
     test: [TESTS, "has run alone"]
   },
   {

@@ -116,7 +116,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "erasure-hits-next-registration",
     what: "the tombstone of a lost node erases the row of the next registration",
     rule: "H26",
-    edits: edit("src/storage/commit/erasure.ts", "= isOwn ?", "= true ?"),
+    edits: edit("src/storage/commit/erasure.ts", "= isLocalRegistration ?", "= true ?"),
     test: [lateErasures, "spares the next registration"]
   },
   {
@@ -137,7 +137,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "state-outlives-first-turns",
     what: "a state is stored again although the store has lost all its entries",
     rule: "stores",
-    edits: edit("src/storage/commit/rowWriter.ts", "if (isLost) return", "if (false) return"),
+    edits: edit("src/storage/commit/rowWriter.ts", "if (hasLostEntries) return", "if (false) return"),
     test: ["test/engine/storage/lives/lostEntries.long.test.ts", "a loss is found although"]
   },
   {
@@ -308,7 +308,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "failed-end-drops-answer",
     what: "after a failed end, the image is stored again without the reply that waits for that end",
     rule: "lives",
-    edits: edit("src/storage/commit/committer.ts", "waiting ?? [], ", ""),
+    edits: edit("src/storage/commit/committer.ts", "deletionReply ?? [], ", ""),
     test: ["test/engine/storage/lives/waitingAnswers.test.ts", "for a failed end"]
   },
   {

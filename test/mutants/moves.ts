@@ -371,7 +371,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "target-not-asked",
     what: "the parked state of a target whose live claim was never stored is not fetched",
     rule: "R6",
-    edits: edit("src/storage/snapshots/gathering.ts", "view.claims.filter(continues)", "[last]"),
+    edits: edit("src/storage/snapshots/gathering.ts", "view.claims.filter(isSameLineage)", "[lastClaim]"),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
   },
   {
@@ -413,7 +413,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-state-merged-again",
     what: "a process that continues an unfinished move merges the state that the source has kept",
     rule: "R6",
-    edits: edit("src/storage/snapshots/finalSnapshots.ts", "withMergedStates(past, ", "withMergedStates([], "),
+    edits: edit("src/storage/snapshots/finalSnapshots.ts", "withMergedStates(ancestors, ", "withMergedStates([], "),
     test: ["test/engine/handoff/outageInMove.long.test.ts", "its own successor"]
   },
   {

@@ -92,7 +92,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-forgotten-unasked",
     what: "a receiver forgets a sender that doesn't answer",
     rule: "sends: once",
-    edits: edit("src/storage/sends/senders.ts", 'reached._tag !== "Unknown"', "true"),
+    edits: edit("src/storage/sends/senders.ts", 'outcome._tag !== "Unknown"', "true"),
     test: [repeated, "stays on record for as long"]
   },
   {
@@ -126,8 +126,8 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     rule: "sends: once",
     edits: edit(
       receiving,
-      "later(`its node can't read the send: ${why}. It is kept for a program that can`)",
-      '{ _tag: "Refused", refusal: { reason: "Crashed", detail: why } }'
+      "retryLater(`its node can't read the send: ${reason}. It is kept for a program that can`)",
+      '{ _tag: "Refused", refusal: { reason: "Crashed", detail: reason } }'
     ),
     test: [repeated, "keeps it and those behind it"]
   },
@@ -191,14 +191,18 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-unknown-as-absent",
     what: "a send to a name that was ended by force comes back as not handled",
     rule: "sends: return",
-    edits: edit(lane, "mayHaveArrived === false) return goOn()", "mayHaveArrived !== true) return goOn()"),
+    edits: edit(
+      lane,
+      "mayHaveArrived === false) return proceedWith()",
+      "mayHaveArrived !== true) return proceedWith()"
+    ),
     test: [repeated, "comes back as OutcomeUnknown"]
   },
   {
     id: "send-repeated-unfenced",
     what: "a delivery is repeated without a fenced write",
     rule: "sends: fencing",
-    edits: edit(lane, "for (const own of owns) own.isTried = true", ""),
+    edits: edit(lane, "for (const ownSend of ownSends) ownSend.isTried = true", ""),
     test: [repeated, "only after a fenced write"]
   },
   {
@@ -332,7 +336,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-returned-no-room",
     what: "returned has no more room than other handlers",
     rule: "sends: bounds",
-    edits: edit(outbox, "this.#returning.add(turn)", ""),
+    edits: edit(outbox, "this.#returningTurns.add(turn)", ""),
     test: [bounds, "has room for the sends of returned"]
   },
   {
@@ -395,7 +399,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-store-unfenced",
     what: "a store without conditional writes is accepted",
     rule: "sends: layers",
-    edits: edit(requirements, "          (isFenced ? undefined : NOT_FENCED) ??\n", ""),
+    edits: edit(requirements, "          (isFenced ? undefined : NOT_FENCED_REASON) ??\n", ""),
     test: [layers, "without a store that has conditional writes"]
   },
   {
@@ -434,7 +438,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "stored-refusal-ignored",
     what: "a send is delivered again although its refusal is stored",
     rule: "sends: deletion",
-    edits: edit(lane, "if (refusal !== undefined) return this.#takeBack(first, refusal, copy)", ""),
+    edits: edit(lane, "if (refusal !== undefined) return this.#returnToSender(first, refusal, copy)", ""),
     test: [busy, "comes back once after a kill"]
   },
   {

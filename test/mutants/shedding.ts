@@ -147,7 +147,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "slow-wake-reads-twice",
     what: "a slow wake reads its row again",
     rule: "pacing",
-    edits: edit("src/storage/snapshots/recall.ts", ", ROW_AHEAD_MS)", ")"),
+    edits: edit("src/storage/snapshots/recall.ts", ", PREFETCH_TTL_MS)", ")"),
     test: ["test/engine/load/busySleepers.long.test.ts", "calls that wake"]
   },
   {

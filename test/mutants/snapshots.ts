@@ -59,14 +59,14 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "snapshot-not-kept-anew",
     what: "a lost replica isn't replaced",
     rule: "H23",
-    edits: edit(where, "    if (listed !== undefined) this.#compare(process, listed)\n", ""),
+    edits: edit(where, "    if (listedNodes !== undefined) this.#resendIfReplicasChanged(process, listedNodes)\n", ""),
     test: [tests, "gets a new replica when one is lost, without any call"]
   },
   {
     id: "kept-by-whom-it-was",
     what: "the choice of replicas ignores members that have changed while a state was being sent",
     rule: "H23",
-    edits: edit("src/storage/snapshots/replication.ts", "    this.#compare(process, nodes)\n", ""),
+    edits: edit("src/storage/snapshots/replication.ts", "    this.#resendIfReplicasChanged(process, nodes)\n", ""),
     test: [
       "test/engine/storage/snapshots/promises.long.test.ts",
       "has one copy with its state after the sides have met"
@@ -79,15 +79,15 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     edits: [
       {
         file: recall,
-        find: "one.epoch > view.endedEpoch",
+        find: "candidate.epoch > view.endedEpoch",
         replace: "true"
       },
       {
         file: "src/storage/snapshots/heldReplicas.ts",
-        find: "    if (top === undefined) return this.table.drop(key)\n",
-        replace: "    if (top === undefined) return\n"
+        find: "    if (topClaim === undefined) return this.table.drop(key)\n",
+        replace: "    if (topClaim === undefined) return\n"
       },
-      { file: "src/storage/snapshots/heldReplicas.ts", find: "held.epoch <= view.endedEpoch || ", replace: "" }
+      { file: "src/storage/snapshots/heldReplicas.ts", find: "heldSnapshot.epoch <= view.endedEpoch ||", replace: "" }
     ],
     test: [tests, "is deleted with its registration: a new one starts from its args"]
   },
@@ -130,7 +130,11 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "debts-not-paid-here",
     what: "a node that now runs the name doesn't merge the lost copy's state that it has stored itself",
     rule: "H23, R7",
-    edits: edit("src/storage/snapshots/heldReplicas.ts", "? this.#takeIn(sworm, name, unmerged)", "? Effect.void"),
+    edits: edit(
+      "src/storage/snapshots/heldReplicas.ts",
+      "? this.#mergeUnmerged(sworm, name, unmerged)",
+      "? Effect.void"
+    ),
     test: [
       "test/engine/storage/snapshots/faults.long.test.ts",
       "returns it although it was declared dead when it was asked"
@@ -172,7 +176,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "answers-without-state",
     what: "a failover repeats answers of a snapshot whose state it has dropped",
     rule: "H23",
-    edits: edit(recall, "withAnswers: taken.includes(one)", "withAnswers: true"),
+    edits: edit(recall, "withAnswers: includedSnapshots.includes(candidate)", "withAnswers: true"),
     test: [catchUp, "drops a snapshot with the answer"]
   }
 ]

@@ -128,8 +128,8 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "src/storage/snapshots/recall.ts",
-      "!isTombed(stored, view) || isLiving(one)",
-      "one.epoch > view.endedEpoch"
+      "!isTombed(stored, view) || isLineageClaimed(candidate)",
+      "candidate.epoch > view.endedEpoch"
     ),
     test: [registeredAgain, "fails its earlier registration over"]
   },
@@ -166,7 +166,11 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "undecodable-overwritten",
     what: "a copy goes on without a state that it needs and can't decode",
     rule: "rule 1",
-    edits: edit("src/storage/snapshots/snapshotMerger.ts", "    if (needed !== undefined) return needed\n", ""),
+    edits: edit(
+      "src/storage/snapshots/snapshotMerger.ts",
+      "    if (blockingFailure !== undefined) return blockingFailure\n",
+      ""
+    ),
     test: [undecodable, "is merged by a node that can decode it"]
   },
   {
@@ -209,7 +213,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "end-without-marker",
     what: "the removal of a state lets a copy behind a partition write",
     rule: "R2",
-    edits: edit("src/storage/commit/erasure.ts", "if (mayRun && ", "if (false && "),
+    edits: edit("src/storage/commit/erasure.ts", "if (mayRunElsewhere && ", "if (false && "),
     test: [ended, "acknowledges nothing after the end"]
   },
   {
@@ -227,7 +231,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "removal-not-retried",
     what: "a state stays if the store is away when its name ends",
     rule: "R2",
-    edits: edit("src/storage/commit/erasure.ts", "if (!isErased) this.#later(next, pauseMs)", ""),
+    edits: edit("src/storage/commit/erasure.ts", "if (!isErased) this.#scheduleRetry(nextAttempt, pauseMs)", ""),
     test: [ended, "is removed when the store is back"]
   },
   {
@@ -236,7 +240,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "R2",
     edits: edit(
       "src/storage/snapshots/recall.ts",
-      "erase(this.#core, rows, process, end, afresh.base)",
+      "erase(this.#core, rows, process, end, freshStart.base)",
       "Effect.undefined"
     ),
     test: [ended, "does not return to the next registration"]

@@ -278,7 +278,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 4",
     edits: edit(
       "src/storage/commit/recordWriter.ts",
-      "const dueMs = noteDue(process, taken)",
+      "const dueMs = recordDueTime(process, taken)",
       "const dueMs = Infinity"
     ),
     test: [atomic, "is whole or absent"]
@@ -368,8 +368,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 5",
     edits: edit(
       "src/storage/commit/resolution.ts",
-      "isOrphan && !isAccounted",
-      "isOrphan && !isMerging && !isAccounted"
+      "isOrphan && !isAlreadyIncluded",
+      "isOrphan && !hasResolveConflict && !isAlreadyIncluded"
     ),
     test: [outdated, "takes in what that has stored"]
   },
@@ -481,7 +481,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "replica-before-first-row",
     what: "a turn of a holder that never wrote the row is merged with its repetition",
     rule: "timers",
-    edits: edit("src/storage/commit/committer.ts", "isRowFirst = isMerged", "isRowFirst = false"),
+    edits: edit("src/storage/commit/committer.ts", "isRowFirst = mergesConflicts", "isRowFirst = false"),
     test: ["test/engine/process/turns/abandonedCommits.test.ts", "has registered the name"]
   },
   {

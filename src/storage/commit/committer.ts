@@ -1,6 +1,6 @@
 /**
- * The order of a commit: what is written where, before a snapshot of a process counts as stored. Usually only the row has to be
- * written, and the other steps return at once: then the commit needs no fiber (`util/plain.ts`).
+ * Defines the order of a commit: what is written where before a snapshot counts as stored. Usually only the row has to
+ * be written, and the other steps return immediately, so that the commit needs no fiber (`util/plain.ts`).
  */
 import { Effect } from "effect"
 import type { DurableParts } from "../names/parts.ts"
@@ -31,7 +31,7 @@ import { type RowOutcome, RowWriter } from "./rowWriter.ts"
 import * as Plain from "../../util/plain.ts"
 import type { MovedCall } from "../../protocol/rules/calls.ts"
 
-const NOTHING = new Uint8Array()
+const EMPTY_STATE = new Uint8Array()
 const NONE: ReadonlyArray<never> = []
 
 export type CommitterParts =
@@ -42,8 +42,8 @@ export type CommitterParts =
 
 type CommitStep = Effect.Effect<CommitOutcome>
 
-const stored: CommitStep = Effect.succeed(STORED)
-const failed: CommitStep = Effect.succeed(FAILED)
+const storedStep: CommitStep = Effect.succeed(STORED)
+const failedStep: CommitStep = Effect.succeed(FAILED)
 
 /** A snapshot on its way through the first two steps. */
 interface BegunCommit {
@@ -58,93 +58,100 @@ interface PreparedCommit extends BegunCommit {
   readonly replicas: ReadonlyArray<SectionId>
   /** Whether the record is written in the transaction of the row. */
   readonly withRecord: boolean
-  /** Whether steps 3 and 4 are swapped. */
+  /** Whether the row is written before the replicas, which swaps steps 3 and 4. */
   readonly isRowFirst: boolean
 }
 
-/** Returns the replies that a snapshot has besides those in the node's table: they wait for it, for an end, or for their handler. */
+/**
+ * Returns the replies that a snapshot includes in addition to the node's table: those that wait for this snapshot, for
+ * a deletion, or for their handler to finish.
+ */
 const pendingReplies = (process: LocalProcess, { answered }: Taken): ReadonlyArray<MovedCall> => {
-  const waiting = process.existing.ending?.waitingAnswer
+  const deletionReply = process.existing.ending?.waitingAnswer
   const halfDone = process.isFree ? NONE : process.handlers.halfDone
-  if (waiting === undefined && halfDone.length === 0) return answered
-  return answered.concat(waiting ?? [], without(halfDone, answered))
+  if (deletionReply === undefined && halfDone.length === 0) return answered
+  return answered.concat(deletionReply ?? [], withoutCalls(halfDone, answered))
 }
 
-const without = (calls: ReadonlyArray<MovedCall>, others: ReadonlyArray<MovedCall>): ReadonlyArray<MovedCall> =>
+const withoutCalls = (calls: ReadonlyArray<MovedCall>, others: ReadonlyArray<MovedCall>): ReadonlyArray<MovedCall> =>
   calls.filter((call) => !others.some(({ caller, seq }) => caller === call.caller && seq === call.seq))
 
 export class Committer implements StorageOwner<LocalProcess> {
   readonly hasStore: boolean
   readonly logParts: LogParts | undefined
   readonly #parts: CommitterParts
-  readonly #records: RecordWriter
-  readonly #row: RowWriter | undefined
+  readonly #recordWriter: RecordWriter
+  readonly #rowWriter: RowWriter | undefined
 
   constructor(parts: CommitterParts) {
     const { rows } = parts
     this.#parts = parts
-    this.#records = new RecordWriter(parts)
-    this.#row = rows && new RowWriter({ ...parts, rows, records: this.#records })
+    this.#recordWriter = new RecordWriter(parts)
+    this.#rowWriter = rows && new RowWriter({ ...parts, rows, records: this.#recordWriter })
     this.hasStore = rows !== undefined
     this.logParts = rows && logPartsIn(rows)
   }
 
-  /** Step 1: the mark of sends in the claim, so that no node drops them. */
+  /** Step 1: if the process uses sends, marks its claim, so that no node drops the sends. */
   commit(process: LocalProcess, taken: Taken): CommitStep {
     const commit: BegunCommit = { process, taken }
     if (!isInUse(taken.image.ledger)) return this.#writeRecord(true, commit)
     return Plain.andThen(this.#parts.sends.mark(process), this, this.#writeRecord, commit)
   }
 
-  /** Step 2: the name's record, so that it wakes the process in time. With transactions it goes with the row. */
+  /**
+   * Step 2: writes the name's record, so that the process wakes in time. With transactions, step 4 does that instead.
+   */
   #writeRecord(isMarked: boolean, commit: BegunCommit): CommitStep {
     const { process, taken } = commit
-    if (!isMarked) return failed
-    if (this.#records.goesWithRow(process, taken)) return this.#store(commit, true)
-    return Plain.andThen(this.#records.writeBefore(process, taken), this, this.#afterRecord, commit)
+    if (!isMarked) return failedStep
+    if (this.#recordWriter.goesWithRow(process, taken)) return this.#store(commit, true)
+    return Plain.andThen(this.#recordWriter.writeBefore(process, taken), this, this.#afterRecord, commit)
   }
 
-  #afterRecord(recorded: CommitOutcome, commit: BegunCommit): CommitStep {
-    return recorded === STORED ? this.#store(commit, false) : Effect.succeed(recorded)
+  #afterRecord(recordOutcome: CommitOutcome, commit: BegunCommit): CommitStep {
+    return recordOutcome === STORED ? this.#store(commit, false) : Effect.succeed(recordOutcome)
   }
 
   #store({ process, taken }: BegunCommit, withRecord: boolean): CommitStep {
     const { core, replication, rows } = this.#parts
     // A side of a network partition that has no quorum acknowledges nothing.
     const claim = core.names.claimOf(process)
-    if (claim === undefined || taken.isVoid() || !this.#mayCommit(process)) return failed
+    if (claim === undefined || taken.isVoid() || !this.#mayCommit(process)) return failedStep
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
-    // `mergedStatesOverRow` keeps unacknowledged turns out of merges only for the row's holder, so other copies write the row first
+    // `mergedStatesOverRow` excludes unacknowledged turns from merges only for the row's writer, so any other instance
+    // writes the row first.
     const { isAtomic, row } = process.snapshots!
-    const isMerged = isAtomic && rows?.isFenced === true && process.type.implementation?.resolveConflict !== undefined
-    const isRowFirst = isMerged && (row.base === undefined || !row.isWriterOf(row.base))
+    const mergesConflicts = isAtomic && rows?.isFenced === true &&
+      process.type.implementation?.resolveConflict !== undefined
+    const isRowFirst = mergesConflicts && (row.base === undefined || !row.isWriterOf(row.base))
     const commit: PreparedCommit = { process, taken, claim, snapshot, replicas, withRecord, isRowFirst }
-    return Plain.andThen(isRowFirst ? stored : this.#replicate(STORED, commit), this, this.#writeRow, commit)
+    return Plain.andThen(isRowFirst ? storedStep : this.#replicate(STORED, commit), this, this.#writeRow, commit)
   }
 
-  /** Step 3: the replicas, if the process has any. */
+  /** Step 3: sends the snapshot to the replicas, if the process has any. */
   #replicate<Outcome extends RowOutcome>(
-    soFar: Outcome,
+    previousOutcome: Outcome,
     { process, replicas, snapshot, taken }: PreparedCommit
   ): Effect.Effect<Outcome | CommitOutcome> {
-    return soFar === STORED
+    return previousOutcome === STORED
       ? this.#parts.replication.replicate(process, replicas, snapshot, taken)
-      : Effect.succeed(soFar)
+      : Effect.succeed(previousOutcome)
   }
 
-  /** Step 4: the row and its items, over the row that this instance has read. */
+  /** Step 4: writes the row and its items, over the row that this instance has read. */
   #writeRow(replicated: CommitOutcome, commit: PreparedCommit): CommitStep {
     if (replicated !== STORED) return Effect.succeed(replicated)
     const { claim, isRowFirst, process, snapshot, taken, withRecord } = commit
-    const record = withRecord ? this.#records.lend(process, claim, taken) : undefined
+    const record = withRecord ? this.#recordWriter.lend(process, claim, taken) : undefined
     if (withRecord && record === undefined) return this.commit(process, taken)
-    const write: Effect.Effect<RowOutcome> = this.#row?.write(process, snapshot, taken, record) ?? stored
+    const write: Effect.Effect<RowOutcome> = this.#rowWriter?.write(process, snapshot, taken, record) ?? storedStep
     const written = isRowFirst ? Plain.andThen(write, this, this.#replicate<RowOutcome>, commit) : write
     return Plain.andThen(written, this, this.#writeClaim, commit)
   }
 
-  /** Step 5: the claim, which tells a failover where the snapshots are. */
+  /** Step 5: updates the claim, which tells a failover where the snapshots are. */
   #writeClaim(written: RowOutcome, commit: PreparedCommit): CommitStep {
     const { claim, process, taken, withRecord } = commit
     if (written === "without the record") return this.commit(process, taken)
@@ -152,12 +159,12 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { lives, sharing } = this.#parts
     const isListed = withRecord ? this.#followRecord(commit) : this.#listReplicas(commit)
     if (!hasLife(claim)) lives.convert(process, claim.epoch)
-    // a cached process must never go back behind its row, whose entries would stay
-    return isListed || sharing.isCached(process) ? stored : failed
+    // A cached process succeeds regardless. It must never roll back behind its row, since the row's entries would stay.
+    return isListed || sharing.isCached(process) ? storedStep : failedStep
   }
 
   #followRecord(commit: PreparedCommit): boolean {
-    return this.#records.follow(commit.process, commit.claim, commit.taken, () => this.#listReplicas(commit))
+    return this.#recordWriter.follow(commit.process, commit.claim, commit.taken, () => this.#listReplicas(commit))
   }
 
   #listReplicas({ process, replicas, snapshot }: PreparedCommit): boolean {
@@ -165,8 +172,8 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   /**
-   * A sworm whose quorum has left may still store its last changes. It commits no more turns, since their calls may have been
-   * refused for the lack of the quorum.
+   * Whether the quorum allows a commit. A sworm whose quorum has left gracefully may still store its last changes. It
+   * commits no more turns, since their calls may have been rejected for lack of a quorum.
    */
   #mayCommit(process: LocalProcess): boolean {
     const { quorum } = this.#parts.core
@@ -175,7 +182,7 @@ export class Committer implements StorageOwner<LocalProcess> {
       quorum.isDeserted(process.hosted)
   }
 
-  /** Its state is added where that is sent or stored whole. */
+  /** Builds a snapshot without its state, which is added only where the whole state is sent or stored. */
   #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, taken: Taken): Snapshot {
     const { core } = this.#parts
     const { name, snapshots, sworm, type } = process
@@ -190,7 +197,7 @@ export class Committer implements StorageOwner<LocalProcess> {
       continuity,
       isComplete: snapshots!.isAtomic,
       type: type.name,
-      state: NOTHING,
+      state: EMPTY_STATE,
       handled: encodeHandled(core.parts, sworm, name, process, { answered, floors, isForLoss: true })
     }
   }
@@ -199,7 +206,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     this.#parts.snapshotQueue.add(process, inMs)
   }
 
-  /** A strict backend has the one claim of a name itself. */
+  /** Whether the row stores changes of the claim. A strict backend needs no such copy, as it stores the only claim. */
   storesOrders({ type }: LocalProcess): boolean {
     return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
   }
@@ -214,7 +221,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   commitEnd(process: LocalProcess, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined {
-    return this.#parts.sharing.isCached(process) ? this.#row!.end(process, isDue) : undefined
+    return this.#parts.sharing.isCached(process) ? this.#rowWriter!.end(process, isDue) : undefined
   }
 
   itemsOf(process: LocalProcess): ItemAccess | undefined {
@@ -232,10 +239,10 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   awaitRecord(process: LocalProcess): Effect.Effect<CommitOutcome> {
-    return this.#records.settled(process)
+    return this.#recordWriter.settled(process)
   }
 
   isOutdated(process: LocalProcess): Effect.Effect<boolean> {
-    return this.#records.isOutdated(process)
+    return this.#recordWriter.isOutdated(process)
   }
 }

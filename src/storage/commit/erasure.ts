@@ -1,10 +1,12 @@
 /**
- * Erases the rows of names that have ended. The name counts as closing meanwhile. The record of a durable name has the end first,
- * and stays due until the row is erased, so another node finishes the work after a crash.
+ * Erases the rows of deleted processes. The name counts as closing meanwhile. For a durable name, the deletion is
+ * stored in the record first, and the record stays due until the row is erased, so that another node finishes the work
+ * after a crash.
  *
- * Faults:
- * - The store is away: the erasure is tried again with exponential backoff, for an hour.
- * - A write of the last copy arrives late: the ended row refuses it. Without conditional writes a second erasure removes it.
+ * Failures:
+ * - The store is unavailable: the erasure is retried with exponential backoff, for an hour.
+ * - A write of the last instance arrives late: the empty row makes the store reject it. Without conditional writes, a
+ *   second erasure removes it.
  */
 import { Effect, Semaphore } from "effect"
 import type { DurableParts } from "../names/parts.ts"
@@ -22,22 +24,22 @@ import type { RowStore } from "../snapshots/rowStore.ts"
 import { orMissing } from "../snapshots/storeRequests.ts"
 import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 
-/** Limits concurrent erasures when many names end together. */
+/** Limits concurrent erasures when many processes are deleted together. */
 const CONCURRENCY = 16
 const RETRY_MIN_MS = 1000
 const RETRY_MAX_MS = 30_000
 const GIVE_UP_MS = 60 * 60_000
-const FINISH_MS = 2000
-/** Limit of erasures that wait for another try. */
-const MAX_WAITING = 100_000
-/** Delay of the second erasure. */
-const SECOND_MS = 5000
+const SHUTDOWN_TIMEOUT_MS = 2000
+/** The maximum number of erasures that wait for a retry. */
+const MAX_PENDING_RETRIES = 100_000
+/** The delay of the second erasure, which removes a late write from a store without conditional writes. */
+const SECOND_ERASURE_DELAY_MS = 5000
 
 interface PendingEnd extends NamedProcess, RowEnd {
-  /** Whether the end is known to be stored wherever the name is. */
+  /** Whether the deletion is known to be stored everywhere that the name is stored. */
   readonly isFinal: boolean
   readonly untilMs: number
-  /** The row as the last copy knew it, which saves a read. */
+  /** The row as the last instance knew it, which saves a read. */
   readonly base?: RowBase | undefined
 }
 
@@ -46,8 +48,8 @@ export class Erasure {
   readonly #rows: RowStore
   readonly #durable: Pick<DurableParts, "durable" | "storedEnds">
   readonly #permits = Semaphore.makeUnsafe(CONCURRENCY)
-  readonly #underWay = new Set<PendingEnd>()
-  #waiting = 0
+  readonly #runningErasures = new Set<PendingEnd>()
+  #pendingRetryCount = 0
 
   constructor(core: Core, rows: RowStore, durable: Pick<DurableParts, "durable" | "storedEnds">) {
     this.#core = core
@@ -55,22 +57,22 @@ export class Erasure {
     this.#durable = durable
   }
 
-  /** Must be called before the tombstone is written, while this node still lists the process. */
-  begin(sworm: string, name: string, { epoch, registrations: named }: RowEnd): void {
+  /** Starts an erasure. It must be called before the tombstone is written, while this node still lists the process. */
+  begin(sworm: string, name: string, { epoch, registrations: namedRegistrations }: RowEnd): void {
     const { names, parts: { nowMs, processes } } = this.#core
     const pending = {
       sworm,
       name,
       epoch,
-      registrations: withoutLapseMarks(named),
+      registrations: withoutLapseMarks(namedRegistrations),
       isFinal: false,
       untilMs: nowMs() + GIVE_UP_MS
     }
-    // the tombstone of a lost node may meet the process of a later registration, whose row must stay
-    const isOwn = overlap(pending.registrations, names.entry(sworm, name)?.claim?.registrations ?? [])
-    const snapshots = isOwn ? processes.get(sworm, name)?.snapshots : undefined
+    // The tombstone from a lost node may arrive while a later registration runs here, whose row must stay.
+    const isLocalRegistration = overlap(pending.registrations, names.entry(sworm, name)?.claim?.registrations ?? [])
+    const snapshots = isLocalRegistration ? processes.get(sworm, name)?.snapshots : undefined
     this.#attempt({ ...pending, base: snapshots?.row.base }, RETRY_MIN_MS)
-    if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true) this.#later(pending, SECOND_MS)
+    if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true) this.#scheduleRetry(pending, SECOND_ERASURE_DELAY_MS)
   }
 
   /** Finishes an erasure for which a record is still due. */
@@ -81,16 +83,16 @@ export class Erasure {
   }
 
   #attempt(pending: PendingEnd, pauseMs: number): void {
-    let next = pending
+    let nextAttempt = pending
     const erased = Effect.flatMap(this.#finalEpoch(pending), (epoch) => {
       if (epoch === undefined) return Effect.void
-      next = { ...next, epoch, isFinal: true }
+      nextAttempt = { ...nextAttempt, epoch, isFinal: true }
       return this.#erase({ ...pending, epoch })
     })
-    this.#underWay.add(pending)
+    this.#runningErasures.add(pending)
     const settled = Effect.map(Effect.isSuccess(erased), (isErased) => {
-      this.#underWay.delete(pending)
-      if (!isErased) this.#later(next, pauseMs)
+      this.#runningErasures.delete(pending)
+      if (!isErased) this.#scheduleRetry(nextAttempt, pauseMs)
     })
     this.#core.closings.hold(pending.sworm, pending.name, settled)
   }
@@ -106,25 +108,28 @@ export class Erasure {
       const isErased = base !== undefined && base.head.garbage.length === 0 && areEnded(registrations, base.head.ended)
       return isErased ? Effect.undefined : erase(this.#core, this.#rows, pending, pending, base)
     })
-    return Effect.flatMap(this.#permits.withPermits(1)(erased), (after) => {
-      if (after !== undefined && after.head.garbage.length > 0) return Effect.fail("items are left")
+    return Effect.flatMap(this.#permits.withPermits(1)(erased), (nextBase) => {
+      if (nextBase !== undefined && nextBase.head.garbage.length > 0) return Effect.fail("items are left")
       const { tombed } = this.#core.parts.directory.view(sworm, name)
       return Effect.sync(() => this.#durable.durable.erased(sworm, name, union(registrations, tombed)))
     })
   }
 
-  /** Without conditional writes an ended row stops no late write. It stays only for a copy that may read it behind a split. */
+  /**
+   * Removes a row from a store without conditional writes, where an empty row can't stop a late write. An empty row is
+   * left only if an instance on the other side of a network partition may still read it.
+   */
   readonly #remove = Effect.fnUntraced({ self: this }, function* (this: Erasure, pending: PendingEnd) {
     const { epoch, name, sworm } = pending
     const [rows, { directory, members, processes }] = [this.#rows, this.#core.parts]
     const row = yield* orMissing(rows.read(pending))
-    // a later registration has erased the row when it started, and may write at any moment
+    // A later registration has erased the row when it started, and may write its own row at any moment.
     if (!isErasedBy(row, pending) || directory.view(sworm, name).claims.some(({ claim }) => claim.epoch > epoch)) return
     const base = rows.baseOf(pending, row)
-    const mayRun = !isClusterWhole(members) || base.head.ended.length > 0 ||
+    const mayRunElsewhere = !isClusterWhole(members) || base.head.ended.length > 0 ||
       (row !== undefined &&
         withMergedStates(row.after, [row]).some((claim) => isStranger(members, sectionOfClaim(claim))))
-    if (mayRun && processes.hosted(sworm)?.names === "durable") {
+    if (mayRunElsewhere && processes.hosted(sworm)?.names === "durable") {
       return yield* erase(this.#core, rows, pending, pending, base)
     }
     const items = union(base.head.garbage, (yield* itemsOf(rows, pending, base)).keys)
@@ -132,31 +137,31 @@ export class Erasure {
     yield* rows.requests.run(`forget "${name}"`, (store) => store.remove(sworm, name))
   })
 
-  /** Repeats the attempts that the end of the node has interrupted, for a limited time. */
+  /** Repeats, for a limited time, the attempts that the node's shutdown has interrupted. */
   readonly finish: Effect.Effect<void> = Effect.suspend(() => {
-    const again = (pending: PendingEnd): Effect.Effect<void> =>
+    const retry = (pending: PendingEnd): Effect.Effect<void> =>
       Effect.ignore(Effect.flatMap(
         this.#finalEpoch(pending),
         (epoch) => epoch === undefined ? Effect.void : this.#erase({ ...pending, epoch })
       ))
-    if (this.#underWay.size === 0) return Effect.void
-    const all = Effect.forEach([...this.#underWay], again, { concurrency: CONCURRENCY, discard: true })
-    return Effect.asVoid(Effect.timeoutOption(all, FINISH_MS))
+    if (this.#runningErasures.size === 0) return Effect.void
+    const retryAll = Effect.forEach([...this.#runningErasures], retry, { concurrency: CONCURRENCY, discard: true })
+    return Effect.asVoid(Effect.timeoutOption(retryAll, SHUTDOWN_TIMEOUT_MS))
   })
 
-  #later(pending: PendingEnd, inMs: number): void {
+  #scheduleRetry(pending: PendingEnd, inMs: number): void {
     const { fork, nowMs } = this.#core.parts
-    if (this.#waiting >= MAX_WAITING || nowMs() >= pending.untilMs) {
+    if (this.#pendingRetryCount >= MAX_PENDING_RETRIES || nowMs() >= pending.untilMs) {
       const text =
         `"${pending.name}" of "${pending.sworm}" has ended, but its state may still be in the snapshot store. ` +
         "Remove it there: a registration after a restart of all nodes could continue from it"
       return this.#core.reports.warnAbout(pending, text, "not removed")
     }
-    this.#waiting++
-    const again = Effect.sync(() => {
-      this.#waiting--
+    this.#pendingRetryCount++
+    const retry = Effect.sync(() => {
+      this.#pendingRetryCount--
       this.#attempt(pending, Math.min(RETRY_MAX_MS, 2 * inMs))
     })
-    fork(Effect.andThen(Effect.sleep(inMs), again))
+    fork(Effect.andThen(Effect.sleep(inMs), retry))
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Deals with a store that has lost commits, as after the failover to a standby that lags. It gets the image again. But no image has
- * the entries of collections, so a process with those goes back to what the store has.
+ * Deals with a store that has lost commits, for example after a failover to a lagging standby. Normally the instance
+ * writes its image again. But an image doesn't contain the entries of collections, so a process with collections goes
+ * back to the stored state.
  */
 import { Effect, Exit } from "effect"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
@@ -24,23 +25,27 @@ interface LossParts {
   readonly sharing: StoreSharing
 }
 
-const warn = ({ reports }: Core, { name, sworm }: LocalProcess): void => {
+const warnOfLostWrites = ({ reports }: Core, { name, sworm }: LocalProcess): void => {
   const text =
     `The snapshot store has lost writes of "${name}" of "${sworm}" that it had confirmed, as after a restore or ` +
     "the failover to a replica that lags. Stop all nodes before a restore, and replicate the database synchronously"
   reports.warnAbout({ sworm, name }, text, "lost writes")
 }
 
-/** Whether the cursor's version is one of this node's store. The source of a move may have another. */
-const isOfThisStore = (sharing: StoreSharing, process: LocalProcess): boolean => {
+/**
+ * Whether the cursor's version refers to this node's store. After a move, it may refer to the source's different store.
+ */
+const isCursorFromThisStore = (sharing: StoreSharing, process: LocalProcess): boolean => {
   const [{ sworm }, { row, storage }] = [process, process.snapshots!]
   return !row.hasMovedHere || sharing.isShared(sworm) || (storage.hasLife(process) && !sharing.isDivided(sworm))
 }
 
-/** Whether this row is older than the one whose `version` the process knew before the read. */
-const isBehind = ({ head }: ProcessRow, version: number): boolean => head.version > 0 && head.version < version
+/** Whether the row is older than `version`, the version that the process knew before the read. */
+const isRowOlderThan = ({ head }: ProcessRow, version: number): boolean => head.version > 0 && head.version < version
 
-/** Makes a process with entries take its row, if that has an earlier state of it. */
+/**
+ * Warns if the row has an earlier state than the process has committed. A process with entries then reloads the row.
+ */
 export const noteSetback = (
   { core, sharing }: LossParts,
   process: LocalProcess,
@@ -48,14 +53,14 @@ export const noteSetback = (
   version: number
 ): void => {
   const claim = core.names.claimOf(process)
-  if (claim === undefined || !isBehind(row, version) || !sharesRegistration(row, claim.registrations)) return
-  if (!isOfThisStore(sharing, process)) return
-  warn(core, process)
+  if (claim === undefined || !isRowOlderThan(row, version) || !sharesRegistration(row, claim.registrations)) return
+  if (!isCursorFromThisStore(sharing, process)) return
+  warnOfLostWrites(core, process)
   const cursor = process.snapshots!.row
   if (!cursor.isAnew && (cursor.collections?.size ?? 0) + row.head.collections.size > 0) cursor.disown()
 }
 
-/** Whether replacing this row would give a state other entries than its own. */
+/** Whether overwriting this row would pair the state with collection entries from a different point in time. */
 export const wouldTear = (
   { rows, sharing }: LossParts,
   process: LocalProcess,
@@ -63,16 +68,21 @@ export const wouldTear = (
   version: number
 ): Effect.Effect<boolean, Unstored> => {
   const { collections = NO_GENERATIONS, isAnew, isReset } = process.snapshots!.row
-  // the answers to old keys are not worth the whole state
+  // Expiring collections don't count: losing old responses to idempotent calls is better than losing the whole state.
   const hasEntries = ![...collections.keys()].every(isExpiring) || (row?.head.collections.size ?? 0) > 0
-  if (version === 0 || !hasEntries || isAnew || isReset || !isOfThisStore(sharing, process)) return Exit.succeed(false)
-  // the directory of the collections outlasts the loss of the row alone
+  if (version === 0 || !hasEntries || isAnew || isReset || !isCursorFromThisStore(sharing, process)) {
+    return Exit.succeed(false)
+  }
+  // If only the row was lost, the directory of the collections still exists, and the entries are intact.
   return row === undefined
     ? Effect.map(rows.item(directoryKey(process)), (directory) => directory === undefined)
-    : Exit.succeed(isBehind(row, version))
+    : Exit.succeed(isRowOlderThan(row, version))
 }
 
-/** Drops a copy that `wouldTear`. If the store has no row of it, it gets an empty one, or a replica would stand in for that. */
+/**
+ * Drops an instance for which `wouldTear` is true. If the store has no row of this process, an empty row is written, or
+ * else a replica's snapshot would take the place of the missing row.
+ */
 export const startOver = Effect.fnUntraced(function* (
   { core, outdated, rows }: LossParts,
   process: LocalProcess,
@@ -80,7 +90,7 @@ export const startOver = Effect.fnUntraced(function* (
   base: RowBase
 ): Effect.fn.Return<void, Unstored> {
   process.snapshots!.row.base = undefined
-  warn(core, process)
+  warnOfLostWrites(core, process)
   if (base.continuity !== claim.continuity && !overlap(base.head.registrations, claim.registrations)) {
     const stamp = { holder: core.parts.node.section, id: commitId(rows.newId(), 0), wallMs: core.parts.wallMs() }
     yield* commitEmpty(rows, process, base, firstRow(base.head, undefined, claim, stamp), { items: [] })

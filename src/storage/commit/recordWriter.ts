@@ -1,7 +1,8 @@
 /**
- * The part of a durable name's record in a commit. The record is the index of the row: it has to wake the process for its timers
- * and sends, whenever a node fails. With transactions both are written together. Otherwise the record is made due early enough
- * before the row is written, and follows the claim afterwards.
+ * Writes a durable name's record as part of a commit. The record acts as the row's index: it has to wake the process
+ * for its timers and sends, no matter when a node fails. With transactions, the record and the row are written
+ * together. Otherwise, the record gets an early enough due time before the row is written, and is updated from the
+ * claim afterwards.
  */
 import { Effect, Exit } from "effect"
 import type { LentRecord } from "../names/nameWriter.ts"
@@ -19,7 +20,7 @@ import { hasLife } from "../../protocol/rules/lives.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { movesRecord, storesTimersInRow } from "./rowTimers.ts"
 
-/** The copies whose writes a store has refused. The supervisor keeps them: see `supervisor/outdatedCopies.ts`. */
+/** The instances whose writes a store has rejected. The supervisor tracks them in `supervisor/outdatedCopies.ts`. */
 export interface RefusedCopies {
   has(process: LocalProcess): boolean
   refusedByRow(process: LocalProcess, row: ProcessRow): void
@@ -33,12 +34,15 @@ export type RecordWriterParts =
   & Pick<SnapshotParts, "replication" | "rows">
   & { readonly outdated: RefusedCopies }
 
-const stored = Exit.succeed(STORED)
+const storedExit = Exit.succeed(STORED)
 
 const timersOf = (claim: Claim, { image }: Taken): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
 
-/** Returns when an image with a changed agenda has to run, for a timer or for its end, and records that the store may have it. */
-const noteDue = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: Taken): number => {
+/**
+ * Returns when an image with a changed agenda has to run next, for a timer or for its deletion. Also records that the
+ * store may contain this due time.
+ */
+const recordDueTime = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: Taken): number => {
   const dueMs = agenda === image.stored?.image.agenda ? Infinity : dueMsOf(agenda, takenMs)
   snapshots!.mayBeDue(dueMs)
   return dueMs
@@ -68,19 +72,19 @@ export class RecordWriter {
     return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
   }
 
-  /** Returns the record as it is to be after the commit; `undefined` if it has to be read first. */
+  /** Returns the record as it should be after the commit, or `undefined` if the record has to be read first. */
   lend(process: LocalProcess, claim: Claim, taken: Taken): LentRecord | undefined {
-    noteDue(process, taken)
+    recordDueTime(process, taken)
     return this.#parts.durable.lend(process, claim, { timers: timersOf(claim, taken), replicas: LOST_REPLICAS })
   }
 
-  /** Brings the claim up to a record that was written with the row. */
-  follow(process: LocalProcess, before: Claim, taken: Taken, list: () => boolean): boolean {
+  /** Updates the claim to match a record that was written with the row, without writing the record again. */
+  follow(process: LocalProcess, before: Claim, taken: Taken, listReplicas: () => boolean): boolean {
     const { core: { names, parts }, durable } = this.#parts
-    if (names.claimOf(process) !== before || taken.isVoid()) return list()
+    if (names.claimOf(process) !== before || taken.isVoid()) return listReplicas()
     return durable.withoutWrites(process, () => {
       parts.owner.part.listTimers(process, timersOf(before, taken), true)
-      return list()
+      return listReplicas()
     })
   }
 
@@ -88,17 +92,17 @@ export class RecordWriter {
   writeBefore(process: LocalProcess, taken: Taken): Effect.Effect<CommitOutcome> {
     const { core, durable } = this.#parts
     const { name, sworm } = process
-    const dueMs = noteDue(process, taken)
+    const dueMs = recordDueTime(process, taken)
     const claim = durable.storesNamesOf(sworm) ? core.names.entry(sworm, name)?.claim : undefined
-    if (claim === undefined) return stored
-    // otherwise the record is early enough, once the writes that are under way have ended
+    if (claim === undefined) return storedExit
+    // The record needs a write only if the new due time is earlier. Otherwise, the writes in flight are enough.
     if (dueMs < Infinity && dueMs < (dueAt(claim, core.parts.wallMs()) ?? Infinity)) durable.claimed(sworm, name, claim)
-    const isFirst = hasLife(claim) ? process.snapshots!.row.base?.head.id === "" : durable.mayHaveRival(sworm, claim)
-    const isNeeded = dueMs < Infinity || isInUse(taken.image.ledger) || isFirst
-    return isNeeded ? this.settled(process) : stored
+    const isFirstRow = hasLife(claim) ? process.snapshots!.row.base?.head.id === "" : durable.mayHaveRival(sworm, claim)
+    const isNeeded = dueMs < Infinity || isInUse(taken.image.ledger) || isFirstRow
+    return isNeeded ? this.settled(process) : storedExit
   }
 
-  /** Makes the record due before the row gets an end, so that another node finishes that end after a crash. */
+  /** Makes the record due before a deletion is written to the row, so that another node finishes it after a crash. */
   writeBeforeEnd(process: LocalProcess): Effect.Effect<unknown> {
     const claim = this.#parts.core.names.claimOf(process)
     if (claim === undefined || extrasOf(claim).leaseMs !== undefined) return Exit.void
@@ -106,17 +110,17 @@ export class RecordWriter {
     return this.confirm(process)
   }
 
-  /** Waits until the record has the claim. */
+  /** Waits until the stored record matches the claim. */
   settled(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { durable, outdated } = this.#parts
-    if (!durable.storesNamesOf(process.sworm) || (durable.isSettled && !outdated.has(process))) return stored
+    if (!durable.storesNamesOf(process.sworm) || (durable.isSettled && !outdated.has(process))) return storedExit
     return Effect.matchEager(durable.settled(process.sworm, process.name, "store"), {
       onFailure: () => FAILED,
       onSuccess: (outcome) => outcome === "written" && !outdated.has(process) ? STORED : SUPERSEDED
     })
   }
 
-  /** Like `settled`, but asks the store, which compares a claim only when it is written. */
+  /** Like `settled`, but forces a write, because the store detects an outdated claim only when the claim is written. */
   confirm(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { core, durable, outdated } = this.#parts
     const { name, sworm } = process

@@ -1,4 +1,4 @@
-/** Chooses how a copy deals with a row whose commit it doesn't know: the `resolution` of `protocol/rules/rows.ts`. */
+/** Chooses how an instance deals with a row from an unknown commit: the `resolution` of `protocol/rules/rows.ts`. */
 import { collectionsOf } from "../../model/hosted/collections.ts"
 import { type PackedState, unpackState } from "../../process/image/packedState.ts"
 import { hasFinalStop } from "../../process/image/formats.ts"
@@ -16,10 +16,10 @@ import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
 /**
- * Whether a row only repeats the state from which a periodic copy has started, as when its holder got other replicas. Merging it
- * would drop the changes of the copy for nothing.
+ * Whether a row only repeats the state from which an instance with periodic snapshots has started. That happens when
+ * the row's holder gets new replicas. Merging such a row would needlessly drop the instance's changes.
  */
-const isStartOf = ({ isAtomic, packed }: ProcessSnapshots, row: ProcessRow): boolean => {
+const isStartingStateOf = ({ isAtomic, packed }: ProcessSnapshots, row: ProcessRow): boolean => {
   if (isAtomic || packed === undefined) return false
   const stateIn = (state: PackedState): Uint8Array => new Uint8Array(msgpack.encode(unpackState(state)))
   return orUndefined(() => areSame(stateIn(packed), stateIn(row.state))) ?? false
@@ -41,21 +41,22 @@ export const resolutionOf = (
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch
     : !sharesRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
-  // equal bytes say nothing about entries, which another copy may have written or cleared
+  // Equal state bytes say nothing about collection entries, which another instance may have written or cleared.
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
     row.head.collections.size + collectionsOf(type.declared).size === 0
   if (hasEnded || isRepeated || isReset) return "replace"
   const isCached = sharing.isCached(process) || (sharing.canCache(type) && row.head.collections.size > 0)
   if (isCached && cursor.hasOrigin) return "take"
-  // the image may have come from a replica, by a merge, or from a node with another store
+  // The image may already include the row, through a replica, a merge, or a node with another store.
   if (cursor.isWriterOf(row) || ancestry.descendsFrom(row)) return "replace"
-  const isMerging = type.implementation?.resolveConflict !== undefined
-  if (isAtomic && !isMerging && row.isComplete && row.continuity === claim.continuity) return "take"
-  // a store that isn't shared keeps what this node wrote long ago
+  const hasResolveConflict = type.implementation?.resolveConflict !== undefined
+  if (isAtomic && !hasResolveConflict && row.isComplete && row.continuity === claim.continuity) return "take"
+  // A store that isn't shared may still have a row that this node wrote long ago.
   const mayBeOld = cursor.hasMovedHere && !sharing.isShared(sworm) &&
-    !(isAtomic && isMerging && hosted.names === "durable")
-  const isAccounted = includesState([...ancestry.after, ...claim.merged], row) || isStartOf(snapshots, row)
-  // a living copy brings its state by conflict resolution
+    !(isAtomic && hasResolveConflict && hosted.names === "durable")
+  const isAlreadyIncluded = includesState([...ancestry.after, ...claim.merged], row) ||
+    isStartingStateOf(snapshots, row)
+  // A live instance delivers its own state through conflict resolution, so only an orphaned row is merged.
   const isOrphan = isLeft(view, row.holder, members.isGone(row.holder) || row.holder === node.section)
-  return isOrphan && !isAccounted && !mayBeOld ? "merge" : "replace"
+  return isOrphan && !isAlreadyIncluded && !mayBeOld ? "merge" : "replace"
 }

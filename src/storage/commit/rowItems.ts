@@ -1,4 +1,4 @@
-/** Divides an image into its row and its items, and finds the items that only the row before has needed. */
+/** Splits an image into its row and its items, and finds the items that only the previous row needed. */
 import { Effect } from "effect"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import { type LogParts, typesWithLogs } from "../../model/hosted/ownCode.ts"
@@ -29,7 +29,7 @@ import {
 export interface DividedImage extends Pick<RowChange, "items" | "parts" | "unused"> {
   readonly state: Uint8Array
   readonly collections: Generations
-  /** The items of the row, once it is committed. */
+  /** The items that the row will own once it is committed. */
   readonly owned: Pick<RowBase, "blocks" | "expiry" | "logs" | "parts">
 }
 
@@ -37,25 +37,25 @@ const NONE: ReadonlyArray<never> = []
 const NO_ENTRIES = { collections: NO_GENERATIONS, writes: NONE }
 const NO_LOGS = { logs: NONE, keys: NONE, writes: NONE }
 
-/** The slots of blocks that have been on their way to the store. */
-const refs = new WeakMap<ResponseBlock, BlockRef>()
+/** The slot of each block that has been sent to the store, so that a later commit reuses it. */
+const blockRefs = new WeakMap<ResponseBlock, BlockRef>()
 
 const blocksOf = (state: PackedState): ReadonlyArray<ResponseBlock> => state instanceof Uint8Array ? NONE : state.blocks
 
-const answersOf = (rows: RowStore, process: NamedProcess, base: RowBase, state: PackedState) => {
+const responseItemsOf = (rows: RowStore, process: NamedProcess, base: RowBase, state: PackedState) => {
   if (state instanceof Uint8Array || state.blocks.length === 0) {
     return { state: bytesOf(state), keys: NONE, writes: NONE }
   }
-  const stored = new Set(base.blocks)
-  const placed = state.blocks.map((block) => {
-    if (!refs.has(block)) refs.set(block, newBlockRef(rows.newId()))
-    const ref = refs.get(block)!
+  const storedKeys = new Set(base.blocks)
+  const placedBlocks = state.blocks.map((block) => {
+    if (!blockRefs.has(block)) blockRefs.set(block, newBlockRef(rows.newId()))
+    const ref = blockRefs.get(block)!
     return { block, ref, key: blockKey(process, ref) }
   })
   return {
-    state: packReferring(state, placed.map(({ ref }) => ref)),
-    keys: placed.map(({ key }) => key),
-    writes: placed.filter(({ key }) => !stored.has(key)).map((
+    state: packReferring(state, placedBlocks.map(({ ref }) => ref)),
+    keys: placedBlocks.map(({ key }) => key),
+    writes: placedBlocks.filter(({ key }) => !storedKeys.has(key)).map((
       { block, key, ref }
     ): ItemWrite => [key, encodeBlock(ref, block)])
   }
@@ -72,10 +72,10 @@ const logsOf = (base: RowBase, { state }: Image) => {
 }
 
 const entriesOf = (process: LocalProcess, { lastWrite }: Image) => {
-  const all = isPending(lastWrite) ? lastWrite!.generations : process.snapshots!.row.collections!
-  if (all.size === 0) return NO_ENTRIES
-  // `rememberKeys` may have been shorter when answers were spilled
-  const collections = withoutExpired(all, process.wallMs() - process.type.options.rememberKeysMs)
+  const generations = isPending(lastWrite) ? lastWrite!.generations : process.snapshots!.row.collections!
+  if (generations.size === 0) return NO_ENTRIES
+  // Expiry uses the current `rememberKeys`, which may have been shorter when the responses were moved into entries.
+  const collections = withoutExpired(generations, process.wallMs() - process.type.options.rememberKeysMs)
   const prefixes = [...collections.values()].map(entryPrefix)
   return {
     collections,
@@ -83,10 +83,10 @@ const entriesOf = (process: LocalProcess, { lastWrite }: Image) => {
   }
 }
 
-const without = (all: ReadonlyArray<string>, excluded: ReadonlyArray<string>): ReadonlyArray<string> => {
-  if (all.length === 0) return NONE
-  const set = new Set(excluded)
-  return all.filter((key) => !set.has(key))
+const withoutKeys = (keys: ReadonlyArray<string>, excluded: ReadonlyArray<string>): ReadonlyArray<string> => {
+  if (keys.length === 0) return NONE
+  const excludedKeys = new Set(excluded)
+  return keys.filter((key) => !excludedKeys.has(key))
 }
 
 export const divide = (
@@ -95,7 +95,7 @@ export const divide = (
   base: RowBase,
   taken: Taken
 ): DividedImage => {
-  const answers = answersOf(rows, process, base, taken.state)
+  const answers = responseItemsOf(rows, process, base, taken.state)
   const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views) ? logsOf(base, taken.image) : NO_LOGS
   const entries = entriesOf(process, taken.image)
   const hasAnswers = (taken.image.answers?.bytes ?? 0) > 0 ||
@@ -104,19 +104,22 @@ export const divide = (
     ? sweepAnswers(process, taken.takenMs, process.type.options.rememberKeysMs)
     : undefined
   const { isAnew } = process.snapshots!.row
-  const unused = without(base.blocks, answers.keys)
+  const unused = withoutKeys(base.blocks, answers.keys)
   return {
     state: answers.state,
     collections: entries.collections,
     items: entries.writes.length === 0 ? answers.writes : [...answers.writes, ...entries.writes],
     parts: expiry === undefined || expiry[0] === base.expiry ? writes : [...writes, expiry],
-    unused: isAnew ? [...unused, ...without(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf))] : unused,
-    // the state may have a log that this program doesn't declare
+    unused: isAnew ? [...unused, ...withoutKeys(base.logs.flatMap(partKeysOf), logs.flatMap(partKeysOf))] : unused,
+    // The previous list of logs stays, because the state may have a log that this program doesn't declare.
     owned: { blocks: answers.keys, logs: logs === NONE && !isAnew ? base.logs : logs, parts: keys, expiry: expiry?.[0] }
   }
 }
 
-/** Removes the blocks of a refused commit that the row doesn't refer to. They get new slots, since a removal may be late. */
+/**
+ * Removes the blocks of a rejected commit that the row doesn't refer to. These blocks get new slots in the next commit,
+ * since the removal may arrive late.
+ */
 export const withdrawBlocks = (
   rows: RowStore,
   process: NamedProcess,
@@ -124,29 +127,29 @@ export const withdrawBlocks = (
   row: ProcessRow | undefined
 ): Effect.Effect<void> => {
   if (rows.transactions !== undefined || blocksOf(state).length === 0) return Effect.void
-  const stored = new Set(rows.baseOf(process, row).blocks)
+  const storedKeys = new Set(rows.baseOf(process, row).blocks)
   const removals = blocksOf(state).flatMap((block): ReadonlyArray<ItemWrite> => {
-    const ref = refs.get(block)
-    if (ref === undefined || stored.has(blockKey(process, ref))) return []
-    refs.delete(block)
+    const ref = blockRefs.get(block)
+    if (ref === undefined || storedKeys.has(blockKey(process, ref))) return []
+    blockRefs.delete(block)
     return [[blockKey(process, ref), undefined]]
   })
   return Effect.ignore(rows.writeItems(removals))
 }
 
 export const logPartsIn = (rows: RowStore): LogParts => {
-  const typed = Effect.mapError(({ detail }: Unstored) => new SnapshotStoreError({ detail }))
+  const withStoreError = Effect.mapError(({ detail }: Unstored) => new SnapshotStoreError({ detail }))
   const read = (query: ItemQuery | undefined): Effect.Effect<ReadonlyArray<RangeEntry>, Unstored> => {
     const { requests, transactions } = rows
     if (transactions === undefined || query === undefined) return Effect.succeed([])
-    // a part never changes, so the commit of its row doesn't matter
+    // A log part never changes, so it doesn't matter which commit its row is at.
     const page = requests.run("read a log", () => transactions.items(ITEMS, "", query))
     return Effect.flatMap(page, ({ items }) => Effect.map(read(queryAfter(query, items)), (rest) => items.concat(rest)))
   }
   return {
-    get: (key) => typed(rows.item(key)),
-    getMany: (keys) => Effect.map(typed(read({ keys })), (items) => new Map(items)),
-    remove: (key) => typed(rows.writeItems([[key, undefined]])),
+    get: (key) => withStoreError(rows.item(key)),
+    getMany: (keys) => Effect.map(withStoreError(read({ keys })), (items) => new Map(items)),
+    remove: (key) => withStoreError(rows.writeItems([[key, undefined]])),
     newId: () => rows.newId()
   }
 }

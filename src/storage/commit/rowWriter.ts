@@ -1,6 +1,7 @@
 /**
- * Writes the row of a process over the one that its copy has read, and carries out the verdict after a refusal
- * (`protocol/rules/rows.ts`). A commit whose answer was lost is recognized by its id when the next one is refused.
+ * Writes the row of a process over the row that its instance has read, and carries out the verdict if the store rejects
+ * the write (`protocol/rules/rows.ts`). A commit whose response was lost is recognized by its id when the next commit
+ * is rejected.
  */
 import { type Cause, Effect, Equal, Exit } from "effect"
 import type { LentRecord } from "../names/nameWriter.ts"
@@ -45,8 +46,8 @@ import * as Plain from "../../util/plain.ts"
 import { isDone } from "../../util/done.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
-/** Limit of refusals in one attempt. */
-const MAX_REFUSALS = 6
+/** The maximum number of rejections before a commit fails. */
+const MAX_REJECTIONS = 6
 
 export type RowWriterParts =
   & { readonly core: Core; readonly rows: RowStore; readonly records: RecordWriter }
@@ -54,7 +55,10 @@ export type RowWriterParts =
   & Pick<SnapshotParts, "merger" | "sharing">
   & { readonly outdated: RefusedCopies }
 
-/** `"without the record"`: either the row or the record was another, so they have to be written one after the other. */
+/**
+ * The outcome of a row's write. `"without the record"` means that the store has rejected a joint write of the row and
+ * the record, so they have to be written one after the other.
+ */
 export type RowOutcome = CommitOutcome | "without the record"
 
 /** One attempt to write a snapshot. */
@@ -63,10 +67,10 @@ interface RowAttempt {
   readonly snapshot: Snapshot
   readonly taken: Taken
   readonly lent: LentRecord | undefined
-  /** When the first attempt began, by the clock that leaves out stalls. */
+  /** When the first attempt began, on the clock that excludes stalls of the event loop. */
   readonly beganMs: number
-  /** The number of earlier attempts that the store has refused. */
-  readonly refusals: number
+  /** The number of earlier attempts that the store has rejected. */
+  readonly rejectionCount: number
 }
 
 /** A row on its way to the store. */
@@ -81,7 +85,7 @@ interface SentRow {
 
 type RowStep = Effect.Effect<RowOutcome, Unstored>
 
-const stored = Exit.succeed(STORED)
+const storedExit = Exit.succeed(STORED)
 
 const outcomeOf = ({ refused }: Unstored): Effect.Effect<CommitOutcome> =>
   Exit.succeed(refused === undefined ? FAILED : { _tag: "Refused", detail: refused })
@@ -89,7 +93,7 @@ const outcomeOf = ({ refused }: Unstored): Effect.Effect<CommitOutcome> =>
 const outcomeOfCause = (cause: Cause.Cause<Unstored>): Effect.Effect<RowOutcome> =>
   Effect.catch(Exit.failCause(cause), outcomeOf)
 
-const givingBack = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
+const returningLentRecord = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
   Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isDone(exit) && exit.value === STORED)))
 
 const mayLapse = ({ hosted, spec }: LocalProcess, claim: Claim): boolean =>
@@ -109,9 +113,9 @@ export class RowWriter {
     lent: LentRecord | undefined
   ): Effect.Effect<RowOutcome> {
     const beganMs = this.#parts.core.parts.timings.unblockedMs
-    const attempted = this.#attempt({ process, snapshot, taken, lent, beganMs, refusals: 0 })
-    const written = Plain.orElse(attempted, undefined, outcomeOfCause, undefined)
-    return lent === undefined ? written : givingBack(lent, written)
+    const firstAttempt = this.#attempt({ process, snapshot, taken, lent, beganMs, rejectionCount: 0 })
+    const written = Plain.orElse(firstAttempt, undefined, outcomeOfCause, undefined)
+    return lent === undefined ? written : returningLentRecord(lent, written)
   }
 
   #attempt(attempt: RowAttempt): RowStep {
@@ -120,7 +124,7 @@ export class RowWriter {
     const { row: cursor, storage } = process.snapshots!
     const claim = core.names.claimOf(process)
     const base = claim === undefined || taken.isVoid() ? undefined : this.#baseFor(process, claim)
-    if (claim === undefined || base === undefined) return this.#refused(attempt)
+    if (claim === undefined || base === undefined) return this.#onRejection(attempt)
     const { orders } = cursor
     const { collections, items, owned, parts, state, unused } = divide(rows, process, base, taken)
     const details = storage.storesOrders(process) ? this.#detailsOf(process, claim, base) : undefined
@@ -130,21 +134,21 @@ export class RowWriter {
     const after = mergedStatesOverRow(snapshot, process.type.implementation?.resolveConflict && base.snapshot)
     const change = { snapshot: { ...snapshot, after, state }, head, items, parts, unused, record: lent?.record }
     const sent: SentRow = { attempt, base, change, owned, orders }
-    return Plain.andThen(rows.commit(process, base, change), this, this.#answered, sent)
+    return Plain.andThen(rows.commit(process, base, change), this, this.#onCommitResponse, sent)
   }
 
-  #answered(committed: Committed | undefined, sent: SentRow): RowStep {
+  #onCommitResponse(committed: Committed | undefined, sent: SentRow): RowStep {
     const { attempt, change, orders } = sent
     const cursor = attempt.process.snapshots!.row
     cursor.recordResponse()
-    if (committed === undefined) return this.#refused(attempt)
+    if (committed === undefined) return this.#onRejection(attempt)
     cursor.fence = 0
     cursor.mayHaveEnded = false
     cursor.removeStoredOrders(orders)
     // An instance that has been rolled back meanwhile lacks this row.
     if (cursor.includes(change.head)) this.#advance(committed, sent)
-    this.#noteTime(attempt)
-    return stored
+    this.#recordStoreTime(attempt)
+    return storedExit
   }
 
   /** Makes a committed row the base of the next commit. */
@@ -161,22 +165,25 @@ export class RowWriter {
     cursor.advance({ over, head: committed.head, continuity, blocks, expiry, logs, parts })
   }
 
-  #refused(attempt: RowAttempt): RowStep {
-    const { lent, process, refusals, taken } = attempt
-    this.#noteTime(attempt)
+  #onRejection(attempt: RowAttempt): RowStep {
+    const { lent, process, rejectionCount, taken } = attempt
+    this.#recordStoreTime(attempt)
     if (lent !== undefined) return Exit.succeed("without the record")
-    if (taken.isVoid() || refusals === MAX_REFUSALS) return Exit.succeed(FAILED)
+    if (taken.isVoid() || rejectionCount === MAX_REJECTIONS) return Exit.succeed(FAILED)
     return Effect.flatMap(
-      this.#afterRefusal(process, taken),
-      (outcome) => outcome === undefined ? this.#attempt({ ...attempt, refusals: refusals + 1 }) : Exit.succeed(outcome)
+      this.#resolveRejection(process, taken),
+      (outcome) =>
+        outcome === undefined
+          ? this.#attempt({ ...attempt, rejectionCount: rejectionCount + 1 })
+          : Exit.succeed(outcome)
     )
   }
 
-  #noteTime({ beganMs, process }: RowAttempt): void {
+  #recordStoreTime({ beganMs, process }: RowAttempt): void {
     process.snapshots!.row.storeMs = Math.max(0, this.#parts.core.parts.timings.unblockedMs - beganMs)
   }
 
-  /** Returns `undefined` if the row has to be read first. */
+  /** Returns the base for the next commit, or `undefined` if the row has to be read first. */
   #baseFor({ snapshots, sworm }: LocalProcess, { epoch, registrations }: Claim): RowBase | undefined {
     const { rows, sharing } = this.#parts
     const cursor = snapshots!.row
@@ -188,21 +195,26 @@ export class RowWriter {
   }
 
   #detailsOf({ name, snapshots, sworm }: LocalProcess, claim: Claim, { head: { details } }: RowBase): ClaimDetails {
-    const isSame = snapshots!.isStoredInEpoch && details !== undefined && details.metadata === claim.metadata &&
+    const areDetailsUnchanged = snapshots!.isStoredInEpoch && details !== undefined &&
+      details.metadata === claim.metadata &&
       details.groups === claim.groups && details.aliases === extrasOf(claim).aliases
     const { replica } = this.#parts.core.parts.sections
-    return isSame ? details : detailsOf(claim, replica.versionOf(replica.own, nameKey(sworm, name)))
+    return areDetailsUnchanged ? details : detailsOf(claim, replica.versionOf(replica.own, nameKey(sworm, name)))
   }
 
-  /** Commits an end that this copy has decided from its image, as long as it `isDue`. */
+  /** Commits a deletion that this instance has decided on from its own state, for as long as `isDue` returns `true`. */
   end(process: LocalProcess, isDue: () => boolean = () => true): Effect.Effect<CommitOutcome> {
     const { core, lives, records, rows } = this.#parts
     const snapshots = process.snapshots!
     const cursor = snapshots.row
-    const ended = Effect.gen({ self: this }, function* () {
+    const commitDeletion = Effect.gen({ self: this }, function* () {
       const { otherChangedMs } = cursor
       if (!snapshots.storage.hasLife(process)) yield* records.writeBeforeEnd(process)
-      for (let refusals = 0; refusals < MAX_REFUSALS && cursor.otherChangedMs === otherChangedMs; refusals++) {
+      for (
+        let rejectionCount = 0;
+        rejectionCount < MAX_REJECTIONS && cursor.otherChangedMs === otherChangedMs;
+        rejectionCount++
+      ) {
         const claim = core.names.claimOf(process)
         if (claim === undefined || !isDue()) return FAILED
         const base = this.#baseFor(process, claim)
@@ -212,12 +224,12 @@ export class RowWriter {
             : commitEnd(core, rows, process, base, claim))
         if (after === "outdated") return (yield* records.isOutdated(process)) ? SUPERSEDED : FAILED
         if (after !== undefined) cursor.base = after
-        const outcome = after === undefined ? yield* this.#afterRefusal(process, undefined) : STORED
+        const outcome = after === undefined ? yield* this.#resolveRejection(process, undefined) : STORED
         if (outcome !== undefined) return outcome
       }
       return FAILED
     })
-    return Effect.matchEffect(ended, {
+    return Effect.matchEffect(commitDeletion, {
       onFailure: (failure) => {
         cursor.mayHaveEnded = true
         snapshots.commitAgain()
@@ -230,60 +242,71 @@ export class RowWriter {
     })
   }
 
-  /** Reads the row. Returns `undefined` if the copy may replace it. Without `taken` the copy is about to end. */
-  readonly #afterRefusal = Effect.fnUntraced({ self: this }, function* (
+  /**
+   * Reads the row after a rejected commit, and carries out the verdict. Returns `undefined` if the instance may
+   * overwrite the row. `taken` is `undefined` if the commit was a deletion.
+   */
+  readonly #resolveRejection = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,
     process: LocalProcess,
     taken: Taken | undefined
   ): Effect.fn.Return<CommitOutcome | undefined, Unstored> {
     const { core, merger, outdated, rows, sharing } = this.#parts
     const cursor = process.snapshots!.row
-    const { base: before, version } = cursor
-    const over = cursor.fence > 0 ? aboveEpoch(before?.over ?? preconditionAfter(NO_HEAD), cursor.fence) : before?.over
+    const { base: previousBase, version } = cursor
+    const over = cursor.fence > 0
+      ? aboveEpoch(previousBase?.over ?? preconditionAfter(NO_HEAD), cursor.fence)
+      : previousBase?.over
     const row = yield* orMissing(rows.read(process, over))
-    if (row !== undefined && cursor.base === before) noteSetback(this.#parts, process, row, version)
-    const isUnchanged = before?.over.id === (row?.head.id ?? "")
+    if (row !== undefined && cursor.base === previousBase) noteSetback(this.#parts, process, row, version)
+    const isUnchanged = previousBase?.over.id === (row?.head.id ?? "")
     if (taken !== undefined && !isUnchanged) yield* withdrawBlocks(rows, process, taken, row)
     const verdict = yield* row === undefined ? this.#verdictOnMissing(process) : this.#verdictOn(process, row)
-    const isLost = verdict === "replace" && taken !== undefined &&
+    const hasLostEntries = verdict === "replace" && taken !== undefined &&
       (yield* wouldTear(this.#parts, process, row, version))
     const claim = core.names.claimOf(process)
-    if (verdict === undefined || claim === undefined || cursor.base !== before || taken?.isVoid() === true) {
+    if (verdict === undefined || claim === undefined || cursor.base !== previousBase || taken?.isVoid() === true) {
       return FAILED
     }
-    // an outdated copy yields only to a row of this one, and a busy one would win every race
+    // An outdated instance yields only after it has seen a row of this instance, and a busy one would win every race to
+    // write. The next read therefore fences it out.
     const isRace = row !== undefined && !isUnchanged && !isEmptyRow(row) && row.epoch < claim.epoch &&
       !cursor.includes(row.head)
     cursor.fence = isRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
     if (row === undefined || verdict === "replace") {
       const base = rows.baseOf(process, row, over)
-      if (isLost) return yield* Effect.as(startOver(this.#parts, process, claim, base), SUPERSEDED)
-      const isNews = row !== undefined && !isUnchanged && (isAmendment(row.head) || !cursor.includes(row.head))
-      if (isNews && sharing.isCached(process)) this.#adopt(process, claim, row)
-      return void cursor.advance(isUnchanged ? { ...before, over: base.over } : base)
+      if (hasLostEntries) return yield* Effect.as(startOver(this.#parts, process, claim, base), SUPERSEDED)
+      const hasForeignChange = row !== undefined && !isUnchanged &&
+        (isAmendment(row.head) || !cursor.includes(row.head))
+      if (hasForeignChange && sharing.isCached(process)) this.#adoptDetails(process, claim, row)
+      return void cursor.advance(isUnchanged ? { ...previousBase, over: base.over } : base)
     }
     cursor.base = undefined
     if (verdict === "take" || verdict === "merge") {
-      // forked: it waits for the turn that waits for this outcome
+      // The reload is forked, because it waits for the turn, and the turn waits for this outcome.
       core.parts.fork(merger.reload(process, row, verdict))
     } else if (verdict === "yield") {
       const refused = yield* rows.requests.use.refusalNow
       if (refused !== undefined) return { _tag: "Refused", detail: refused }
       outdated.refusedByRow(process, row)
     } else if (taken === undefined) return STORED
-    // The end may be a lapse, which a process that is not cached outlives once the sides of the split meet.
+    // The deletion may be only a lapse, such as an expired lease, which an uncached process survives once the network
+    // partition heals.
     else if (sharing.isCached(process) || !mayLapse(process, claim)) outdated.endedElsewhere(process)
-    if (verdict !== "end" && cursor.orders.length > 0) yield* this.#amend(process, claim, row)
+    if (verdict !== "end" && cursor.orders.length > 0) yield* this.#amendRowWithOrders(process, claim, row)
     return SUPERSEDED
   })
 
-  /** A life has a row from its beginning. If that is gone, the record tells whether it was lost, or deleted after the end. */
+  /**
+   * Decides what to do if the row is missing. A life has a row from its beginning, so the record has to show whether
+   * the row was lost, or removed after a deletion.
+   */
   #verdictOnMissing(process: LocalProcess): Effect.Effect<"replace" | undefined> {
     if (!process.snapshots!.storage.hasLife(process)) return Exit.succeed("replace")
     return Effect.map(this.#parts.records.confirm(process), (outcome) => outcome === STORED ? "replace" : undefined)
   }
 
-  /** Returns `undefined` if that can't be decided now. */
+  /** Decides what to do about the row, or returns `undefined` if that can't be decided now. */
   readonly #verdictOn = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,
     process: LocalProcess,
@@ -295,7 +318,7 @@ export class RowWriter {
     if (claim === undefined) return undefined
     const { epoch, registrations } = claim
     const { collections, included, version } = snapshots!.row
-    // an end has erased the entries, even if later ends have pushed this registration off the row's list
+    // A deletion has erased the entries, even if later deletions have pushed this registration off the row's list.
     const isErased = isEmptyRow(row) && row.head.registrations.length === 0 && row.head.version > version
     if (isErased && (collections?.size ?? 0) > 0) return "end"
     const resolution = resolutionOf(core, sharing, process, claim, row)
@@ -307,29 +330,31 @@ export class RowWriter {
       included,
       resolution
     })
-    const isOwn = sharesRegistration(row, registrations) || row.continuity === claim.continuity ||
+    const isOwnRow = sharesRegistration(row, registrations) || row.continuity === claim.continuity ||
       isCommitAmong(included, row.head)
-    if (isOwn || verdict === "end" || verdict === "yield" || !durable.storesNamesOf(sworm)) return verdict
-    // of two registrations, the record knows which one has the name
-    const recorded = yield* records.confirm(process)
-    if (recorded !== STORED) return recorded === SUPERSEDED ? "yield" : undefined
+    if (isOwnRow || verdict === "end" || verdict === "yield" || !durable.storesNamesOf(sworm)) return verdict
+    // The row belongs to another registration, and the record decides which of the two owns the name.
+    const recordOutcome = yield* records.confirm(process)
+    if (recordOutcome !== STORED) return recordOutcome === SUPERSEDED ? "yield" : undefined
     if (hasLife(claim)) return "replace"
     const record = yield* Effect.orElseSucceed(durable.read(sworm, name), () => undefined)
     return record && (sharesRegistration(row, endedOf(record)) ? "replace" : verdict)
   })
 
-  /** Applies the orders of an outdated copy to the row, so that they don't wait until that copy goes first. */
-  readonly #amend = Effect.fnUntraced({ self: this }, function* (
+  /**
+   * Applies the pending orders of an outdated instance to the row, so that they needn't wait until that instance wins.
+   */
+  readonly #amendRowWithOrders = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,
     process: LocalProcess,
     claim: Claim,
-    first: ProcessRow
+    firstRow: ProcessRow
   ): Effect.fn.Return<void, Unstored> {
     const { rows } = this.#parts
     const cursor = process.snapshots!.row
     const { orders } = cursor
-    let row: ProcessRow | undefined = first
-    for (let refusals = 0; refusals < MAX_REFUSALS; refusals++, row = yield* rows.read(process)) {
+    let row: ProcessRow | undefined = firstRow
+    for (let rejectionCount = 0; rejectionCount < MAX_REJECTIONS; rejectionCount++, row = yield* rows.read(process)) {
       if (row?.head.details === undefined || areDifferentLives(row.head.registrations, claim.registrations)) return
       const snapshot = amendedRow(row, claim, orders, rows.newId())
       const change = { snapshot, head: snapshot.head, items: [], parts: [], unused: [] }
@@ -339,8 +364,10 @@ export class RowWriter {
     }
   })
 
-  /** Takes the orders that another copy has committed, from a row whose image this one doesn't need. */
-  #adopt({ name, snapshots, sworm }: LocalProcess, claim: Claim, row: ProcessRow): void {
+  /**
+   * Adopts the metadata, groups and aliases that another instance has committed, from a row whose image isn't needed.
+   */
+  #adoptDetails({ name, snapshots, sworm }: LocalProcess, claim: Claim, row: ProcessRow): void {
     const { names, parts } = this.#parts.core
     if (!sharesRegistration(row, claim.registrations)) return
     const { extras, groups, metadata } = claimAfter(row, claim, snapshots!.row.orders)

@@ -1,10 +1,11 @@
 /**
- * Builds an index page by page, while turns keep their own entries right.
+ * Builds an index page by page, while turns maintain their own entries. A build has three phases:
  *
- * 1. `"entries"`: removes the entries that no head lists, which 0.1.3 leaves behind. The removals are in the transaction that stores
- *    the progress, so a builder that is late removes nothing.
- * 2. `"rows"`: amends each row with its entries. That also makes the store refuse a late commit of a host without the index.
- * 3. `"names"`: wakes the names that have never stored a state (`firstStates.ts`).
+ * - `"entries"` removes the entries that no head lists, which release 0.1.3 leaves behind. The removals are in the
+ *   transaction that stores the progress, so a builder that is late removes nothing.
+ * - `"rows"` amends each row with its entries. That also makes the store reject a late commit from a host without the
+ *   index.
+ * - `"names"` wakes the processes that have never stored a state (`firstStates.ts`).
  */
 import { Effect, Result } from "effect"
 import type { HostedType } from "../../model/hosted/hosted.ts"
@@ -22,7 +23,7 @@ import { nextFrom, scanned, type ScannedRow, stateIn } from "../snapshots/storeS
 import { type Build, failureOf, readItems, writeBuild } from "./builds.ts"
 
 export const PAGE = 100
-/** Rows that are read at once for their heads. Each is read whole. */
+/** The number of rows that are read concurrently. It is small, since each row is read in full for its head. */
 export const READS = 16
 
 export interface BuiltIndex extends Pick<DurableParts, "durable" | "waking"> {
@@ -43,58 +44,70 @@ export const removeOrphans = Effect.fnUntraced(function* (
     return Effect.map(read, (row) => row?.head.indexed.includes(entry) !== true)
   }, { concurrency: READS })
   const next = nextFrom(page, PAGE)
-  // a commit may be repeated until the next one, so removals never end the phase
-  const isOver = next._tag === "None" && orphans.length === 0
+  // A commit may be replayed until the next commit, so a step with removals never ends the phase.
+  const isPhaseDone = next._tag === "None" && orphans.length === 0
   const from = next._tag === "Some" ? next.value : build.from
   const removals = orphans.map(([entry]): ItemWrite => [entry, undefined])
-  return yield* writeBuild(rows, prefix, isOver ? { ...build, phase: "rows", from: "" } : { ...build, from }, removals)
+  return yield* writeBuild(
+    rows,
+    prefix,
+    isPhaseDone ? { ...build, phase: "rows", from: "" } : { ...build, from },
+    removals
+  )
 })
 
-/** Returns the entry that a row should have, if any, or why that can't be known. */
+/** Returns the entry that a row should have, if any, or the reason why the entry can't be computed. */
 const entryOf = (index: BuiltIndex, name: string, row: ProcessRow): Result.Result<string | undefined, string> =>
   isEmptyRow(row) ? Result.succeed(undefined) : Result.flatMap(stateIn(row, index.type), (state) => {
     const key = indexKeyOf(index.declared, state)
     return typeof key === "string" ? Result.fail(key) : Result.succeed(key && encodeIndexEntry(index.prefix, key, name))
   })
 
-/** Returns why the row can't have its entry, or `null`. */
-const amend = Effect.fnUntraced(function* (
+/** Writes a row's index entry. Returns `null` on success, or the reason why the row can't be indexed. */
+const amendRow = Effect.fnUntraced(function* (
   index: BuiltIndex,
-  { name, row: first }: ScannedRow
+  { name, row: scannedRow }: ScannedRow
 ): Effect.fn.Return<string | null, Unstored> {
-  if (first === undefined) return "its snapshot is damaged"
+  if (scannedRow === undefined) return "its snapshot is damaged"
   const { prefix, rows, sworm, type } = index
   let base: RowBase | undefined
   for (let reads = 0; reads < MAX_READS; reads++) {
-    const row: ProcessRow | undefined = reads === 0 ? first : yield* rows.read({ sworm, name }, base?.over)
+    const row: ProcessRow | undefined = reads === 0 ? scannedRow : yield* rows.read({ sworm, name }, base?.over)
     if (row === undefined || (isEmptyRow(row) ? row.head.registrations.length === 0 : row.type !== type.name)) {
       return null
     }
-    const due = entryOf(index, name, row)
-    if (due._tag === "Failure") return due.failure
-    const [entry, listed] = [due.success, row.head.indexed.find((one) => one.startsWith(prefix))]
-    // a busy process wins every race, but its own commit has listed the entry, and written it if it is new
-    if (row.head.id !== first.head.id && listed === entry) {
-      if (entry === undefined || !first.head.indexed.includes(entry) || (yield* rows.item(entry))) return null
+    const expectedEntry = entryOf(index, name, row)
+    if (expectedEntry._tag === "Failure") return expectedEntry.failure
+    const [entry, listedEntry] = [
+      expectedEntry.success,
+      row.head.indexed.find((candidate) => candidate.startsWith(prefix))
+    ]
+    // A busy process wins every race to write, but its own commit has listed the entry, and written it if it is new.
+    if (row.head.id !== scannedRow.head.id && listedEntry === entry) {
+      if (entry === undefined || !scannedRow.head.indexed.includes(entry) || (yield* rows.item(entry))) return null
     }
     base = rows.baseOf({ sworm, name }, row, base?.over)
-    const indexed = row.head.indexed.filter((one) => one !== listed).concat(entry ?? [])
+    const indexed = row.head.indexed.filter((candidate) => candidate !== listedEntry).concat(entry ?? [])
     const head = { ...row.head, id: amendmentId(row.head, rows.newId()), indexed }
-    // the entry is written also if it is listed: a turn may have added it just before it was removed as an orphan
-    const lacking = { ...base, head: { ...row.head, indexed: row.head.indexed.filter((one) => one !== entry) } }
+    // The entry is written even if the head lists it, because a turn may have added it just before it was removed as an
+    // orphan.
+    const baseWithoutEntry = {
+      ...base,
+      head: { ...row.head, indexed: row.head.indexed.filter((candidate) => candidate !== entry) }
+    }
     const change = { snapshot: row, head, items: [], parts: [], unused: [] }
-    if ((yield* rows.commit({ sworm, name }, lacking, change)) !== undefined) return null
+    if ((yield* rows.commit({ sworm, name }, baseWithoutEntry, change)) !== undefined) return null
   }
   return yield* Effect.fail({ detail: `"${name}" keeps changing` })
 })
 
-/** Returns the build after the next page. */
+/** Amends the next page of rows, and returns the build's new progress. */
 export const amendRows = Effect.fnUntraced(
   function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, Unstored> {
     const { rows, sworm } = index
     const range = { sworm, from: build.from, to: undefined, limit: build.failure === null ? PAGE : 1 }
     const page = yield* rows.requests.run("build an index", () => rows.transactions!.range(range))
-    const failures = yield* Effect.forEach(page, (entry) => amend(index, scanned(entry)), { concurrency: PAGE })
+    const failures = yield* Effect.forEach(page, (entry) => amendRow(index, scanned(entry)), { concurrency: PAGE })
     const at = failures.findIndex((failure) => failure !== null)
     if (at >= 0) return { ...build, from: page[at]![0], failure: failureOf(page[at]![0], failures[at]!) }
     const next = nextFrom(page, range.limit)
@@ -103,8 +116,8 @@ export const amendRows = Effect.fnUntraced(
   }
 )
 
-/** The number of rows, and again of entries, that `findMismatch` verifies. */
-const SAMPLE = 50
+/** The number of rows, and also of entries, that `findMismatch` verifies. */
+const SAMPLE_SIZE = 50
 
 /**
  * Returns a name whose stored entry differs from the one that this program computes, which shows that the function has changed.
@@ -118,13 +131,13 @@ export const findMismatch = Effect.fnUntraced(
       const expected = Result.getOrElse(entryOf(index, name, row), () => encodeIndexEntry(prefix, "invalid", name))
       return expected !== row.head.indexed.find((entry) => entry.startsWith(prefix))
     }
-    const range = { sworm, from: "", to: undefined, limit: SAMPLE }
+    const range = { sworm, from: "", to: undefined, limit: SAMPLE_SIZE }
     const page = (yield* rows.requests.run("verify an index", () => rows.transactions!.range(range))).map(scanned)
-    const found = page.find(({ name, row }) => differs(name, row))
-    if (found !== undefined) return found.name
-    for (const [entry] of yield* readItems(rows, prefix, endOfPrefix(prefix), SAMPLE)) {
+    const mismatch = page.find(({ name, row }) => differs(name, row))
+    if (mismatch !== undefined) return mismatch.name
+    for (const [entry] of yield* readItems(rows, prefix, endOfPrefix(prefix), SAMPLE_SIZE)) {
       const { name } = decodeIndexEntry(prefix, entry)
-      if (page.some((one) => one.name === name)) continue
+      if (page.some((candidate) => candidate.name === name)) continue
       if (differs(name, yield* orMissing(rows.read({ sworm, name })))) return name
     }
     return undefined

@@ -1,4 +1,7 @@
-/** The item of each index that says how far it is built. It is changed by compare-and-set, so any host can continue a build. */
+/**
+ * Stores the progress of each index's build in an item. The item is changed by compare-and-set, so any host can
+ * continue a build.
+ */
 import { Effect, Schema } from "effect"
 import { ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
@@ -10,12 +13,12 @@ export interface Build {
   readonly version: number
   /** The version at which this build has begun. */
   readonly generation: number
-  /** The number of the store's tickets that are known not to void it. */
+  /** The number of the store's tickets that are known not to invalidate this build. */
   readonly tickets: number
   readonly phase: "void" | "entries" | "rows" | "names" | "whole"
-  /** The entry or the name at which the phase continues; empty at its beginning. */
+  /** The entry or the name at which the phase continues. It is empty at the beginning of a phase. */
   readonly from: string
-  /** Which name holds up the build, and why. */
+  /** A message that says which name blocks the build and why, or `null`. */
   readonly failure: string | null
 }
 
@@ -30,8 +33,8 @@ const StoredBuild = Schema.fromJsonString(Schema.Struct({
 
 export const NO_BUILD: Build = { version: 0, generation: 0, tickets: 0, phase: "void", from: "", failure: null }
 
-const BUILD = "build of "
-/** Limit of the indexes that a sworm has ever had. */
+const BUILD_KEY_PREFIX = "build of "
+/** The maximum number of indexes that a sworm can ever have had. */
 const MAX_BUILDS = 10_000
 
 export const readItems = (
@@ -45,9 +48,9 @@ export const readItems = (
 
 /** The builds of a sworm, by the prefix of their index. */
 export const readBuilds = (rows: RowStore, sworm: string): Effect.Effect<ReadonlyMap<string, Build>, Unstored> => {
-  const from = BUILD + indexesPrefix(sworm)
+  const from = BUILD_KEY_PREFIX + indexesPrefix(sworm)
   const decode = ([key, bytes]: RangeEntry) =>
-    [key.slice(BUILD.length), Schema.decodeSync(StoredBuild)(new TextDecoder().decode(bytes))] as const
+    [key.slice(BUILD_KEY_PREFIX.length), Schema.decodeSync(StoredBuild)(new TextDecoder().decode(bytes))] as const
   return Effect.flatMap(
     readItems(rows, from, endOfPrefix(from), MAX_BUILDS),
     (items) => rows.requests.decoded(`the indexes of "${sworm}"`, () => new Map(items.map(decode)))
@@ -58,12 +61,18 @@ export const readBuilds = (rows: RowStore, sworm: string): Effect.Effect<Readonl
 export const writeBuild = (
   rows: RowStore,
   prefix: string,
-  changed: Build,
+  changedBuild: Build,
   items: ReadonlyArray<ItemWrite> = []
 ): Effect.Effect<Build, Unstored> => {
-  const build = { ...changed, version: changed.version + 1 }
+  const build = { ...changedBuild, version: changedBuild.version + 1 }
   const data = new TextEncoder().encode(JSON.stringify(build))
-  const place = { sworm: ITEMS, name: BUILD + prefix, version: build.version, id: rows.newId(), over: undefined }
+  const place = {
+    sworm: ITEMS,
+    name: BUILD_KEY_PREFIX + prefix,
+    version: build.version,
+    id: rows.newId(),
+    over: undefined
+  }
   return Effect.flatMap(
     rows.requests.run("build an index", () => rows.transactions!.commit({ ...place, data, items })),
     (isStored) => isStored ? Effect.succeed(build) : Effect.fail({ detail: "another host builds the index" })

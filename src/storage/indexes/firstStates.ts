@@ -1,6 +1,6 @@
 /**
- * The last phase of a build. A program without the index may have registered a name and stored no state for it. Only `init` knows
- * that state, so the name is woken, and stores it with its entries.
+ * The last phase of a build. A program without the index may have registered a name without storing a state for it.
+ * Only `init` knows that state, so the process is woken, and then stores the state with its index entries.
  */
 import { Effect, Predicate, Schedule } from "effect"
 import type { StoredName } from "../../NameStore.ts"
@@ -11,9 +11,9 @@ import { type Build, failureOf } from "./builds.ts"
 /** A step waits about five seconds for a first state. */
 const POLLING = { schedule: Schedule.exponential(20), times: 8 }
 
-const NO_STATE = "it has no stored state, and has not started yet"
+const NO_STATE_REASON = "it has no stored state, and has not started yet"
 
-/** Fails with the name if that stays without a state. */
+/** Wakes a process until it has stored a state. Fails with its name if it stores none in time. */
 const awaitState = Effect.fnUntraced(
   function* (
     { durable, rows, sworm, type, waking }: BuiltIndex,
@@ -25,23 +25,28 @@ const awaitState = Effect.fnUntraced(
       if ((yield* rows.read(stored))?.type === type.name) return true
       return durable.storesNamesOf(sworm) && (yield* waking.wake(sworm, stored.name)) === "absent"
     })
-    if (!(yield* Effect.repeat(isSettled, { ...POLLING, until: (is) => is }))) return yield* Effect.fail(stored.name)
+    if (!(yield* Effect.repeat(isSettled, { ...POLLING, until: (isDone) => isDone }))) {
+      return yield* Effect.fail(stored.name)
+    }
   }
 )
 
-/** Returns the build after the next page. */
+/** Wakes the stateless processes of the next page of names, and returns the build's new progress. */
 export const awaitFirstStates = Effect.fnUntraced(
   function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, Unstored> {
     const { durable, sworm } = index
     const query = { after: build.from || undefined, limit: PAGE }
-    const listed = durable.hasStore
+    const listNames = durable.hasStore
       ? durable.access.use("list names", (store) => store.list(sworm, query))
       : Effect.succeed([])
-    const page = yield* Effect.mapError(listed, (detail) => ({ detail }))
+    const page = yield* Effect.mapError(listNames, (detail) => ({ detail }))
     const progress = page.length < PAGE ? { from: "", phase: "whole" as const } : { from: page.at(-1)!.name }
     return yield* Effect.forEach(page, (stored) => awaitState(index, stored), { concurrency: READS }).pipe(
       Effect.as({ ...build, ...progress, failure: null }),
-      Effect.catchIf(Predicate.isString, (name) => Effect.succeed({ ...build, failure: failureOf(name, NO_STATE) }))
+      Effect.catchIf(
+        Predicate.isString,
+        (name) => Effect.succeed({ ...build, failure: failureOf(name, NO_STATE_REASON) })
+      )
     )
   }
 )

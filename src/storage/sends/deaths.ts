@@ -1,17 +1,17 @@
 /**
- * Counts how often the handler of each send has died on this node. The sender counts, too, since its receiver may move. But it
- * gets no receipt from a handler that outlasts the timeout of the delivery.
+ * Counts how often the handler of each send has died on this node. The sender counts as well, since its receiver may
+ * move, but it gets no receipt from a handler that outlasts the timeout of the delivery.
  */
 import type { SendId } from "../../protocol/rules/sends.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
-/** How often a handler may die, or a start fail, before the send comes back. */
+/** How often a handler may die, or a start may fail, before the send is returned to its sender. */
 export const MAX_TRIES = 7
-/** Limit of the sends whose deaths a node remembers. */
-const MAX_DYING = 10_000
+/** The maximum number of sends whose deaths a node remembers. */
+const MAX_TRACKED_SENDS = 10_000
 
 export class SendDeaths {
-  readonly #counts = new OrderedMap<string, number>(MAX_DYING)
+  readonly #counts = new OrderedMap<string, number>(MAX_TRACKED_SENDS)
 
   /** Counts a death, and returns whether the send has no try left. */
   add({ number, series }: SendId): boolean {

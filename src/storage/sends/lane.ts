@@ -1,15 +1,18 @@
 /**
  * Delivers the stored sends of one process to one name, in order.
  *
- * Normal case: one delivery, whose receipt says that all its sends are stored at the receiver.
+ * Normally one delivery is enough, and its receipt says that the receiver has stored all of its sends.
  *
- * Faults:
- * - No receipt comes: the delivery is repeated with growing pauses, for as long as it takes. A fenced write goes before each
- *   repetition, so an outdated copy repeats nothing.
- * - The handler fails, or dies `MAX_TRIES` times, or nobody has the name: the send comes back, in a turn of the sender.
- * - The receiver's own outbox is full: the send waits, unless full outboxes wait for each other in a circle.
- * - The receiver is stopping: a send with `start` waits for the deletion, unless that deletion waits for the sender's own.
- * - The receiver can't read the send, or `returned` dies: the send is kept and reported, and those after it wait.
+ * Failures:
+ * - No receipt arrives: the delivery is retried with growing pauses, for as long as it takes. A fenced write precedes
+ *   each retry, so an outdated instance retries nothing.
+ * - The handler fails, or dies `MAX_TRIES` times, or no process has the name: the send is returned, in a turn of the
+ *   sender.
+ * - The receiver's own outbox is full: the send waits, unless full outboxes wait for each other in a cycle.
+ * - The receiver is stopping: a send with `start` waits for the deletion, unless that deletion waits for the sender's
+ *   own.
+ * - The receiver can't decode the send, or `returned` dies: the send stays pending and is reported, and later sends
+ *   wait behind it.
  */
 import { Effect, Exit } from "effect"
 import { Deliver, type LedgerMessage, PinAlias, TakeBack } from "../../messaging/calls/sendMessages.ts"
@@ -20,25 +23,30 @@ import type { Outbox } from "./outbox.ts"
 import type { Post } from "./post.ts"
 
 /** A send that waits for this long is reported. */
-const LONG_MS = 10_000
+const REPORT_AFTER_MS = 10_000
 
-/** Why a send has to wait; `undefined` if the next step can follow at once. */
+/**
+ * One step of a delivery. It returns why the send has to wait, or `undefined` if the next step can follow immediately.
+ */
 type LaneStep = Effect.Effect<string | undefined>
 
 const proceed: LaneStep = Exit.succeed(undefined)
 const wait = (why: string): LaneStep => Exit.succeed(why)
 
-/** The attempts with the first pending send. */
+/** The history of the attempts to deliver the first pending send. */
 class Attempts {
   readonly send: Rules.StoredSend
   readonly sinceMs: number
   failures = 0
   deaths = 0
-  /** Starts and doubts since the last pause. The first of each needs none: the receiver might be replaced during it. */
+  /**
+   * How often the receiver was started, and has demanded a proof, since the last pause. The first of each is retried
+   * without a pause, during which the receiver might be replaced.
+   */
   starts = 0
   doubts = 0
   failedStarts = 0
-  /** From the last receipt; empty unless that was `Full` or `Ending`. */
+  /** What the receiver waits for, according to the last receipt. It is empty unless that was `Full` or `Ending`. */
   wait: Rules.SendWait = Rules.NO_WAIT
   why: string | undefined
 
@@ -58,7 +66,7 @@ export class SendLane {
   readonly #outbox: Outbox
   readonly #to: Rules.SendAddress
   #attempts: Attempts | undefined
-  /** The receiver's ticket, and whether a fenced write has followed it. */
+  /** The ticket that the receiver has issued. It is confirmed once a fenced write of the sender has followed it. */
   #proof: Rules.Proof | undefined
   #isProofConfirmed = true
 
@@ -68,11 +76,13 @@ export class SendLane {
     this.#to = { sworm, name }
   }
 
-  /** Describes a send that has waited for long. */
+  /** Describes the first send if it has been pending for a long time. */
   get trouble(): string | undefined {
     const { name, sworm } = this.#outbox.process
     const attempts = this.#attempts
-    if (attempts?.why === undefined || this.#outbox.process.nowMs() - attempts.sinceMs < LONG_MS) return undefined
+    if (attempts?.why === undefined || this.#outbox.process.nowMs() - attempts.sinceMs < REPORT_AFTER_MS) {
+      return undefined
+    }
     return `The send "${attempts.send.tag}" of "${name}" of "${sworm}" to "${this.#to.name}" of "${this.#to.sworm}" ` +
       `is pending: ${attempts.why}`
   }
@@ -91,15 +101,15 @@ export class SendLane {
     return this.#attempts?.wait ?? Rules.NO_WAIT
   }
 
-  get #sends(): ReadonlyArray<Rules.StoredSend> {
+  get #deliverableSends(): ReadonlyArray<Rules.StoredSend> {
     return this.#outbox.deliverableTo(this.#to)
   }
 
-  /** Delivers until nothing is left that may leave, and calls `onEnd` in that moment. */
+  /** Delivers sends until no deliverable send is left, and then calls `onEnd` synchronously. */
   run(onEnd: () => void): Effect.Effect<void> {
     const { post, reports } = this.#parts
     return Effect.gen({ self: this }, function* () {
-      for (let [first] = this.#sends; first !== undefined; [first] = this.#sends) {
+      for (let [first] = this.#deliverableSends; first !== undefined; [first] = this.#deliverableSends) {
         if (this.#attempts === undefined || !Rules.isSameSend(this.#attempts.send, first)) {
           this.#attempts = new Attempts(first, this.#outbox.process.nowMs())
         }
@@ -128,16 +138,16 @@ export class SendLane {
 
   #deliver(attempts: Attempts): LaneStep {
     const outbox = this.#outbox
-    const sends = Rules.nextBatch(this.#sends)
+    const sends = Rules.nextBatch(this.#deliverableSends)
     const [first] = sends
     if (first === undefined || !Rules.isSameSend(first, attempts.send)) return proceed
     const { copy, process: { name, sworm } } = outbox
-    const open = outbox.openReturnOf(first)
-    if (open !== undefined) return this.#takeBack(first, open.refusal, open.copy)
+    const openReturn = outbox.openReturnOf(first)
+    if (openReturn !== undefined) return this.#returnToSender(first, openReturn.refusal, openReturn.copy)
     const refusal = outbox.refusalOf(first)
-    if (refusal !== undefined) return this.#takeBack(first, refusal, copy)
-    const owns = sends.flatMap((send) => outbox.own(send) ?? [])
-    for (const own of owns) own.isTried = true
+    if (refusal !== undefined) return this.#returnToSender(first, refusal, copy)
+    const ownSends = sends.flatMap((send) => outbox.own(send) ?? [])
+    for (const ownSend of ownSends) ownSend.isTried = true
     const continuity = outbox.own(first)?.continuity
     const delivery: Rules.SendBatch = {
       from: { sworm, name },
@@ -149,38 +159,40 @@ export class SendLane {
       proof: this.#proof ?? (continuity === undefined ? undefined : { continuity, ticket: undefined }),
       isLastTry: attempts.deaths >= MAX_TRIES - 1
     }
-    const called = this.#parts.post.call({ sworm: first.sworm, name: delivery.name }, Deliver, delivery, this.#isLate)
-    return Effect.flatMap(called, (reached) => {
+    const call = this.#parts.post.call({ sworm: first.sworm, name: delivery.name }, Deliver, delivery, this.#isLate)
+    return Effect.flatMap(call, (outcome) => {
       attempts.wait = Rules.NO_WAIT
-      switch (reached._tag) {
+      switch (outcome._tag) {
         case "Absent":
-          return this.#absent(attempts, first, copy, reached.isAdopted)
+          return this.#handleAbsentReceiver(attempts, first, copy, outcome.isAdopted)
         case "Unknown":
-          for (const own of owns) own.mayHaveArrived = true
-          return wait(reached.detail)
+          for (const ownSend of ownSends) ownSend.mayHaveArrived = true
+          return wait(outcome.detail)
         case "Replied": {
-          const { handled, obstacle } = reached.reply
+          const { handled, obstacle } = outcome.reply
           outbox.noteHandled(sends.slice(0, handled))
           const next = sends[handled]
           if (obstacle === undefined || next === undefined) return proceed
           if (handled > 0) this.#attempts = new Attempts(next, outbox.process.nowMs())
-          return this.#meet(this.#attempts!, next, obstacle, copy)
+          return this.#handleObstacle(this.#attempts!, next, obstacle, copy)
         }
       }
     })
   }
 
-  #meet(attempts: Attempts, send: Rules.StoredSend, obstacle: Rules.SendObstacle, copy: string): LaneStep {
-    const gone = (detail: string): LaneStep => this.#takeBack(send, { reason: "NotRegistered", detail }, copy)
+  #handleObstacle(attempts: Attempts, send: Rules.StoredSend, obstacle: Rules.SendObstacle, copy: string): LaneStep {
+    const returnAsNotRegistered = (detail: string): LaneStep =>
+      this.#returnToSender(send, { reason: "NotRegistered", detail }, copy)
     switch (obstacle._tag) {
       case "Refused":
         if (obstacle.refusal.reason === "NotRegistered") {
-          return this.#unlessEndedWith(send, copy, () => gone(obstacle.refusal.detail))
+          return this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered(obstacle.refusal.detail))
         }
         this.#outbox.noteRefused(send, obstacle.refusal, copy)
-        return this.#takeBack(send, obstacle.refusal, copy)
+        return this.#returnToSender(send, obstacle.refusal, copy)
       case "Died":
-        // a death is progress: long pauses between its steps would starve a send whose receiver is often replaced
+        // A death counts as progress towards `MAX_TRIES`, so the pause is reset. Long pauses would starve a send whose
+        // receiver is often replaced.
         attempts.failures = attempts.deaths++
         return wait(`its handler has died: ${obstacle.detail}`)
       case "Later":
@@ -189,41 +201,44 @@ export class SendLane {
         attempts.wait = { depth: obstacle.depth, ends: [] }
         return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
-        const isAgain = attempts.doubts++ > 1
+        const isRepeatedDoubt = attempts.doubts++ > 1
         this.#parts.post.noteLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)
-        return this.#unlessEndedWith(send, copy, () => {
+        return this.#unlessOutcomeUnknown(send, copy, () => {
           this.#proof = obstacle.proof
           this.#isProofConfirmed = false
-          // without leaving the line, or the ticket would expire
-          return isAgain ? wait("its receiver asks for another fenced write") : this.#attempt(attempts)
+          // The retry keeps its place in the receiver's queue, or the ticket would expire.
+          return isRepeatedDoubt ? wait("its receiver asks for another fenced write") : this.#attempt(attempts)
         })
       }
       case "Alias":
         return send.pinned === undefined
-          ? this.#inTurn(PinAlias, { ...this.#to, pinned: obstacle.name })
-          : this.#unlessEndedWith(send, copy, () => gone(`"${send.pinned}" has become an alias`))
+          ? this.#callSender(PinAlias, { ...this.#to, pinned: obstacle.name })
+          : this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered(`"${send.pinned}" has become an alias`))
       case "Ending":
-        if (send.start === undefined) return this.#unlessEndedWith(send, copy, () => gone("it has called stop"))
+        if (send.start === undefined) {
+          return this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered("it has called stop"))
+        }
         if (this.#outbox.process.image.isStopping && Rules.mayWaitFor(obstacle.wait, copy)) {
           const detail = "it has called stop, and its deletion may be waiting for the deletion of the sender"
-          return this.#unlessEndedWith(send, copy, () => gone(detail))
+          return this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered(detail))
         }
         attempts.wait = obstacle.wait ?? Rules.NO_WAIT
         return wait("its receiver is ending, and is started again after that")
     }
   }
 
-  #absent(attempts: Attempts, send: Rules.StoredSend, copy: string, isAdopted: boolean): LaneStep {
-    return this.#unlessEndedWith(send, copy, () => {
+  #handleAbsentReceiver(attempts: Attempts, send: Rules.StoredSend, copy: string, isAdopted: boolean): LaneStep {
+    return this.#unlessOutcomeUnknown(send, copy, () => {
       const mayStart = send.start !== undefined && send.pinned === undefined && !isAdopted
       if (!mayStart || attempts.failedStarts >= MAX_TRIES) {
         const detail = mayStart ? attempts.why ?? "" : "no process has this name"
-        return this.#takeBack(send, { reason: "NotRegistered", detail }, copy)
+        return this.#returnToSender(send, { reason: "NotRegistered", detail }, copy)
       }
       return Effect.matchEffect(this.#parts.post.start(send), {
         onSuccess: () => ++attempts.starts === 1 ? proceed : wait("its receiver ends before it gets the send"),
         onFailure: (error) => {
-          // another sender has started it first: long pauses would let one of them through in each
+          // Another sender has started the receiver first. The pause stays short, or only one of the competing senders
+          // would get through per pause.
           if (error._tag === "NameTaken") attempts.failures = Math.min(attempts.failures, 1)
           if (error._tag === "StartFailed" || error._tag === "InvalidInput") attempts.failedStarts++
           return wait(`it can't be started: ${error.message}`)
@@ -232,21 +247,29 @@ export class SendLane {
     })
   }
 
-  /** Goes on with a receiver that has no record of this sender, unless an earlier process of its name may have had the send. */
-  #unlessEndedWith(send: Rules.StoredSend, copy: string, goOn: () => LaneStep): LaneStep {
-    if (this.#outbox.own(send)?.mayHaveArrived === false) return goOn()
+  /**
+   * Calls `proceedWith` for a receiver that has no record of this sender. If an earlier process with that name may have
+   * handled the send, the send is returned with `OutcomeUnknown` instead.
+   */
+  #unlessOutcomeUnknown(send: Rules.StoredSend, copy: string, proceedWith: () => LaneStep): LaneStep {
+    if (this.#outbox.own(send)?.mayHaveArrived === false) return proceedWith()
     const detail = "the receiver was deleted or reset, and this send may have arrived before that"
     return Effect.matchEffect(this.#parts.post.mayHaveEndedWith(send), {
       onFailure: wait,
-      onSuccess: (mayHave) => mayHave ? this.#takeBack(send, { reason: "OutcomeUnknown", detail }, copy) : goOn()
+      onSuccess: (mayHaveBeenHandled) =>
+        mayHaveBeenHandled ? this.#returnToSender(send, { reason: "OutcomeUnknown", detail }, copy) : proceedWith()
     })
   }
 
-  /** `copy`: the sender as it was before the delivery. */
-  #takeBack({ series, name, number, sworm, tag }: Rules.StoredSend, refusal: Rules.Refusal, copy: string): LaneStep {
-    const request = { series, number, refusal, copy }
+  /** Returns a send to its sender. `instanceId` identifies the sender's instance as it was before the delivery. */
+  #returnToSender(
+    { series, name, number, sworm, tag }: Rules.StoredSend,
+    refusal: Rules.Refusal,
+    instanceId: string
+  ): LaneStep {
+    const request = { series, number, refusal, copy: instanceId }
     this.#outbox.beginReturn(request)
-    return Effect.map(this.#inTurn(TakeBack, request, () => this.#outbox.endReturn(request)), (why) => {
+    return Effect.map(this.#callSender(TakeBack, request, () => this.#outbox.endReturn(request)), (why) => {
       if (why !== undefined) return why
       const { detail, reason } = refusal
       const { ref } = this.#outbox.process
@@ -255,18 +278,18 @@ export class SendLane {
     })
   }
 
-  /** Has the sender do something in a turn. */
-  #inTurn<Payload>(
+  /** Sends a message to the sender itself, which handles it in a turn. */
+  #callSender<Payload>(
     message: LedgerMessage<Payload, string | undefined>,
     payload: Payload,
     onResponse?: () => void
   ): LaneStep {
-    return Effect.map(this.#parts.post.call(this.#outbox.process, message, payload, this.#isLate), (reached) => {
-      if (reached._tag !== "Replied") {
-        return `the sender has not stored its outcome${reached._tag === "Unknown" ? `: ${reached.detail}` : ""}`
+    return Effect.map(this.#parts.post.call(this.#outbox.process, message, payload, this.#isLate), (outcome) => {
+      if (outcome._tag !== "Replied") {
+        return `the sender has not stored its outcome${outcome._tag === "Unknown" ? `: ${outcome.detail}` : ""}`
       }
       onResponse?.()
-      return reached.reply
+      return outcome.reply
     })
   }
 }

@@ -1,9 +1,11 @@
 /**
- * Marks the claim of a process while the store may have sends or senders of it. A marked name is due at once, so it is woken
- * after the loss of all nodes, and stays in memory until then. The mark is sent as part of the process type, which
- * hosts without durable names don't offer: so the other hosts give them no such process.
+ * Marks the claim of a process while its stored ledger may contain sends or senders. A marked name is always due, so
+ * the process is woken after the loss of all nodes, and doesn't sleep while it has the mark. The mark is sent as part
+ * of the process type, and hosts without durable names don't offer the marked type, so no marked process is placed on
+ * them.
  *
- * The mark is stored before the first such snapshot, or in its transaction, and removed after the last one.
+ * The mark is stored before the first snapshot with such a ledger, or in its transaction, and is removed after the last
+ * one.
  */
 import { Effect, Exit } from "effect"
 import type { DurableNames } from "../names/durableNames.ts"
@@ -16,10 +18,10 @@ import { Method } from "../../messaging/requests/table.ts"
 export class Marks {
   readonly #core: Core
   readonly #durable: Pick<DurableNames, "claimed" | "settled" | "storesNamesOf">
-  /** Processes whose mark the backend and the earlier hosts are known to have. */
-  readonly #stored = new WeakSet<LocalProcess>()
+  /** The processes whose mark is known to have reached the backend and the hosts without durable names. */
+  readonly #confirmedMarks = new WeakSet<LocalProcess>()
   /** The epoch in which a process has removed the mark from its record. */
-  readonly #removed = new WeakMap<LocalProcess, number>()
+  readonly #unmarkedEpochs = new WeakMap<LocalProcess, number>()
 
   constructor(core: Core, durable: Pick<DurableNames, "claimed" | "settled" | "storesNamesOf">) {
     this.#core = core
@@ -31,27 +33,27 @@ export class Marks {
   }
 
   /**
-   * Whether the record may have a mark that the claim lacks: an earlier copy may have moved or died while it removed both. An
-   * end would count as forced then, and its senders would doubt their outcomes.
+   * Whether the record may have a mark that the claim lacks, because an earlier instance moved or died while it was
+   * removing both. A deletion would then count as forced, and senders couldn't know the outcome of their sends.
    */
   mayLinger(process: LocalProcess): boolean {
     return process.image.parts.ledger !== undefined && process.isServing &&
       this.#durable.storesNamesOf(process.sworm) &&
-      this.#removed.get(process) !== process.epoch
+      this.#unmarkedEpochs.get(process) !== process.epoch
   }
 
   set(process: LocalProcess): Effect.Effect<boolean> {
-    if (this.#stored.has(process) && this.has(process)) return Exit.succeed(true)
+    if (this.#confirmedMarks.has(process) && this.has(process)) return Exit.succeed(true)
     const version = this.#write(process, true)
     if (version === undefined) return Exit.succeed(false)
     return Effect.gen({ self: this }, function* () {
-      const isKnown = (yield* this.#core.accepted(version)) && (yield* this.#reachesPlainHosts(process, version))
-      if (isKnown) this.#stored.add(process)
+      const isKnown = (yield* this.#core.accepted(version)) && (yield* this.#awaitNonDurableHosts(process, version))
+      if (isKnown) this.#confirmedMarks.add(process)
       return isKnown
     })
   }
 
-  /** Removes the mark; returns whether the store of names has followed. */
+  /** Removes the mark from the claim. Returns whether the name's record has been updated, too. */
   remove(process: LocalProcess): Effect.Effect<boolean> {
     const { epoch, name, sworm } = process
     const isInClaim = this.has(process)
@@ -61,9 +63,10 @@ export class Marks {
     return Effect.match(this.#durable.settled(sworm, name, "store"), {
       onFailure: () => false,
       onSuccess: (outcome) => {
-        // a record of another copy keeps that copy's mark, so an end would count as forced
+        // The record belongs to another instance and still has that instance's mark, so a deletion would count as
+        // forced.
         if (outcome === "outdated") return false
-        this.#removed.set(process, epoch)
+        this.#unmarkedEpochs.set(process, epoch)
         return true
       }
     })
@@ -71,20 +74,25 @@ export class Marks {
 
   #write(process: LocalProcess, hasSends: boolean): number | undefined {
     const { name, sworm } = process
-    this.#stored.delete(process)
+    this.#confirmedMarks.delete(process)
     return this.#core.parts.processes.get(sworm, name) === process
       ? this.#core.names.attempt(sworm, name, { _tag: "Change", change: { _tag: "Sends", hasSends } })
       : undefined
   }
 
-  /** Waits until the hosts without durable names have the mark: after a split they take over by the claim that they have. */
-  #reachesPlainHosts({ name, sworm, type }: LocalProcess, version: number): Effect.Effect<boolean> {
+  /**
+   * Waits until the hosts without durable names have the mark, because after a network partition they would take the
+   * process over based on the last claim that they have seen.
+   */
+  #awaitNonDurableHosts({ name, sworm, type }: LocalProcess, version: number): Effect.Effect<boolean> {
     const { hosts, parts: { authority, node, requests } } = this.#core
-    const durable = new Set(hosts.of(sworm, markedType(type.name)).map(({ id }) => id))
-    const plain = authority === undefined ? hosts.of(sworm, type.name).filter(({ id }) => !durable.has(id)) : []
-    // a host answers this request once it has that version of the section
-    const ask = ({ id }: { readonly id: string }) =>
+    const durableHostIds = new Set(hosts.of(sworm, markedType(type.name)).map(({ id }) => id))
+    const nonDurableHosts = authority === undefined
+      ? hosts.of(sworm, type.name).filter(({ id }) => !durableHostIds.has(id))
+      : []
+    // A host responds to this request only once it has this version of the section.
+    const awaitHost = ({ id }: { readonly id: string }) =>
       requests.ask(id, Method.ended, { name, section: node.section, version }, ASK_TIMEOUT_MS)
-    return Effect.isSuccess(Effect.forEach(plain, ask, { concurrency: "unbounded", discard: true }))
+    return Effect.isSuccess(Effect.forEach(nonDurableHosts, awaitHost, { concurrency: "unbounded", discard: true }))
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The sends of one copy of a process: adds them to its turns, and keeps what it has learnt about them since. A receipt is
- * stored with the next change of the process, so it costs no write of its own: a repetition after a crash changes nothing.
+ * The sends of one instance of a process. The outbox adds sends to turns, and tracks their receipts and rejections. A
+ * receipt is stored with the next change of the process, so it costs no write of its own. That is safe because a
+ * redelivery after a crash has no effect.
  */
 import { Effect, Exit, Fiber, Ref } from "effect"
 import type { DoneQuery, Pin, Return } from "../../messaging/calls/sendMessages.ts"
@@ -16,7 +17,10 @@ import { TurnSteps } from "./steps.ts"
 import { isTestClock } from "../../util/clocks.ts"
 import { withIndexCheck } from "../../process/indexedTurn.ts"
 
-/** This copy's knowledge of a send that it has made. It holds while the epoch stays: then no other copy has had the send. */
+/**
+ * What this instance knows about a send that it has made. The facts hold only within one epoch, during which no other
+ * instance can have had the send.
+ */
 export interface OwnSend {
   readonly epoch: number
   /** The receiver's lineage before the send was stored, if this node knew it. */
@@ -27,7 +31,10 @@ export interface OwnSend {
 
 type UnnumberedSend = Omit<Rules.StoredSend, keyof Rules.SendId>
 
-/** A fenced write has all pending sends. With many, it waits this long for each of them, so that their lanes share it. */
+/**
+ * A fenced write contains all pending sends. With many sends, it is delayed by this long for each send, so that their
+ * lanes share one write.
+ */
 const CONFIRM_MS_PER_SEND = 0.1
 const MANY_SENDS = 16
 
@@ -36,105 +43,118 @@ export class Outbox {
   #nextConfirm: Fiber.Fiber<boolean> | undefined
   readonly process: LocalProcess
   readonly #series: string
-  /** Never goes back, even if a turn is undone: that turn may have been stored. */
+  /** The number of the last send. It never decreases, even after a rollback, because that turn may have been stored. */
   #lastNumber = 0
-  readonly #own = new Map<number, OwnSend>()
-  /** Sends with a receipt, which an image of the process still has. */
-  readonly #handled = new Set<number | string>()
-  /** Sends that their receivers have refused, each with the `copy` that has learnt that. */
-  readonly #refused = new Map<number | string, { readonly refusal: Rules.Refusal; readonly copy: string }>()
-  /** The returns that have got no response. Their turns may still commit, so these sends must not be delivered. */
+  readonly #ownSends = new Map<number, OwnSend>()
+  /** The ids of the sends that have a receipt, but are still in some image of the process. */
+  readonly #confirmedIds = new Set<number | string>()
+  /** The sends that their receivers have rejected, each with the `instanceId` under which the rejection arrived. */
+  readonly #rejections = new Map<number | string, { readonly refusal: Rules.Refusal; readonly copy: string }>()
+  /**
+   * The requests to return a send that have had no response. Their turns may still commit, so these sends must not be
+   * delivered.
+   */
   readonly #openReturns = new Map<number | string, Return>()
-  /** The turns of `returned`. */
-  readonly #returning = new WeakSet<Writer>()
+  /** The turns that run the `returned` handler. */
+  readonly #returningTurns = new WeakSet<Writer>()
 
   constructor(process: LocalProcess, series: string) {
     this.process = process
     this.#series = series
   }
 
-  /** Nearly all sends are of this copy's series, and need no text. */
+  /** Returns a map key for a send. Nearly all sends are of this instance's series, so their number alone is enough. */
   #idOf({ number, series }: Rules.SendId): number | string {
     return series === this.#series ? number : `${number} ${series}`
   }
 
-  /** Identifies this copy at its present epoch. */
+  /** Identifies this instance at its current epoch. */
   get copy(): string {
     return `${this.#series}@${this.process.epoch}`
   }
 
-  /** Adds a send to the running turn; returns the error if there is no room for it. */
-  add(turn: Writer, made: UnnumberedSend, continuity: number | undefined): CallError | undefined {
+  /** Adds a send to the running turn. Returns an error if the outbox has no room for the send. */
+  add(turn: Writer, newSend: UnnumberedSend, continuity: number | undefined): CallError | undefined {
     const { process } = this
     this.applyReceipts()
     const ledger = process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     const number = this.#lastNumber = Rules.nextNumber(Math.max(this.#lastNumber, ledger.lastNumber), process.wallMs())
-    const send = { series: this.#series, number, ...made }
-    const fits = (beside: Rules.Ledger): boolean => Rules.hasRoomFor(beside, send, this.#returning.has(turn))
+    const send = { series: this.#series, number, ...newSend }
+    const fits = (otherSends: Rules.Ledger): boolean =>
+      Rules.hasRoomFor(otherSends, send, this.#returningTurns.has(turn))
     if (!fits(ledger)) {
-      const before = turn.checkpoint.image.ledger?.lastNumber ?? 0
-      const ofTurn = Rules.withoutSends(ledger, ({ number }) => number <= before)
-      return fits(ofTurn) ? overloaded(process.name, ledger) : tooMany(process.name)
+      const lastNumberBeforeTurn = turn.checkpoint.image.ledger?.lastNumber ?? 0
+      const sendsOfTurn = Rules.withoutSends(ledger, ({ number }) => number <= lastNumberBeforeTurn)
+      return fits(sendsOfTurn) ? outboxFullError(process.name, ledger) : tooManySendsError(process.name)
     }
-    this.#own.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })
+    this.#ownSends.set(number, { epoch: process.epoch, continuity, isTried: false, mayHaveArrived: false })
     process.image.changeLedger(() => Rules.withSend(ledger, send))
     return undefined
   }
 
   own({ series, number }: Rules.SendId): OwnSend | undefined {
-    const own = series === this.#series ? this.#own.get(number) : undefined
+    const own = series === this.#series ? this.#ownSends.get(number) : undefined
     return own?.epoch === this.process.epoch ? own : undefined
   }
 
-  get #stored(): ReadonlyArray<Rules.StoredSend> {
+  get #storedSends(): ReadonlyArray<Rules.StoredSend> {
     return this.process.image.stored?.image.ledger?.pending ?? []
   }
 
   /** The stored sends that have no receipt. */
   get pending(): ReadonlyArray<Rules.StoredSend> {
-    return this.hasReceipts ? this.#stored.filter((send) => !this.#handled.has(this.#idOf(send))) : this.#stored
+    return this.hasReceipts
+      ? this.#storedSends.filter((send) => !this.#confirmedIds.has(this.#idOf(send)))
+      : this.#storedSends
   }
 
-  /** The pending sends, if they may leave now: the process serves, and has stored them itself. */
+  /**
+   * The pending sends, if they may be delivered now: the process is serving, and has stored them in its current epoch.
+   */
   get deliverable(): ReadonlyArray<Rules.StoredSend> {
     return this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
   }
 
   deliverableTo(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
-    const stored = this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.#stored : []
-    return stored.filter((send) => Rules.isAddressedTo(send, to) && !this.#handled.has(this.#idOf(send)))
+    const stored = this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.#storedSends : []
+    return stored.filter((send) => Rules.isAddressedTo(send, to) && !this.#confirmedIds.has(this.#idOf(send)))
   }
 
-  /** Makes a fenced write that begins after this moment; `true` proves that this is the latest copy. */
+  /**
+   * Makes a fenced write that begins after this call. The result `true` proves that this instance is the latest one.
+   */
   readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
     const { isServing, snapshots, type } = this.process
-    // a process that restarts still has the state that its dead handler has left
+    // A restarting process must not write, since it still has the state that its crashed handler has left.
     if (!isServing) return Exit.succeed(false)
-    const pending = this.#stored.length
+    const pending = this.#storedSends.length
     if (pending < MANY_SENDS) return snapshots!.confirm
-    // the clock of a test may stand still
+    // A test clock may stand still, so the pause is replaced by a yield.
     const pause = Effect.clockWith((clock) =>
       isTestClock(clock) ? Effect.yieldNow : Effect.sleep(pending * CONFIRM_MS_PER_SEND)
     )
-    const shared = Effect.flatMap(pause, () => {
+    const sharedConfirm = Effect.flatMap(pause, () => {
       this.#nextConfirm = undefined
       return this.process.isServing ? snapshots!.confirm : Exit.succeed(false)
     })
-    return Fiber.join(this.#nextConfirm ??= Effect.runForkWith(type.context)(shared))
+    return Fiber.join(this.#nextConfirm ??= Effect.runForkWith(type.context)(sharedConfirm))
   })
 
   noteHandled(sends: ReadonlyArray<Rules.StoredSend>): void {
-    for (const send of sends) this.#handled.add(this.#idOf(send))
+    for (const send of sends) this.#confirmedIds.add(this.#idOf(send))
   }
 
   noteRefused(send: Rules.StoredSend, refusal: Rules.Refusal, copy: string): void {
-    this.#refused.set(this.#idOf(send), { refusal, copy })
+    this.#rejections.set(this.#idOf(send), { refusal, copy })
   }
 
-  /** Returns the refusal of a send that must not be delivered again, since its receiver may have forgotten it. */
+  /**
+   * Returns the rejection of a send, if any. Such a send must not be delivered again, since its receiver may have
+   * forgotten it.
+   */
   readonly refusalOf = (send: Rules.StoredSend): Rules.Refusal | undefined => {
-    const known = this.#refused.get(this.#idOf(send))
-    return send.refusal ?? (known !== undefined && known.copy === this.copy ? known.refusal : undefined)
+    const rejection = this.#rejections.get(this.#idOf(send))
+    return send.refusal ?? (rejection !== undefined && rejection.copy === this.copy ? rejection.refusal : undefined)
   }
 
   beginReturn(request: Return): void {
@@ -150,42 +170,50 @@ export class Outbox {
   }
 
   get hasReceipts(): boolean {
-    return this.#handled.size > 0
+    return this.#confirmedIds.size > 0
   }
 
   readonly #withReceipts = (ledger: Rules.Ledger): Rules.Ledger => {
-    const rest = Rules.withoutSends(ledger, (send) => this.#handled.has(this.#idOf(send)))
-    return this.#refused.size === 0 ? rest : Rules.withRefusals(rest, this.refusalOf)
+    const remainingLedger = Rules.withoutSends(ledger, (send) => this.#confirmedIds.has(this.#idOf(send)))
+    return this.#rejections.size === 0 ? remainingLedger : Rules.withRefusals(remainingLedger, this.refusalOf)
   }
 
-  /** Removes the sends with a receipt from the present image, and records the refusals in it. */
+  /** Removes the sends with a receipt from the current image, and records the rejections in it. */
   applyReceipts(): void {
-    if (this.hasReceipts || this.#refused.size > 0) this.process.image.changeLedger(this.#withReceipts)
+    if (this.hasReceipts || this.#rejections.size > 0) this.process.image.changeLedger(this.#withReceipts)
   }
 
-  /** Forgets the sends that no image has: neither the stored one, nor the present one, nor one that a rollback would restore. */
+  /**
+   * Forgets the sends that are in no image: not in the stored one, the current one, or one that a rollback would
+   * restore.
+   */
   tidy(): void {
     const { image } = this.process
-    const left = new Set<number | string>()
+    const referencedIds = new Set<number | string>()
     const collect = (ledger: Rules.Ledger | undefined): void =>
-      ledger?.pending.forEach((send) => left.add(this.#idOf(send)))
+      ledger?.pending.forEach((send) => referencedIds.add(this.#idOf(send)))
     collect(image.stored?.image.ledger)
     collect(image.parts.ledger)
     for (const writer of [...image.history.turns, ...image.history.authorsSince(0)]) {
       if (typeof writer !== "string") collect(writer.checkpoint.image.ledger)
     }
-    for (const id of this.#handled) if (!left.has(id)) this.#handled.delete(id)
-    for (const id of this.#refused.keys()) if (!left.has(id)) this.#refused.delete(id)
-    for (const id of this.#openReturns.keys()) if (!left.has(id)) this.#openReturns.delete(id)
-    for (const number of this.#own.keys()) if (!left.has(number)) this.#own.delete(number)
+    for (const id of this.#confirmedIds) if (!referencedIds.has(id)) this.#confirmedIds.delete(id)
+    for (const id of this.#rejections.keys()) if (!referencedIds.has(id)) this.#rejections.delete(id)
+    for (const id of this.#openReturns.keys()) if (!referencedIds.has(id)) this.#openReturns.delete(id)
+    for (const number of this.#ownSends.keys()) if (!referencedIds.has(number)) this.#ownSends.delete(number)
   }
 
-  /** Whether this copy has made the send. Otherwise it may be an outdated copy, whose image is from before the send. */
+  /**
+   * Whether this instance has made the send. If not, the instance may be outdated, with an image from before the send.
+   */
   #hasMade(ledger: Rules.Ledger, { number, series }: Rules.SendId): boolean {
     return series === this.#series && ledger.lastNumber >= number
   }
 
-  /** Like `isDone`, but needs no turn: it answers from the stored image, and stores the receipts that this lacks. */
+  /**
+   * Like `isDone`, but needs no turn. It responds from the stored image, after storing the receipts that this image
+   * lacks.
+   */
   isDoneBesideTurns(query: DoneQuery): Effect.Effect<boolean> {
     const { image, snapshots } = this.process
     const stored = (): Rules.Ledger => image.stored?.image.ledger ?? Rules.EMPTY_LEDGER
@@ -193,12 +221,17 @@ export class Outbox {
     if (!isDone(this.#withReceipts(stored()))) return Exit.succeed(false)
     const needsProof = !this.#hasMade(stored(), query)
     if (isDone(stored()) && !needsProof && snapshots!.isStoredInEpoch) return Exit.succeed(true)
-    return Effect.map(snapshots!.commitLedger(this.#withReceipts, needsProof), (is) => is && isDone(stored()))
+    return Effect.map(
+      snapshots!.commitLedger(this.#withReceipts, needsProof),
+      (isStored) => isStored && isDone(stored())
+    )
   }
 
   // ---- turns
 
-  /** Answers a receiver that wants to forget this sender. */
+  /**
+   * Responds to a receiver that wants to forget this sender: returns whether the sender is done with the queried send.
+   */
   isDone(query: DoneQuery): boolean {
     this.applyReceipts()
     const ledger = this.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
@@ -212,8 +245,9 @@ export class Outbox {
   }
 
   /**
-   * Runs `returned`, and removes the send in the same turn. Returns why it has not. `onRefund` is given for a process that is
-   * ending, and is called if `returned` has changed its state.
+   * Runs the `returned` handler, and removes the send in the same turn. Returns `undefined` on success, or else the
+   * reason for the failure. `onRefund` is passed for a process that is being deleted, and is called if `returned` has
+   * changed the state.
    */
   takeBack(
     turn: Turn,
@@ -232,8 +266,8 @@ export class Outbox {
         `it has come back, and is kept for a program whose returned can read it: ${describe(decoded)}`
       )
     }
-    const before = onRefund === undefined ? undefined : stateBytesOf(process)
-    this.#returning.add(turn)
+    const stateBefore = onRefund === undefined ? undefined : stateBytesOf(process)
+    this.#returningTurns.add(turn)
     return new TurnSteps(process, turn).run(() => {
       process.image.changeLedger((ledger) => Rules.withoutReturned(ledger, send))
       const handled = withIndexCheck(process, returned!(decoded.value, process.self))
@@ -241,7 +275,7 @@ export class Outbox {
       return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {
       if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
-      if (before !== undefined && !equal(before, stateBytesOf(process))) onRefund!(send)
+      if (stateBefore !== undefined && !equal(stateBefore, stateBytesOf(process))) onRefund!(send)
       return undefined
     })
   }
@@ -253,14 +287,14 @@ const stateBytesOf = ({ state, type }: LocalProcess): Uint8Array => {
   return bytes._tag === "Success" ? bytes.value : new Uint8Array()
 }
 
-/** The error of a turn whose sends alone exceed the limits, so that no repetition can succeed. */
-const tooMany = (name: string): CallError => {
+/** Returns the error for a turn whose sends alone exceed the limits, so that no retry can succeed. */
+const tooManySendsError = (name: string): CallError => {
   const detail = `one turn may make ${Rules.MAX_PENDING_SENDS} sends, of ${Rules.MAX_PENDING_BYTES} bytes together. ` +
     "This message has changed nothing, and would fail again: spread its sends over several turns, with a timer"
   return new CallError({ name, reason: "Encoding", detail })
 }
 
-const overloaded = (name: string, { pending }: Rules.Ledger): Overloaded => {
+const outboxFullError = (name: string, { pending }: Rules.Ledger): Overloaded => {
   const [first] = pending
   const detail =
     `it has ${pending.length} pending sends, and no room for more: ${Rules.MAX_PENDING_SENDS} are allowed, of ` +

@@ -20,7 +20,7 @@ export const toBytes = (codec: PlainCodec, value: unknown): Exit.Exit<Uint8Array
 }
 
 export const fromBytes = (codec: PlainCodec, bytes: Uint8Array): Exit.Exit<unknown, unknown> =>
-  // the decoded value may share its bytes with them, and a handler may change it
+  // The bytes are copied, because the decoded value may share them, and a handler may mutate that value.
   catchAsFailure(() => codec.decode(msgpack.decode(new Uint8Array(bytes))))
 
 export const invalidSend = (detail: string): InvalidInput => new InvalidInput({ what: "send", detail })
@@ -33,10 +33,12 @@ const bytesOrThrow = (codec: PlainCodec, value: unknown): Uint8Array => {
 
 const receiverOf = ({ name, receivers = [] }: HostedType, to: SendArguments["to"]): HostedReceiver => {
   const [type, sworm] = "sworm" in to ? [to.type.name, to.sworm] : [to.name, undefined]
-  const found = receivers.filter((one) => one.type.name === type && (sworm === undefined || one.sworm === sworm))
-  if (found.length === 1) return found[0]!
+  const matches = receivers.filter((candidate) =>
+    candidate.type.name === type && (sworm === undefined || candidate.sworm === sworm)
+  )
+  if (matches.length === 1) return matches[0]!
   throw invalidSend(
-    found.length === 0
+    matches.length === 0
       ? `"${name}" doesn't declare "${type}". Add it to its Sends.from`
       : `"${name}" sends to "${type}" of several sworms. Name one by its receiver(${type})`
   )
@@ -60,11 +62,11 @@ export const encodeSend = (
   if (message === undefined) throw invalidSend(`"${type.name}" has no message "${tag}"`)
   if (message.isStream || message.isRead === true) throw invalidSend(`"${tag}" only reads or streams. Call it instead`)
   const name = nameOf(key)
-  const badName = checkName("name of a receiver", name)
-  if (badName !== undefined) throw badName
+  const nameError = checkName("name of a receiver", name)
+  if (nameError !== undefined) throw nameError
   const payload = payloadOf(message, input)
-  const tooDeep = nestingOf(payload)
-  if (tooDeep !== undefined) throw invalidSend(`its payload ${tooDeep}`)
+  const nestingProblem = nestingOf(payload)
+  if (nestingProblem !== undefined) throw invalidSend(`its payload ${nestingProblem}`)
   reportOptions("send", Known.send, options)
   const start = options?.start === undefined
     ? undefined
@@ -75,14 +77,14 @@ export const encodeSend = (
   return send
 }
 
-/** Decodes a send for `returned`; fails with the reason if this version of the program can't. */
+/** Decodes a send for the `returned` handler. Fails with the reason if this version of the program can't decode it. */
 export const decodeReturned = (
   { receivers = [] }: HostedType,
   { name, payload: bytes, sworm, tag, type }: StoredSend,
   { detail, error: errorBytes, reason }: Refusal,
   isEnding: boolean
 ): Exit.Exit<unknown, unknown> => {
-  const receiver = receivers.find((one) => one.sworm === sworm && one.type.name === type)
+  const receiver = receivers.find((candidate) => candidate.sworm === sworm && candidate.type.name === type)
   const message = receiver?.type.messages.get(tag)
   if (message === undefined) return Exit.fail(`this program declares no send of "${tag}" to "${type}"`)
   const payload = fromBytes(message.payload, bytes)

@@ -1,4 +1,7 @@
-/** The cluster's services for senders and receivers: calls to each other, starts, and whether a name has ended. */
+/**
+ * The cluster operations that senders and receivers need: calling each other, starting a receiver, and finding out
+ * whether a process was deleted.
+ */
 import { Effect, Exit } from "effect"
 import type { LedgerMessage } from "../../messaging/calls/sendMessages.ts"
 import { DEFAULT_TIMEOUT_MS } from "../../Dispatch.ts"
@@ -17,15 +20,18 @@ import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
 
 const FIRST_PAUSE_MS = 100
 export const MAX_PAUSE_MS = 6400
-/** How far the clocks of a sender and of a node that ends a name may differ. */
-const SKEW_MS = 60 * 60_000
-/** Limit of the receivers whose lineage a node remembers. */
+/** The tolerated clock difference between a sender and the node that deletes its receiver. */
+const MAX_CLOCK_SKEW_MS = 60 * 60_000
+/** The maximum number of receivers whose lineage a node remembers. */
 const MAX_LINEAGES = 50_000
 
-/** Limit of a node's deliveries to one receiver at a time: a crowd waits here, since each repetition costs its sender a write. */
-const MAX_DELIVERING = 128
+/**
+ * The maximum number of concurrent deliveries from this node to one receiver. Further senders queue here instead of
+ * timing out, since each retry costs its sender a write.
+ */
+const MAX_CONCURRENT_DELIVERIES = 128
 
-/** The outcome of a call. `Absent`: no process has the name. */
+/** The outcome of a call. `Absent` means that no process has the name. */
 export type Reached<Reply> =
   | { readonly _tag: "Replied"; readonly reply: Reply }
   | { readonly _tag: "Absent"; readonly isAdopted: boolean }
@@ -40,17 +46,18 @@ export interface PostParts {
 
 export class Post {
   readonly #parts: PostParts
-  /** The receiver that was used last comes last. */
+  /** The lineage of each receiver, in an LRU cache. */
   readonly #lineages = new OrderedMap<string, number>(MAX_LINEAGES)
-  readonly #lines = new KeyedSemaphore(MAX_DELIVERING)
+  readonly #deliveryPermits = new KeyedSemaphore(MAX_CONCURRENT_DELIVERIES)
 
   constructor(parts: PostParts) {
     this.#parts = parts
   }
 
   /**
-   * Returns the lineage that a receiver has reported in a receipt, which it gives only once its name is stored. The registry
-   * has it earlier, while other nodes may still find the name absent and let a send come back.
+   * Returns the lineage that a receiver has reported in a receipt, which it sends only once its name is stored. The
+   * registry isn't used: it has the lineage earlier, while other nodes may still find the name absent and return a
+   * send.
    */
   lineageOf(receiver: SendAddress): number | undefined {
     const continuity = this.#lineages.get(keyOf(receiver.sworm, receiver.name))
@@ -62,12 +69,15 @@ export class Post {
     this.#lineages.set(keyOf(sworm, name), continuity)
   }
 
-  /** Runs the attempt of a lane in its turn among those to the same receiver. */
+  /** Runs a lane's attempt within the concurrency limit of its receiver. */
   inLine<A>({ name, sworm }: SendAddress, attempt: Effect.Effect<A>): Effect.Effect<A> {
-    return this.#lines.withPermits(keyOf(sworm, name), 1, attempt)
+    return this.#deliveryPermits.withPermits(keyOf(sworm, name), 1, attempt)
   }
 
-  /** `isLate`: it waits as long as the program's calls do, which could otherwise keep it out of a busy mailbox for ever. */
+  /**
+   * Calls a sender or a receiver. With `isLate`, the call waits as long as the program's own calls do, which could
+   * otherwise crowd it out of a busy mailbox forever.
+   */
   call<Payload, Reply>(
     { name, sworm }: SendAddress,
     message: LedgerMessage<Payload, Reply>,
@@ -75,11 +85,11 @@ export class Post {
     isLate = false
   ): Effect.Effect<Reached<Reply>> {
     const { core, waking } = this.#parts
-    // then a name doesn't count as absent while no node hosts its sworm
+    // Once the sworm is declared, its names don't count as absent merely because no node hosts the sworm.
     waking.declare(sworm)
     const timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, isLate ? core.parts.dispatch.timeoutMs ?? 0 : 0)
-    const called = core.parts.dispatch.call({ sworm, name, timeoutMs }, message, payload)
-    return Effect.flatMap(Effect.exit(called), (exit): Effect.Effect<Reached<Reply>> => {
+    const call = core.parts.dispatch.call({ sworm, name, timeoutMs }, message, payload)
+    return Effect.flatMap(Effect.exit(call), (exit): Effect.Effect<Reached<Reply>> => {
       if (exit._tag === "Success") return Exit.succeed({ _tag: "Replied", reply: exit.value as Reply })
       const [first] = exit.cause.reasons
       const reason = first?._tag === "Fail" && first.error instanceof CallError ? first.error.reason : undefined
@@ -89,15 +99,15 @@ export class Post {
     })
   }
 
-  /** Asks a strict backend itself, since this node's registry may be behind. */
+  /** Confirms a name's absence with the strict backend, if there is one, since this node's registry may be behind. */
   #confirmAbsent(sworm: string, name: string): Effect.Effect<Reached<never>> {
     const { authority, directory } = this.#parts.core.parts
     const isAdopted = directory.resolve(sworm, name)?.view.claims[0]?.claim.mode === "adopted"
     if (authority === undefined || isAdopted) return Exit.succeed({ _tag: "Absent", isAdopted })
     return Effect.match(authority.registered(sworm, name), {
       onFailure: ({ detail }) => ({ _tag: "Unknown", detail }),
-      onSuccess: (found) =>
-        found === undefined ? { _tag: "Absent", isAdopted } : { _tag: "Unknown", detail: "it is starting" }
+      onSuccess: (registration) =>
+        registration === undefined ? { _tag: "Absent", isAdopted } : { _tag: "Unknown", detail: "it is starting" }
     })
   }
 
@@ -108,8 +118,9 @@ export class Post {
   }
 
   /**
-   * Whether the receiver's name was ended with senders on record since this send was made. That takes a split, or a process that
-   * no node can start: otherwise a name ends only when its senders are done.
+   * Whether the receiver was forcibly deleted after this send was made, while it still had senders on record. That
+   * requires a network partition, or a process that no node can start. Otherwise, a deletion waits until all senders
+   * are done.
    */
   mayHaveEndedWith(send: StoredSend): Effect.Effect<boolean, string> {
     const { core: { parts: { directory } }, durable } = this.#parts
@@ -118,7 +129,8 @@ export class Post {
     return Effect.map(
       durable.read(sworm, pinned),
       (record) =>
-        record !== undefined && hasEndedByForce(record, directory.view(sworm, pinned).tombed, sentMs(send) - SKEW_MS)
+        record !== undefined &&
+        hasEndedByForce(record, directory.view(sworm, pinned).tombed, sentMs(send) - MAX_CLOCK_SKEW_MS)
     )
   }
 

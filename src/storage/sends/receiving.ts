@@ -12,28 +12,28 @@ import type { SendDeaths } from "./deaths.ts"
 import { fromBytes, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
 
-/** A turn begins no further send after this time, so that its receipt comes before the sender's timeout. */
-const TURN_MS = 1000
-/** Limit of a handler's error, encoded: each snapshot has it until the sender is done. */
+/** A turn starts no further send after this long, so that its receipt arrives before the sender's timeout. */
+const MAX_TURN_MS = 1000
+/** The maximum encoded size of a handler's error, which stays in each snapshot until the sender is done. */
 const MAX_ERROR_BYTES = 4096
-const MAX_DETAIL = 500
+const MAX_DETAIL_LENGTH = 500
 
-type Delivered = Rules.SendBatch["sends"][number]
+type DeliveredSend = Rules.SendBatch["sends"][number]
 
 export interface ReceiverFacts {
   readonly continuity: number
   /** Why the process can't take part in sends. */
   readonly unfit: string | undefined
-  /** Identifies this copy of the process. */
+  /** Identifies this instance of the process. */
   readonly copy: () => string
   /** Returns the obstacles of each of the receiver's own pending sends. */
   readonly waits: () => ReadonlyArray<Rules.SendWait>
   readonly deaths: SendDeaths
 }
 
-const later = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail })
+const retryLater = (detail: string): Rules.SendObstacle => ({ _tag: "Later", detail })
 
-/** Returns why a process takes no new send of this delivery. */
+/** Returns why a process accepts no new send of this delivery, or `undefined` if it accepts them. */
 const obstacleOf = (
   process: LocalProcess,
   { continuity, copy, unfit, waits }: ReceiverFacts,
@@ -43,69 +43,74 @@ const obstacleOf = (
   if (process.name !== name) return { _tag: "Alias", name: process.name }
   const isOtherType = process.type.name !== type
   if (isOtherType || process.image.isStopping) {
-    // an outdated copy must not send it back: a later process of this name may have handled it
+    // Touching the ledger forces a commit, because an outdated instance must not return the send: a later process with
+    // this name may have handled it.
     if (unfit === undefined) process.image.changeLedger(Rules.touchedLedger)
     const detail = `it is a "${process.type.name}", not a "${type}"`
     return isOtherType
       ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } }
       : { _tag: "Ending", wait: Rules.waitOfEnd(copy(), waits()) }
   }
-  if (unfit !== undefined) return later(`it can't receive sends: ${unfit}`)
-  // while it has sends of its own, their receivers may be waiting for it in the same way
-  if (process.isDraining && ledger.pending.length === 0) return later("it is being unregistered")
+  if (unfit !== undefined) return retryLater(`it can't receive sends: ${unfit}`)
+  // A draining process with pending sends still accepts deliveries, since their receivers may be waiting for it in the
+  // same way.
+  if (process.isDraining && ledger.pending.length === 0) return retryLater("it is being unregistered")
   if (Rules.recordOf(ledger, series, to) !== undefined) return undefined
-  if (ledger.senders.length >= Rules.MAX_SENDERS) return later(`it remembers ${Rules.MAX_SENDERS} senders already`)
+  if (ledger.senders.length >= Rules.MAX_SENDERS) return retryLater(`it remembers ${Rules.MAX_SENDERS} senders already`)
   return Rules.isNew(ledger, continuity, sends[0]!.number, proof)
     ? undefined
     : { _tag: "Doubted", proof: { continuity, ticket: Rules.ticketOf(ledger) } }
 }
 
-/** Converts the exit of a handler that has not succeeded. `countDeath` returns whether this was its last try. */
+/** Converts the exit of a failed handler into an obstacle. `countDeath` returns whether this was the last attempt. */
 const failureOf = (
   receiver: string,
   message: Message,
   exit: Exit.Failure<unknown, unknown>,
   countDeath: () => boolean
 ): Rules.SendObstacle => {
-  let detail = describe(exit).slice(0, MAX_DETAIL)
+  let detail = describe(exit).slice(0, MAX_DETAIL_LENGTH)
   if (!Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)) {
     const failure = Cause.squash(exit.cause)
-    if (failure instanceof StoreUnavailable && failure.name === receiver) return later(detail)
+    if (failure instanceof StoreUnavailable && failure.name === receiver) return retryLater(detail)
     const error = toBytes(message.error, failure)
     if (error._tag === "Success" && error.value.byteLength <= MAX_ERROR_BYTES) {
       return { _tag: "Refused", refusal: { reason: "Failed", detail, error: error.value } }
     }
     if (error._tag === "Success") detail = `its error takes more than ${MAX_ERROR_BYTES} bytes: ${detail}`
-    // no room for its key, or a middleware that this node lacks
-    const isOfNode = failure instanceof Overloaded ||
+    // These errors come from the node instead of the handler: it has no room for the idempotency key, or lacks a
+    // middleware.
+    const isNodeError = failure instanceof Overloaded ||
       (failure instanceof CallError && failure.reason === "UnknownMessage")
-    if (error._tag === "Failure" && isOfNode) return later(detail)
+    if (error._tag === "Failure" && isNodeError) return retryLater(detail)
   }
   return countDeath() ? { _tag: "Refused", refusal: { reason: "Crashed", detail } } : { _tag: "Died", detail }
 }
 
-const handleOne = (
+const handleSend = (
   process: LocalProcess,
   { deaths, waits }: ReceiverFacts,
   envelope: Envelope,
   steps: TurnSteps,
   { from, isLastTry, series, sends, to }: Rules.SendBatch,
-  send: Delivered
+  send: DeliveredSend
 ): Effect.Effect<Rules.SendObstacle | undefined> => {
   const { number, tag } = send
   const message = process.type.messages.get(tag)
   const payload = message === undefined ? undefined : fromBytes(message.payload, send.payload)
   if (message === undefined || payload?._tag !== "Success") {
-    const why = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
-    return Effect.succeed(later(`its node can't read the send: ${why}. It is kept for a program that can`))
+    const reason = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
+    return Effect.succeed(retryLater(`its node can't read the send: ${reason}. It is kept for a program that can`))
   }
   const span = decodeSpan(send.span)
   const handle = (): Effect.Effect<unknown, unknown> => invokeSent(process, envelope, message, payload.value)
   const traced = span === undefined ? handle : () => inOwnSpan(process, message, { parent: span }, handle)
   const countDeath = (): boolean => deaths.add({ series, number }) || (isLastTry && send === sends[0])
   return steps.run(traced, (exit, isOverloaded) => {
-    const full = isOverloaded ? Rules.fullOutboxObstacle(waits().map(({ depth }) => depth)) : undefined
-    const obstacle = exit._tag === "Success" ? undefined : full ?? failureOf(process.name, message, exit, countDeath)
+    const fullOutbox = isOverloaded ? Rules.fullOutboxObstacle(waits().map(({ depth }) => depth)) : undefined
+    const obstacle = exit._tag === "Success"
+      ? undefined
+      : fullOutbox ?? failureOf(process.name, message, exit, countDeath)
     if (obstacle?._tag === "Died") {
       const text =
         `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is rolled back`
@@ -130,14 +135,14 @@ export const receive = Effect.fnUntraced(function* (
   if (record?.refusal !== undefined && sends[handled - 1]?.number === record.number) {
     return { handled: handled - 1, obstacle: { _tag: "Refused", refusal: record.refusal } }
   }
-  // the sender asks again for the others: an obstacle is then about its first send
+  // The sender delivers the remaining sends again, so that any obstacle then concerns the first send of the delivery.
   if (handled > 0) return { handled, obstacle: undefined }
   const obstacle = obstacleOf(process, facts, delivery)
   if (obstacle !== undefined) return { handled, obstacle }
   const steps = new TurnSteps(process, envelope.turn!)
-  const untilMs = process.nowMs() + TURN_MS
+  const untilMs = process.nowMs() + MAX_TURN_MS
   for (const send of sends) {
-    const obstacle = yield* handleOne(process, facts, envelope, steps, delivery, send)
+    const obstacle = yield* handleSend(process, facts, envelope, steps, delivery, send)
     if (obstacle !== undefined) return { handled, obstacle }
     handled++
     if (process.isEnding || process.status !== "running" || process.nowMs() > untilMs) break

@@ -8,10 +8,10 @@ import { typesWithLogs } from "../../model/hosted/ownCode.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { indexesOf } from "../../model/hosted/indexes.ts"
 
-const NOT_FENCED = "this node has no snapshot store with conditional writes. Use Setup.layer({ database }), " +
+const NOT_FENCED_REASON = "this node has no snapshot store with conditional writes. Use Setup.layer({ database }), " +
   "or give the backend a store of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"
 
-/** Returns what to change so that a process type can send and receive. */
+/** Returns what has to change before a process type can send and receive, or `undefined` if it already can. */
 const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): string | undefined => {
   const { hasState, implementation, name, options } = type
   if (!isDurable) return `the names of "${sworm}" are not durable. Declare it with durable: true, on Setup.layer`
@@ -25,52 +25,60 @@ const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): st
 
 /** Returns why a running process can't send or receive. */
 export const whyUnfit = ({ hosted, options, type }: LocalProcess, isFenced: boolean): string | undefined =>
-  whyTypeIsUnfit(hosted.id, hosted.names === "durable", { ...type, options }) ?? (isFenced ? undefined : NOT_FENCED)
+  whyTypeIsUnfit(hosted.id, hosted.names === "durable", { ...type, options }) ??
+    (isFenced ? undefined : NOT_FENCED_REASON)
 
-/** Returns the first declared send of these sworms that can't be kept. A receiver among them is checked with its code. */
+/**
+ * Describes the first declared send of these sworms whose requirements aren't met. If the receiver is hosted here too,
+ * its implementation is checked as well.
+ */
 export const whySendsAreRefused = (sworms: ReadonlyArray<Hosted>, isFenced: boolean): string | undefined => {
   for (const { id, names, types } of sworms) {
     for (const type of types.values()) {
       for (const receiver of type.receivers ?? []) {
         const hosted = sworms.find((other) => other.id === receiver.sworm)?.types.get(receiver.type.name)
-        const why = whyTypeIsUnfit(id, names === "durable", type) ??
+        const reason = whyTypeIsUnfit(id, names === "durable", type) ??
           whyTypeIsUnfit(receiver.sworm, receiver.isDurable, hosted ?? receiver.type) ??
-          (isFenced ? undefined : NOT_FENCED) ??
+          (isFenced ? undefined : NOT_FENCED_REASON) ??
           (type.implementation?.returned === undefined
             ? "it has no handler for sends that come back. Add returned"
             : undefined)
-        if (why !== undefined) return `"${type.name}" of "${id}" sends to "${receiver.type.name}", but ${why}`
+        if (reason !== undefined) return `"${type.name}" of "${id}" sends to "${receiver.type.name}", but ${reason}`
       }
     }
   }
   return undefined
 }
 
-const NO_TRANSACTIONS =
+const NO_TRANSACTIONS_REASON =
   "the store of this node has no transactions. Use Setup.layer, a store of @sworm/sworm/sql, or " +
   "SnapshotStore.layerFencedMemory, and don't wrap it. In a simulation, give the World transactions: true"
 
-/** Names a feature with these requirements, if the type has it. */
+/** Returns the name of a feature with these requirements, such as "a log", if the type has that feature. */
 type FeatureOf = (type: HostedType) => string | undefined
 
-const entriesOf: FeatureOf = (type) =>
+const collectionOrIndexOf: FeatureOf = (type) =>
   hasCollections(type) ? "a collection" : indexesOf(type).length > 0 ? "an index" : undefined
 const logOf: FeatureOf = (type) => typesWithLogs.has(type.declared.views) ? "a log" : undefined
 
-const whyRefused = ({ id, names, types }: Hosted, featureOf: FeatureOf, storeLack?: string): string | undefined => {
+const whyFeatureIsUnavailable = (
+  { id, names, types }: Hosted,
+  featureOf: FeatureOf,
+  storeProblem?: string
+): string | undefined => {
   for (const type of types.values()) {
-    const what = featureOf(type)
-    if (what === undefined) continue
-    const why = whyTypeIsUnfit(id, names === "durable", type) ?? storeLack
-    if (why !== undefined) return `"${type.name}" of "${id}" has ${what}, but ${why}`
+    const feature = featureOf(type)
+    if (feature === undefined) continue
+    const reason = whyTypeIsUnfit(id, names === "durable", type) ?? storeProblem
+    if (reason !== undefined) return `"${type.name}" of "${id}" has ${feature}, but ${reason}`
   }
   return undefined
 }
 
 /** Returns why a process type of a sworm can't have its collections or indexes. */
 export const whyCollectionsAreRefused = (hosted: Hosted, hasTransactions: boolean): string | undefined =>
-  whyRefused(hosted, entriesOf, hasTransactions ? undefined : NO_TRANSACTIONS)
+  whyFeatureIsUnavailable(hosted, collectionOrIndexOf, hasTransactions ? undefined : NO_TRANSACTIONS_REASON)
 
 /** Returns why a process type of a sworm can't have its `Log`. */
 export const whyLogsAreRefused = (hosted: Hosted, isFenced: boolean): string | undefined =>
-  whyRefused(hosted, logOf, isFenced ? undefined : NOT_FENCED)
+  whyFeatureIsUnavailable(hosted, logOf, isFenced ? undefined : NOT_FENCED_REASON)

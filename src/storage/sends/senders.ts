@@ -1,20 +1,23 @@
-/** Finds out which of its senders a receiver may forget: it asks each whose last send is some seconds old whether it is done. */
+/**
+ * Finds out which senders a receiver may forget. A few seconds after a sender's last send, the receiver queries whether
+ * that sender has stored its receipt.
+ */
 import { Effect } from "effect"
 import { IsDone } from "../../messaging/calls/sendMessages.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { type KnownSender, withoutRecords } from "../../protocol/rules/sends.ts"
 import type { Post } from "./post.ts"
 
-/** By then a sender in steady traffic has stored its receipt, and answers without a write. */
-const ASK_AFTER_MS = 3000
-/** With more records than this, which each snapshot contains, senders are asked sooner. */
-const CROWDED = 100
-const CROWDED_ASK_AFTER_MS = 500
-/** The senders before this many latest ones are asked at once, so that a crowd finds room. */
-const LATEST = 256
+/** The delay of the query. By then, a sender in steady traffic has stored its receipt, and responds without a write. */
+const QUERY_DELAY_MS = 3000
+/** With more sender records than this, senders are queried sooner, since every snapshot contains all records. */
+const MANY_SENDERS = 100
+const CROWDED_QUERY_DELAY_MS = 500
+/** All senders except this many latest ones are queried immediately, so that there is room for new senders. */
+const MAX_UNQUERIED_SENDERS = 256
 const MAX_PAUSE_MS = 60_000
-/** Limit of questions of one receiver that wait for their answers. */
-const MAX_ASKING = 512
+/** The maximum number of pending queries of one receiver. */
+const MAX_PENDING_QUERIES = 512
 
 interface Inquiry {
   readonly sinceMs: number
@@ -23,19 +26,19 @@ interface Inquiry {
   state: "open" | "asking" | "done"
 }
 
-const ids = new WeakMap<KnownSender, string>()
+const recordIds = new WeakMap<KnownSender, string>()
 const idOf = (record: KnownSender): string => {
-  if (!ids.has(record)) ids.set(record, `${record.number} ${record.series} ${record.to}`)
-  return ids.get(record)!
+  if (!recordIds.has(record)) recordIds.set(record, `${record.number} ${record.series} ${record.to}`)
+  return recordIds.get(record)!
 }
 
 export class Senders {
   readonly #process: LocalProcess
   readonly #post: Post
   #inquiries = new Map<string, Inquiry>()
-  #asking = 0
-  /** Whether an answer may be missing from the present image. */
-  #hasNews = false
+  #pendingQueryCount = 0
+  /** Whether a sender has responded that it is done, and its record may still be in the current image. */
+  #hasUnappliedResponses = false
 
   constructor(process: LocalProcess, post: Post) {
     this.#process = process
@@ -47,44 +50,48 @@ export class Senders {
   }
 
   get areFew(): boolean {
-    return this.#records.length <= CROWDED
+    return this.#records.length <= MANY_SENDERS
   }
 
   get isCrowded(): boolean {
-    return this.#records.length > LATEST
+    return this.#records.length > MAX_UNQUERIED_SENDERS
   }
 
-  /** Returns the questions that are due. `isUrgent`: the process waits for them to end. */
+  /** Returns the queries that are due. `isUrgent` means that the deletion of the process is waiting for them. */
   due(isUrgent: boolean): ReadonlyArray<Effect.Effect<void>> {
     const nowMs = this.#process.nowMs()
     const records = this.#records
-    const afterMs = isUrgent ? 0 : this.areFew ? ASK_AFTER_MS : CROWDED_ASK_AFTER_MS
-    const before = this.#inquiries
+    const delayMs = isUrgent ? 0 : this.areFew ? QUERY_DELAY_MS : CROWDED_QUERY_DELAY_MS
+    const previousInquiries = this.#inquiries
     this.#inquiries = new Map()
     return records.flatMap((record, at) => {
-      const inquiry = before.get(idOf(record)) ?? { sinceMs: nowMs, failures: 0, askedMs: -Infinity, state: "open" }
+      const inquiry = previousInquiries.get(idOf(record)) ??
+        { sinceMs: nowMs, failures: 0, askedMs: -Infinity, state: "open" }
       this.#inquiries.set(idOf(record), inquiry)
-      // a turn that has applied the answer may have been undone
-      this.#hasNews ||= inquiry.state === "done"
-      const pauseMs = Math.min(isUrgent ? ASK_AFTER_MS : MAX_PAUSE_MS, 50 * 2 ** Math.min(inquiry.failures, 16))
-      const isDue = (at < records.length - LATEST || nowMs >= inquiry.sinceMs + afterMs) &&
+      // The turn that has removed the sender's record may have been rolled back.
+      this.#hasUnappliedResponses ||= inquiry.state === "done"
+      const pauseMs = Math.min(isUrgent ? QUERY_DELAY_MS : MAX_PAUSE_MS, 50 * 2 ** Math.min(inquiry.failures, 16))
+      const isDue = (at < records.length - MAX_UNQUERIED_SENDERS || nowMs >= inquiry.sinceMs + delayMs) &&
         nowMs >= inquiry.askedMs + pauseMs
-      return inquiry.state === "open" && isDue && this.#asking < MAX_ASKING ? [this.#ask(record, inquiry)] : []
+      return inquiry.state === "open" && isDue && this.#pendingQueryCount < MAX_PENDING_QUERIES
+        ? [this.#querySender(record, inquiry)]
+        : []
     })
   }
 
-  #ask({ series, name, number, sworm, to }: KnownSender, inquiry: Inquiry): Effect.Effect<void> {
+  #querySender({ series, name, number, sworm, to }: KnownSender, inquiry: Inquiry): Effect.Effect<void> {
     inquiry.state = "asking"
-    this.#asking++
+    this.#pendingQueryCount++
     const query = { series, number, to: { sworm: this.#process.sworm, name: to } }
-    return Effect.map(this.#post.call({ sworm, name }, IsDone, query, inquiry.failures > 1), (reached) => {
-      this.#asking--
-      // a process with pending sends neither ends nor runs on a host without durable names
-      const isDone = reached._tag === "Replied" ? reached.reply : reached._tag !== "Unknown"
+    return Effect.map(this.#post.call({ sworm, name }, IsDone, query, inquiry.failures > 1), (outcome) => {
+      this.#pendingQueryCount--
+      // An absent sender is done: a process with pending sends is never deleted, and never runs on a host without
+      // durable names.
+      const isDone = outcome._tag === "Replied" ? outcome.reply : outcome._tag !== "Unknown"
       inquiry.state = isDone ? "done" : "open"
       inquiry.askedMs = this.#process.nowMs()
       inquiry.failures++
-      this.#hasNews ||= isDone
+      this.#hasUnappliedResponses ||= isDone
     })
   }
 
@@ -94,9 +101,9 @@ export class Senders {
 
   readonly #isDone = (record: KnownSender): boolean => this.#inquiries.get(idOf(record))?.state === "done"
 
-  /** Removes the senders that are done from the present image. */
+  /** Removes the senders that are done from the current image. */
   applyAnswers(): void {
-    if (this.#hasNews) this.#process.image.changeLedger((ledger) => withoutRecords(ledger, this.#isDone))
-    this.#hasNews = false
+    if (this.#hasUnappliedResponses) this.#process.image.changeLedger((ledger) => withoutRecords(ledger, this.#isDone))
+    this.#hasUnappliedResponses = false
   }
 }

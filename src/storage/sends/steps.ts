@@ -1,6 +1,6 @@
 /**
- * Runs the user's code for sends as steps of one turn. A step that doesn't succeed is undone by itself, and doesn't crash the
- * process: a send that comes back has changed nothing, and one that is repeated must not use up the restart limit.
+ * Runs the user's code for sends as steps of one turn. A failed step is rolled back individually, and doesn't crash the
+ * process: a returned send must have changed nothing, and a redelivered send must not use up the restart limit.
  */
 import { Effect, Exit } from "effect"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -17,7 +17,7 @@ export class TurnSteps {
   readonly #process: LocalProcess
   readonly #turn: Turn
   /** The image before the next step. */
-  #before: Savepoint | undefined
+  #savepoint: Savepoint | undefined
 
   constructor(process: LocalProcess, turn: Turn) {
     this.#process = process
@@ -25,33 +25,34 @@ export class TurnSteps {
   }
 
   /**
-   * Runs one step. `conclude` gets its exit in the same moment, so that the ledger changes together with the state.
-   * `isOverloaded`: the step has had no room for a send, and its exit is a defect that says so.
+   * Runs one step. `conclude` receives the step's exit synchronously, so that the ledger changes together with the
+   * state. `isOverloaded` means that the outbox had no room for one of the step's sends, and the exit is a defect that
+   * says so.
    */
   run<A>(
     code: () => Effect.Effect<unknown, unknown>,
     conclude: (exit: StepExit, isOverloaded: boolean) => A
   ): Effect.Effect<A> {
     return Effect.suspend(() => {
-      const before = this.#before ?? this.#process.image.save()
+      const before = this.#savepoint ?? this.#process.image.save()
       if (typeof before === "string") return Effect.succeed(conclude(Exit.die(before), false))
       this.#turn.advance()
       return Effect.flatMap(Effect.exit(Effect.suspend(code)), (exit) => {
         if (this.#turn.isVoid) return Effect.interrupt
         const error = this.#turn.takeError()
-        const ended = this.#end(before, error === undefined ? exit : exitOf(error))
-        return Effect.succeed(conclude(ended, error instanceof Overloaded))
+        const stepExit = this.#finishStep(before, error === undefined ? exit : exitOf(error))
+        return Effect.succeed(conclude(stepExit, error instanceof Overloaded))
       })
     })
   }
 
-  #end(before: Savepoint, exit: StepExit): StepExit {
+  #finishStep(before: Savepoint, exit: StepExit): StepExit {
     const after = exit._tag === "Success" ? this.#process.image.save() : undefined
     if (typeof after === "object") {
-      this.#before = after
+      this.#savepoint = after
       return exit
     }
-    this.#before = before
+    this.#savepoint = before
     this.#process.image.rollBackStep(this.#turn, before)
     return after === undefined ? exit : Exit.die(after)
   }

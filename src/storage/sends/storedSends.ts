@@ -1,6 +1,7 @@
 /**
- * Stored sends on one node (`protocol/rules/sends.ts` has the algorithm). A process gets an `Office` with its first send or
- * delivery, and is tended until its ledger is empty and its mark is removed:
+ * Runs the stored sends of one node (`protocol/rules/sends.ts` has the algorithm). A process gets a `SendState` with
+ * its first send or delivery. It is then _tended_, that is, checked periodically, until its ledger is empty and the
+ * mark in its claim is removed:
  *
  * ```text
  *   outbox.ts      a handler adds a send to its turn
@@ -11,7 +12,8 @@
  *   senders.ts     the receiver forgets senders that are done
  * ```
  *
- * A name ends only after that: so no pending send is lost, and no handled one is repeated to a later process of the name.
+ * A process is deleted only after that, so no pending send is lost, and no handled send is redelivered to a later
+ * process with the same name.
  */
 import { Context, Effect, Exit, Tracer } from "effect"
 import { Deliver, type DoneQuery, IsDone, type Pin, PinAlias, type Return } from "../../messaging/calls/sendMessages.ts"
@@ -38,28 +40,30 @@ import { Senders } from "./senders.ts"
 import { polling } from "../../util/loops.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-const TEND_MS = 250
-/** How often a process in steady traffic is tended: its commits deliver its sends and store its receipts. */
-const STEADY_MS = 1000
-/** How often a process is tended whose end waits for that. */
-const URGENT_MS = 20
+const TEND_INTERVAL_MS = 250
+/**
+ * How often a process in steady traffic is tended. Its own commits already deliver its sends and store its receipts.
+ */
+const STEADY_TEND_INTERVAL_MS = 1000
+/** How often a process is tended while its deletion waits for its sends. */
+const URGENT_TEND_INTERVAL_MS = 20
 /** How long receipts and forgotten senders wait for the next change of their process, before they get a write of their own. */
 const WRITE_AFTER_MS = 3000
-/** How soon a process is stored that has got another epoch, if nothing else does that. */
+/** A process whose epoch has changed is stored after this delay, unless another commit comes first. */
 const STORE_AFTER_MS = 1000
-/** How long the mark stays after that, since the next send would have to store it again. */
+/** How long the mark stays after the ledger was last in use, since the next send would have to store the mark again. */
 const UNMARK_AFTER_MS = 5000
 /** How long one attempt to unregister waits for the sends of the process. */
 const SETTLE_MS = 2000
-/** Looks without a pause on a single node with its stores in memory, whose clock may be a test's, and stand still. */
-const INSTANT_LOOKS = 100
+/** The number of checks without a pause on a single node with in-memory stores, where a test clock may stand still. */
+const MAX_INSTANT_CHECKS = 100
 
 const beginLedger = (process: LocalProcess): void => {
   if (process.image.parts.ledger === undefined) process.image.changeLedger(() => Rules.firstLedger(process.wallMs()))
 }
 
 /** The parts that handle the sends of one process. */
-class Office {
+class SendState {
   readonly outbox: Outbox
   readonly senders: Senders
   readonly lanes = new Map<string, SendLane>()
@@ -67,13 +71,13 @@ class Office {
   storedMs: number
   wasInUse = false
   isUnmarking = false
-  /** Number of receivers that wait for an answer which takes no turn. */
-  answering = 0
+  /** The number of receivers that wait for an `IsDone` response that is computed outside a turn. */
+  pendingQueryCount = 0
   /** Number of attempts to unregister the process that wait for its sends. */
-  settling = 0
-  /** When the last of them gave up. Another may follow within `SETTLE_MS`. */
-  settledMs = -Infinity
-  /** Sends whose `returned` has changed the state since the process began to end. */
+  unregisterAttemptCount = 0
+  /** When the last of those attempts ended. Another attempt may follow within `SETTLE_MS`. */
+  lastUnregisterMs = -Infinity
+  /** The returned sends whose `returned` handler has changed the state since the deletion of the process began. */
   refunds: { readonly first: Rules.StoredSend; readonly count: number } | undefined
 
   constructor(process: LocalProcess, post: Post, series: string) {
@@ -84,7 +88,7 @@ class Office {
 
   get isEnding(): boolean {
     const { process } = this.outbox
-    return process.isDraining || process.nowMs() < this.settledMs + SETTLE_MS
+    return process.isDraining || process.nowMs() < this.lastUnregisterMs + SETTLE_MS
   }
 
   /** The `wait` of the lane of each pending send. */
@@ -114,12 +118,12 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   readonly #post: Post
   readonly #marks: Marks
   readonly #deaths = new SendDeaths()
-  readonly #offices = new WeakMap<LocalProcess, Office>()
-  /** Has the time before which a process needs no tending. */
-  readonly #tended = new Map<LocalProcess, number>()
-  readonly #poll = polling(TEND_MS, () => this.#tended.size > 0, () => {
+  readonly #sendStates = new WeakMap<LocalProcess, SendState>()
+  /** The tended processes, each with the time before which it needs no tending. */
+  readonly #nextTendMs = new Map<LocalProcess, number>()
+  readonly #poll = polling(TEND_INTERVAL_MS, () => this.#nextTendMs.size > 0, () => {
     const nowMs = this.#parts.core.parts.nowMs()
-    for (const process of [...this.#tended.keys()]) if (this.#tended.get(process)! <= nowMs) this.#tend(process)
+    for (const process of [...this.#nextTendMs.keys()]) if (this.#nextTendMs.get(process)! <= nowMs) this.#tend(process)
   })
   #lastSeries = 0
 
@@ -127,14 +131,16 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     this.#parts = parts
     this.#post = new Post(parts)
     this.#marks = new Marks(parts.core, parts.durable)
-    // a record with the mark is due, and would stay so
+    // A record with the mark is due, and would stay due unless the process is tended until the mark is removed.
     parts.durable.onMarkPreserved.connect((sworm, name) => {
       const process = parts.core.parts.processes.get(sworm, name)
       if (process !== undefined) this.#beginTending(process)
     })
   }
 
-  /** Called before this node hosts a sworm. Dies if that, or one that it hosts already, declares a send that can't be kept. */
+  /**
+   * Checks a sworm before this node hosts it. Dies if any hosted sworm declares a send whose requirements aren't met.
+   */
   check(hosted: Hosted): Effect.Effect<void> {
     return Effect.suspend(() => {
       const { core, isFenced } = this.#parts
@@ -146,13 +152,13 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   /** The processes of this node that have sends or senders. */
   get all(): ReadonlyArray<SendsOfProcess> {
-    return [...this.#tended.keys()].flatMap((process) => this.of(process) ?? [])
+    return [...this.#nextTendMs.keys()].flatMap((process) => this.of(process) ?? [])
   }
 
   /** Returns `undefined` for a process that is not tended. */
   of(process: LocalProcess): SendsOfProcess | undefined {
-    if (!this.#tended.has(process) || process.status === "closed") return undefined
-    const { lanes, outbox } = this.#officeOf(process)
+    if (!this.#nextTendMs.has(process) || process.status === "closed") return undefined
+    const { lanes, outbox } = this.#sendStateOf(process)
     const why = (send: Rules.StoredSend): string | undefined =>
       whyUnfit(process, this.#parts.isFenced) ??
         (process.isServing
@@ -161,9 +167,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     return { process, pending: outbox.pending, why }
   }
 
-  #officeOf(process: LocalProcess): Office {
+  #sendStateOf(process: LocalProcess): SendState {
     const nextSeries = (): string => `${this.#parts.core.parts.node.section}/${++this.#lastSeries}`
-    return getOrInsert(this.#offices, process, () => new Office(process, this.#post, nextSeries()))
+    return getOrInsert(this.#sendStates, process, () => new SendState(process, this.#post, nextSeries()))
   }
 
   // ---- turns
@@ -171,7 +177,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   send(process: LocalProcess, request: SendArguments): Effect.Effect<void> {
     return Effect.withFiber((fiber) => {
       const writer = fiber.getRef(CurrentWriter)
-      // A void writer ignores the send, but must learn of it: a stream that has lost a change fails.
+      // A void writer ignores the send, but must record the attempt, because a stream that has lost a change has to
+      // fail.
       if (writer?.isVoid === true) return Exit.succeed(writer.write(() => {}))
       const turn = process.image.ifOpen(writer)
       const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
@@ -179,23 +186,23 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       if (unfit !== undefined) throw invalidSend(unfit)
       if (turn === undefined) {
         const why = "only a handler that may change the state can send, and only until it ends"
-        // nobody may be watching the fiber that fails
+        // The error is also logged, since nobody may be watching the fiber that fails.
         const text = `A send of "${process.name}" of "${process.sworm}" is refused: ${why}`
         process.warn(text, `late send ${process.sworm}`)
         throw invalidSend(why)
       }
-      const made = encodeSend(process.type, request)
-      const at = this.#parts.core.parts.directory.find(made.sworm, made.name)
-      const pinned = at?.name === made.name ? undefined : at?.name
+      const encodedSend = encodeSend(process.type, request)
+      const receiverRef = this.#parts.core.parts.directory.find(encodedSend.sworm, encodedSend.name)
+      const pinned = receiverRef?.name === encodedSend.name ? undefined : receiverRef?.name
       const overload = process.image.write(turn, "send", () => {
         beginLedger(process)
-        const send = { pinned, span: span === undefined ? null : encodeSpan(span), ...made }
-        const lineage = this.#post.lineageOf({ sworm: made.sworm, name: pinned ?? made.name })
-        return this.#officeOf(process).outbox.add(turn, send, lineage)
+        const send = { pinned, span: span === undefined ? null : encodeSpan(span), ...encodedSend }
+        const lineage = this.#post.lineageOf({ sworm: encodedSend.sworm, name: pinned ?? encodedSend.name })
+        return this.#sendStateOf(process).outbox.add(turn, send, lineage)
       })
       if (overload === undefined) return Effect.void
       turn.abort(overload)
-      // a cast has no caller that would get the error
+      // The error is also logged, since a cast has no caller that would receive it.
       const text = `A turn of "${process.name}" of "${process.sworm}" is undone: ${overload.detail}`
       process.warn(text, `full outbox ${process.sworm}`)
       return Effect.interrupt
@@ -208,8 +215,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (unfit === undefined) beginLedger(process)
     if (message === Deliver) {
       const continuity = this.#parts.core.names.entry(process.sworm, process.name)?.claim?.continuity ?? 0
-      const copy = (): string => this.#officeOf(process).outbox.copy
-      const waits = (): ReadonlyArray<Rules.SendWait> => this.#officeOf(process).waits
+      const copy = (): string => this.#sendStateOf(process).outbox.copy
+      const waits = (): ReadonlyArray<Rules.SendWait> => this.#sendStateOf(process).waits
       const facts = { continuity, unfit, copy, waits, deaths: this.#deaths }
       return receive(process, facts, envelope, payload as Rules.SendBatch)
     }
@@ -217,89 +224,95 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       const query = payload as DoneQuery
       return Effect.sync(() =>
         unfit === undefined
-          ? this.#officeOf(process).outbox.isDone(query)
+          ? this.#sendStateOf(process).outbox.isDone(query)
           : Rules.isDoneWith(process.image.parts.ledger ?? Rules.EMPTY_LEDGER, query.to, query)
       )
     }
     if (unfit !== undefined) return Exit.succeed(`the sender can't take part in sends: ${unfit}`)
-    const office = this.#officeOf(process)
+    const sendState = this.#sendStateOf(process)
     return Effect.suspend(() => {
-      if (message === PinAlias) return Exit.succeed(office.outbox.pin(payload as Pin))
-      const onRefund = (send: Rules.StoredSend): void => this.#noteRefund(office, send)
-      return office.outbox.takeBack(turn!, payload as Return, office.isEnding ? onRefund : undefined)
+      if (message === PinAlias) return Exit.succeed(sendState.outbox.pin(payload as Pin))
+      const onRefund = (send: Rules.StoredSend): void => this.#noteRefund(sendState, send)
+      return sendState.outbox.takeBack(turn!, payload as Return, sendState.isEnding ? onRefund : undefined)
     })
   }
 
-  /** The deletion of a receiver waits for `IsDone`, so that must not wait for a handler, which may be waiting for the deletion. */
+  /**
+   * Responds to `IsDone` outside a turn if possible, and returns whether it does. The deletion of a receiver waits for
+   * this response, so the response must not wait for a handler, which may itself be waiting for that deletion.
+   */
   answersBesideTurns(process: LocalProcess, envelope: Envelope): boolean {
     if (!this.#needsNoTurn(process, envelope)) return false
-    const office = this.#officeOf(process)
-    office.answering++
-    this.#parts.core.parts.fork(Effect.map(office.outbox.isDoneBesideTurns(envelope.payload as DoneQuery), (isDone) => {
-      office.answering--
-      envelope.answer(Exit.succeed(isDone))
-    }))
+    const sendState = this.#sendStateOf(process)
+    sendState.pendingQueryCount++
+    this.#parts.core.parts.fork(
+      Effect.map(sendState.outbox.isDoneBesideTurns(envelope.payload as DoneQuery), (isDone) => {
+        sendState.pendingQueryCount--
+        envelope.answer(Exit.succeed(isDone))
+      })
+    )
     return true
   }
 
   #needsNoTurn(process: LocalProcess, { message }: Envelope): boolean {
     return message === IsDone && takesLedger(process) && whyUnfit(process, this.#parts.isFenced) === undefined &&
-      this.#officeOf(process).answering < Rules.MAX_PENDING_SENDS
+      this.#sendStateOf(process).pendingQueryCount < Rules.MAX_PENDING_SENDS
   }
 
   rolledBack(process: LocalProcess): void {
-    this.#offices.get(process)?.outbox.applyReceipts()
+    this.#sendStates.get(process)?.outbox.applyReceipts()
   }
 
   beforeCommit(process: LocalProcess): void {
-    const office = this.#offices.get(process)
-    office?.outbox.applyReceipts()
-    office?.senders.applyAnswers()
+    const sendState = this.#sendStates.get(process)
+    sendState?.outbox.applyReceipts()
+    sendState?.senders.applyAnswers()
   }
 
   /** Called before a snapshot with a ledger that is in use is stored. */
   mark(process: LocalProcess): Effect.Effect<boolean> {
-    if (!this.#tended.has(process)) this.#beginTending(process)
+    if (!this.#nextTendMs.has(process)) this.#beginTending(process)
     return this.#marks.set(process)
   }
 
   stored(process: LocalProcess): void {
-    if (!this.#tended.has(process)) return
-    const office = this.#officeOf(process)
+    if (!this.#nextTendMs.has(process)) return
+    const sendState = this.#sendStateOf(process)
     const isUsed = Rules.isInUse(process.image.stored?.image.ledger)
-    if (isUsed || office.wasInUse) office.storedMs = process.nowMs()
-    office.wasInUse = isUsed
-    if (office.senders.isCrowded) {
-      for (const question of office.senders.due(false)) {
-        this.#parts.core.parts.fork(Effect.andThen(Effect.yieldNow, question))
+    if (isUsed || sendState.wasInUse) sendState.storedMs = process.nowMs()
+    sendState.wasInUse = isUsed
+    if (sendState.senders.isCrowded) {
+      for (const query of sendState.senders.due(false)) {
+        this.#parts.core.parts.fork(Effect.andThen(Effect.yieldNow, query))
       }
     }
-    this.#deliver(office)
+    this.#deliver(sendState)
   }
 
   /** Called when a process begins to handle messages. */
   serves(process: LocalProcess): void {
-    // a merge may have replaced the image that had called `stop`
-    const isEnding = process.image.isStopping || (this.#offices.get(process)?.settling ?? 0) > 0
+    // A merge may have replaced the image that had called `stop`, in which case the draining ends.
+    const isEnding = process.image.isStopping || (this.#sendStates.get(process)?.unregisterAttemptCount ?? 0) > 0
     if (process.isDraining && !isEnding && !process.isEnding) process.ending.drain(false)
     if (this.#hasWork(process)) this.#beginTending(process)
     if (process.waiting < 2) return
-    // Messages that have arrived during the start would now wait for a handler.
+    // `IsDone` queries that arrived during the start would now wait for a handler, so they are taken out of the
+    // mailbox.
     for (const envelope of process.queued.slice(1)) {
       if (this.#needsNoTurn(process, envelope) && process.cancel(envelope)) this.answersBesideTurns(process, envelope)
     }
   }
 
   hasDelayedEnd(process: LocalProcess): boolean {
-    return process.isDraining || (this.#offices.get(process)?.settledMs ?? -Infinity) > -Infinity
+    return process.isDraining || (this.#sendStates.get(process)?.lastUnregisterMs ?? -Infinity) > -Infinity
   }
 
   dropped(process: LocalProcess): void {
-    this.#offices.get(process)?.outbox.applyReceipts()
+    this.#sendStates.get(process)?.outbox.applyReceipts()
     this.#parts.core.reports.sendsReset(process.ref, process.image.parts.ledger?.pending.length ?? 0)
   }
 
-  #deliver({ lanes, outbox }: Office): void {
+  #deliver({ lanes, outbox }: SendState): void {
     const { core, isFenced } = this.#parts
     const { deliverable } = outbox
     if (deliverable.length === 0 || whyUnfit(outbox.process, isFenced) !== undefined) return
@@ -308,15 +321,15 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       if (lanes.has(key)) continue
       const lane = new SendLane({ post: this.#post, reports: core.reports }, outbox, send)
       lanes.set(key, lane)
-      // not at once: the turn that has stored the send is still ending
+      // The lane yields first, because the turn that has stored the send is still finishing.
       core.parts.fork(Effect.andThen(Effect.yieldNow, lane.run(() => lanes.delete(key))))
     }
   }
 
-  // ---- ends
+  // ---- deletion
 
   #hasWork(process: LocalProcess): boolean {
-    return this.#tended.has(process) || Rules.isInUse(process.image.parts.ledger) || this.#marks.has(process)
+    return this.#nextTendMs.has(process) || Rules.isInUse(process.image.parts.ledger) || this.#marks.has(process)
   }
 
   isBound(process: LocalProcess): boolean {
@@ -331,45 +344,51 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   settle(process: LocalProcess): Effect.Effect<boolean> | undefined {
-    if (!this.isBound(process)) return void this.#reportRefunds(this.#offices.get(process))
-    const office = this.#officeOf(process)
+    if (!this.isBound(process)) return void this.#reportRefunds(this.#sendStates.get(process))
+    const sendState = this.#sendStateOf(process)
     return Effect.suspend(() => {
-      if (!office.isEnding) office.refunds = undefined
-      office.settling++
+      if (!sendState.isEnding) sendState.refunds = undefined
+      sendState.unregisterAttemptCount++
       process.ending.drain(true)
       this.#beginTending(process)
       const resume = Effect.sync(() => {
-        office.settledMs = process.nowMs()
-        if (--office.settling === 0 && !process.image.isStopping) process.ending.drain(false)
+        sendState.lastUnregisterMs = process.nowMs()
+        if (--sendState.unregisterAttemptCount === 0 && !process.image.isStopping) process.ending.drain(false)
       })
       return Effect.map(Effect.ensuring(this.#tendUntilSettled(process), resume), () => !this.isBound(process))
     })
   }
 
-  /** A `stop` is final, so its loss is reported before the turn is stored. An `unregister` may yet fail. */
-  #noteRefund(office: Office, send: Rules.StoredSend): void {
-    office.refunds = { first: office.refunds?.first ?? send, count: (office.refunds?.count ?? 0) + 1 }
-    if (office.outbox.process.image.isStopping) this.#reportRefunds(office)
+  /**
+   * Records a state change by `returned` that the deletion will discard. A `stop` is final, so the loss is reported
+   * before the turn is stored. An `unregister` may still fail, so its report waits.
+   */
+  #noteRefund(sendState: SendState, send: Rules.StoredSend): void {
+    sendState.refunds = { first: sendState.refunds?.first ?? send, count: (sendState.refunds?.count ?? 0) + 1 }
+    if (sendState.outbox.process.image.isStopping) this.#reportRefunds(sendState)
   }
 
-  /** Reports the refunds of a process that ends for certain. */
-  #reportRefunds(office: Office | undefined): void {
-    if (office?.refunds === undefined || !office.isEnding) return
-    const { count, first: { name, sworm, tag } } = office.refunds
-    office.refunds = undefined
+  /** Reports the discarded changes of `returned`, once the deletion of the process is certain. */
+  #reportRefunds(sendState: SendState | undefined): void {
+    if (sendState?.refunds === undefined || !sendState.isEnding) return
+    const { count, first: { name, sworm, tag } } = sendState.refunds
+    sendState.refunds = undefined
     const detail =
       `"${tag}" to "${name}" of "${sworm}"${count === 1 ? "" : ` and ${count - 1} more`} came back while ` +
       "it was ending, and the changes of returned are deleted with its state. Let returned pass them on if isEnding is set"
-    this.#parts.core.reports.emit({ _tag: "SendsDropped", ref: office.outbox.process.ref, detail })
+    this.#parts.core.reports.emit({ _tag: "SendsDropped", ref: sendState.outbox.process.ref, detail })
   }
 
-  /** Tends a process often, until that is over or for `SETTLE_MS`. */
+  /** Tends a process at short intervals, until it needs no more tending or `SETTLE_MS` has passed. */
   #tendUntilSettled(process: LocalProcess): Effect.Effect<void> {
     const untilMs = process.nowMs() + SETTLE_MS
-    let looks = 0
+    let checkCount = 0
     return Effect.whileLoop({
-      while: () => this.#tended.has(process) && process.nowMs() < untilMs,
-      body: () => this.#parts.durable.isPrivate && looks++ < INSTANT_LOOKS ? Effect.yieldNow : Effect.sleep(URGENT_MS),
+      while: () => this.#nextTendMs.has(process) && process.nowMs() < untilMs,
+      body: () =>
+        this.#parts.durable.isPrivate && checkCount++ < MAX_INSTANT_CHECKS
+          ? Effect.yieldNow
+          : Effect.sleep(URGENT_TEND_INTERVAL_MS),
       step: () => this.#tend(process)
     })
   }
@@ -377,55 +396,57 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   // ---- tending
 
   #beginTending(process: LocalProcess): void {
-    this.#tended.set(process, -Infinity)
+    this.#nextTendMs.set(process, -Infinity)
     this.#poll(this.#parts.core.parts.fork)
   }
 
   #tend(process: LocalProcess): void {
-    if (process.status === "closed") this.#tended.delete(process)
-    if (!this.#tended.has(process) || !process.isServing) return
+    if (process.status === "closed") this.#nextTendMs.delete(process)
+    if (!this.#nextTendMs.has(process) || !process.isServing) return
     const { core, isFenced } = this.#parts
-    const office = this.#officeOf(process)
-    const { outbox, senders } = office
+    const sendState = this.#sendStateOf(process)
+    const { outbox, senders } = sendState
     const unfit = Rules.isInUse(process.image.parts.ledger) ? whyUnfit(process, isFenced) : undefined
     if (unfit !== undefined) {
       const text =
         `"${process.name}" of "${process.sworm}" keeps its sends and senders, and can't go on with them: ${unfit}`
       return core.reports.warnAbout(process, text, `unfit sender ${process.sworm}`)
     }
-    this.#deliver(office)
-    senders.due(process.isDraining).forEach((question) => core.parts.fork(question))
+    this.#deliver(sendState)
+    senders.due(process.isDraining).forEach((query) => core.parts.fork(query))
     outbox.tidy()
     if (!process.isFree) return
     const { snapshots } = process
-    // sends leave, and the mark goes, only after a write in the present epoch
+    // Sends are delivered, and the mark is removed, only after a write in the current epoch.
     if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) return snapshots.schedule(STORE_AFTER_MS)
-    const quietMs = process.isDraining ? Infinity : process.nowMs() - office.storedMs
-    if (quietMs + STEADY_MS < WRITE_AFTER_MS && senders.areFew) this.#tended.set(process, process.nowMs() + STEADY_MS)
+    const quietMs = process.isDraining ? Infinity : process.nowMs() - sendState.storedMs
+    if (quietMs + STEADY_TEND_INTERVAL_MS < WRITE_AFTER_MS && senders.areFew) {
+      this.#nextTendMs.set(process, process.nowMs() + STEADY_TEND_INTERVAL_MS)
+    }
     if (outbox.hasReceipts || senders.hasAnswers) {
       if (quietMs < WRITE_AFTER_MS) return
-      const before = process.image.parts.ledger
+      const ledgerBefore = process.image.parts.ledger
       this.beforeCommit(process)
-      if (process.image.parts.ledger !== before) process.snapshots?.schedule(0)
-    } else if (quietMs >= UNMARK_AFTER_MS && !office.isUnmarking && this.#isEmpty(process)) {
-      this.#unmark(process, office)
+      if (process.image.parts.ledger !== ledgerBefore) process.snapshots?.schedule(0)
+    } else if (quietMs >= UNMARK_AFTER_MS && !sendState.isUnmarking && this.#isStoredLedgerEmpty(process)) {
+      this.#unmark(process, sendState)
     }
   }
 
   /** Whether the store is known to have no ledger of the process that is in use. */
-  #isEmpty(process: LocalProcess): boolean {
+  #isStoredLedgerEmpty(process: LocalProcess): boolean {
     const { snapshots } = process
     if (Rules.isInUse(process.image.parts.ledger)) return false
     return snapshots?.packed === undefined ||
       (snapshots.isSettled && !Rules.isInUse(process.image.stored?.image.ledger))
   }
 
-  #unmark(process: LocalProcess, office: Office): void {
-    office.isUnmarking = true
+  #unmark(process: LocalProcess, sendState: SendState): void {
+    sendState.isUnmarking = true
     this.#parts.core.parts.fork(Effect.map(this.#marks.remove(process), (isRemoved) => {
-      office.isUnmarking = false
+      sendState.isUnmarking = false
       if (!isRemoved || this.#marks.has(process) || !process.isFree || !process.isServing) return
-      this.#tended.delete(process)
+      this.#nextTendMs.delete(process)
       if (process.isDraining && process.image.isStopping) process.ending.stop()
     }))
   }

@@ -7,19 +7,26 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import { mayReturn } from "./formerHolders.ts"
 
-/** `complete` also means that the instance has nothing to lose. `earlier` is a snapshot that lacks some changes. */
+/**
+ * How much of a state survives its instance. `"complete"` also covers an instance with nothing to lose, and `"earlier"`
+ * means a snapshot that lacks some changes.
+ */
 export type Backup = "complete" | "earlier" | "none"
 
-/** A survivor holds a snapshot after an instance has ended: its restarting process, the replicas and the store, or only the store. */
+/**
+ * Who still holds a snapshot after an instance has stopped: the restarting process itself, the cluster (replicas and
+ * store), only the store, or nothing.
+ */
 type Survivor = "process" | "cluster" | "store" | "nothing"
 
-/** Whether an instance has a state of its own. Until it has served, its state is still where it came from. */
+/** Whether an instance has a state of its own. Until the instance has served, its source still has the same state. */
 const holdsState = ({ image, lifecycle, type }: LocalProcess): boolean =>
   type.hasState && lifecycle.hasServed && !image.awaitsInit
 
 /**
- * Returns the image of a process between two turns. It is encoded, since the code that is still running may change its objects.
- * `isHeir` marks a prepared instance whose source takes its own image away.
+ * Returns the image of a process between two turns. The image is encoded, because code that is still running may mutate
+ * its objects. `isHeir` marks a prepared instance that has the only remaining image, since the source of its move is
+ * leaving.
  */
 export const finalImage = (process: LocalProcess, isHeir = false): PackedState | undefined => {
   const { image, isAtomic, status, type } = process
@@ -29,19 +36,31 @@ export const finalImage = (process: LocalProcess, isHeir = false): PackedState |
   return typeof saved === "string" ? undefined : packSavepoint(saved)
 }
 
-/** Returns the backup of a process. Without its `finalImage`, a periodic snapshot counts as an earlier one. */
-export const backupOf = (core: Core, process: LocalProcess, packed?: PackedState, by: Survivor = "cluster"): Backup => {
+/**
+ * Returns how much of a process's state is backed up. Without `packed`, its `finalImage`, a periodic snapshot is
+ * assumed to be out of date.
+ */
+export const backupOf = (
+  core: Core,
+  process: LocalProcess,
+  packed?: PackedState,
+  survivor: Survivor = "cluster"
+): Backup => {
   const { epoch, isAtomic, name, snapshots, sworm } = process
   const { hasSnapshotStore, members, node } = core.parts
   const [stored, replicas] = [snapshots?.packed, core.names.extras(sworm, name)?.replicas]
   const isEntrusted = (replicas?.epoch ?? 0) > epoch
   // An `"eachCall"` process acknowledges nothing before its first snapshot.
   if (!(packed ?? holdsState(process)) || isEntrusted || (isAtomic && stored === undefined)) return "complete"
-  const mayAnswer = (one: SectionId): boolean =>
-    one !== node.section && (core.hosts.of(sworm).some(({ section }) => section === one) || mayReturn(members, one))
-  const isElsewhere = hasSnapshotStore ? by !== "nothing" : by === "cluster" && replicas?.nodes.some(mayAnswer)
-  if (stored === undefined || !(isElsewhere || by === "process")) return "none"
-  const isCurrent = (snapshots!.isStored || by === "process") && packed !== undefined && haveSameState(packed, stored)
+  const isReachableReplica = (replica: SectionId): boolean =>
+    replica !== node.section &&
+    (core.hosts.of(sworm).some(({ section }) => section === replica) || mayReturn(members, replica))
+  const isSavedElsewhere = hasSnapshotStore
+    ? survivor !== "nothing"
+    : survivor === "cluster" && replicas?.nodes.some(isReachableReplica)
+  if (stored === undefined || !(isSavedElsewhere || survivor === "process")) return "none"
+  const isCurrent = (snapshots!.isStored || survivor === "process") && packed !== undefined &&
+    haveSameState(packed, stored)
   return isAtomic || isCurrent ? "complete" : "earlier"
 }
 
@@ -61,11 +80,14 @@ export const reportLoss = ({ reports }: Core, { backup, isDeliberate, ref, why }
   reports.emit({ _tag, ref, detail }, undefined, mayLog)
 }
 
-/** Reports what a process is about to lose by a restart or a failure. The state of `init` is no loss, since `init` creates it again. */
-export const reportFailure = (core: Core, process: LocalProcess, why: string, by: Survivor = "process"): void => {
+/**
+ * Reports what a process is about to lose by a restart or a failure. The initial state is no loss, since `init` creates
+ * it again.
+ */
+export const reportFailure = (core: Core, process: LocalProcess, why: string, survivor: Survivor = "process"): void => {
   const { handlers, hosted, image, ref, snapshots, status } = process
   if (status === "closed" || image.isInitial(handlers.settledState)) return
-  const backup = backupOf(core, process, snapshots && finalImage(process), by)
+  const backup = backupOf(core, process, snapshots && finalImage(process), survivor)
   // A sworm with `durable: false` has declared that a restart may lose its states.
   reportLoss(core, { ref, why, backup }, hosted.durable !== false)
 }

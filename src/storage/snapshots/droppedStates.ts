@@ -6,13 +6,26 @@ import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { droppedByMerge, ownId, type TimerList } from "../../protocol/rules/timers.ts"
 
-type Copy = Pick<Side, "section" | "continuity">
+type InstanceIdentity = Pick<Side, "section" | "continuity">
 
-/** Whether no acknowledged change is dropped: within one lineage, the store has all those of an `"eachCall"` copy. */
-const isAllStored = ({ parts }: Core, { type }: Merged, surviving: Copy, dropped: Copy): boolean =>
+/**
+ * Whether the conflict drops no acknowledged change. Within one lineage, the store has all changes that an `"eachCall"`
+ * instance has acknowledged.
+ */
+const isAllStored = (
+  { parts }: Core,
+  { type }: Merged,
+  surviving: InstanceIdentity,
+  dropped: InstanceIdentity
+): boolean =>
   parts.hasSnapshotStore && type.options.snapshot?.everyMs === 0 && surviving.continuity === dropped.continuity
 
-const report = (core: Core, process: Merged, surviving: Copy & Pick<Side, "epoch">, dropped: Copy): void => {
+const reportDroppedState = (
+  core: Core,
+  process: Merged,
+  surviving: InstanceIdentity & Pick<Side, "epoch">,
+  dropped: InstanceIdentity
+): void => {
   const { name, sworm } = process
   const detail = `it ran twice: the state from "${nodeOf(surviving.section)}" is kept, and replaces the state from ` +
     `"${nodeOf(dropped.section)}". A resolveConflict can keep both`
@@ -23,15 +36,23 @@ const report = (core: Core, process: Merged, surviving: Copy & Pick<Side, "epoch
   })
 }
 
-const reportTimers = (core: Core, { name, sworm }: Merged, epoch: number, of: SectionId, timers: TimerList): void => {
+const reportTimers = (
+  core: Core,
+  { name, sworm }: Merged,
+  epoch: number,
+  holder: SectionId,
+  timers: TimerList
+): void => {
   const ref = { sworm, name, node: core.parts.node.id, epoch }
   for (const timer of timers) {
-    const detail = `its process ran twice, and only the copy on "${nodeOf(of)}" had it, with the message "${timer.tag}"`
+    const detail = `its process ran twice, and only the copy on "${
+      nodeOf(holder)
+    }" had it, with the message "${timer.tag}"`
     core.reports.emit({ _tag: "TimerDropped", ref, timer: ownId(timer), detail })
   }
 }
 
-/** Reports the side that `merged` is not, if it is one of the two, and the timers of both that `merged` lacks. */
+/** Reports the losing side's state if `merged` is one of the two sides, and the timers of either side that it lacks. */
 export const reportDropped = (
   core: Core,
   process: Merged,
@@ -45,18 +66,28 @@ export const reportDropped = (
     reportTimers(core, process, merged.epoch, section, droppedByMerge(result, agenda?.timers ?? []))
   }
   if (dropped !== undefined && process.type.hasState && !Object.is(mine.state, theirs.state)) {
-    report(core, process, merged, dropped)
+    reportDroppedState(core, process, merged, dropped)
   }
 }
 
-/** Reports the timers in the claim of another copy that this copy's claim lacks, where no merged image has them. */
+/**
+ * Reports the timers that another instance's claim has and this instance's claim lacks. This is for conflicts in which
+ * no merged image has the timers.
+ */
 export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { claim, section }: Held): void => {
   const dropped = droppedByMerge({ timers: extrasOf(mine).timers, ended: [] }, extrasOf(claim).timers)
   reportTimers(core, process, mine.epoch, section, dropped)
 }
 
-/** Reports the state of another copy that can't be decoded here, and that the copy with this claim would replace anyway. */
-export const reportUndecoded = (core: Core, process: Merged, { continuity, epoch }: Claim, dropped: Copy): void => {
+/**
+ * Reports the dropped state of another instance, which can't be decoded here, and would have lost the conflict anyway.
+ */
+export const reportUndecoded = (
+  core: Core,
+  process: Merged,
+  { continuity, epoch }: Claim,
+  dropped: InstanceIdentity
+): void => {
   const surviving = { section: core.parts.node.section, continuity, epoch }
-  if (!isAllStored(core, process, surviving, dropped)) report(core, process, surviving, dropped)
+  if (!isAllStored(core, process, surviving, dropped)) reportDroppedState(core, process, surviving, dropped)
 }

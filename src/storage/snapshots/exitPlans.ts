@@ -1,15 +1,17 @@
-/** The table that drives the exit of an instance whose name goes on (`finalStates.ts`). */
+/** The table that drives the exit of an instance whose process continues elsewhere or later (`finalStates.ts`). */
 import type { StopReason } from "../../Process.ts"
 
 export interface ExitPlan {
   readonly reason: StopReason
   /** Whether a stored process gets a last commit. */
   readonly commits: boolean
-  /** A retained image joins the snapshots that this node keeps as a replica. A parked image stays among its final states. */
+  /** What happens to the image. A retained image joins this node's replicas, and a parked image its final states. */
   readonly image: "retained" | "parked" | "dropped"
   /** Unless the claim is released after the close, the caller doesn't need the lock of the name. */
   readonly claim: "released after the close" | "released" | "erased"
-  /** The reason in the report of a loss. Without one, another instance or the store has all that counts. */
+  /**
+   * The reason to report if the state is lost. It is absent if another instance or the store has all needed changes.
+   */
   readonly why?: string
 }
 
@@ -21,11 +23,11 @@ const STALLED = "its node was stalled or cut off"
 export const EXIT_PLANS = {
   /** The target may be lost before it has replicas of its own. */
   moved: { reason: "Moved", commits: false, image: "retained", claim: "released after the close" },
-  /** The node gives up the sworm, and no other node has taken the process. */
+  /** The node stops hosting the sworm, and no other node has taken the process. */
   leaving: { reason: "Shutdown", commits: true, image: "dropped", claim: "released after the close", why: LEFT },
   /** The node has used up its `shutdownTimeout`. */
   outOfTime: { reason: "Shutdown", commits: false, image: "dropped", claim: "released", why: LEFT },
-  /** Leaving nodes have ended the quorum, so no other side can start the name yet. */
+  /** The quorum was lost because nodes left gracefully, so no other side can start the process yet. */
   deserted: { reason: "Shutdown", commits: true, image: "parked", claim: "released after the close", why: NO_QUORUM },
   noQuorum: { reason: "Shutdown", commits: false, image: "parked", claim: "released after the close", why: NO_QUORUM },
   noLease: { reason: "Shutdown", commits: false, image: "parked", claim: "released after the close", why: STALLED },

@@ -1,6 +1,6 @@
 /**
- * Drops the expired answers of a row that no commit replaces, as while its name sleeps. That is an amendment: a copy that has read
- * the row before keeps its image, and repeats its next commit.
+ * Drops the expired responses from a row that no commit replaces, for example while its process sleeps. The write is an
+ * amendment: an instance that has read the row earlier keeps its image, and retries its next commit.
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -13,7 +13,7 @@ import type { RowStore } from "./rowStore.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
 
-/** Returns `false` if the task has to stay, for another node or a later try. */
+/** Returns `false` if the sweeper's task must stay queued, for another node or for a later attempt. */
 export const dropExpiredAnswers = (
   { parts }: Core,
   rows: RowStore,
@@ -21,7 +21,7 @@ export const dropExpiredAnswers = (
 ): Effect.Effect<boolean, Unstored> =>
   Effect.gen(function* () {
     const { name, sworm } = process
-    // the setting and the clock of the holder count
+    // If the process runs on another node, that node decides, with its own `rememberKeys` and its own clock.
     if ((parts.directory.ref(sworm, name)?.node ?? parts.node.id) !== parts.node.id) return false
     const row = yield* orMissing(rows.read(process))
     if (row === undefined || isEmptyRow(row)) return true

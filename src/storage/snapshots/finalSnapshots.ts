@@ -1,4 +1,4 @@
-/** Builds the snapshot that an instance leaves behind when it closes while its name goes on. */
+/** Builds the snapshot that an instance leaves behind when it closes while its process continues elsewhere or later. */
 import type { Acquired } from "../../membership/backend.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import type { Core } from "../../node/core.ts"
@@ -12,7 +12,7 @@ import type { Held } from "../../protocol/rules/claims.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import { FINAL_SEQ, type Snapshot, withMergedInstance, withMergedStates } from "../../protocol/rules/snapshots.ts"
 
-/** Returns the lowest unsettled request of each caller of a process, since earlier answers need not be kept. */
+/** Returns the lowest unsettled request number of each caller of a process. Earlier responses needn't be stored. */
 export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors =>
   snapshots?.hasCallers === true ? floorsOf(core.parts.dispatch.calls, snapshots) : NO_FLOORS
 
@@ -22,7 +22,7 @@ const floorsOf = (calls: Pick<CallTable, "floorOf">, snapshots: ProcessSnapshots
   snapshots.callersAmong((caller) => calls.floorOf(caller) !== undefined)
     .map((caller) => [caller, calls.floorOf(caller) ?? 0] as const)
 
-/** The holder is this node, or the target of a move. */
+/** Builds the final snapshot of an instance. `holder` is this node, or the target of a move. */
 export const finalSnapshot = (
   core: Core,
   process: LocalProcess,
@@ -49,8 +49,9 @@ export const finalSnapshot = (
 }
 
 /**
- * Converts the state that the source of an unfinished move has stored in a strict backend. The result descends from all instances
- * that have a claim, so that their nodes can return without a merge of the state with its own past.
+ * Converts the state that the source of an unfinished move has stored in a strict backend into a snapshot. The snapshot
+ * descends from all instances that have a claim, so that the state isn't merged with its own past when their nodes
+ * return.
  */
 export const snapshotOfMove = (
   { parts }: Core,
@@ -60,7 +61,7 @@ export const snapshotOfMove = (
 ): Snapshot => {
   const { claim, section: holder } = held.find(({ claim }) => claim.mode !== "prepared" && claim.epoch < epoch) ??
     held[0]!
-  const past = held.flatMap(({ claim, section }) =>
+  const ancestors = held.flatMap(({ claim, section }) =>
     claim.mode === "prepared"
       ? withMergedStates([], [{ holder: section, epoch: claim.epoch, seq: 0 }])
       : withMergedInstance([], section, claim)
@@ -69,7 +70,7 @@ export const snapshotOfMove = (
     epoch,
     seq: FINAL_SEQ.retained,
     holder,
-    after: withMergedStates(past, [{ holder, epoch, seq: Infinity }]),
+    after: withMergedStates(ancestors, [{ holder, epoch, seq: Infinity }]),
     takenMs: parts.wallMs(),
     continuity: claim.continuity,
     // An `"eachCall"` process acknowledges nothing before its claim lists a snapshot.
@@ -80,6 +81,9 @@ export const snapshotOfMove = (
   }
 }
 
-/** Whether a snapshot has all changes of a move's stored state. It may have more, since the source resumes if the move fails. */
+/**
+ * Whether a snapshot has all changes of a move's stored state. The snapshot may have more, since the source resumes if
+ * the move fails.
+ */
 export const outdatesMove = ({ epoch, isComplete, seq }: Snapshot, moved: Snapshot): boolean =>
   isComplete || seq === FINAL_SEQ.parked || epoch >= moved.epoch

@@ -1,11 +1,12 @@
 /**
- * The only way out for an instance whose name goes on, and the owner of the state that it leaves behind. An exit makes the last
- * commit, disposes of the state, closes and removes the instance, and gives up its claim. `exitPlans.ts` says what each step does.
+ * Implements the exit of an instance whose process continues elsewhere or later, and owns the state that the instance
+ * leaves behind. An exit makes the last commit, disposes of the state, closes and removes the instance, and releases
+ * its claim. `exitPlans.ts` says what each step does.
  *
- * A final state stays here until a later claim shows what has become of it, and is then settled exactly once: the next instance has
- * continued from it, or its name has ended, or it is reported as lost. The state of an instance that has had to stop without a lease
- * or a quorum is _parked_: the next holder of its name can fetch it (`gathering.ts`). A partition or an outage therefore loses no
- * state that nobody has taken over.
+ * A final state stays here until a later claim shows its fate, and is then settled exactly once: the next instance has
+ * continued from it, or its process was deleted, or it is reported as lost. The state of an instance that had to stop
+ * without a lease or a quorum is _parked_: the next holder of its name can fetch it (`gathering.ts`). A network
+ * partition or an outage therefore loses no state unless another node has taken the process over.
  */
 import { Effect, Exit } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
@@ -23,37 +24,46 @@ import { backupOf, finalImage, type Loss, reportLoss } from "./backups.ts"
 import { EXIT_PLANS, type ExitCause, type ExitPlan } from "./exitPlans.ts"
 import { finalSnapshot } from "./finalSnapshots.ts"
 
-const LOOK_MS = 1000
-const LOCK_MS = 50
-const PARKING = "have to stop here. This node keeps their states until they start again"
+const SETTLE_INTERVAL_MS = 1000
+const LOCK_RETRY_MS = 50
+const PARKING_WARNING = "have to stop here. This node keeps their states until they start again"
 
-/** A final state doesn't refer to its process, whose other memory is freed. */
+/** The state that an instance has left behind. It has no reference to the process, so that the rest can be freed. */
 interface FinalState extends Loss {
   /** `undefined` unless the state is parked. */
   readonly snapshot: Snapshot | undefined
   readonly registrations: ReadonlyArray<RegistrationId>
-  /** The source of an unfinished move, whose other node may have the same state. It is this node if the instance was frozen. */
+  /**
+   * The source node of an unfinished move, whose other side may have the same state. It is this node if the instance
+   * was frozen.
+   */
   readonly source: SectionId | undefined
   wasFetched: boolean
 }
 
-/** The target of a move, and the state that it has got, if any. */
+/** The target node of a move, and the snapshot that it has received, if any. */
 interface Departure {
   readonly target: SectionId
   readonly snapshot: Snapshot | undefined
 }
 
-/** A durable process with periodic snapshots may lose its last changes with a kill, but not at a graceful stop. */
+/**
+ * Whether a graceful stop makes a last commit. A durable process with periodic snapshots may lose its last changes only
+ * if its node is killed.
+ */
 export const needsLastCommit = ({ hosted, isAtomic, snapshots }: LocalProcess): boolean =>
   isAtomic || (hosted.durable === true && snapshots !== undefined)
 
-/** Whether a type may have a state that no store has. Replicas are no substitute, since they may have had to stop, too. */
+/**
+ * Whether a type's state may be missing from the store, and is therefore worth parking. Replicas are no substitute,
+ * since their nodes may have had to stop, too.
+ */
 export const isParkable = ({ parts }: Core, { hasState, options }: HostedType): boolean =>
   hasState && (options.snapshot?.everyMs === 0 ? !parts.hasSnapshotStore : options.handoff)
 
 /**
- * Returns the source of a prepared instance if that node leaves, and so won't keep the state that it has offered. A strict backend
- * has that state itself.
+ * Returns the source node of a prepared instance if that node is leaving, and so won't retain the state that it has
+ * offered. Returns `undefined` on a strict backend, which stores that state itself.
  */
 const leavingSourceOf = ({ hosts, parts }: Core, process: LocalProcess, continuity: number): SectionId | undefined => {
   const { existing, name, sworm } = process
@@ -66,7 +76,11 @@ export class FinalStates {
   readonly #core: Core
   readonly #table: SnapshotTable
   readonly #states = new Map<string, FinalState>()
-  readonly #poll = polling(LOOK_MS, () => this.#states.size > 0, () => inSlices(this.#states.values(), this.#settle))
+  readonly #poll = polling(
+    SETTLE_INTERVAL_MS,
+    () => this.#states.size > 0,
+    () => inSlices(this.#states.values(), this.#settle)
+  )
 
   constructor(core: Core, table: SnapshotTable) {
     this.#core = core
@@ -77,7 +91,10 @@ export class FinalStates {
 
   // ---- exits
 
-  /** Begins immediately. The result has to be run if the claim is released after the close, and otherwise only waits for the hooks. */
+  /**
+   * Begins an exit immediately. If the plan releases the claim after the close, the caller must run the returned
+   * effect. Otherwise, the effect only waits for the process's hooks.
+   */
   exit(process: LocalProcess, cause: ExitCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
     const { closings, reports } = this.#core
     const plan: ExitPlan = EXIT_PLANS[cause]
@@ -90,8 +107,8 @@ export class FinalStates {
       return closings.close(process, plan.reason)
     }
     const hasState = process.isYetToStart ? process.late!.state !== undefined : process.isServing
-    const commits = plan.commits && mayCommit && hasState && needsLastCommit(process)
-    return (commits ? process.lifecycle.freeze("shutdown") : Exit.void).pipe(
+    const shouldCommit = plan.commits && mayCommit && hasState && needsLastCommit(process)
+    return (shouldCommit ? process.lifecycle.freeze("shutdown") : Exit.void).pipe(
       Effect.flatMapEager(() => this.close(process, cause, move)),
       Effect.mapEager(() => this.#remove(process, plan, move?.target))
     )
@@ -104,11 +121,11 @@ export class FinalStates {
     return Effect.suspend(() => {
       if (processes.get(sworm, name) !== process) return Effect.void
       return operations.run(sworm, name, () => this.exit(process, cause, undefined, mayCommit)) ??
-        Effect.delay(this.exitWhenFree(process, cause, mayCommit), LOCK_MS)
+        Effect.delay(this.exitWhenFree(process, cause, mayCommit), LOCK_RETRY_MS)
     })
   }
 
-  /** Takes the first half of an exit immediately, without a commit or the lock of the name. `exit` has to follow. */
+  /** Performs the first half of an exit immediately, without a commit or the name's lock. `exit` must follow. */
   close(process: LocalProcess, cause: ExitCause, move?: Departure): Effect.Effect<void> {
     this.#leaveState(process, EXIT_PLANS[cause], move)
     return this.#core.closings.closeInForeground(process, EXIT_PLANS[cause].reason)
@@ -120,27 +137,34 @@ export class FinalStates {
     const core = this.#core
     const { fork, node: { section: holder } } = core.parts
     const { continuity = 0, epoch = 0, mode, registrations = [] } = core.names.entry(sworm, name)?.claim ?? {}
-    const heirOf = image === "parked" && !isAtomic ? leavingSourceOf(core, process, continuity) : undefined
-    const parks = image === "parked" && mode === (heirOf ? "prepared" : "live") && isParkable(core, type) &&
+    const leavingSource = image === "parked" && !isAtomic ? leavingSourceOf(core, process, continuity) : undefined
+    const shouldPark = image === "parked" && mode === (leavingSource ? "prepared" : "live") && isParkable(core, type) &&
       (isAtomic || options.handoff)
-    const needsFinalState = move === undefined && (parks || image === "retained")
-    const packed = needsFinalState || (why && process.snapshots) ? finalImage(process, heirOf !== undefined) : undefined
-    // The claim is above the instance if a failed move has raised it, and the instance has had no lease to resume.
-    const id = { continuity, epoch: parks ? Math.max(epoch, process.epoch) : core.names.nextEpoch(sworm, name), holder }
-    const kind = parks ? "parked" : "retained"
+    const needsFinalState = move === undefined && (shouldPark || image === "retained")
+    const packed = needsFinalState || (why && process.snapshots)
+      ? finalImage(process, leavingSource !== undefined)
+      : undefined
+    // The claim's epoch is above the instance's if a failed move has raised it, and the instance had no lease to
+    // resume.
+    const id = {
+      continuity,
+      epoch: shouldPark ? Math.max(epoch, process.epoch) : core.names.nextEpoch(sworm, name),
+      holder
+    }
+    const kind = shouldPark ? "parked" : "retained"
     const snapshot = needsFinalState && packed !== undefined
       ? finalSnapshot(core, process, kind, packed, id)
       : move?.snapshot
-    if (snapshot !== undefined && !parks) return void this.#table.put(key, snapshot, Infinity)
+    if (snapshot !== undefined && !shouldPark) return void this.#table.put(key, snapshot, Infinity)
     const isHost = core.hosts.own(sworm) !== undefined
     // A type that opts out of handoff discards its state on purpose when its node leaves.
     if (why === undefined || !(options.handoff || isHost)) return
     const backup = backupOf(core, process, packed)
     if (snapshot === undefined && backup === "complete") return
-    const earlier = this.#states.get(key)
-    if (earlier !== undefined && this.#isLost(earlier) !== false) reportLoss(core, earlier)
-    if (parks && isHost && this.#states.size === 0) core.reports.warn(`Processes of "${sworm}" ${PARKING}`)
-    const source = isFrozen ? holder : heirOf
+    const earlierState = this.#states.get(key)
+    if (earlierState !== undefined && this.#isLost(earlierState) !== false) reportLoss(core, earlierState)
+    if (shouldPark && isHost && this.#states.size === 0) core.reports.warn(`Processes of "${sworm}" ${PARKING_WARNING}`)
+    const source = isFrozen ? holder : leavingSource
     this.#states.set(key, { ref, backup, why, snapshot, registrations, source, wasFetched: false })
     this.#poll(fork)
   }
@@ -153,16 +177,20 @@ export class FinalStates {
     names.attempt(sworm, name, claim === "erased" ? { _tag: "Erase" } : { _tag: "Release", successor })
   }
 
-  // ---- the states that are left
+  // ---- final states
 
   has(sworm: string, name: string): boolean {
     return this.#states.has(keyOf(sworm, name))
   }
 
-  /** Returns the parked state of a name to its next holder, unless that state is older than this node's claim with this epoch. */
+  /**
+   * Returns the parked state of a name to its next holder, unless the state is older than `epoch`, the epoch of this
+   * node's claim.
+   */
   take(sworm: string, name: string, epoch: number): ReadonlyArray<Snapshot> {
     const { authority, changed, directory, node, processes } = this.#core.parts
-    // After a stall, this request may be read before the timer that stops the processes.
+    // After a stall, this request may be handled before the timer that stops the processes, so the stop is triggered
+    // here.
     if (authority?.holds() === false && (processes.get(sworm, name)?.status ?? "closed") !== "closed") changed.emit()
     const state = this.#states.get(keyOf(sworm, name))
     if (state?.snapshot === undefined || state.snapshot.epoch < epoch) return []
@@ -173,31 +201,39 @@ export class FinalStates {
     return [state.snapshot]
   }
 
-  /** Drops the states of a sworm that this node gives up, or of all sworms. Returns the lost ones, which the caller has to report. */
+  /**
+   * Drops the final states of a sworm that this node stops hosting, or of all sworms. Returns the lost states, which
+   * the caller must report.
+   */
   abandon(sworm?: string): ReadonlyArray<Loss> {
-    const given = [...this.#states].filter(([, { ref }]) => sworm === undefined || ref.sworm === sworm)
-    for (const [key] of given) this.#states.delete(key)
-    return given.flatMap(([, state]) => this.#isLost(state) === false ? [] : [state])
+    const abandonedStates = [...this.#states].filter(([, { ref }]) => sworm === undefined || ref.sworm === sworm)
+    for (const [key] of abandonedStates) this.#states.delete(key)
+    return abandonedStates.flatMap(([, state]) => this.#isLost(state) === false ? [] : [state])
   }
 
-  /** Settles a state if its fate is known. A node that is cut off can't know it, and a node that leaves calls `abandon`. */
+  /**
+   * Settles a final state if its fate is known. A node that is cut off can't know the fate, and a leaving node calls
+   * `abandon` instead.
+   */
   readonly #settle = (state: FinalState): void => {
     const { hosts, parts: { processes, sections }, quorum } = this.#core
     const { name, sworm } = state.ref
     if (hosts.own(sworm) === undefined) return
-    const isInformed = state.snapshot === undefined || (sections.synced && quorum.holds(processes.hosted(sworm)!))
-    const isLost = isInformed ? this.#isLost(state) : undefined
+    const canKnowFate = state.snapshot === undefined || (sections.synced && quorum.holds(processes.hosted(sworm)!))
+    const isLost = canKnowFate ? this.#isLost(state) : undefined
     if (isLost !== undefined) this.#states.delete(keyOf(sworm, name))
     if (isLost === true) reportLoss(this.#core, state)
   }
 
-  /** Whether no later instance has continued from a state; `undefined` if the next instance still can. */
+  /**
+   * Whether a state is lost, as no later instance has continued from it. Returns `undefined` if the next one still can.
+   */
   #isLost({ ref, registrations, snapshot, source, wasFetched }: FinalState): boolean | undefined {
     if (snapshot === undefined) return true
     const { continuity, epoch, holder } = snapshot
     const view = this.#core.parts.directory.view(ref.sworm, ref.name)
     const claims = view.claims.filter(({ claim }) => overlap(claim.registrations, registrations))
-    // The name has ended or is asleep. Unless it has ended at this epoch, another instance has run.
+    // The process was deleted or is asleep. Unless it was deleted at this epoch, another instance has run since.
     if (claims.length === 0) return !wasFetched && view.endedEpoch !== epoch
     // The source of a prepared instance may have offered the same epoch to another node.
     const lastEpoch = (source ?? holder) === holder ? epoch : epoch - 1
@@ -205,10 +241,10 @@ export class FinalStates {
     const hasServed = ({ claim }: Held): boolean =>
       claim.epoch > lastEpoch && claim.mode !== "prepared" &&
       (claim.mode !== "released" || claim.continuity !== continuity || (claim.extras?.replicas?.epoch ?? 0) > epoch)
-    const continues = ({ claim }: Held): boolean =>
+    const continuesState = ({ claim }: Held): boolean =>
       claim.merged.includes(claimId(epoch, holder)) ||
       (source !== undefined && (claim.continuity === continuity || claim.merged.map(sectionOfClaim).includes(source)))
-    const later = claims.filter(hasServed)
-    return later.length === 0 ? undefined : !later.some(continues)
+    const laterClaims = claims.filter(hasServed)
+    return laterClaims.length === 0 ? undefined : !laterClaims.some(continuesState)
   }
 }

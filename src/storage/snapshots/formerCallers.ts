@@ -1,6 +1,6 @@
 /**
- * Leaves the callers that have long been gone out of the handled calls of a snapshot. The table has no times, so each wake would
- * otherwise renew them, and a row would list all nodes that have ever called it.
+ * Removes callers that have long been gone from a snapshot's table of handled calls. The table has no timestamps, so
+ * each wake would otherwise renew their entries, and a row would list every node that has ever called its process.
  */
 import type { CoreParts } from "../../node/parts.ts"
 import { decodeHandled, type HandledTable } from "../../process/image/handled.ts"
@@ -13,7 +13,10 @@ const MAX_SIGHTINGS = 2000
 
 export class FormerCallers {
   readonly #parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">
-  /** The highest number of each caller that is no member, and when it was first read: it has used all lower ones before that. */
+  /**
+   * For each caller that isn't a member: its highest sequence number, and when this node first saw that number. The
+   * caller has used all lower numbers before that time.
+   */
   readonly #sightings = new OrderedMap<string, { readonly number: number; readonly atMs: number }>(MAX_SIGHTINGS)
 
   constructor(parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">) {
@@ -27,10 +30,13 @@ export class FormerCallers {
     const isStillNeeded = (caller: SectionId, kind: "call" | "cast", number: number, remainingMs = 0): boolean => {
       if (statusOf(caller) !== undefined && !members.isGone(caller)) return true
       const key = `${kind} ${caller}`
-      const known = this.#sightings.get(key)
-      const sighting = known !== undefined && known.number >= number ? known : { number, atMs: nowMs }
+      const lastSighting = this.#sightings.get(key)
+      const sighting = lastSighting !== undefined && lastSighting.number >= number
+        ? lastSighting
+        : { number, atMs: nowMs }
       this.#sightings.set(key, sighting)
-      // calls are repeated after a failover or a split, and a wrong wall clock must not execute them twice
+      // The snapshot's age is ignored if either node is dead: calls are retried after a failover or a network
+      // partition, and a wrong wall clock must not make them run twice.
       const ageMs = statusOf(caller) === "dead" || statusOf(holder) === "dead" ? 0 : wallMs() - takenMs
       return Math.max(ageMs, nowMs - sighting.atMs) <= remainingMs + FORGET_CALLER_MS
     }

@@ -1,4 +1,6 @@
-/** Tells whether a node that had a state will bring it itself, may still bring it, or never will. */
+/**
+ * Decides whether a node that once had a process's state will merge it itself, may still return with it, or never will.
+ */
 import type { Members } from "../../membership/backend.ts"
 import type { NameView } from "../../protocol/rules/claims.ts"
 import { bootOf, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -19,17 +21,22 @@ export const mayReturn = (members: Members, section: SectionId): boolean => {
 }
 
 /**
- * Whether this node has never heard of a run of a node. One that has started behind a partition is unknown even if an earlier
- * run of its id is still listed as a member.
+ * Whether this node has never seen this boot of a node. A boot that began on the other side of a network partition is
+ * unknown even if an earlier boot of the same node id is still a member.
  */
 export const isStranger = (members: Members, section: SectionId): boolean =>
   (members.member(nodeOf(section))?.boot ?? -Infinity) < bootOf(section)
 
-/** Whether no member is away, and so no copy of a process can run unknown to this node. */
+/**
+ * Whether every member is alive or has left, so that no instance of a process can run without this node's knowledge.
+ */
 export const isClusterWhole = (members: Members): boolean =>
   members.everyone().every(({ status }) => status === "alive" || status === "left")
 
-/** The members that may run processes of a sworm. On gossip a dead host counts, too: it may be behind a split. */
+/**
+ * Returns the members that may run processes of a sworm. On gossip, that includes dead hosts, which may be on the other
+ * side of a network partition.
+ */
 export const possibleHosts = ({ parts: { authority, directory, members } }: Core, sworm: string): Array<MemberRecord> =>
   members.everyone().filter((member) => {
     const section = sectionOf(member)

@@ -1,7 +1,8 @@
 /**
- * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that the claim lists as
- * replicas, and each node that answers rejects snapshots of earlier epochs from then on (H23). It also fetches the state that
- * the last instance has parked on its node (`finalStates.ts`).
+ * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that the claim
+ * lists as replicas, and each node that responds rejects snapshots of earlier epochs from then on (hazard H23 in
+ * docs/internals/protocol.md). It also fetches the state that the last instance has parked on its node
+ * (`finalStates.ts`).
  */
 import { Effect } from "effect"
 import { type Held, union } from "../../protocol/rules/claims.ts"
@@ -25,34 +26,34 @@ import { type FinalStates, isParkable } from "./finalStates.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { Unstored } from "./storeRequests.ts"
 
-/** Timeout of members that are not listed as replicas. */
-const ASK_TIMEOUT_MS = 1000
+/** The request timeout for members that are not listed as replicas. */
+const MEMBER_TIMEOUT_MS = 1000
 /**
- * Timeout of listed replicas, which may have a large state to send over a slow link. Only their death ends the wait
- * earlier.
+ * The request timeout for listed replicas, which may have to send a large state over a slow link. Only a replica's
+ * death ends the wait earlier.
  */
 const REPLICA_TIMEOUT_MS = 20_000
 const RETRY_MS = 100
-/** A former holder that answers nothing for this long is taken for dead, and is not asked again for a while. */
-const SILENT_MS = 500
-const SKIP_MS = 10_000
+/** A former holder that sends no response for this long is presumed dead, and is skipped for `SKIP_SILENT_NODE_MS`. */
+const SILENCE_TIMEOUT_MS = 500
+const SKIP_SILENT_NODE_MS = 10_000
 /**
- * The same if that node may be coming back: this node has lost its lease, too, or gossip has just found that node
- * alive.
+ * The longer timeout for a former holder that may be coming back, because this node has also lost its lease, or because
+ * gossip has just found the holder alive.
  */
-const TOGETHER_MS = 3000
+const RETURNING_NODE_TIMEOUT_MS = 3000
 
 export type Snapshots = ReadonlyArray<Snapshot>
 
-/** The snapshots of a name that were found; `stored` is one of them. */
+/** The snapshots that were found for a name. `found` includes `stored`, the store's row. */
 export interface Gathered {
   readonly found: Snapshots
   readonly stored?: LoadedRow | undefined
-  /** Why the store's snapshot, if there is one, is not among them. */
+  /** Why the store's row couldn't be read, and is therefore missing from `found`. */
   readonly failure?: Unstored | undefined
 }
 
-/** A state exists, but does not decode here: the reason. */
+/** The result when a state exists, but can't be decoded on this node. `undecodable` is the reason. */
 export interface UndecodableSnapshot {
   readonly undecodable: string
   /** The snapshots that were found, for a `reset` that discards them. */
@@ -68,10 +69,10 @@ export class Gathering {
   readonly #rows: RowStore | undefined
   readonly #deadlines: Alarms
   readonly #skippedUntilMs = new Map<SectionId, number>()
-  #answers = 0
+  #responseCount = 0
   /** When this node last had no lease. */
-  #lapsedMs = -Infinity
-  /** When this node has last joined, which includes its first lease. */
+  #lastWithoutLeaseMs = -Infinity
+  /** When this node last joined the cluster, which includes acquiring its first lease. */
   #joinedMs = -Infinity
 
   constructor(core: Core, table: SnapshotTable, finalStates: FinalStates, rows: RowStore | undefined) {
@@ -88,46 +89,50 @@ export class Gathering {
     return members.view().present.filter(({ id }) => id !== node.id).map(sectionOf)
   }
 
-  /** Collects the snapshots of a name from these nodes, this one and the store. */
+  /** Collects the snapshots of a name from `nodes`, from this node and from the store. */
   gather(
     slot: Slot,
     epoch: number,
-    asked: ReadonlyArray<SectionId>,
+    nodes: ReadonlyArray<SectionId>,
     load: RowLoad | undefined = this.#rows?.load(slot)
   ): Effect.Effect<Gathered> {
     const { name, sworm, view } = slot
     const { node, nowMs, options } = this.#core.parts
-    const listed = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
+    const listedReplicas = new Set(view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
     const untilMs = nowMs() + options.handoffTimeoutMs
     return Effect.suspend(() => {
-      const own = this.#table.promise(keyOf(sworm, name), epoch)
-      const others = asked.filter((other) => other !== node.section)
-      const ask = (other: SectionId) => this.#ask(other, { sworm, name, epoch }, listed.has(other) ? untilMs : 0)
-      const answers = Effect.forEach(others, ask, { concurrency: "unbounded" })
+      const ownSnapshots = this.#table.promise(keyOf(sworm, name), epoch)
+      const others = nodes.filter((other) => other !== node.section)
+      const requestSnapshots = (other: SectionId) =>
+        this.#requestSnapshots(other, { sworm, name, epoch }, listedReplicas.has(other) ? untilMs : 0)
+      const remoteRequests = Effect.forEach(others, requestSnapshots, { concurrency: "unbounded" })
       const read = Effect.result(load ?? Effect.undefined)
-      const both = Effect.all([answers, read], { concurrency: others.length === 0 ? 1 : 2 })
-      return Effect.map(both, ([answered, result]): Gathered => {
-        const found = [...own, ...answered.flat()]
+      const remoteAndStored = Effect.all([remoteRequests, read], { concurrency: others.length === 0 ? 1 : 2 })
+      return Effect.map(remoteAndStored, ([responses, result]): Gathered => {
+        const found = [...ownSnapshots, ...responses.flat()]
         if (result._tag === "Failure") return { found, failure: result.failure }
         return { found: result.success === undefined ? found : [...found, result.success], stored: result.success }
       })
     })
   }
 
-  #ask(section: SectionId, body: BodyOf<typeof Method.recall>, untilMs: number): Effect.Effect<Snapshots> {
+  #requestSnapshots(section: SectionId, body: BodyOf<typeof Method.recall>, untilMs: number): Effect.Effect<Snapshots> {
     const { members, nowMs, requests } = this.#core.parts
     const isListedReplica = untilMs > 0
-    const answer = requests.ask(
+    const response = requests.ask(
       nodeOf(section),
       Method.recall,
       body,
-      isListedReplica ? REPLICA_TIMEOUT_MS : ASK_TIMEOUT_MS
+      isListedReplica ? REPLICA_TIMEOUT_MS : MEMBER_TIMEOUT_MS
     )
-    const gone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
-    const orAgain = (): Effect.Effect<Snapshots> =>
-      nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.delay(ask, RETRY_MS)
-    const ask = Effect.catch(isListedReplica ? Effect.raceFirst(answer, gone) : answer, orAgain)
-    return ask
+    const awaitGone = Effect.as(Effect.repeat(Effect.sleep(RETRY_MS), { until: () => members.isGone(section) }), [])
+    const retryOrGiveUp = (): Effect.Effect<Snapshots> =>
+      nowMs() >= untilMs || members.isGone(section) ? Effect.succeed([]) : Effect.delay(requestSnapshots, RETRY_MS)
+    const requestSnapshots = Effect.catch(
+      isListedReplica ? Effect.raceFirst(response, awaitGone) : response,
+      retryOrGiveUp
+    )
+    return requestSnapshots
   }
 
   // ---- parked states
@@ -137,33 +142,34 @@ export class Gathering {
   }
 
   leaseRegained(): void {
-    this.#lapsedMs = this.#core.parts.nowMs()
+    this.#lastWithoutLeaseMs = this.#core.parts.nowMs()
     this.#skippedUntilMs.clear()
   }
 
   /**
-   * The claims of a name whose nodes may have parked the state, the latest first. A released claim doesn't tell which copy
-   * ran last: the target of a move may have served under a prepared claim, and a claim from a record has never served.
+   * Returns the claims whose nodes may have parked the name's state, latest first. A released claim doesn't show which
+   * instance ran last: the target of a move may have served under a prepared claim, and a claim that was restored from
+   * a record has never served.
    */
   holdersOf({ name, sworm, view }: Slot): ReadonlyArray<Held> {
     const { authority, members, node, processes } = this.#core.parts
     const hosted = processes.hosted(sworm)
     if (hosted === undefined || !this.#core.quorum.needsCheck(hosted)) return []
-    const last = view.claims.find(({ claim }) => claim.mode !== "prepared")
-    const type = hosted.types.get(last?.claim.spec?.type ?? "")
-    if (last === undefined || type === undefined || !isParkable(this.#core, type)) return []
-    const continues = ({ claim }: Held): boolean => claim.continuity === last.claim.continuity
-    const candidates = last.claim.mode === "released" ? view.claims.filter(continues) : [last]
+    const lastClaim = view.claims.find(({ claim }) => claim.mode !== "prepared")
+    const type = hosted.types.get(lastClaim?.claim.spec?.type ?? "")
+    if (lastClaim === undefined || type === undefined || !isParkable(this.#core, type)) return []
+    const isSameLineage = ({ claim }: Held): boolean => claim.continuity === lastClaim.claim.continuity
+    const candidates = lastClaim.claim.mode === "released" ? view.claims.filter(isSameLineage) : [lastClaim]
     return candidates.filter(({ claim, section }) => {
       if (section === node.section) return this.#finalStates.has(sworm, name)
-      // A node can't release a claim without a lease, so a stranger's released claim is that of a graceful stop.
+      // A node can't release a claim without a lease, so the released claim of an unknown node means a graceful stop.
       if (claim.mode === "released" && members.member(nodeOf(section)) === undefined) return false
       // A strict backend also counts a node as gone that has merely lost its lease.
-      return (authority !== undefined || !members.isGone(section)) && this.#mayAnswer(section)
+      return (authority !== undefined || !members.isGone(section)) && this.#mayRespond(section)
     })
   }
 
-  #mayAnswer(section: SectionId): boolean {
+  #mayRespond(section: SectionId): boolean {
     const { members, nowMs } = this.#core.parts
     const member = members.member(nodeOf(section))
     const mayRun = member === undefined
@@ -173,24 +179,31 @@ export class Gathering {
   }
 
   /**
-   * Until when a node may still be coming back from an outage of the store. A node that has started during the outage
-   * knows neither of the outage nor of the earlier members, so it waits for those that it has never seen.
+   * Returns the time until which a node may still be coming back from an outage of the store. A node that has started
+   * during the outage knows neither the outage nor the earlier members, so it waits for nodes that it has never seen.
    */
   #returnsUntilMs(section: SectionId): number {
     const isKnown = this.#core.parts.members.member(nodeOf(section)) !== undefined
-    return (isKnown ? this.#lapsedMs : this.#joinedMs) + TOGETHER_MS
+    return (isKnown ? this.#lastWithoutLeaseMs : this.#joinedMs) + RETURNING_NODE_TIMEOUT_MS
   }
 
-  /** Gets the parked state of a name. Without one, it asks the replicas that have no lease, and so count as gone. */
+  /**
+   * Fetches the parked state of a name. If there is none, it queries the replicas that count as gone only because they
+   * have no lease.
+   */
   fetchParked(slot: Slot, nextEpoch: number): Effect.Effect<Snapshots> {
     const { authority, hasSnapshotStore, members } = this.#core.parts
     const { name, sworm } = slot
     return Effect.flatMapEager(this.#latestParked(slot, this.holdersOf(slot)), (parked) => {
       if (parked.length > 0 || authority === undefined || hasSnapshotStore) return Effect.succeed(parked)
       const replicas = union(...slot.view.claims.map(({ claim }) => extrasOf(claim).replicas?.nodes ?? []))
-      const absent = replicas.filter((section) => members.isGone(section) && this.#mayAnswer(section))
-      const ask = (section: SectionId) => this.#askBriefly(section, Method.recall, { sworm, name, epoch: nextEpoch })
-      return Effect.map(Effect.forEach(absent, ask, { concurrency: "unbounded" }), (all) => all.flat())
+      const absentReplicas = replicas.filter((section) => members.isGone(section) && this.#mayRespond(section))
+      const requestSnapshots = (section: SectionId) =>
+        this.#requestWithShortTimeout(section, Method.recall, { sworm, name, epoch: nextEpoch })
+      return Effect.map(
+        Effect.forEach(absentReplicas, requestSnapshots, { concurrency: "unbounded" }),
+        (snapshotLists) => snapshotLists.flat()
+      )
     })
   }
 
@@ -199,45 +212,55 @@ export class Gathering {
     const [{ name, sworm }, { claim: { epoch }, section }] = [slot, latest]
     const parked = section === this.#core.parts.node.section
       ? Effect.sync(() => this.#finalStates.take(sworm, name, epoch))
-      : this.#askBriefly(section, Method.parked, { sworm, name, epoch })
+      : this.#requestWithShortTimeout(section, Method.parked, { sworm, name, epoch })
     return Effect.flatMap(parked, (found) => {
-      const own = found.filter(({ holder }) => holder === section)
-      return own.length > 0 ? Effect.succeed(own) : this.#latestParked(slot, earlier)
+      const ownSnapshots = found.filter(({ holder }) => holder === section)
+      return ownSnapshots.length > 0 ? Effect.succeed(ownSnapshots) : this.#latestParked(slot, earlier)
     })
   }
 
-  #askBriefly(section: SectionId, method: typeof Method.parked, body: BodyOf<typeof method>): Effect.Effect<Snapshots> {
+  #requestWithShortTimeout(
+    section: SectionId,
+    method: typeof Method.parked,
+    body: BodyOf<typeof method>
+  ): Effect.Effect<Snapshots> {
     const { authority, members, nowMs, requests } = this.#core.parts
     const untilMs = this.#returnsUntilMs(section)
-    const isTogether = (): boolean =>
+    const mayBeReturning = (): boolean =>
       authority === undefined ? !members.isGone(section) : nowMs() < Math.max(untilMs, this.#returnsUntilMs(section))
-    const ask: Effect.Effect<Snapshots, unknown> = Effect.catchIf(
-      // A node that this one has never seen as a member may belong to the original of a copied store.
+    const requestSnapshots: Effect.Effect<Snapshots, unknown> = Effect.catchIf(
+      // A node that was never seen as a member isn't contacted: if this store is a copy, the node may belong to the
+      // original's cluster.
       Effect.suspend((): Effect.Effect<Snapshots, unknown> =>
         members.member(nodeOf(section)) === undefined
           ? Effect.fail("no member")
           : requests.ask(nodeOf(section), method, body, REPLICA_TIMEOUT_MS)
       ),
-      isTogether,
-      () => Effect.delay(ask, RETRY_MS)
+      mayBeReturning,
+      () => Effect.delay(requestSnapshots, RETRY_MS)
     )
-    const limitMs = isTogether() ? TOGETHER_MS : SILENT_MS
-    const limit = { deadlines: this.#deadlines, responseCount: () => this.#answers, limitMs, orElse: () => "silent" }
-    return Effect.match(withProgressTimeout(ask, limit), {
+    const limitMs = mayBeReturning() ? RETURNING_NODE_TIMEOUT_MS : SILENCE_TIMEOUT_MS
+    const limit = {
+      deadlines: this.#deadlines,
+      responseCount: () => this.#responseCount,
+      limitMs,
+      orElse: () => "silent"
+    }
+    return Effect.match(withProgressTimeout(requestSnapshots, limit), {
       onFailure: () => {
         for (const [other, untilMs] of this.#skippedUntilMs) if (untilMs < nowMs()) this.#skippedUntilMs.delete(other)
-        this.#skippedUntilMs.set(section, nowMs() + SKIP_MS)
+        this.#skippedUntilMs.set(section, nowMs() + SKIP_SILENT_NODE_MS)
         return []
       },
       onSuccess: (found) => {
-        this.#answers++
+        this.#responseCount++
         return found
       }
     })
   }
 }
 
-/** The states that a copy contains once it has merged these snapshots, and the states of these claims. */
+/** Yields the states that an instance includes once it has merged these snapshots and the states of these claims. */
 export function* accountedBy(snapshots: Snapshots, held: ReadonlyArray<Held>): Generator<HolderState> {
   yield* snapshots
   for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }

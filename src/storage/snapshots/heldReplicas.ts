@@ -1,5 +1,6 @@
 /**
- * Snapshots that this node keeps as a replica for processes on other nodes (H23), until nobody can need them any more.
+ * Holds snapshots as a replica for processes on other nodes, until no failover or merge can need them any more (hazard
+ * H23 in docs/internals/protocol.md).
  */
 import { Effect } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
@@ -16,29 +17,29 @@ import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/mes
 import { isLeft } from "./formerHolders.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 
-/** Grace period: a claim is updated shortly after another copy's state was merged. */
-const OWED_AFTER_MS = 500
+/** The delay before a holder is notified of an unmerged snapshot, since its claim is updated shortly after a merge. */
+const NOTIFY_DELAY_MS = 500
 
-const OWED_TIMEOUT_MS = 5000
+const NOTIFY_TIMEOUT_MS = 5000
 
-/** Merges a snapshot that is kept here into the process, if that runs on this node. */
-type TakeIn = (sworm: string, name: string, unmerged: Snapshot) => Effect.Effect<unknown>
+/** Merges a snapshot that this node holds into its process, if the process runs on this node. */
+type MergeUnmerged = (sworm: string, name: string, unmerged: Snapshot) => Effect.Effect<unknown>
 
-/** Answers the requests of holders, and drops snapshots that are no longer needed. */
+/** Responds to the requests of the nodes that run the processes, and drops snapshots that are no longer needed. */
 export class HeldReplicas {
   readonly #core: Core
   readonly table: SnapshotTable
-  readonly #takeIn: TakeIn
+  readonly #mergeUnmerged: MergeUnmerged
   /** Names whose holder is being notified of a snapshot that it may not have merged. */
-  readonly #notifying = new Set<string>()
+  readonly #notifyingKeys = new Set<string>()
   /** Checks all snapshots after a change of members. */
   readonly look: () => void
 
-  constructor(core: Core, table: SnapshotTable, takeIn: TakeIn) {
+  constructor(core: Core, table: SnapshotTable, mergeUnmerged: MergeUnmerged) {
     this.#core = core
-    this.#takeIn = takeIn
+    this.#mergeUnmerged = mergeUnmerged
     this.table = table
-    this.look = makeRescan(() => this.table.names(), (name) => this.#lookAtName(...name), core.parts.fork)
+    this.look = makeRescan(() => this.table.names(), (name) => this.#checkName(...name), core.parts.fork)
     const { requests } = core.parts
     requests.answer(
       Method.keep,
@@ -54,8 +55,9 @@ export class HeldReplicas {
 
   #onSnapshot(sworm: string, name: string, snapshot: Snapshot): ReplicaReply {
     const { directory } = this.#core.parts
-    const { claims: [top], endedEpoch } = directory.view(sworm, name)
-    const isSuperseded = top !== undefined && !directory.isGone(top.section) && top.claim.epoch > snapshot.epoch
+    const { claims: [topClaim], endedEpoch } = directory.view(sworm, name)
+    const isSuperseded = topClaim !== undefined && !directory.isGone(topClaim.section) &&
+      topClaim.claim.epoch > snapshot.epoch
     if (isSuperseded || snapshot.epoch <= endedEpoch) return { outcome: "superseded", promised: 0 }
     if (this.#core.parts.memory.isFull(snapshot.state.byteLength)) return { outcome: "full", promised: 0 }
     const key = keyOf(sworm, name)
@@ -67,21 +69,21 @@ export class HeldReplicas {
       : { outcome: "kept", promised: 0 }
   }
 
-  /** Keeps the snapshot that results from a patch, if its base is here. */
+  /** Applies a patch and holds the resulting snapshot, if this node has the patch's base. */
   #onPatch({ epoch, name, patch, seq, snapshot, sworm }: PatchedSnapshot): ReplicaReply {
-    const before = this.table.of(keyOf(sworm, name)).find((held) =>
-      held.holder === snapshot.holder && held.epoch === epoch && held.seq === seq
+    const baseState = this.table.of(keyOf(sworm, name)).find((heldSnapshot) =>
+      heldSnapshot.holder === snapshot.holder && heldSnapshot.epoch === epoch && heldSnapshot.seq === seq
     )?.state
-    if (before === undefined) return { outcome: "no base", promised: 0 }
-    const base = before instanceof Uint8Array ? new PatchedBytes([before]) : before
+    if (baseState === undefined) return { outcome: "no base", promised: 0 }
+    const base = baseState instanceof Uint8Array ? new PatchedBytes([baseState]) : baseState
     const maxBytes = 2 * this.#core.parts.options.maxStateBytes
     const state = "at" in patch
-      ? base.patchSplit(checkSplitPatch(patch, before.byteLength, maxBytes))
-      : base.patch(checkPatch(patch, before.byteLength, maxBytes))
+      ? base.patchSplit(checkSplitPatch(patch, baseState.byteLength, maxBytes))
+      : base.patch(checkPatch(patch, baseState.byteLength, maxBytes))
     return this.#onSnapshot(sworm, name, { ...snapshot, state })
   }
 
-  #lookAtName(sworm: string, name: string): void {
+  #checkName(sworm: string, name: string): void {
     const slot = this.#core.parts.directory.slot(sworm, name)
     if (slot !== undefined) this.lookAt(slot)
   }
@@ -94,65 +96,74 @@ export class HeldReplicas {
     if (!this.table.has(key)) return
     const { directory } = this.#core.parts
     const { view } = slot
-    const top = view.claims[0]
-    if (top === undefined) return this.table.drop(key)
-    for (const held of this.table.of(key)) {
-      if (held.epoch <= view.endedEpoch || (!directory.isGone(top.section) && this.#isSpent(held, top, sworm))) {
-        this.table.drop(key, held.holder)
-      } else if (this.#isUnmerged(slot, held)) {
+    const topClaim = view.claims[0]
+    if (topClaim === undefined) return this.table.drop(key)
+    for (const heldSnapshot of this.table.of(key)) {
+      if (
+        heldSnapshot.epoch <= view.endedEpoch ||
+        (!directory.isGone(topClaim.section) && this.#isObsolete(heldSnapshot, topClaim, sworm))
+      ) {
+        this.table.drop(key, heldSnapshot.holder)
+      } else if (this.#isUnmerged(slot, heldSnapshot)) {
         this.#notifySoon(slot)
       }
     }
-    // writes that the promise was to reject are rejected by the claim's epoch now
+    // The promise can be dropped, because the claim's epoch now rejects the same writes.
     const isEmpty = this.table.of(key).length === 0
-    if (isEmpty && !directory.isGone(top.section) && top.claim.epoch >= this.table.promised(key)) this.table.drop(key)
+    if (isEmpty && !directory.isGone(topClaim.section) && topClaim.claim.epoch >= this.table.promised(key)) {
+      this.table.drop(key)
+    }
   }
 
   /**
-   * Whether nobody needs the snapshot: the replicas that the claim lists have its content, or the live process takes
-   * none.
+   * Whether nobody needs the snapshot, because the replicas that the claim lists have its content, or because the live
+   * process takes no snapshots.
    */
-  #isSpent(held: Snapshot, { claim, section }: Held, sworm: string): boolean {
+  #isObsolete(heldSnapshot: Snapshot, { claim, section }: Held, sworm: string): boolean {
     const { node, processes } = this.#core.parts
-    const listed = extrasOf(claim).replicas
-    if (listed === undefined) {
+    const listedReplicas = extrasOf(claim).replicas
+    if (listedReplicas === undefined) {
       const type = processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")
-      // a process with snapshots lists its replicas soon
-      return type?.options.snapshot === undefined && claim.mode === "live" && claim.epoch >= held.epoch
+      // A process with snapshots will list its replicas soon, and this snapshot is needed until then.
+      return type?.options.snapshot === undefined && claim.mode === "live" && claim.epoch >= heldSnapshot.epoch
     }
-    return held.holder === section
-      ? !isNewer(held, listed) && !listed.nodes.includes(node.section)
-      : includesState(listed.after, held)
+    return heldSnapshot.holder === section
+      ? !isNewer(heldSnapshot, listedReplicas) && !listedReplicas.nodes.includes(node.section)
+      : includesState(listedReplicas.after, heldSnapshot)
   }
 
-  /** Whether the live copy may lack this snapshot, and nobody else will merge it. */
+  /** Whether the live instance may lack this snapshot, and its former holder won't merge it. */
   #isUnmerged({ view }: Slot, { holder }: Snapshot): boolean {
     const { directory } = this.#core.parts
-    const top = view.claims[0]
-    if (top?.claim.mode !== "live" || top.section === holder || directory.isGone(top.section)) return false
+    const topClaim = view.claims[0]
+    if (topClaim?.claim.mode !== "live" || topClaim.section === holder || directory.isGone(topClaim.section)) {
+      return false
+    }
     return isLeft(view, holder, directory.isGone(holder))
   }
 
   #notifySoon({ name, sworm }: Slot): void {
     const key = keyOf(sworm, name)
-    if (this.#notifying.has(key)) return
-    this.#notifying.add(key)
+    if (this.#notifyingKeys.has(key)) return
+    this.#notifyingKeys.add(key)
     const { directory, fork, node, requests } = this.#core.parts
     fork(Effect.gen({ self: this }, function* () {
-      yield* Effect.sleep(OWED_AFTER_MS)
+      yield* Effect.sleep(NOTIFY_DELAY_MS)
       const slot = directory.slot(sworm, name)
-      const top = slot?.view.claims[0]
-      const unmerged = this.table.of(key).find((held) => slot !== undefined && this.#isUnmerged(slot, held))
-      if (top === undefined || unmerged === undefined) return void this.#notifying.delete(key)
+      const topClaim = slot?.view.claims[0]
+      const unmerged = this.table.of(key).find((heldSnapshot) =>
+        slot !== undefined && this.#isUnmerged(slot, heldSnapshot)
+      )
+      if (topClaim === undefined || unmerged === undefined) return void this.#notifyingKeys.delete(key)
       const { epoch, holder, seq } = unmerged
-      const notified: Effect.Effect<unknown, unknown> = top.section === node.section
-        ? this.#takeIn(sworm, name, unmerged)
-        : requests.ask(nodeOf(top.section), Method.owed, { sworm, name, holder, epoch, seq }, OWED_TIMEOUT_MS)
-      const lookAgain = Effect.sync(() => {
-        this.#notifying.delete(key)
-        this.#lookAtName(sworm, name)
+      const notifyHolder: Effect.Effect<unknown, unknown> = topClaim.section === node.section
+        ? this.#mergeUnmerged(sworm, name, unmerged)
+        : requests.ask(nodeOf(topClaim.section), Method.owed, { sworm, name, holder, epoch, seq }, NOTIFY_TIMEOUT_MS)
+      const checkAgain = Effect.sync(() => {
+        this.#notifyingKeys.delete(key)
+        this.#checkName(sworm, name)
       })
-      yield* Effect.ensuring(Effect.ignore(notified), lookAgain)
+      yield* Effect.ensuring(Effect.ignore(notifyHolder), checkAgain)
     }))
   }
 }

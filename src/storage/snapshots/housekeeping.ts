@@ -1,4 +1,7 @@
-/** The items by which commits queue work for the sweeper, and by which collections outlast a node of an earlier release. */
+/**
+ * Defines two kinds of items: the tasks that commits queue for the sweeper, and the directory that preserves a row's
+ * collections when a node of an earlier release rewrites the row.
+ */
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
 import type { ProcessRow, RowHead } from "../../protocol/rules/rows.ts"
@@ -10,40 +13,45 @@ import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
-/** The queue of the tasks that any node can do. */
+/** The name of the queue for tasks that any node can run. */
 export const SWEEP = "sweep"
 
-/** Each sworm has a queue for its answers, since only its hosts know `rememberKeys`. */
+/** Each sworm has its own queue for expiring responses, since only its hosts know its `rememberKeys`. */
 export const answerQueue = (sworm: string): string => `expiry ${JSON.stringify(sworm)}`
 
 /** The latest time that fits into a key. */
-const LAST_MS = 10 ** 15 - 1
+const MAX_KEY_TIME_MS = 10 ** 15 - 1
 
-/** The tasks of a queue are ordered by their time. */
+/** Returns the item key of a task. The keys of a queue sort by their due time. */
 export const sweepKey = (atMs: number, id = "", queue: string = SWEEP): string =>
   `${queue} ${String(Math.floor(atMs)).padStart(15, "0")} ${id}`
 
-/** How long expired answers stay at least, since the sweeper's clock may be ahead. */
+/** Expired responses stay for at least this long, since the sweeper's clock may be ahead. */
 export const ANSWER_MARGIN_MS = 60 * 60_000
 
-const encoded = (fields: ReadonlyArray<unknown>): Uint8Array => new Uint8Array(msgpack.encode(fields))
+const encodeFields = (fields: ReadonlyArray<unknown>): Uint8Array => new Uint8Array(msgpack.encode(fields))
 
-/** Queues the deletion of an ended row. */
+/** Returns the task that deletes the row of a deleted process after the retention time. */
 export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: number): ItemWrite => [
   sweepKey(wallMs + END_RETENTION_MS, id),
-  encoded(["row", id, sworm, name])
+  encodeFields(["row", id, sworm, name])
 ]
 
-/** Queues a look at the answers of a row, for when all have expired. The commits of one period share a task. */
+/** Returns the task that drops a row's responses once all have expired. The commits of one period share a task. */
 export const sweepAnswers = ({ name, sworm }: NamedProcess, takenMs: number, rememberMs: number): ItemWrite => {
   const periodMs = Math.max(ANSWER_MARGIN_MS, rememberMs / 4)
   const atMs = Math.ceil(Math.ceil((takenMs + rememberMs + ANSWER_MARGIN_MS) / periodMs) * periodMs)
-  return [sweepKey(Math.min(atMs, LAST_MS), name, answerQueue(sworm)), encoded(["answers", "", sworm, name])]
+  return [
+    sweepKey(Math.min(atMs, MAX_KEY_TIME_MS), name, answerQueue(sworm)),
+    encodeFields(["answers", "", sworm, name])
+  ]
 }
 
-const sweepEntries = (generation: string): RangeEntry => [sweepKey(0, generation), encoded(["entries", generation])]
+const sweepEntries = (
+  generation: string
+): RangeEntry => [sweepKey(0, generation), encodeFields(["entries", generation])]
 
-/** The directory is a copy of the generations in a head, with the lineage of the state. */
+/** Returns the key of a row's directory: an item with a copy of the head's collections and the state's lineage. */
 export const directoryKey = ({ name, sworm }: NamedProcess): string => `collections ${keyOf(sworm, name)}`
 
 export const withDirectory = <Row extends Pick<ProcessRow, "continuity" | "head">>(
@@ -62,10 +70,13 @@ export const collectionItems = (
   { head: { collections }, snapshot: { continuity } }: { readonly head: RowHead; readonly snapshot: Snapshot }
 ): { readonly directory: ReadonlyArray<ItemWrite>; readonly trash: ReadonlyArray<RangeEntry> } => {
   if (collections === base.head.collections && continuity === base.continuity) return { directory: [], trash: [] }
-  const current = new Set(collections.values())
+  const currentGenerations = new Set(collections.values())
   return {
-    directory: [[directoryKey(process), collections.size === 0 ? undefined : encoded([continuity, [...collections]])]],
-    trash: [...new Set(base.head.collections.values())].filter((generation) => !current.has(generation)).map(
+    directory: [[
+      directoryKey(process),
+      collections.size === 0 ? undefined : encodeFields([continuity, [...collections]])
+    ]],
+    trash: [...new Set(base.head.collections.values())].filter((generation) => !currentGenerations.has(generation)).map(
       sweepEntries
     )
   }

@@ -7,7 +7,10 @@ import { NO_HEAD, type RowHead } from "../../protocol/rules/rows.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 import { stateIn } from "./storeScan.ts"
 
-/** Takes the keys from the bytes that are stored, since a later turn may have changed the state in place. */
+/**
+ * Returns the index entries of a state. The keys are computed from the stored bytes, since a later turn may have
+ * mutated the live state.
+ */
 export const indexEntriesOf = (
   { name, sworm }: NamedProcess,
   type: HostedType,
@@ -22,14 +25,14 @@ export const indexEntriesOf = (
   })
 }
 
-/** Some drivers make `NULL` of empty bytes. */
-const PRESENT = Uint8Array.of(0)
+/** The value of an index entry. It isn't empty, because some drivers store empty bytes as `NULL`. */
+const ENTRY_VALUE = Uint8Array.of(0)
 
 const NO_WRITES: ReadonlyArray<ItemWrite> = []
 
-/** The writes that take the entries of one head to those of the next. */
+/** Returns the writes that turn the index entries of one head into those of the next. */
 export const indexWrites = ({ indexed: before }: RowHead, { indexed: after }: RowHead): ReadonlyArray<ItemWrite> =>
   before === after ? NO_WRITES : [
     ...before.filter((entry) => !after.includes(entry)).map((entry): ItemWrite => [entry, undefined]),
-    ...after.filter((entry) => !before.includes(entry)).map((entry): ItemWrite => [entry, PRESENT])
+    ...after.filter((entry) => !before.includes(entry)).map((entry): ItemWrite => [entry, ENTRY_VALUE])
   ]

@@ -13,7 +13,7 @@ import { StoreSharing } from "./storeSharing.ts"
 import { Sweeper } from "./sweeper.ts"
 
 export interface SnapshotParts {
-  /** `undefined` without a snapshot store. */
+  /** The row store, or `undefined` if the node has no snapshot store. */
   readonly rows: RowStore | undefined
   readonly sweeper: Sweeper | undefined
   readonly sharing: StoreSharing

@@ -1,4 +1,7 @@
-/** Snapshots on a node that leaves (H23): it waits, for a limited time, until other replicas have them. */
+/**
+ * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds (hazard H23 in
+ * docs/internals/protocol.md).
+ */
 import { Effect } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Snapshot, SnapshotTable } from "../../protocol/rules/snapshots.ts"
@@ -7,43 +10,44 @@ import { keyOf } from "../../util/keyOf.ts"
 import { Method } from "../../messaging/requests/table.ts"
 
 const TIMEOUT_MS = 2000
-/** Polling interval. */
-const LOOK_MS = 20
+const POLL_MS = 20
 const CONCURRENCY = 16
 
-/** Waits until other replicas have what this node keeps, if there are any that could, or until the time limit. */
+/**
+ * Waits until other nodes have replaced this node as a replica, if there are enough of them, or until the time limit.
+ */
 export const passOn = Effect.fnUntraced(function* (core: Core, table: SnapshotTable): Effect.fn.Return<void> {
   const untilMs = core.parts.nowMs() + TIMEOUT_MS
-  yield* handOn(core, table)
-  while (core.parts.nowMs() < untilMs && isNeeded(core, table)) yield* Effect.sleep(LOOK_MS)
+  yield* handOverUnheldSnapshots(core, table)
+  while (core.parts.nowMs() < untilMs && isStillListedAsReplica(core, table)) yield* Effect.sleep(POLL_MS)
 })
 
-/** Hands over snapshots of names that wait for a node that can decode them: no holder replicates those. */
-const handOn = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
+/** Hands over the snapshots of processes that wait for a node that can decode them. No holder replicates these. */
+const handOverUnheldSnapshots = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
   const { directory, members, node, requests } = core.parts
   const names = [...table.names()].filter(([sworm, name]) => directory.whyNot(sworm, name) !== undefined)
   const others = members.view().active.filter(({ id }) => id !== node.id)
   if (names.length === 0 || others.length === 0) return Effect.void
-  const handOnName = ([sworm, name]: typeof names[number], at: number): Effect.Effect<void> => {
+  const handOverName = ([sworm, name]: typeof names[number], at: number): Effect.Effect<void> => {
     const { id } = core.hosts.of(sworm).find((host) => host.id !== node.id) ?? others[at % others.length]!
     const send = (snapshot: Snapshot) =>
       Effect.ignore(requests.ask(id, Method.keep, { sworm, name, snapshot }, TIMEOUT_MS))
     return Effect.forEach(table.of(keyOf(sworm, name)), send, { discard: true })
   }
   return Effect.asVoid(
-    Effect.timeoutOption(Effect.forEach(names, handOnName, { concurrency: CONCURRENCY }), TIMEOUT_MS)
+    Effect.timeoutOption(Effect.forEach(names, handOverName, { concurrency: CONCURRENCY }), TIMEOUT_MS)
   )
 }
 
-const isNeeded = (core: Core, table: SnapshotTable): boolean => {
+const isStillListedAsReplica = (core: Core, table: SnapshotTable): boolean => {
   const { directory, node } = core.parts
   for (const [sworm, name] of table.names()) {
-    const top = directory.view(sworm, name).claims[0]
-    if (top === undefined || directory.isGone(top.section)) continue
-    const nodes = extrasOf(top.claim).replicas?.nodes
+    const topClaim = directory.view(sworm, name).claims[0]
+    if (topClaim === undefined || directory.isGone(topClaim.section)) continue
+    const nodes = extrasOf(topClaim.claim).replicas?.nodes
     if (nodes?.includes(node.section) !== true) continue
-    const others = core.hosts.candidates(sworm, top.claim.spec?.type)
-      .filter(({ id, section }) => id !== node.id && section !== top.section)
+    const others = core.hosts.candidates(sworm, topClaim.claim.spec?.type)
+      .filter(({ id, section }) => id !== node.id && section !== topClaim.section)
     if (others.length >= nodes.length) return true
   }
   return false

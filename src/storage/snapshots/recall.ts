@@ -1,6 +1,7 @@
 /**
- * Restores the state of a process that is about to start, from the snapshots of a lost node (H23) or from the store. After a
- * partition several copies may have acknowledged calls: their states are merged.
+ * Restores the state of a process that is about to start, from the store or from the snapshots of a lost node (hazard
+ * H23 in docs/internals/protocol.md). After a network partition, several instances may have acknowledged calls, so
+ * their states are merged.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Held, registrationsOf, type Spec, union } from "../../protocol/rules/claims.ts"
@@ -54,15 +55,18 @@ import { hasLife, lifeIn } from "../../protocol/rules/lives.ts"
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
   readonly ageMs: number
-  /** Epoch of the newest snapshot in it. */
+  /** The epoch of the newest snapshot that the state includes. */
   readonly epoch: number
   readonly continuity: number
   /** Whether it contains every acknowledged call. */
   readonly isComplete: boolean
   readonly after: ReadonlyArray<ClaimId>
-  /** The claims whose final states it continues. The next claim lists them as merged. */
+  /** The claims whose final states this state continues. The next claim lists them as merged. */
   readonly merged: ReadonlyArray<ClaimId>
-  /** Deduplication tables of the merged copies. Answers count only if the state has the changes that they acknowledge. */
+  /**
+   * The deduplication tables of the merged instances. A table's responses apply only if the state includes the changes
+   * that they acknowledge.
+   */
   readonly handledTables: ReadonlyArray<{ readonly table: () => HandledTable; readonly withAnswers: boolean }>
   /** Whether it comes from a replica's snapshot that the snapshot store lacks. */
   readonly isAheadOfStore: boolean
@@ -70,61 +74,73 @@ export interface Recalled extends GivenState {
   readonly skipped?: string | undefined
 }
 
-/** Gives a process that continues a lineage the calls that it has handled, since their callers may repeat them. */
+/** Tells a restored process which calls its earlier instances have handled, since the callers may retry them. */
 export const applyRecalled = ({ parts }: Core, process: LocalProcess, { handledTables }: Recalled): void => {
   for (const { table, withAnswers } of handledTables) {
-    const how = { isAll: true, withAnswers, isUnstored: parts.hasSnapshotStore }
-    applyHandled(parts, process.sworm, process.name, process, table(), how)
+    const options = { isAll: true, withAnswers, isUnstored: parts.hasSnapshotStore }
+    applyHandled(parts, process.sworm, process.name, process, table(), options)
   }
 }
 
-/** The store has not answered, and may have the state: the reason. */
+/** The result when the store didn't respond, although it may have the state. `unread` is the reason. */
 export interface UnreadStore {
   readonly unread: string
 }
 
-type Recollection = Recalled | UndecodableSnapshot | UnreadStore | undefined
+type RecallResult = Recalled | UndecodableSnapshot | UnreadStore | undefined
 
-export const isUndecodable = (found: Recollection): found is UndecodableSnapshot =>
+export const isUndecodable = (found: RecallResult): found is UndecodableSnapshot =>
   found !== undefined && "undecodable" in found
 
-export const isUnread = (found: Recollection): found is UnreadStore => found !== undefined && "unread" in found
+export const isUnread = (found: RecallResult): found is UnreadStore => found !== undefined && "unread" in found
 
-const isRowOnly = (found: Recollection): boolean =>
+const isRowOnly = (found: RecallResult): boolean =>
   found !== undefined && "continuity" in found && !found.isAheadOfStore
 
 /** The result of a search for the state of a name. */
 export interface Recovery {
-  readonly found: Recollection
+  readonly found: RecallResult
   readonly row?: LoadedRow | undefined
-  /** `undefined` without the answer of a store. */
+  /** The base for the first commit, or `undefined` if no store has responded. */
   readonly base?: RowBase | undefined
-  /** Set if they may be newer than those of the name's claims. */
+  /** The metadata, groups and aliases from the row, if they may be newer than those in the name's claims. */
   readonly details?: ClaimDetails | undefined
 }
 
-/** The stored state; its epoch counts even if the state is unusable. */
+/** The stored state of a name. Its epoch must be respected even if the state is unusable. */
 export interface StoredState {
   readonly epoch: number
   readonly recalled: Recalled | undefined
-  /** Whether the copy that has stored it may still run behind a partition. */
+  /** Whether the instance that stored the state may still run on the other side of a network partition. */
   readonly mayRunElsewhere?: boolean
   readonly base: RowBase
 }
 
-/** Leaves out the snapshots of earlier lives, whose tombstones may be lost. A life with an empty row has acknowledged nothing. */
-const ofLife = (found: Snapshots, row: ProcessRow | undefined, held: ReadonlyArray<Held>): Snapshots => {
+/**
+ * Drops the snapshots of the name's earlier lives, because their tombstones may be lost. If the current life has an
+ * empty row, it has acknowledged nothing, so all snapshots are dropped.
+ */
+const snapshotsOfCurrentLife = (
+  found: Snapshots,
+  row: ProcessRow | undefined,
+  held: ReadonlyArray<Held>
+): Snapshots => {
   const registrations = registrationsOf(held)
   const life = lifeIn(registrations)
   if (life === 0) return found
-  const own = row !== undefined && sharesRegistration(row, registrations) ? row : undefined
-  return own !== undefined && isEmptyRow(own) ? [] : found.filter((one) => one === own || one.epoch >= life)
+  const ownRow = row !== undefined && sharesRegistration(row, registrations) ? row : undefined
+  return ownRow !== undefined && isEmptyRow(ownRow)
+    ? []
+    : found.filter((candidate) => candidate === ownRow || candidate.epoch >= life)
 }
 
-/** A wake takes many seconds on a busy store, and a second read of its row would add to the load. */
-const ROW_AHEAD_MS = 30_000
+/**
+ * How long a prefetched row stays usable. Waking takes many seconds on a busy store, and a second read of the row would
+ * add to the load.
+ */
+const PREFETCH_TTL_MS = 30_000
 
-const AFRESH = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
+const DAMAGED_STATE_ADVICE = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "To delete the state and start afresh, remove it from the snapshot store"
 
 export class Recall {
@@ -133,7 +149,10 @@ export class Recall {
   readonly #gathering: Gathering
   readonly #sharing: StoreSharing
   readonly #rows: RowStore | undefined
-  /** Rows of names that are about to start here. If one is outdated by then, the first commit of its process is refused. */
+  /**
+   * The prefetched rows of processes that are about to start here. An outdated row is harmless, because the store then
+   * rejects the first commit of its process.
+   */
   readonly ahead: ReadAhead<RowLoad>
 
   constructor(core: Core, gathering: Gathering, sharing: StoreSharing, rows: RowStore | undefined) {
@@ -142,18 +161,18 @@ export class Recall {
     this.#gathering = gathering
     this.#sharing = sharing
     this.#rows = rows
-    this.ahead = new ReadAhead(core.parts.nowMs, ROW_AHEAD_MS)
+    this.ahead = new ReadAhead(core.parts.nowMs, PREFETCH_TTL_MS)
   }
 
-  /** Whether a cached process is likely to start from the row of a name on this node. */
+  /** Whether a cached process with this name is likely to start on this node, and so to need its row. */
   needsRow(sworm: string, name: string, isHere: boolean): boolean {
     const { placing, parts: { node, processes } } = this.#core
     const hosted = processes.hosted(sworm)
-    const type = [...hosted?.types.values() ?? []].find((one) => this.#sharing.canCache(one))
+    const type = [...hosted?.types.values() ?? []].find((candidate) => this.#sharing.canCache(candidate))
     return type !== undefined && (isHere || placing.home(hosted!, name, type.name)?.id === node.id)
   }
 
-  /** Begins to load such a row, beside its record. */
+  /** Starts to prefetch the row while the name's record is being read, if this node `needsRow`. */
   readAhead(sworm: string, name: string, isHere: boolean): void {
     if (!this.needsRow(sworm, name, isHere)) return
     const loaded = Deferred.makeUnsafe<LoadedRow | undefined, Unstored>()
@@ -181,47 +200,68 @@ export class Recall {
   }
 
   /**
-   * Returns the newest state, and makes replicas reject snapshots of earlier epochs from now on. `anyway` skips states
-   * that do not decode. `moved` is the state that an unfinished move has left in a strict backend.
+   * Returns the newest state, and makes replicas reject snapshots of earlier epochs from now on. With
+   * `skipUndecodable`, states that can't be decoded are skipped. `moved` is the state that an unfinished move has left
+   * in a strict backend.
    *
-   * Without the store's answer no process starts from its args, and an `"eachCall"` process not from a replica either: that
-   * may be stale, and the process could acknowledge nothing anyway.
+   * If the store doesn't respond, no process starts from its args. An `"eachCall"` process doesn't start from a replica
+   * either, because the replica may be stale, and the process could acknowledge nothing without the store.
    */
-  recall(slot: Slot, spec: Spec, epoch: number, anyway: boolean, moved: Acquired["state"]): Effect.Effect<Recovery> {
+  recall(
+    slot: Slot,
+    spec: Spec,
+    epoch: number,
+    skipUndecodable: boolean,
+    moved: Acquired["state"]
+  ): Effect.Effect<Recovery> {
     const { name, sworm } = slot
     const held = slot.view.claims
     const type = this.#typeOf(sworm, spec.type)
     const isCached = this.#isCached(sworm, spec, held)
-    const ahead = this.ahead.take(sworm, name)
-    // a process without a stored state would show its first state without a commit
+    const prefetchedRow = this.ahead.take(sworm, name)
+    // A prefetched row without a state is read again. If that row were outdated, the process would expose its initial
+    // state without making a commit that the store could reject.
     const hasState = (row: LoadedRow | undefined): boolean =>
       row !== undefined && !isEmptyRow(row) && held.some(({ claim }) => sharesRegistration(row, claim.registrations))
-    const load = !isCached || anyway || ahead === undefined
+    const load = !isCached || skipUndecodable || prefetchedRow === undefined
       ? undefined
-      : Effect.flatMap(ahead, (row) => hasState(row) ? Exit.succeed(row) : this.#rows!.load(slot))
-    const isReplicated = isCached ? this.listedReplicas(slot).length > 0 : this.#mayBeAnywhere(slot, spec)
+      : Effect.flatMap(prefetchedRow, (row) => hasState(row) ? Exit.succeed(row) : this.#rows!.load(slot))
+    const isReplicated = isCached ? this.listedReplicas(slot).length > 0 : this.#mayHaveReplicas(slot, spec)
     const snapshots = this.#mayHaveSnapshot(slot, spec)
       ? Effect.suspend(() =>
-        this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#leftBy(slot), load)
+        this.#gathering.gather(slot, epoch, isReplicated ? this.#gathering.others() : this.#moveSources(slot), load)
       )
       : Effect.succeed<Gathered>({ found: [] })
     const withParked = (parked: Snapshots) =>
       Effect.map(snapshots, (gathered) => {
-        const found = ofLife([...gathered.found, ...parked], gathered.stored, held)
-        const ofMove = moved && type && snapshotOfMove(this.#core, type, held, moved)
-        const isLatest = ofMove !== undefined && !found.some((one) => outdatesMove(one, ofMove))
-        return { ...gathered, found: isLatest ? ofLife([...found, ofMove], gathered.stored, held) : found }
+        const found = snapshotsOfCurrentLife([...gathered.found, ...parked], gathered.stored, held)
+        const moveSnapshot = moved && type && snapshotOfMove(this.#core, type, held, moved)
+        const isLatest = moveSnapshot !== undefined && !found.some((candidate) => outdatesMove(candidate, moveSnapshot))
+        return {
+          ...gathered,
+          found: isLatest ? snapshotsOfCurrentLife([...found, moveSnapshot], gathered.stored, held) : found
+        }
       })
-    const all = Effect.flatMapEager(this.#gathering.fetchParked(slot, epoch), withParked)
-    const recovered = Effect.map(all, (gathered): Recovery => {
+    const gatherAll = Effect.flatMapEager(this.#gathering.fetchParked(slot, epoch), withParked)
+    const recovered = Effect.map(gatherAll, (gathered): Recovery => {
       const { failure, stored: row } = gathered
-      // the replicas of a cached process only stand in for a row that is missing or damaged
-      const hasAll = row?.isComplete === true && row.head.version > 0 && (isCached || row.head.collections.size > 0)
-      const found = this.#combine(sworm, name, spec.type, gathered, held, anyway, hasAll && !anyway)
+      // The row of a cached process is authoritative. Its replicas only replace a row that is missing or damaged.
+      const isRowAuthoritative = row?.isComplete === true && row.head.version > 0 &&
+        (isCached || row.head.collections.size > 0)
+      const found = this.#combine(
+        sworm,
+        name,
+        spec.type,
+        gathered,
+        held,
+        skipUndecodable,
+        isRowAuthoritative && !skipUndecodable
+      )
       const base = failure === undefined || failure.isDamaged === true
         ? this.#rows?.baseOf(slot, row ?? failure?.row)
         : undefined
-      const isFromRow = row !== undefined && (hasAll || (isRowOnly(found) && !this.#sharing.isDivided(sworm)))
+      const isFromRow = row !== undefined &&
+        (isRowAuthoritative || (isRowOnly(found) && !this.#sharing.isDivided(sworm)))
       const recovery = { found, row, base, details: isFromRow ? this.#newerDetails(slot, row) : undefined }
       const plan = type?.options.snapshot
       if (failure === undefined || plan === undefined) return recovery
@@ -231,7 +271,7 @@ export class Recall {
     return Effect.flatMap(recovered, (recovery) => this.#withCollections(slot, recovery))
   }
 
-  /** The state of a replica that stands in for a row gets the collections of that row. */
+  /** When a replica's state replaces a missing or damaged row, restores the collections that belonged to that row. */
   #withCollections(slot: Slot, recovery: Recovery): Effect.Effect<Recovery> {
     const { base, found, row } = recovery
     if (row !== undefined || base === undefined || found === undefined || !("continuity" in found)) {
@@ -243,27 +283,31 @@ export class Recall {
     })
   }
 
-  /** The claim of the row's writer may have orders that came while the store was away. */
-  #newerDetails({ name, sworm, view: { claims: [top] } }: Slot, row: ProcessRow): ClaimDetails | undefined {
+  /**
+   * Returns the row's metadata, groups and aliases, unless the claim of the row's writer is at least as new. That claim
+   * may include changes that arrived while the store was unavailable.
+   */
+  #newerDetails({ name, sworm, view: { claims: [topClaim] } }: Slot, row: ProcessRow): ClaimDetails | undefined {
     const { details } = row.head
-    if (details === undefined || top === undefined || !sharesRegistration(row, top.claim.registrations)) {
+    if (details === undefined || topClaim === undefined || !sharesRegistration(row, topClaim.claim.registrations)) {
       return undefined
     }
-    const isAsNew = top.section === row.holder && top.claim.epoch === row.epoch && details.claimVersion > 0 &&
-      this.#core.parts.sections.replica.versionOf(top.section, nameKey(sworm, name)) >= details.claimVersion
-    return isAsNew ? undefined : details
+    const isClaimCurrent = topClaim.section === row.holder && topClaim.claim.epoch === row.epoch &&
+      details.claimVersion > 0 &&
+      this.#core.parts.sections.replica.versionOf(topClaim.section, nameKey(sworm, name)) >= details.claimVersion
+    return isClaimCurrent ? undefined : details
   }
 
   /**
-   * Keeps a copy of the stored state if `reset` is about to discard one that can't be decoded, and adds its place to the reason.
-   * If the store fails, the name waits for it.
+   * Copies the stored state aside if `reset` is about to discard it as undecodable, and adds the copy's key to the
+   * reported reason. If the store fails, the process doesn't start yet.
    */
   setAside(slot: Slot, recovery: Recovery): Effect.Effect<Recovery> {
     const { base, found, row } = recovery
     if (this.#rows === undefined || found === undefined || isUnread(found)) return Effect.succeed(recovery)
-    const why = isUndecodable(found) ? found.undecodable : found.skipped
-    if (why === undefined) return Effect.succeed(recovery)
-    // the copy owns the logs and collections of a state that is not continued
+    const reason = isUndecodable(found) ? found.undecodable : found.skipped
+    if (reason === undefined) return Effect.succeed(recovery)
+    // If the state is discarded, its logs and collections belong to the copy instead of the row.
     const headAfter = (head: RowHead, key: string): RowHead => ({
       ...head,
       setAside: union(head.setAside, [key]),
@@ -273,11 +317,11 @@ export class Recall {
       onFailure: ({ detail }): Recovery => ({ ...recovery, found: { unread: detail } }),
       onSuccess: (key): Recovery => {
         if (key === undefined) return recovery
-        const told =
-          `${why}. A copy of the stored state stays in the snapshot store, under the sworm "" and the name "${key}"`
+        const reasonWithKey =
+          `${reason}. A copy of the stored state stays in the snapshot store, under the sworm "" and the name "${key}"`
         return {
           ...recovery,
-          found: isUndecodable(found) ? { ...found, undecodable: told } : { ...found, skipped: told },
+          found: isUndecodable(found) ? { ...found, undecodable: reasonWithKey } : { ...found, skipped: reasonWithKey },
           base: base && { ...base, logs: isUndecodable(found) ? [] : base.logs, head: headAfter(base.head, key) }
         }
       }
@@ -285,41 +329,51 @@ export class Recall {
   }
 
   /**
-   * Whether there may be a snapshot: by the snapshot option, or because a leaving node entrusted its state to replicas.
+   * Whether any node may have a snapshot: the type has the snapshot option, or a leaving node has entrusted its state
+   * to replicas.
    */
-  #mayBeAnywhere(slot: Slot, spec: Spec): boolean {
+  #mayHaveReplicas(slot: Slot, spec: Spec): boolean {
     return this.takesSnapshots(slot.sworm, spec) || this.listedReplicas(slot).length > 0
   }
 
-  /** Replicas that the claims of a name list. */
+  /** Returns the replica nodes that the claims of a name list. */
   listedReplicas({ view }: Slot): ReadonlyArray<SectionId> {
     return view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? [])
   }
 
   /**
-   * Returns the stored state of a name that is registered again after a restart of the whole cluster. Fails if the store
-   * does not answer: a new process would overwrite what is stored. `storedEnd`: the end in the record of a durable name.
+   * Returns the stored state of a name that is registered again after a restart of the whole cluster. Fails if the
+   * store doesn't respond, because a new process would overwrite the stored state. `storedEnd` is the deletion that the
+   * record of a durable name contains, if any.
    */
   stored(sworm: string, name: string, spec: Spec, storedEnd?: RowEnd): Effect.Effect<StoredState, Unavailable> {
     const unavailable = ({ detail, isDamaged }: Unstored): Unavailable =>
-      new Unavailable({ operation: `register "${name}"`, detail: isDamaged === true ? `${detail}. ${AFRESH}` : detail })
+      new Unavailable({
+        operation: `register "${name}"`,
+        detail: isDamaged === true ? `${detail}. ${DAMAGED_STATE_ADVICE}` : detail
+      })
     const [rows, process] = [this.#rows!, { sworm, name }]
     const read = Effect.suspend(() => {
-      const ahead = this.ahead.take(sworm, name)
-      return ahead !== undefined && this.#isCached(sworm, spec) ? ahead : rows.load(process)
+      const prefetchedRow = this.ahead.take(sworm, name)
+      return prefetchedRow !== undefined && this.#isCached(sworm, spec) ? prefetchedRow : rows.load(process)
     })
     return Effect.flatMap(read, (found): Effect.Effect<StoredState, Unstored> => {
-      const afresh: StoredState = { epoch: found?.epoch ?? 0, recalled: undefined, base: rows.baseOf(process, found) }
-      if (found === undefined || isEmptyRow(found)) return Effect.succeed(afresh)
-      // its removal has failed, and a failover would take it for the state of this registration once the tombstone is gone
-      const isOver = storedEnd !== undefined &&
-        (found.head.version === 0 ? found.epoch <= storedEnd.epoch : sharesRegistration(found, storedEnd.registrations))
-      if (isOver || isTombed(found, this.#core.parts.directory.view(sworm, name))) {
-        const end = { registrations: found.head.registrations, epoch: found.epoch }
-        const erased = erase(this.#core, rows, process, end, afresh.base)
-        return Effect.map(erased, (base = afresh.base) => ({ ...afresh, base }))
+      const freshStart: StoredState = {
+        epoch: found?.epoch ?? 0,
+        recalled: undefined,
+        base: rows.baseOf(process, found)
       }
-      if (storedEnd !== undefined && found.head.version === 0) return Effect.succeed(afresh)
+      if (found === undefined || isEmptyRow(found)) return Effect.succeed(freshStart)
+      // The row of a deleted process is still there if its erasure has failed. It is erased now, because once the
+      // tombstone is gone, a failover would mistake it for the state of the new registration.
+      const isDeleted = storedEnd !== undefined &&
+        (found.head.version === 0 ? found.epoch <= storedEnd.epoch : sharesRegistration(found, storedEnd.registrations))
+      if (isDeleted || isTombed(found, this.#core.parts.directory.view(sworm, name))) {
+        const end = { registrations: found.head.registrations, epoch: found.epoch }
+        const erased = erase(this.#core, rows, process, end, freshStart.base)
+        return Effect.map(erased, (base = freshStart.base) => ({ ...freshStart, base }))
+      }
+      if (storedEnd !== undefined && found.head.version === 0) return Effect.succeed(freshStart)
       if (found.type !== spec.type) {
         const ref = { sworm, name, node: this.#core.parts.node.id, epoch: found.epoch }
         const detail = `it was stored by a "${found.type}", and its name is registered as a "${spec.type}" now`
@@ -327,17 +381,17 @@ export class Recall {
       }
       const recalled = this.#combine(sworm, name, spec.type, { found: [found], stored: found }, [])
       if (isUndecodable(recalled)) return Effect.fail({ detail: recalled.undecodable, isDamaged: true })
-      return Effect.succeed({ ...afresh, recalled, mayRunElsewhere: !isClusterWhole(this.#core.parts.members) })
+      return Effect.succeed({ ...freshStart, recalled, mayRunElsewhere: !isClusterWhole(this.#core.parts.members) })
     }).pipe(Effect.mapError(unavailable))
   }
 
-  /** Nodes that have just moved the process to a node that is dead now. */
-  #leftBy({ view }: Slot): ReadonlyArray<SectionId> {
+  /** Returns the live nodes that have just moved the process away, and may retain its state if the target has died. */
+  #moveSources({ view }: Slot): ReadonlyArray<SectionId> {
     const { members } = this.#core.parts
-    const left = view.claims.filter(({ claim: { mode, successor }, section }) =>
+    const releasedClaims = view.claims.filter(({ claim: { mode, successor }, section }) =>
       mode === "released" && successor !== undefined && !members.isGone(section)
     )
-    return left.map(({ section }) => section)
+    return releasedClaims.map(({ section }) => section)
   }
 
   /** Whether any node could have a state of the name. */
@@ -346,54 +400,60 @@ export class Recall {
   }
 
   #mayHaveSnapshot(slot: Slot, spec: Spec): boolean {
-    return this.#mayBeAnywhere(slot, spec) || this.#leftBy(slot).length > 0
+    return this.#mayHaveReplicas(slot, spec) || this.#moveSources(slot).length > 0
   }
 
-  /** Merges the last states of independent copies into one. */
+  /** Merges the last states of independent instances into one state. */
   #combine(
     sworm: string,
     name: string,
     type: string,
     { found, stored }: Gathered,
     held: ReadonlyArray<Held>,
-    anyway = false,
-    hasRowAll = false
+    skipUndecodable = false,
+    isRowAuthoritative = false
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
     const view = directory.view(sworm, name)
-    // only an explicit command deletes a stored state: neither a restart limit, nor a late end of an earlier registration
-    const isLiving = (one: Snapshot): boolean => held.some(({ claim }) => claim.continuity === one.continuity)
-    const isValid = (one: Snapshot): boolean =>
-      one === stored ? !isTombed(stored, view) || isLiving(one) : one.epoch > view.endedEpoch
-    const usable = lineages(found.filter((one) => isValid(one) && one.type === type))
+    // Only an explicit deletion invalidates a stored state. Neither an exceeded restart limit nor the late tombstone of
+    // an earlier registration does.
+    const isLineageClaimed = (candidate: Snapshot): boolean =>
+      held.some(({ claim }) => claim.continuity === candidate.continuity)
+    const isValid = (candidate: Snapshot): boolean =>
+      candidate === stored ? !isTombed(stored, view) || isLineageClaimed(candidate) : candidate.epoch > view.endedEpoch
+    const usable = lineages(found.filter((candidate) => isValid(candidate) && candidate.type === type))
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined
     let merged: Side | undefined
-    let taken: Snapshots = []
+    let includedSnapshots: Snapshots = []
     let undecodable: UndecodableSnapshot | undefined
-    // within one lineage, the default conflict resolution keeps the first
+    // The order matters: within one lineage, the default conflict resolution prefers the first state.
     const inOrder = hosted.implementation?.resolveConflict === undefined ? storedFirst(usable, stored) : usable
-    for (const one of hasRowAll && stored?.type === type && isValid(stored) ? [stored] : inOrder) {
-      const side = decodeSide(hosted, one, momentOf(this.#core.parts))
+    for (const candidate of isRowAuthoritative && stored?.type === type && isValid(stored) ? [stored] : inOrder) {
+      const side = decodeSide(hosted, candidate, momentOf(this.#core.parts))
       if (isUndecodableSide(side)) undecodable ??= side
       else {
         const next: Side = merged === undefined
           ? side
           : mergeImages({ type: hosted, sworm, name }, merged, side, (text) =>
             this.#core.reports.warnAbout({ sworm, name }, text))
-        // within one lineage, the other one may just be an earlier snapshot
-        const isJoined = next !== merged && next !== side
-        if (merged !== undefined && (isJoined || merged.continuity !== side.continuity)) {
+        // Within one lineage, the dropped state may just be an earlier snapshot, which is no loss to report.
+        const isCombined = next !== merged && next !== side
+        if (merged !== undefined && (isCombined || merged.continuity !== side.continuity)) {
           reportDropped(this.#core, { type: hosted, sworm, name }, [merged, side], next)
         }
-        taken = next === merged ? taken : next === side ? [one] : [...taken, one]
+        includedSnapshots = next === merged
+          ? includedSnapshots
+          : next === side
+          ? [candidate]
+          : [...includedSnapshots, candidate]
         merged = next
       }
     }
     const [newest] = usable
     if (newest === undefined) return undefined
     const after = withMergedStates(newest.after, accountedBy(usable, held))
-    if (undecodable !== undefined && (!anyway || merged === undefined)) {
+    if (undecodable !== undefined && (!skipUndecodable || merged === undefined)) {
       return { ...undecodable, found: { after, epoch: newest.epoch } }
     }
     if (merged === undefined) return undefined
@@ -409,12 +469,12 @@ export class Recall {
       epoch: newest.epoch,
       continuity: merged.continuity,
       isComplete: newest.isComplete,
-      isAheadOfStore: this.#rows !== undefined && !taken.every(isStored),
+      isAheadOfStore: this.#rows !== undefined && !includedSnapshots.every(isStored),
       after,
       merged: usable.flatMap(finalClaimOf),
-      handledTables: [...new Set([...usable, ...taken])].map((one) => ({
-        table: () => this.#formerCallers.tableOf(one),
-        withAnswers: taken.includes(one)
+      handledTables: [...new Set([...usable, ...includedSnapshots])].map((candidate) => ({
+        table: () => this.#formerCallers.tableOf(candidate),
+        withAnswers: includedSnapshots.includes(candidate)
       })),
       skipped: undecodable?.undecodable
     }

@@ -1,6 +1,7 @@
 /**
- * Replicates snapshots of this node's processes (H23). The replicas of a name are the next nodes in its placement order;
- * once all of them have a snapshot, the claim lists these nodes, so that failover waits for their answers (`recall.ts`).
+ * Replicates the snapshots of this node's processes (hazard H23 in docs/internals/protocol.md). The replicas of a name
+ * are the next nodes in its placement order. Once all of them have a snapshot, the claim lists these nodes, so that a
+ * failover waits for their responses (`recall.ts`).
  */
 import { Effect, Exit, Metric } from "effect"
 import type { Candidate } from "../../Placement.ts"
@@ -17,10 +18,10 @@ import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../.
 import type { StoreSharing } from "./storeSharing.ts"
 import { areSameItems } from "../../util/areSameItems.ts"
 
-const sent = Metric.counter("sworm_snapshots_sent", {
+const sentCounter = Metric.counter("sworm_snapshots_sent", {
   description: "Snapshots that this node has sent to other nodes"
 })
-const sentBytes = Metric.counter("sworm_snapshots_sent_bytes", {
+const sentBytesCounter = Metric.counter("sworm_snapshots_sent_bytes", {
   description: "Bytes of the states in these snapshots"
 })
 
@@ -31,10 +32,10 @@ export const notReplicated = Metric.counter("sworm_snapshots_not_kept", {
 
 const NONE: ReadonlyArray<never> = []
 
-/** A node that had no room for a snapshot, or did not answer, is avoided for this long while there are others. */
+/** A node that had no room for a snapshot, or didn't respond, is avoided for this long if other nodes are available. */
 const AVOID_MS = 10_000
 
-interface Avoided {
+interface AvoidedNode {
   readonly untilMs: number
   readonly isFull: boolean
 }
@@ -42,10 +43,10 @@ interface Avoided {
 export class SnapshotReplication {
   readonly #core: Core
   readonly #sharing: StoreSharing
-  readonly #avoided = new Map<string, Avoided>()
+  readonly #avoidedNodes = new Map<string, AvoidedNode>()
   readonly #sender: SnapshotSender
   /** The selected replicas of each process, with the list of hosts that they were selected from. */
-  readonly #wanted = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
+  readonly #selectedReplicas = new WeakMap<LocalProcess, readonly [ReadonlyArray<Host>, ReadonlyArray<SectionId>]>()
 
   /** Replicates states to new replicas after a change of members. */
   readonly look: () => void
@@ -56,7 +57,7 @@ export class SnapshotReplication {
     this.#sender = new SnapshotSender(core.parts.requests)
     const { fork, processes } = core.parts
     const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
-    this.look = makeRescan(withSnapshots, (process) => this.#lookAt(process), fork)
+    this.look = makeRescan(withSnapshots, (process) => this.#checkReplicas(process), fork)
   }
 
   /** Sends a snapshot to these replicas. */
@@ -68,65 +69,75 @@ export class SnapshotReplication {
   ): Effect.Effect<CommitOutcome> {
     if (replicas.length === 0) return Exit.succeed(STORED)
     const sending = sendingOf(process, snapshot, taken)
-    const all = Effect.forEach(replicas, (at) => this.#sendTo(process, at, sending), { concurrency: "unbounded" })
-    return Effect.flatMap(Effect.andThen(noteSent(replicas.length, taken.state.byteLength), all), (outcomes) => {
-      if (outcomes.every((outcome) => outcome === STORED)) return Exit.succeed(STORED)
-      return Effect.as(Metric.update(notReplicated, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
+    const sendToAll = Effect.forEach(replicas, (replica) => this.#sendTo(process, replica, sending), {
+      concurrency: "unbounded"
     })
+    return Effect.flatMap(
+      Effect.andThen(recordSentMetrics(replicas.length, taken.state.byteLength), sendToAll),
+      (outcomes) => {
+        if (outcomes.every((outcome) => outcome === STORED)) return Exit.succeed(STORED)
+        return Effect.as(Metric.update(notReplicated, 1), outcomes.includes(SUPERSEDED) ? SUPERSEDED : FAILED)
+      }
+    )
   }
 
   replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
     if (process.snapshots?.plan.hasOwnReplicas !== true && this.#sharing.isCached(process)) return NONE
     const selected = this.#select(process)
-    return selected.length < (process.snapshots?.plan.replicas ?? 0) ? this.#besides(process, selected) : selected
+    return selected.length < (process.snapshots?.plan.replicas ?? 0)
+      ? this.#padWithCurrentReplicas(process, selected)
+      : selected
   }
 
   /** Selects the replicas: the next nodes in placement order. */
   #select(process: LocalProcess): ReadonlyArray<SectionId> {
     const { hosted, name, snapshots, type } = process
     const hosts = this.#core.hosts.of(hosted.id, type.name)
-    const known = this.#wanted.get(process)
-    if (known?.[0] === hosts && this.#avoided.size === 0) return known[1]
+    const cachedSelection = this.#selectedReplicas.get(process)
+    if (cachedSelection?.[0] === hosts && this.#avoidedNodes.size === 0) return cachedSelection[1]
     const { node, nowMs } = this.#core.parts
-    for (const [id, { untilMs }] of this.#avoided) if (untilMs < nowMs()) this.#avoided.delete(id)
+    for (const [id, { untilMs }] of this.#avoidedNodes) if (untilMs < nowMs()) this.#avoidedNodes.delete(id)
     const others = hosts.filter(({ id }) => id !== node.id)
-    const wanted: Array<SectionId> = []
-    // if there are too few others, cordoned nodes are used, and finally avoided ones
-    const reluctance = ({ id, isCordoned }: Host): number => (this.#avoided.has(id) ? 2 : 0) + (isCordoned ? 1 : 0)
+    const chosenReplicas: Array<SectionId> = []
+    // If there are too few other nodes, cordoned nodes are used, and finally avoided nodes.
+    const penaltyOf = ({ id, isCordoned }: Host): number => (this.#avoidedNodes.has(id) ? 2 : 0) + (isCordoned ? 1 : 0)
     for (let rank = 0; rank < 4; rank++) {
-      let rest = others.filter((other) => reluctance(other) === rank)
-      while (wanted.length < (snapshots?.plan.replicas ?? 0) && rest.length > 0) {
-        const next = this.#next(process, name, rest)
-        wanted.push(next.section)
-        rest = rest.filter((other) => other !== next)
+      let candidates = others.filter((other) => penaltyOf(other) === rank)
+      while (chosenReplicas.length < (snapshots?.plan.replicas ?? 0) && candidates.length > 0) {
+        const next = this.#pickNextReplica(process, name, candidates)
+        chosenReplicas.push(next.section)
+        candidates = candidates.filter((other) => other !== next)
       }
     }
-    if (this.#avoided.size === 0) this.#wanted.set(process, [hosts, wanted])
-    return wanted
+    if (this.#avoidedNodes.size === 0) this.#selectedReplicas.set(process, [hosts, chosenReplicas])
+    return chosenReplicas
   }
 
-  /** With too few nodes, perhaps for a moment only, the current replicas stay. */
-  #besides(process: LocalProcess, wanted: ReadonlyArray<SectionId>): ReadonlyArray<SectionId> {
+  /** Fills up a selection that is too short with the current replicas, since the shortage of nodes may be temporary. */
+  #padWithCurrentReplicas(process: LocalProcess, chosenReplicas: ReadonlyArray<SectionId>): ReadonlyArray<SectionId> {
     const { members, node } = this.#core.parts
-    const listed = extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes ?? []
-    const others = listed.filter((one) => one !== node.section && !wanted.includes(one) && !members.isGone(one))
-    return [...wanted, ...others].slice(0, process.snapshots?.plan.replicas ?? 0)
+    const listedNodes = extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes ?? []
+    const others = listedNodes.filter((candidate) =>
+      candidate !== node.section && !chosenReplicas.includes(candidate) && !members.isGone(candidate)
+    )
+    return [...chosenReplicas, ...others].slice(0, process.snapshots?.plan.replicas ?? 0)
   }
 
-  /** Falls back to hashing where a placement fails to choose. */
-  #next({ hosted }: LocalProcess, name: string, rest: ReadonlyArray<Host>): Host {
+  /** Picks the next replica by the sworm's placement, or by hashing if the placement is sticky or picks no node. */
+  #pickNextReplica({ hosted }: LocalProcess, name: string, candidates: ReadonlyArray<Host>): Host {
     const picked: Candidate | undefined = hosted.placement.isSticky === true
       ? undefined
-      : this.#core.placing.pick(hosted, name, rest)
-    return rest.find((one) => one === picked) ?? rendezvous(hash32(name), rest) ?? rest[0]!
+      : this.#core.placing.pick(hosted, name, candidates)
+    return candidates.find((candidate) => candidate === picked) ?? rendezvous(hash32(name), candidates) ??
+      candidates[0]!
   }
 
   #sendTo(process: LocalProcess, section: SectionId, sending: SnapshotSending): Effect.Effect<CommitOutcome> {
     const node = nodeOf(section)
-    if (this.#avoided.get(node)?.isFull === true) return Effect.succeed(FAILED)
+    if (this.#avoidedNodes.get(node)?.isFull === true) return Effect.succeed(FAILED)
     return Effect.map(this.#sender.send(section, sending), ({ outcome, promised }) => {
       if (outcome === "full") this.#avoid(node, true)
-      if (outcome === "promised") return this.#rise(process, promised) ? FAILED : SUPERSEDED
+      if (outcome === "promised") return this.#raiseEpoch(process, promised) ? FAILED : SUPERSEDED
       return outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED
     }).pipe(Effect.catchCause(() => {
       this.#avoid(node, false)
@@ -135,20 +146,22 @@ export class SnapshotReplication {
   }
 
   #avoid(node: string, isFull: boolean): void {
-    this.#avoided.set(node, { untilMs: this.#core.parts.nowMs() + AVOID_MS, isFull })
+    this.#avoidedNodes.set(node, { untilMs: this.#core.parts.nowMs() + AVOID_MS, isFull })
     if (isFull) {
       this.#core.reports.warn(`"${node}" has no more room for snapshots of other nodes: raise its snapshotBytes`)
     }
   }
 
   /**
-   * Raises the epoch of a live process above one that a replica has promised to a failover. Returns `false` if another
-   * claim stands above this one. A process that is being moved keeps the epoch under which it was offered: a higher one
-   * would void the offer while the process is released. Its next holder replicates it anew.
+   * Raises the epoch of a live process above the epoch that a replica has promised to a failover. Returns `false` if
+   * another node's claim outranks this node's. A process that is being moved keeps the epoch under which it was
+   * offered, because a higher epoch would void the offer while the claim is released. Its next holder replicates it
+   * again.
    */
-  #rise(process: LocalProcess, promised: number): boolean {
+  #raiseEpoch(process: LocalProcess, promised: number): boolean {
     const { name, status, sworm } = process
-    // a call in progress may wait for this snapshot, and the move for the call
+    // A frozen process with a running call does get a new epoch: the call may wait for this snapshot, and the move
+    // waits for the call.
     if (status === "closed" || (status === "frozen" && process.isFree)) return true
     const { directory, node } = this.#core.parts
     const claim = this.#core.names.claimOf(process)
@@ -158,32 +171,38 @@ export class SnapshotReplication {
     return true
   }
 
-  /** Lists the replicas of a committed snapshot in the claim, so that former ones drop theirs; `false` if the epoch is over. */
+  /**
+   * Lists the replicas of a committed snapshot in the claim, so that former replicas drop their snapshots. Returns
+   * `false` if the claim's epoch has changed since the snapshot.
+   */
   list(process: LocalProcess, { after, epoch, seq }: Snapshot, nodes: ReadonlyArray<SectionId>): boolean {
     const claim = this.#core.names.claimOf(process)
     if (claim?.epoch !== epoch) return false
-    const before = extrasOf(claim).replicas
-    if (before?.epoch !== epoch || !areSameItems(before.nodes, nodes) || !areSameItems(before.after, after)) {
+    const listedReplicas = extrasOf(claim).replicas
+    if (
+      listedReplicas?.epoch !== epoch || !areSameItems(listedReplicas.nodes, nodes) ||
+      !areSameItems(listedReplicas.after, after)
+    ) {
       const change = { _tag: "Replicated", replicas: { epoch, seq, nodes, after } } as const
       this.#core.names.apply(process.sworm, process.name, { _tag: "Change", change })
     }
-    this.#compare(process, nodes)
+    this.#resendIfReplicasChanged(process, nodes)
     return true
   }
 
-  #lookAt(process: LocalProcess): void {
+  #checkReplicas(process: LocalProcess): void {
     if (process.snapshots?.packed === undefined) return
-    const listed = extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes
-    if (listed !== undefined) this.#compare(process, listed)
+    const listedNodes = extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes
+    if (listedNodes !== undefined) this.#resendIfReplicasChanged(process, listedNodes)
   }
 
-  /** Replicates a state again if its replicas should be others now, or have changed during the last replication. */
-  #compare(process: LocalProcess, nodes: ReadonlyArray<SectionId>): void {
+  /** Schedules another snapshot if `nodes` are no longer the replicas that the process should have. */
+  #resendIfReplicasChanged(process: LocalProcess, nodes: ReadonlyArray<SectionId>): void {
     if (areSameItems(nodes, this.replicasOf(process))) return
     process.snapshots?.expire()
     process.snapshots?.schedule(0)
   }
 }
 
-const noteSent = (count: number, bytes: number): Effect.Effect<void> =>
-  Effect.andThen(Metric.update(sent, count), Metric.update(sentBytes, count * bytes))
+const recordSentMetrics = (count: number, bytes: number): Effect.Effect<void> =>
+  Effect.andThen(Metric.update(sentCounter, count), Metric.update(sentBytesCounter, count * bytes))

@@ -1,4 +1,4 @@
-/** Replaces the row of a name that has ended by a small one without data, and removes its items. */
+/** Replaces the row of a deleted process by a small row without data, and removes the row's items. */
 import { Effect, Schedule } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
@@ -14,10 +14,13 @@ import type { Generations } from "../../protocol/rules/collections.ts"
 import { sweepRow } from "./housekeeping.ts"
 import type { WrittenName } from "../../NameStore.ts"
 
-/** Limit of reads in one attempt, since an outdated copy may go on writing. */
+/** The maximum number of reads in one attempt, since an outdated instance may keep rewriting the row. */
 export const MAX_READS = 8
-/** The end of a life is repeated under its id, so that a lost answer leaves no doubt about who has ended it. */
-const REPETITIONS = { times: 2, schedule: Schedule.spaced(50) }
+/**
+ * The commit that ends a life is retried under the same id, so that a lost response leaves no doubt about who has
+ * deleted the process.
+ */
+const END_RETRY_POLICY = { times: 2, schedule: Schedule.spaced(50) }
 
 /** Whether the process of a claim may have a row. */
 export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolean =>
@@ -26,14 +29,14 @@ export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolea
 
 type OwnedItems = { readonly keys: ReadonlyArray<string>; readonly collections: Generations }
 
-/** The items of a row, and those of what `reset` has set aside. */
+/** Returns the items of a row, including those of the states that `reset` has set aside. */
 export const itemsOf = Effect.fnUntraced(
   function* (rows: RowStore, process: NamedProcess, base: RowBase): Effect.fn.Return<OwnedItems, Unstored> {
     const bases = [base]
     for (const key of base.head.setAside) {
       const bytes = yield* orMissing(rows.item(key))
-      const copy = yield* Effect.option(Effect.try(() => bytes && decodeRow(bytes)))
-      if (copy._tag === "Some") bases.push(rows.baseOf(process, copy.value))
+      const setAsideRow = yield* Effect.option(Effect.try(() => bytes && decodeRow(bytes)))
+      if (setAsideRow._tag === "Some") bases.push(rows.baseOf(process, setAsideRow.value))
     }
     return {
       keys: union(base.head.setAside, ...bases.map(({ blocks, logs }) => [...blocks, ...logs.flatMap(partKeysOf)])),
@@ -42,7 +45,10 @@ export const itemsOf = Effect.fnUntraced(
   }
 )
 
-/** Replaces the row of `base` by an empty one, and removes its items. Returns the base after it, or `undefined` after a refusal. */
+/**
+ * Replaces the row of `base` by an empty row, and removes its items. Returns the base for the next commit, or
+ * `undefined` if the store has rejected this one.
+ */
 export const commitEmpty = Effect.fnUntraced(function* (
   rows: RowStore,
   process: NamedProcess,
@@ -51,20 +57,23 @@ export const commitEmpty = Effect.fnUntraced(function* (
   { items, record }: Pick<RowChange, "items" | "record">
 ): Effect.fn.Return<RowBase | undefined, Unstored> {
   const { collections, keys: unused } = yield* itemsOf(rows, process, base)
-  const whole = { ...base, head: { ...base.head, collections } }
+  const baseWithAllCollections = { ...base, head: { ...base.head, collections } }
   const change = { snapshot: row, head: row.head, items, parts: [], unused, record }
-  const committed = yield* rows.commit(process, whole, change)
+  const committed = yield* rows.commit(process, baseWithAllCollections, change)
   if (committed === undefined) return undefined
-  const after = rows.baseOf(process, { ...row, head: committed.head })
-  // the row still lists what has just been removed
-  const isListed = rows.transactions === undefined && unused.length + base.head.garbage.length > 0
-  if (!isListed || after.head.garbage.length > 0) return after
+  const nextBase = rows.baseOf(process, { ...row, head: committed.head })
+  // Without transactions, the stored row still lists the removed items as garbage, so a second commit clears the list.
+  const listsGarbage = rows.transactions === undefined && unused.length + base.head.garbage.length > 0
+  if (!listsGarbage || nextBase.head.garbage.length > 0) return nextBase
   const head = { ...row.head, id: Rows.commitId(rows.newId(), 0) }
-  const tidied = yield* rows.commit(process, after, { snapshot: row, head, items, parts: [], unused: [] })
-  return tidied === undefined ? after : rows.baseOf(process, { ...row, head: tidied.head })
+  const cleanupCommit = yield* rows.commit(process, nextBase, { snapshot: row, head, items, parts: [], unused: [] })
+  return cleanupCommit === undefined ? nextBase : rows.baseOf(process, { ...row, head: cleanupCommit.head })
 })
 
-/** Commits an end over `base`, for a life together with its `record`. Returns as `commitEmpty` does. */
+/**
+ * Commits a deletion over `base`, together with the name's `record` if it has a life. The result is as for
+ * `commitEmpty`.
+ */
 export const commitEnd = (
   { parts: { node, wallMs } }: Core,
   rows: RowStore,
@@ -78,25 +87,26 @@ export const commitEnd = (
     const row = Rows.endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
     const items = rows.transactions === undefined ? [] : [sweepRow(process, id, wallMs())]
     const committed = commitEmpty(rows, process, base, row, { items, record })
-    return record === undefined ? committed : Effect.retry(committed, REPETITIONS)
+    return record === undefined ? committed : Effect.retry(committed, END_RETRY_POLICY)
   })
 
 /**
- * Commits an end over whichever row it applies to. Returns the base after it, or `undefined` if it applies to none. `record` is
- * run for each commit.
+ * Commits a deletion over the current row, and reads the row again after each rejection. Returns the base for the next
+ * commit, or `undefined` if the deletion doesn't apply to the row. The effect `record` is run for each commit.
  */
 export const erase = <E = never>(
   core: Core,
   rows: RowStore,
   process: NamedProcess,
   end: Rows.RowEnd,
-  known?: RowBase,
+  knownBase?: RowBase,
   record?: Effect.Effect<WrittenName, E>
 ): Effect.Effect<RowBase | undefined, E | Unstored> =>
   Effect.gen(function* () {
-    for (let base = known, epoch = end.epoch, fence = 0, reads = 0; reads < MAX_READS; reads++) {
-      const after = base && (yield* commitEnd(core, rows, process, base, { ...end, epoch }, record && (yield* record)))
-      if (after !== undefined) return after
+    for (let base = knownBase, epoch = end.epoch, fence = 0, reads = 0; reads < MAX_READS; reads++) {
+      const nextBase = base &&
+        (yield* commitEnd(core, rows, process, base, { ...end, epoch }, record && (yield* record)))
+      if (nextBase !== undefined) return nextBase
       const over = base && Rows.aboveEpoch(base.over, fence)
       const row = yield* orMissing(rows.read(process, over))
       if (!Rows.isErasedBy(row, end)) return undefined

@@ -5,7 +5,7 @@
  * | --- | --- |
  * | transactions | one request |
  * | conditional writes | new items, then the row, then the removal of unused items, which the row lists until then |
- * | neither | the same, with a read in place of the condition. Another copy can write in between |
+ * | neither | the same, with a read in place of the condition. Another instance can write in between |
  */
 import { Effect, Exit, Latch, Queue } from "effect"
 import type { WrittenName } from "../../NameStore.ts"
@@ -46,24 +46,24 @@ import * as Plain from "../../util/plain.ts"
 import { Port } from "../../util/port.ts"
 import { indexWrites } from "./indexEntries.ts"
 
-/** How often a row is read, if others replace it meanwhile. */
-const READS = 3
+/** The maximum number of attempts to load a row whose blocks other nodes replace during the read. */
+const MAX_LOAD_ATTEMPTS = 3
 const CONCURRENCY = { concurrency: 16 }
-/** How long a commit with items goes on when its process or its node ends. */
+/** How long a commit with items may continue after its process or its node has stopped. */
 const GRACE_MS = 1000
 const NONE: ReadonlyArray<never> = []
 
 export interface RowChange {
   readonly snapshot: Snapshot
-  /** Its version and garbage are set here. */
+  /** The new head. `RowStore` sets its `version` and `garbage`. */
   readonly head: RowHead
-  /** Items that the row needs. Without transactions their keys must be new. */
+  /** The items that the row needs. Without transactions, their keys must be new. */
   readonly items: ReadonlyArray<ItemWrite>
   /** Items that must not be written unless the row is, such as the parts of logs. */
   readonly parts: ReadonlyArray<ItemWrite>
-  /** Keys of the items that only the row before needed. */
+  /** The keys of the items that only the previous row needed. */
   readonly unused: ReadonlyArray<string>
-  /** Only with transactions. */
+  /** The name's record, to be written together with the row. This requires a store with transactions. */
   readonly record?: WrittenName | undefined
 }
 
@@ -72,17 +72,17 @@ export interface Committed {
   readonly hasParts: boolean
 }
 
-/** A row with all its answers. */
+/** A row whose blocks of older responses have been loaded. */
 export interface LoadedRow extends ProcessRow {
-  /** The keys of their blocks. */
+  /** The item keys of those blocks. */
   readonly blocks: ReadonlyArray<string>
 }
 
 type RowRead<Row> = Effect.Effect<Row | undefined, Unstored>
 type RowCommitted = Effect.Effect<Committed | undefined, Unstored>
 
-/** A damaged state refers to nothing. */
-const orNone = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
+/** Returns an empty list if `read` throws, since a damaged state refers to no items. */
+const orEmpty = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
 
 const removalOf = (key: string): ItemWrite => [key, undefined]
 
@@ -137,13 +137,13 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
     const { id, version } = this.head
     const data = encodeRow(this.#change.snapshot, this.head)
     if (transactions === undefined) {
-      // A store of the program may keep the bytes, or use their whole buffer.
+      // The bytes are copied, because a user's store may hold on to them, or use their whole underlying buffer.
       const copy = data.slice()
       return store.fenced?.put(sworm, name, copy, { epoch: version, copy: id }) ??
         Effect.as(store.put(sworm, name, copy), true)
     }
-    const { fence, id: replaced } = this.#base.over
-    const over = fence === "none" && replaced !== "" ? replaced : undefined
+    const { fence, id: replacedId } = this.#base.over
+    const over = fence === "none" && replacedId !== "" ? replacedId : undefined
     return transactions.commit({
       sworm,
       name,
@@ -166,26 +166,26 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
   }
 }
 
-const committedIf = (isWritten: boolean, { head }: RowWrite): RowCommitted =>
+const toCommitResult = (isWritten: boolean, { head }: RowWrite): RowCommitted =>
   Exit.succeed(isWritten ? { head, hasParts: true } : undefined)
 
 export class RowStore {
   readonly requests: StoreRequests
   readonly cache: PageCache = new PageCache()
-  /** The tasks that commits of this node have stored for the sweeper, which so needn't search for them. */
+  /** The sweeper tasks that this node's commits have stored. This queue saves the sweeper from searching for them. */
   readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(TRASH_MAX))
   /** Opens when the store may have tasks for the sweeper that are not in `trash`. */
   readonly hasTrash: Latch.Latch = Latch.makeUnsafe(false)
-  /** Is told the sworm of each damaged row. */
+  /** Is called with the sworm of each damaged row. */
   readonly onDamaged: Port<(sworm: string) => void> = new Port()
-  /** Returns what has to succeed before a row with this head is replaced, if anything. */
+  /** Returns an effect that must succeed before a row with this head is replaced, or `undefined` if none is needed. */
   readonly beforeCommit: Port<(sworm: string, head: RowHead) => Effect.Effect<void, Unstored> | undefined> = new Port()
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
   readonly store: SnapshotStore
   readonly #nonce: string
-  #ids = 0
+  #idCount = 0
 
   constructor(core: Core, store: SnapshotStore) {
     const { node, random } = core.parts
@@ -202,20 +202,25 @@ export class RowStore {
     return transactionsOf(this.store)
   }
 
-  /** Returns letters and digits that no other call returns, on any node. */
+  /** Returns an alphanumeric id that is unique across all nodes. */
   newId(): string {
-    return this.#nonce + (++this.#ids).toString(36)
+    return this.#nonce + (++this.#idCount).toString(36)
   }
 
   // ---- reading
 
-  /** Reads a row without its older answers, and sets the fence that `over` demands. `given` stands for the store's answer. */
-  read({ name, sworm }: NamedProcess, over?: Precondition, given?: StoredParts["row"]): RowRead<ProcessRow> {
+  /**
+   * Reads a row without its older responses, and sets the fence that `over` demands. If `prefetched` is given, it is
+   * used instead of a request to the store.
+   */
+  read({ name, sworm }: NamedProcess, over?: Precondition, prefetched?: StoredParts["row"]): RowRead<ProcessRow> {
     const { requests } = this
-    const ask = (store: SnapshotStore) =>
+    const readBytes = (store: SnapshotStore) =>
       (over?.fence === "due" ? store.fenced?.fence(sworm, name, over.version) : undefined) ?? store.get(sworm, name)
     return Effect.flatMap(
-      requests.unlessRefused(given === undefined ? requests.run(`read "${name}"`, ask) : Exit.succeed(given.data)),
+      requests.unlessRefused(
+        prefetched === undefined ? requests.run(`read "${name}"`, readBytes) : Exit.succeed(prefetched.data)
+      ),
       (bytes) =>
         Effect.flatMapEager(
           requests.decoded(`a snapshot of "${name}"`, () => bytes && this.#decode(sworm, bytes), { sworm, name }),
@@ -233,7 +238,9 @@ export class RowStore {
     }
   }
 
-  /** Restores the collections of a row whose head is lost: it was damaged, or an earlier release has dropped it. */
+  /**
+   * Restores the collections of a row whose head is lost, because the row was damaged or written by an earlier release.
+   */
   withCollections<Row extends Pick<ProcessRow, "continuity" | "head">>(
     process: NamedProcess,
     row: Row
@@ -245,41 +252,41 @@ export class RowStore {
     )
   }
 
-  /** Reads a row with all its answers. */
-  load(process: NamedProcess, given?: StoredParts["row"], reads = READS): RowRead<LoadedRow> {
+  /** Reads a row together with the blocks of its older responses. */
+  load(process: NamedProcess, prefetched?: StoredParts["row"], attemptsLeft = MAX_LOAD_ATTEMPTS): RowRead<LoadedRow> {
     return Effect.flatMap(
-      this.read(process, undefined, given),
+      this.read(process, undefined, prefetched),
       (row) =>
         row === undefined
           ? Effect.undefined
-          : Effect.mapError(this.#complete(process, row, reads), (failure) => ({ row, ...failure }))
+          : Effect.mapError(this.#loadBlocks(process, row, attemptsLeft), (failure) => ({ row, ...failure }))
     )
   }
 
-  readonly #complete = Effect.fnUntraced({ self: this }, function* (
+  readonly #loadBlocks = Effect.fnUntraced({ self: this }, function* (
     this: RowStore,
     process: NamedProcess,
     row: ProcessRow,
-    reads: number
+    attemptsLeft: number
   ): Effect.fn.Return<LoadedRow | undefined, Unstored> {
     const what = `the answers of "${process.name}"`
     const refs = yield* this.requests.decoded(what, () => blockRefsIn(row.state), process)
     if (refs.length === 0) return { ...row, blocks: NONE }
     const blocks = refs.map((ref) => blockKey(process, ref))
     const items = yield* Effect.forEach(blocks, (key) => this.item(key), CONCURRENCY)
-    const found = yield* this.requests.decoded(
+    const decodedBlocks = yield* this.requests.decoded(
       what,
       () => refs.flatMap((ref, at) => decodeBlock(ref, items[at]) ?? []),
       process
     )
-    if (found.length < refs.length) {
-      if (reads > 1) return yield* this.load(process, undefined, reads - 1)
+    if (decodedBlocks.length < refs.length) {
+      if (attemptsLeft > 1) return yield* this.load(process, undefined, attemptsLeft - 1)
       this.#core.reports.warnAbout(
         process,
         `The snapshot store lacks answers to messages with a key to "${process.name}", or replaces them while they are read`
       )
     }
-    return { ...row, state: completed(row.state, found), blocks }
+    return { ...row, state: completed(row.state, decodedBlocks), blocks }
   })
 
   item(key: string): Effect.Effect<Uint8Array | undefined, Unstored> {
@@ -295,8 +302,8 @@ export class RowStore {
     }
     const blocks = "blocks" in row
       ? row.blocks
-      : orNone(() => blockRefsIn(row.state).map((ref) => blockKey(process, ref)))
-    const logs = orNone(() => storedPartsOf(logsIn(unpackState(row.state))))
+      : orEmpty(() => blockRefsIn(row.state).map((ref) => blockKey(process, ref)))
+    const logs = orEmpty(() => storedPartsOf(logsIn(unpackState(row.state))))
     const state = blocks.length === 0 ? row.state : undefined
     const snapshot = this.isFenced && row.isComplete ? row : undefined
     return { over, head, continuity: row.continuity, state, snapshot, blocks, logs, parts: NONE }
@@ -304,7 +311,7 @@ export class RowStore {
 
   // ---- writing
 
-  /** Replaces the row of `base`; returns `undefined` if the store has another. */
+  /** Replaces the row of `base`. Returns `undefined` if the store rejects the commit because it has a different row. */
   commit(process: NamedProcess, base: RowBase, change: RowChange): RowCommitted {
     const hasCollections = base.head.collections.size + change.head.collections.size > 0
     return hasCollections ? this.#commitWithCollections(process, base, change) : this.#commit(process, base, change)
@@ -324,12 +331,13 @@ export class RowStore {
     const write = new RowWrite(this, process, base, change)
     if (this.transactions === undefined) {
       const steps = this.#commitInSteps(process, base.over, change, write)
-      // an item whose row doesn't follow would stay for ever
+      // The grace period lets the commit finish, since items whose row is never written would stay forever.
       return this.requests.unlessRefused(change.items.length > 0 ? withGrace(steps, GRACE_MS) : steps)
     }
     const written = this.requests.send(write)
-    const checked = this.beforeCommit.connected?.(process.sworm, base.head)?.pipe(Effect.andThen(written)) ?? written
-    return Plain.andThen(this.requests.unlessRefused(checked), undefined, committedIf, write)
+    const guardedWrite = this.beforeCommit.connected?.(process.sworm, base.head)?.pipe(Effect.andThen(written)) ??
+      written
+    return Plain.andThen(this.requests.unlessRefused(guardedWrite), undefined, toCommitResult, write)
   }
 
   readonly #commitInSteps = Effect.fnUntraced({ self: this }, function* (
@@ -343,9 +351,9 @@ export class RowStore {
     if (!this.isFenced && ((yield* orMissing(this.read(process)))?.head.id ?? "") !== over.id) return undefined
     yield* this.writeItems(change.items)
     if (!(yield* this.requests.send(write))) return undefined
-    // after a failure the next commit does this again
-    const rest = [...change.parts, ...head.garbage.map(removalOf)]
-    const isDone = rest.length === 0 || (yield* Effect.isSuccess(this.writeItems(rest)))
+    // If these writes fail, the next commit repeats them.
+    const followUpWrites = [...change.parts, ...head.garbage.map(removalOf)]
+    const isDone = followUpWrites.length === 0 || (yield* Effect.isSuccess(this.writeItems(followUpWrites)))
     return { head: isDone ? { ...head, garbage: NONE } : head, hasParts: isDone }
   })
 

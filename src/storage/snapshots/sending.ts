@@ -1,6 +1,6 @@
 /**
- * Sends snapshots to replicas. Of a large state only the difference to the last snapshot is sent, if the replica has that
- * one and supports differences.
+ * Sends snapshots to replicas. For a large state, only a patch against the previous snapshot is sent, if the replica
+ * has that snapshot and supports patches.
  */
 import { Effect } from "effect"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -14,45 +14,45 @@ import type { Taken } from "../../process/storage.ts"
 import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
 
 const MIB = 1024 * 1024
-/** Timeout of a replica. */
+/** How long to wait for a replica's response. */
 const TIMEOUT_MS = 2000
-/** Timeout with a large state, which may wait for others on a slow link. */
+/** The timeout for a large state, which may have to wait for other states on a slow link. */
 const LARGE_TIMEOUT_MS = 20_000
-/** Limit of large states in flight to one node; more of them wait for their turn. */
-const MAX_UNDER_WAY_MIB = 16
+/** The maximum total size of large states in flight to one node. Further states wait in a queue. */
+const MAX_IN_FLIGHT_MIB = 16
 /** Smaller states are always sent whole. */
 const MIN_PATCHED_BYTES = 16 * 1024
-/** The same for states with answers to messages with a key, whose difference is small and known. */
-const MIN_PATCHED_ANSWERS = 1024
-/** Largest difference that is sent, as a share of its state. */
-const MAX_SHARE = 0.5
+/** The threshold for states with stored responses. It is lower, since their patches are small and already known. */
+const MIN_PATCHED_BYTES_WITH_RESPONSES = 1024
+/** The maximum size of a patch, as a fraction of its state's size. Beyond it, the whole state is sent. */
+const MAX_PATCH_RATIO = 0.5
 
 export interface SnapshotSending {
   readonly whole: () => BodyOf<typeof Method.keep>
-  /** The difference to the last snapshot. */
+  /** The patch against the previous snapshot, or `undefined` if the whole state has to be sent. */
   readonly changes: PatchedSnapshot | undefined
-  /** Size of the whole state. */
+  /** The size of the whole state. */
   readonly bytes: number
 }
 
-/** `rest`: the snapshot without its state. */
+/** Prepares a snapshot for sending. `header` is the snapshot without its state. */
 export const sendingOf = (
   { name, sworm }: LocalProcess,
-  rest: Snapshot,
+  header: Snapshot,
   { before, state }: Pick<Taken, "before" | "state">
 ): SnapshotSending => {
-  const whole = () => ({ sworm, name, snapshot: { ...rest, state: bytesOf(state) } })
+  const whole = () => ({ sworm, name, snapshot: { ...header, state: bytesOf(state) } })
   const bytes = state.byteLength
-  const least = state instanceof Uint8Array ? MIN_PATCHED_BYTES : MIN_PATCHED_ANSWERS
-  if (before === undefined || bytes < least) return { whole, changes: undefined, bytes }
-  const patch = diffOf(before.state, state, MAX_SHARE * bytes)
+  const minPatchedBytes = state instanceof Uint8Array ? MIN_PATCHED_BYTES : MIN_PATCHED_BYTES_WITH_RESPONSES
+  if (before === undefined || bytes < minPatchedBytes) return { whole, changes: undefined, bytes }
+  const patch = diffOf(before.state, state, MAX_PATCH_RATIO * bytes)
   if (patch === undefined) return { whole, changes: undefined, bytes }
-  return { whole, changes: { sworm, name, snapshot: rest, epoch: before.epoch, seq: before.seq, patch }, bytes }
+  return { whole, changes: { sworm, name, snapshot: header, epoch: before.epoch, seq: before.seq, patch }, bytes }
 }
 
 export class SnapshotSender {
   readonly #requests: Requests
-  readonly #turns = new KeyedSemaphore(MAX_UNDER_WAY_MIB)
+  readonly #inFlightPermits = new KeyedSemaphore(MAX_IN_FLIGHT_MIB)
 
   constructor(requests: Requests) {
     this.#requests = requests
@@ -60,29 +60,29 @@ export class SnapshotSender {
 
   /** Number of nodes that large states are being sent to. */
   get size(): number {
-    return this.#turns.size
+    return this.#inFlightPermits.size
   }
 
   #sendWhole(node: string, { bytes, whole }: SnapshotSending): Effect.Effect<ReplicaReply, NoAnswer> {
     if (bytes < MIB) return this.#requests.ask(node, Method.keep, whole(), TIMEOUT_MS)
     const send = Effect.suspend(() => this.#requests.ask(node, Method.keep, whole(), LARGE_TIMEOUT_MS))
-    return this.#turns.withPermits(node, Math.min(MAX_UNDER_WAY_MIB, Math.ceil(bytes / MIB)), send)
+    return this.#inFlightPermits.withPermits(node, Math.min(MAX_IN_FLIGHT_MIB, Math.ceil(bytes / MIB)), send)
   }
 
   send(section: SectionId, sending: SnapshotSending): Effect.Effect<ReplicaReply, NoAnswer> {
     const { changes } = sending
     const node = nodeOf(section)
-    const all = Effect.suspend(() => this.#sendWhole(node, sending))
-    if (changes === undefined) return all
+    const sendWhole = Effect.suspend(() => this.#sendWhole(node, sending))
+    if (changes === undefined) return sendWhole
     const { patch } = changes
     const timeoutMs = sending.bytes < MIB ? TIMEOUT_MS : LARGE_TIMEOUT_MS
-    const patched = "at" in patch
+    const sendPatch = "at" in patch
       ? this.#requests.ask(node, Method.patchParts, { ...changes, patch }, timeoutMs)
       : this.#requests.ask(node, Method.patch, { ...changes, patch }, timeoutMs)
-    return Effect.matchEffect(patched, {
-      // a replica that could not apply the difference needs no base for the whole state
-      onFailure: (error) => error.reason === "Died" ? all : Effect.fail(error),
-      onSuccess: (reply) => reply.outcome === "no base" ? all : Effect.succeed(reply)
+    return Effect.matchEffect(sendPatch, {
+      // A replica that couldn't apply the patch gets the whole state, which needs no base.
+      onFailure: (error) => error.reason === "Died" ? sendWhole : Effect.fail(error),
+      onSuccess: (reply) => reply.outcome === "no base" ? sendWhole : Effect.succeed(reply)
     })
   }
 }

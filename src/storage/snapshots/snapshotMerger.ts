@@ -1,6 +1,7 @@
 /**
- * Merges snapshots into a running process: those of a duplicate that has died before the conflict was resolved (H23), and
- * the row that another copy has committed. A cached process merges nothing: it takes the row.
+ * Merges snapshots into a running process: those of a duplicate instance that died before the conflict was resolved
+ * (hazard H23 in docs/internals/protocol.md), and the row that another instance has committed. A cached process merges
+ * nothing, and loads the row instead.
  */
 import { Effect } from "effect"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
@@ -34,10 +35,12 @@ import {
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 
-const NOTHING: ReadonlyArray<never> = []
+const NO_CLAIMS: ReadonlyArray<never> = []
 
-/** Whether a row of the process has changes that this copy lacks. In less clear cases its next commit decides. */
-const lacks = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow): boolean =>
+/**
+ * Whether a row of the process clearly has changes that this instance lacks. In unclear cases, the next commit decides.
+ */
+const isBehindRow = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow): boolean =>
   row.type === type.name && (sharesRegistration(row, claim.registrations) || row.continuity === claim.continuity) &&
   snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isCommitAmong(snapshots!.row.included, row.head)
 
@@ -63,24 +66,26 @@ export class SnapshotMerger {
     core.parts.requests.answer(Method.owed, ({ name, sworm, ...unmerged }) => this.takeIn(sworm, name, unmerged))
   }
 
-  /** Claims of dead duplicates whose states have not been merged into the copy on this node. */
+  /** Returns the claims of dead duplicates whose states have not been merged into the instance on this node. */
   unmergedStates(slot: Slot): ReadonlyArray<Held> {
-    if (slot.only !== undefined) return NOTHING
+    if (slot.only !== undefined) return NO_CLAIMS
     const { name, sworm, view } = slot
     const { members, node, processes } = this.#core.parts
-    if (view.claims.length < 2) return NOTHING
+    if (view.claims.length < 2) return NO_CLAIMS
     const process = processes.get(sworm, name)
-    const top = view.claims[0]!
-    if (process?.snapshots === undefined || top.section !== node.section || top.claim.mode !== "live") return []
+    const topClaim = view.claims[0]!
+    if (process?.snapshots === undefined || topClaim.section !== node.section || topClaim.claim.mode !== "live") {
+      return []
+    }
     if (!process.isMovable) return []
-    const after = [...process.snapshots.ancestry.after, ...top.claim.merged]
+    const after = [...process.snapshots.ancestry.after, ...topClaim.claim.merged]
     return view.claims.filter(({ claim, section }) =>
       section !== node.section && claim.mode === "live" && claim.extras?.replicas !== undefined &&
       members.isGone(section) && !includesState(after, { holder: section, epoch: claim.epoch, seq: 0 })
     )
   }
 
-  /** Merges what a dead duplicate had acknowledged; returns whether this copy contains it now. */
+  /** Merges the changes that a dead duplicate had acknowledged. Returns whether this instance includes them now. */
   takeIn(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
     const { directory, processes } = this.#core.parts
     const slot = directory.slot(sworm, name)
@@ -95,8 +100,11 @@ export class SnapshotMerger {
     return merged === undefined ? Effect.succeed(false) : Effect.as(merged, true)
   }
 
-  /** Merges the snapshots of dead duplicates into the process, and those of `unable`, a copy that can't send its state. */
-  merge(slot: Slot, unmergedStates: ReadonlyArray<Held>, unable?: SectionId): Effect.Effect<void> {
+  /**
+   * Merges the snapshots of dead duplicates into the process, and also those of `unableSender`, a node whose instance
+   * can't send its state.
+   */
+  merge(slot: Slot, unmergedStates: ReadonlyArray<Held>, unableSender?: SectionId): Effect.Effect<void> {
     const { name, sworm } = slot
     const { names, parts: { members, node, processes } } = this.#core
     const process = processes.get(sworm, name)
@@ -107,17 +115,19 @@ export class SnapshotMerger {
     )
     return this.#whileFrozen(process, gathered, ({ found, stored }, claim) => {
       const after = [...snapshots.ancestry.after, ...claim.merged]
-      // duplicates on living nodes are merged by conflict resolution
-      const others = lineages(found).filter((one) =>
-        one.holder !== node.section && one.type === process.type.name && one.epoch > slot.view.endedEpoch &&
-        isLeft(slot.view, one.holder, one.holder === unable || members.isGone(one.holder)) && !includesState(after, one)
+      // Duplicates on live nodes are skipped, because conflict resolution merges them.
+      const others = lineages(found).filter((snapshot) =>
+        snapshot.holder !== node.section && snapshot.type === process.type.name &&
+        snapshot.epoch > slot.view.endedEpoch &&
+        isLeft(slot.view, snapshot.holder, snapshot.holder === unableSender || members.isGone(snapshot.holder)) &&
+        !includesState(after, snapshot)
       )
       const ahead = others.filter((other) =>
         snapshots.isIncludedIn(withMergedStates(other.after, [other]), node.section)
       )
       const isCached = this.#sharing.isCached(process)
-      const undecodable = isCached && stored !== undefined && lacks(process, claim, stored)
-        ? this.#take(process, claim, stored)
+      const undecodable = isCached && stored !== undefined && isBehindRow(process, claim, stored)
+        ? this.#loadFromRow(process, claim, stored)
         : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
       if (undecodable !== undefined) return undecodable
       snapshots.ancestry.comesAfter(withMergedStates([], accountedBy(others, unmergedStates)), false)
@@ -128,16 +138,18 @@ export class SnapshotMerger {
     })
   }
 
-  /** Takes or merges the row that has refused a commit of the process, unless that has got another epoch meanwhile. */
-  reload(process: LocalProcess, refusing: ProcessRow, resolution: "take" | "merge"): Effect.Effect<void> {
+  /** Loads or merges the row that caused a commit to be rejected, unless the process's epoch has changed meanwhile. */
+  reload(process: LocalProcess, rejectingRow: ProcessRow, resolution: "take" | "merge"): Effect.Effect<void> {
     const { epoch, name, snapshots, sworm } = process
     if (snapshots === undefined || !process.isMovable) return Effect.void
     const load = Effect.orElseSucceed(this.#rows!.load(process), () => undefined)
     const merge = () =>
       this.#whileFrozen(process, load, (row, claim) => {
-        if (claim.epoch !== epoch || row?.holder !== refusing.holder || row.epoch !== refusing.epoch) return undefined
+        if (
+          claim.epoch !== epoch || row?.holder !== rejectingRow.holder || row.epoch !== rejectingRow.epoch
+        ) return undefined
         if (isEmptyRow(row) || isCommitAmong(snapshots.row.included, row.head)) return undefined
-        if (resolution === "take") return this.#take(process, claim, row)
+        if (resolution === "take") return this.#loadFromRow(process, claim, row)
         const after = withMergedStates(row.after, [row])
         const isBehind = snapshots.isIncludedIn(after, this.#core.parts.node.section)
         const undecodable = this.#mergeInto(process, claim, [row], isBehind ? [row] : [])
@@ -147,24 +159,25 @@ export class SnapshotMerger {
     return this.#core.operations.run(sworm, name, merge) ?? Effect.void
   }
 
-  /** Makes a frozen process go on from its row; `false` if that can't be read. */
+  /** Makes a frozen process continue from its row. Returns `false` if the row can't be read. */
   takeRow(process: LocalProcess): Effect.Effect<boolean> {
     return Effect.map(Effect.orElseSucceed(this.#rows!.load(process), () => undefined), (row) => {
       const claim = this.#core.names.claimOf(process)
       return row !== undefined && claim !== undefined && process.isFrozen &&
-        this.#take(process, claim, row) === undefined
+        this.#loadFromRow(process, claim, row) === undefined
     })
   }
 
   /** Replaces the image of a frozen process and the details of its claim by those of its row, and raises its epoch. */
-  #take(process: LocalProcess, claim: Claim, row: LoadedRow): UndecodableSnapshot | undefined {
+  #loadFromRow(process: LocalProcess, claim: Claim, row: LoadedRow): UndecodableSnapshot | undefined {
     const { names, parts } = this.#core
     const { name, sworm, type } = process
     const { ancestry, row: cursor } = process.snapshots!
     const side = decodeSide(type, row, momentOf(parts))
     if (isUndecodableSide(side)) return side
     const handled = decodeHandled(row.handled, parts.nowMs())
-    // deferred timers are those of commits, which the store has lost if its row has no agenda
+    // Only the timers of the published claim count. Deferred timers come from commits, which the store has lost if its
+    // row has no agenda.
     const claimed = parts.directory.entryAt(parts.node.section, sworm, name)?.claim?.extras?.timers ?? []
     mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
     applyHandled(parts, sworm, name, process, handled, { isAll: false, isUnstored: true })
@@ -197,9 +210,10 @@ export class SnapshotMerger {
         return process.lifecycle.isStopped && claim?.mode === "live" ? change(found, claim) : undefined
       }),
       Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.undefined }),
-      Effect.flatMap((needed) => {
-        if (needed === undefined) return Effect.void
-        const text = `"${name}" of "${sworm}" stops here, so that it does not overwrite a state: ${needed.undecodable}`
+      Effect.flatMap((blockingFailure) => {
+        if (blockingFailure === undefined) return Effect.void
+        const text =
+          `"${name}" of "${sworm}" stops here, so that it does not overwrite a state: ${blockingFailure.undecodable}`
         reports.warnAbout(process, `${text}. It continues on a node that can read that state`, `steps down ${sworm}`)
         return this.#finalStates.exit(process, "unreadable")
       }),
@@ -212,8 +226,8 @@ export class SnapshotMerger {
   }
 
   /**
-   * Merges snapshots into a frozen process, and raises its epoch. Those `ahead` have all that it has acknowledged. Changes
-   * nothing if it needs one that can't be decoded, and returns that.
+   * Merges snapshots into a frozen process, and raises its epoch. The snapshots in `ahead` have every change that the
+   * process has acknowledged. If a needed snapshot can't be decoded, nothing changes and that failure is returned.
    */
   #mergeInto(
     process: LocalProcess,
@@ -226,30 +240,34 @@ export class SnapshotMerger {
     const sides = others.map((other) => decodeSide(type, other, momentOf(core.parts)))
     const isNeeded = (other: Snapshot): boolean =>
       type.implementation?.resolveConflict !== undefined || replaces(other, claim, ahead.includes(other))
-    const needed = sides.find((side, at): side is UndecodableSnapshot =>
+    const blockingFailure = sides.find((side, at): side is UndecodableSnapshot =>
       isUndecodableSide(side) && isNeeded(others[at]!)
     )
-    if (needed !== undefined) return needed
+    if (blockingFailure !== undefined) return blockingFailure
     const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
     let { continuity } = claim
-    let taken: ReadonlyArray<Snapshot> = []
+    let includedSnapshots: ReadonlyArray<Snapshot> = []
     for (const [at, other] of others.entries()) {
       const theirs = sides[at]!
-      const isBehind = taken.length === 0 && ahead.includes(other)
+      const isBehind = includedSnapshots.length === 0 && ahead.includes(other)
       if (!isUndecodableSide(theirs)) {
-        const whose = mergeInto(core, process, { ...claim, continuity }, theirs, { isBehind })
-        taken = whose === "mine" ? taken : whose === "theirs" ? [other] : [...taken, other]
-        if (whose === "theirs") continuity = theirs.continuity
+        const survivor = mergeInto(core, process, { ...claim, continuity }, theirs, { isBehind })
+        includedSnapshots = survivor === "mine"
+          ? includedSnapshots
+          : survivor === "theirs"
+          ? [other]
+          : [...includedSnapshots, other]
+        if (survivor === "theirs") continuity = theirs.continuity
       } else reportUndecoded(core, process, claim, { section: other.holder, continuity: other.continuity })
     }
     for (const [at, table] of handled.entries()) {
       applyHandled(core.parts, sworm, name, process, table, {
         isAll: false,
-        withAnswers: taken.includes(others[at]!),
+        withAnswers: includedSnapshots.includes(others[at]!),
         isUnstored: core.parts.hasSnapshotStore
       })
     }
-    // a copy yields to a row of a higher epoch
+    // The new epoch must exceed all merged epochs, because an instance yields to a row with a higher epoch.
     const epoch = Math.max(core.names.nextEpoch(sworm, name), ...others.map(({ epoch }) => epoch + 1))
     core.names.apply(sworm, name, { _tag: "Merge", epoch, continuity })
     return undefined

@@ -1,14 +1,17 @@
-/** The mark in a snapshot store, which says who uses it. `storeUse.ts` renews it, and `oneBackend.ts` reads it at a start. */
+/**
+ * The mark in a snapshot store, which says which cluster uses the store. `storeUse.ts` renews the mark, and
+ * `oneBackend.ts` reads it when a node starts.
+ */
 import { Effect } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
-/** A key that no sworm and name can have. */
+/** The key of the mark. Its sworm is empty, so it can't collide with the key of a process. */
 export const MARK_KEY = ["", "used by cluster"] as const
 export const MARK_TIMEOUT_MS = 2000
 export const RENEW_MS = 5000
-/** Expiry of the mark after a crash of the whole cluster. */
+/** A mark expires this long after its last renewal, for example after a crash of the whole cluster. */
 export const EXPIRY_MS = 20_000
 
 export interface StoreMark {
@@ -16,7 +19,7 @@ export interface StoreMark {
   readonly node: string
   /** Time of writing, in ms since 1970. */
   readonly atMs: number
-  /** Missing in the marks of 0.1.3 and earlier. */
+  /** The writer's backend. Marks written by 0.1.3 and earlier lack this field. */
   readonly backend?: string | undefined
 }
 

@@ -12,18 +12,18 @@ import type { LogSubject } from "../../util/log.ts"
 
 const TIMEOUT_MS = 2000
 
-/** An operation of the store failed; its content is unknown. */
+/** The failure of a request to the store. What the store contains afterwards is unknown. */
 export interface Unstored {
   readonly detail: string
-  /** Set if another cluster uses the store. */
+  /** The reason for the lockout, if another cluster uses the store. */
   readonly refused?: string
-  /** Set if the store has answered with something that is no snapshot, or that the snapshot is damaged. */
+  /** Whether the store has returned something other than a snapshot, or has reported that the snapshot is damaged. */
   readonly isDamaged?: boolean
-  /** The row, if only its answers are damaged. */
+  /** The row itself, if only its stored responses are damaged. */
   readonly row?: ProcessRow
 }
 
-/** Takes a damaged row for missing. A process that runs has its state in memory, or was reset. */
+/** Treats a damaged row as missing. That is safe if the process is running with its state in memory, or was reset. */
 export const orMissing = <A>(read: Effect.Effect<A, Unstored>): Effect.Effect<A | undefined, Unstored> =>
   Effect.catch(read, (failure) => failure.isDamaged === true ? Effect.undefined : Effect.fail(failure))
 
@@ -45,18 +45,18 @@ export class StoreRequests {
     this.use = new StoreUse(core, store)
   }
 
-  /** Runs a request that need not wait for another one, and whose caller gives up at the time limit. */
-  run<A, E>(what: string, ask: (store: SnapshotStore) => Effect.Effect<A, E>): Effect.Effect<A, Unstored> {
-    return this.send({ what, begin: () => ask(this.#store) })
+  /** Runs a request that needn't wait for any other request, and fails when the time limit has passed. */
+  run<A, E>(what: string, operation: (store: SnapshotStore) => Effect.Effect<A, E>): Effect.Effect<A, Unstored> {
+    return this.send({ what, begin: () => operation(this.#store) })
   }
 
   send<A, E>(request: DescribedOperation<A, E>): Effect.Effect<A, Unstored> {
-    return Plain.orElse(this.patience.run(request), this, this.#failed, request)
+    return Plain.orElse(this.patience.run(request), this, this.#reportFailure, request)
   }
 
-  #failed(cause: Cause.Cause<unknown>, { what }: { readonly what: string }): Effect.Effect<never, Unstored> {
+  #reportFailure(cause: Cause.Cause<unknown>, { what }: { readonly what: string }): Effect.Effect<never, Unstored> {
     const { reports } = this.#core
-    const detail = failedTo(what, describe(Exit.failCause(cause)))
+    const detail = failureMessage(what, describe(Exit.failCause(cause)))
     const error = Cause.squash(cause)
     const isDamaged = error instanceof SnapshotStoreError && error.isDamaged === true
     if (isDamaged) reports.warn(detail)
@@ -65,16 +65,21 @@ export class StoreRequests {
   }
 
   /** Logs that a request is late, although its caller keeps waiting. */
-  reportLate(what: string, why: string): void {
-    this.#core.reports.storeFailures.report("snapshots", failedTo(what, why))
+  reportLate(what: string, reason: string): void {
+    this.#core.reports.storeFailures.report("snapshots", failureMessage(what, reason))
   }
 
   /** Fails instead of running `use` while another cluster uses the store. */
   unlessRefused<A>(use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> {
-    return Plain.andThen(this.use.refusal as Effect.Effect<string | undefined, Unstored>, undefined, failOrUse<A>, use)
+    return Plain.andThen(
+      this.use.refusal as Effect.Effect<string | undefined, Unstored>,
+      undefined,
+      failIfLockedOut<A>,
+      use
+    )
   }
 
-  /** Decodes an answer of the store; an exception means that it is damaged. */
+  /** Decodes a response of the store. If `decode` throws, the data counts as damaged. */
   decoded<A>(what: string, decode: () => A, process?: Omit<LogSubject, "node">): Effect.Effect<A, Unstored> {
     try {
       return Exit.succeed(decode())
@@ -87,7 +92,7 @@ export class StoreRequests {
   }
 }
 
-const failOrUse = <A>(refused: string | undefined, use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> =>
+const failIfLockedOut = <A>(refused: string | undefined, use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> =>
   refused ? Effect.fail({ detail: refused, refused }) : use
 
-const failedTo = (what: string, why: string): string => `The snapshot store failed to ${what}: ${why}`
+const failureMessage = (what: string, reason: string): string => `The snapshot store failed to ${what}: ${reason}`

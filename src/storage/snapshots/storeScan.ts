@@ -13,10 +13,10 @@ import { describe } from "../../util/describe.ts"
 import { directoryKey, withDirectory } from "./housekeeping.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
-const ROWS = 100
-const ENTRIES = 500
+const ROWS_PER_PAGE = 100
+const ENTRIES_PER_PAGE = 500
 const MAX_RESTARTS = 5
-const NO_LISTING =
+const LISTING_UNSUPPORTED =
   "this store can't list its states. Use a store of @sworm/sworm/sql or the one in memory, and don't wrap it"
 
 type StoreRead<A> = Effect.Effect<A, SnapshotStoreError>
@@ -24,51 +24,57 @@ type StoreScan<A> = Stream.Stream<A, SnapshotStoreError>
 
 export interface ScannedRow {
   readonly name: string
-  /** `undefined` if it is damaged. */
+  /** The decoded row, or `undefined` if the row is damaged. */
   readonly row: ProcessRow | undefined
 }
 
-/** Where the page after this one begins, if there may be one. */
+/** Returns the key at which the next page begins, or `None` if this page is the last. */
 export const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
   page.length < limit && !isFullPage(page) ? Option.none() : Option.some(keyAfter(page.at(-1)![0]))
 
 const scan = (store: SnapshotStore, sworm: string, prefix: string): StoreScan<RangeEntry> => {
   const transactions = transactionsOf(store)
-  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
+  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: LISTING_UNSUPPORTED }))
   return Stream.paginate(prefix, (from) =>
     Effect.map(
-      transactions.range({ sworm, from, to: endOfPrefix(prefix), limit: ROWS }),
-      (page) => [page, nextFrom(page, ROWS)] as const
+      transactions.range({ sworm, from, to: endOfPrefix(prefix), limit: ROWS_PER_PAGE }),
+      (page) => [page, nextFrom(page, ROWS_PER_PAGE)] as const
     ))
 }
 
 export const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({ name, row: orUndefined(() => decodeRow(bytes)) })
 
-const isLiving = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
+const isDamagedOrNonEmpty = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
 
 /** Restores the collections of a row that an earlier release has written. */
-const completed = (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): StoreRead<ScannedRow> =>
-  row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
-    store.get(ITEMS, directoryKey({ sworm, name })),
-    (directory) => ({ name, row: orUndefined(() => withDirectory(row, directory)) })
-  )
+const restoreCollections =
+  (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): StoreRead<ScannedRow> =>
+    row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
+      store.get(ITEMS, directoryKey({ sworm, name })),
+      (directory) => ({ name, row: orUndefined(() => withDirectory(row, directory)) })
+    )
 
 export const scanRows = (store: SnapshotStore, sworm: string, prefix = ""): StoreScan<ScannedRow> =>
   scan(store, sworm, prefix).pipe(
     Stream.map(scanned),
-    Stream.filter(isLiving),
-    Stream.mapArrayEffect((page) => Effect.forEach(page, completed(store, sworm), { concurrency: ROWS }))
+    Stream.filter(isDamagedOrNonEmpty),
+    Stream.mapArrayEffect((page) =>
+      Effect.forEach(page, restoreCollections(store, sworm), { concurrency: ROWS_PER_PAGE })
+    )
   )
 
 export const findRow = (store: SnapshotStore, sworm: string, name: string): StoreRead<ScannedRow | undefined> =>
   Effect.flatMap(store.get(sworm, name), (bytes) => {
     const found = bytes && scanned([name, bytes])
-    return found !== undefined && isLiving(found) ? completed(store, sworm)(found) : Effect.undefined
+    return found !== undefined && isDamagedOrNonEmpty(found)
+      ? restoreCollections(store, sworm)(found)
+      : Effect.undefined
   })
 
 /**
- * The entries of a collection, with their encoded keys from `first` on. If it is cleared before the first page, they are the new ones;
- * later the stream fails, since the sweeper deletes the rest.
+ * Streams the entries of a collection, starting at the encoded key `first`. If the collection is cleared before the
+ * first page is read, the scan restarts with the new entries. If it is cleared later, the stream fails, since the
+ * sweeper deletes the remaining old entries.
  */
 export const scanEntries = (
   store: SnapshotStore,
@@ -78,14 +84,14 @@ export const scanEntries = (
   first = ""
 ): StoreScan<RangeEntry> => {
   const transactions = transactionsOf(store)
-  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: NO_LISTING }))
+  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: LISTING_UNSUPPORTED }))
   return Stream.paginate(
     { head: row?.head, from: first, restarts: 0 },
     Effect.fnUntraced(function* ({ from, head, restarts }) {
       const generation = head?.collections.get(collection)
       if (generation === undefined) return [[], Option.none()]
       const prefix = entryPrefix(generation)
-      const range = { from: prefix + from, to: endOfPrefix(prefix), limit: ENTRIES }
+      const range = { from: prefix + from, to: endOfPrefix(prefix), limit: ENTRIES_PER_PAGE }
       const { id, items } = yield* transactions.items(sworm, name, range)
       if (id !== head!.id) head = (yield* findRow(store, sworm, name))?.row?.head
       if (head?.collections.get(collection) !== generation) {
@@ -94,12 +100,12 @@ export const scanEntries = (
         return yield* new SnapshotStoreError({ detail })
       }
       const page = items.map(([key, value]): RangeEntry => [key.slice(prefix.length), value])
-      return [page, Option.map(nextFrom(page, ENTRIES), (from) => ({ head, from, restarts }))]
+      return [page, Option.map(nextFrom(page, ENTRIES_PER_PAGE), (from) => ({ head, from, restarts }))]
     })
   )
 }
 
-/** The collections that programs have declared. */
+/** Returns the names of the collections that programs have declared, without Sworm's internal expiring ones. */
 export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<string> =>
   [...head.collections.keys()].filter((name) => !isExpiring(name))
 

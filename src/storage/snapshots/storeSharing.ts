@@ -1,10 +1,10 @@
 /**
- * Finds out whether all hosts of a sworm commit to one snapshot store. Each node draws a ticket from its store and announces it
- * (`storeLog.ts`), and the others look for that ticket in theirs. A node whose ticket the store has lost, as in a failover,
- * draws another.
+ * Finds out whether all hosts of a sworm commit to the same snapshot store. Each node writes a random _ticket_ to a log
+ * in its store and announces it (`storeLog.ts`), and the other nodes look for that ticket in their own stores. If the
+ * store loses a node's ticket, for example in a database failover, the node draws a new one.
  *
- * Only then is an `"eachCall"` process *cached*: its row has all that it has acknowledged, so it takes the row instead of merging
- * states, and needs no replicas.
+ * Only with a shared store is an `"eachCall"` process _cached_: its row has every change that it has acknowledged, so
+ * it loads the row instead of merging states, and needs no replicas.
  */
 import { Deferred, Effect, Schedule, Semaphore } from "effect"
 import type { HostedType } from "../../model/hosted/hosted.ts"
@@ -21,43 +21,49 @@ import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { Unstored } from "./storeRequests.ts"
 
 const RETRY_MS = 1000
-/** Announced while the store is away. It counts as valid, or a start during an outage would weaken the guarantees on all nodes. */
-const PENDING = ""
+/**
+ * The placeholder that a node announces while the store is unavailable. It counts as a valid ticket, or a start during
+ * an outage would weaken the guarantees on all nodes.
+ */
+const PENDING_TICKET = ""
 
 export class StoreSharing {
   readonly #core: Core
   readonly #rows: RowStore | undefined
   #log: Tickets.StoreLog | undefined
   /** The number of the newest ticket that was announced before the log was last read. */
-  #expected = 0
-  /** The number of reads of the log that run or wait. */
-  #reads = 0
-  readonly #oneRead = Semaphore.makeUnsafe(1)
-  /** Completes with the first attempt to draw a ticket. */
-  #attempted: Deferred.Deferred<void> | undefined
-  /** The tickets of hosts with another store, by sworm. This store may lack their changes, also after they have left. */
-  readonly #divided = new Map<string, Map<SectionId, string>>()
-  /** Lists of hosts that are known to share the store. */
-  #sharing = new WeakSet<object>()
+  #expectedTicketCount = 0
+  /** The number of reads of the log that are running or waiting. */
+  #pendingReadCount = 0
+  readonly #readLock = Semaphore.makeUnsafe(1)
+  /** Completes when the first attempt to draw a ticket has ended. */
+  #firstAttempt: Deferred.Deferred<void> | undefined
+  /**
+   * The tickets of hosts that use another store, by sworm. This store may lack their changes, even after they have
+   * left.
+   */
+  readonly #foreignTickets = new Map<string, Map<SectionId, string>>()
+  /** Caches the lists of hosts that are known to share the store. */
+  #sharingHostLists = new WeakSet<object>()
 
   constructor(core: Core, rows: RowStore | undefined) {
     this.#core = core
     this.#rows = rows?.isFenced === true ? rows : undefined
   }
 
-  /** Announces a ticket; while the store is away, that goes on in the background. */
+  /** Draws and announces this node's ticket. If the store is unavailable, the attempts continue in the background. */
   readonly announce: Effect.Effect<void> = Effect.suspend(() => {
     if (this.#rows === undefined) return Effect.void
-    if (this.#attempted !== undefined) return Deferred.await(this.#attempted)
-    const attempted = this.#attempted = Deferred.makeUnsafe<void>()
+    if (this.#firstAttempt !== undefined) return Deferred.await(this.#firstAttempt)
+    const firstAttempt = this.#firstAttempt = Deferred.makeUnsafe<void>()
     const { fork, sections } = this.#core.parts
     const attempt = this.#draw()
-    const first = attempt.pipe(
-      Effect.tapError(() => Effect.sync(() => sections.write(ROW_STORE_KEY, PENDING))),
-      Effect.ensuring(Deferred.succeed(attempted, undefined))
+    const firstDraw = attempt.pipe(
+      Effect.tapError(() => Effect.sync(() => sections.write(ROW_STORE_KEY, PENDING_TICKET))),
+      Effect.ensuring(Deferred.succeed(firstAttempt, undefined))
     )
-    fork(Effect.catch(first, () => Effect.eventually(Effect.delay(attempt, RETRY_MS))))
-    return Deferred.await(attempted)
+    fork(Effect.catch(firstDraw, () => Effect.eventually(Effect.delay(attempt, RETRY_MS))))
+    return Deferred.await(firstAttempt)
   })
 
   #draw(): Effect.Effect<void, Unstored> {
@@ -68,44 +74,52 @@ export class StoreSharing {
     })
   }
 
-  /** Compares the stores of new hosts. */
+  /** Checks whether new hosts use the same store as this node. */
   look(): void {
     for (const { id } of this.#core.parts.processes.sworms()) this.isShared(id)
   }
 
-  /** `held`: the claims of a name, whose nodes count although they may be dead. Earlier releases announce no ticket. */
+  /**
+   * Whether all hosts of a sworm use this store. The nodes of the claims in `held` must do so, too, even if they are
+   * dead. A node of an earlier release announces no ticket, and so doesn't count as sharing.
+   */
   isShared(sworm: string, held: ReadonlyArray<Held> = []): boolean {
     return !this.isDivided(sworm) && this.#isSharedNow(sworm, held)
   }
 
   /** Whether a host is known to have had another store. While tickets are missing, a sworm is neither shared nor divided. */
   isDivided(sworm: string): boolean {
-    const others = this.#divided.get(sworm)
-    if (others === undefined) return false
-    for (const [section, text] of others) {
+    const foreignHosts = this.#foreignTickets.get(sworm)
+    if (foreignHosts === undefined) return false
+    for (const [section, text] of foreignHosts) {
       const { id, tickets: [ticket] } = Tickets.parseStoreLog(text)
       // A dead node can't replace a ticket that the store has lost. Its own names are still compared by their claims.
       const isLost = id === this.#log!.id && this.#core.parts.members.isGone(section)
-      if (isLost || this.#log!.tickets.includes(ticket!)) others.delete(section)
-      else this.#noteOther(others, section)
+      if (isLost || this.#log!.tickets.includes(ticket!)) foreignHosts.delete(section)
+      else this.#recordForeignTicket(foreignHosts, section)
     }
-    return others.size > 0
+    return foreignHosts.size > 0
   }
 
-  /** Reads the log again for each ticket of such a host, since the store may only have lost writes. */
-  #noteOther(others: Map<SectionId, string>, section: SectionId): void {
+  /**
+   * Records the ticket of a host that seems to use another store. Each new ticket triggers another read of the log,
+   * since this store may merely have lost writes.
+   */
+  #recordForeignTicket(foreignHosts: Map<SectionId, string>, section: SectionId): void {
     const text = this.#ticketOf(section)
-    if (typeof text !== "string" || others.get(section) === text) return
-    others.set(section, text)
+    if (typeof text !== "string" || foreignHosts.get(section) === text) return
+    foreignHosts.set(section, text)
     this.readLog()
   }
 
   #isSharedNow(sworm: string, held: ReadonlyArray<Held>): boolean {
     if (this.#log === undefined) return false
     const hosts = this.#core.hosts.of(sworm)
-    if (!this.#sharing.has(hosts) && !this.#areSharing(sworm, hosts)) return false
-    if (!this.#sharing.has(hosts) && hosts.every(({ section }) => this.#ticketOf(section) !== PENDING)) {
-      this.#sharing.add(hosts)
+    if (!this.#sharingHostLists.has(hosts) && !this.#areSharing(sworm, hosts)) return false
+    if (
+      !this.#sharingHostLists.has(hosts) && hosts.every(({ section }) => this.#ticketOf(section) !== PENDING_TICKET)
+    ) {
+      this.#sharingHostLists.add(hosts)
     }
     return held.length === 0 || this.#areSharing(sworm, held)
   }
@@ -114,46 +128,51 @@ export class StoreSharing {
     return this.#core.parts.sections.replica.get(section, ROW_STORE_KEY)
   }
 
-  #areSharing(sworm: string, all: ReadonlyArray<{ readonly section: SectionId }>): boolean {
+  #areSharing(sworm: string, candidates: ReadonlyArray<{ readonly section: SectionId }>): boolean {
     const log = this.#log!
-    const nodes = all.filter(({ section }) => this.#ticketOf(section) !== PENDING)
-    const announced = nodes.flatMap(({ section }) => {
+    const nodes = candidates.filter(({ section }) => this.#ticketOf(section) !== PENDING_TICKET)
+    const announcements = nodes.flatMap(({ section }) => {
       const text = this.#ticketOf(section)
       return typeof text === "string" ? { section, ...Tickets.parseStoreLog(text) } : []
     })
-    const others = announced.filter((one) =>
-      Tickets.contradicts(log, one) || (log.count < one.count && one.count <= this.#expected)
+    const foreignHosts = announcements.filter((announcement) =>
+      Tickets.contradicts(log, announcement) ||
+      (log.count < announcement.count && announcement.count <= this.#expectedTicketCount)
     )
-    const newest = Math.max(...announced.map(({ count, id }) => id === log.id ? count : 0))
-    if (newest > Math.max(log.count, this.#expected) && this.#reads === 0) this.readLog(newest)
-    for (const other of others) {
-      this.#noteOther(getOrInsert(this.#divided, sworm, () => new Map()), other.section)
+    const newestCount = Math.max(...announcements.map(({ count, id }) => id === log.id ? count : 0))
+    if (newestCount > Math.max(log.count, this.#expectedTicketCount) && this.#pendingReadCount === 0) {
+      this.readLog(newestCount)
+    }
+    for (const foreignHost of foreignHosts) {
+      this.#recordForeignTicket(getOrInsert(this.#foreignTickets, sworm, () => new Map()), foreignHost.section)
       const text =
-        `"${nodeOf(other.section)}" has another snapshot store than this node, so the states of "${sworm}" rely on ` +
+        `"${
+          nodeOf(foreignHost.section)
+        }" has another snapshot store than this node, so the states of "${sworm}" rely on ` +
         "replicas, and may go back when all nodes restart. Give all nodes the same store"
       this.#core.reports.warn(text, `snapshot store of ${sworm}`)
     }
-    return others.length === 0 && announced.length === nodes.length
+    return foreignHosts.length === 0 && announcements.length === nodes.length
   }
 
-  /** A new ticket counts as valid during this read, so that a node that joins doesn't hold up writes. */
-  readLog(expected = 0): void {
+  /** Reads the log again. A new ticket counts as valid during the read, so that a joining node doesn't delay writes. */
+  readLog(expectedCount = 0): void {
     if (this.#log === undefined) return
-    this.#reads++
+    this.#pendingReadCount++
     const attempt = Effect.flatMap(Tickets.readStoreLog(this.#rows!), (log) => {
       if (log?.id !== this.#log!.id) return Effect.void
-      // the numbers of lost tickets are drawn again
-      if (log.count < this.#log!.count) this.#expected = 0
-      const own = Tickets.parseStoreLog(String(this.#ticketOf(this.#core.parts.node.section)))
-      if (log.count < own.count || Tickets.contradicts(log, own)) return this.#draw()
+      // The store has lost tickets, so their numbers will be drawn again.
+      if (log.count < this.#log!.count) this.#expectedTicketCount = 0
+      const ownTicket = Tickets.parseStoreLog(String(this.#ticketOf(this.#core.parts.node.section)))
+      if (log.count < ownTicket.count || Tickets.contradicts(log, ownTicket)) return this.#draw()
       this.#log = log
       return Effect.void
     })
-    const read = this.#oneRead.withPermit(Effect.retry(attempt, Schedule.spaced(RETRY_MS)))
+    const read = this.#readLock.withPermit(Effect.retry(attempt, Schedule.spaced(RETRY_MS)))
     this.#core.parts.fork(Effect.map(Effect.orDie(read), () => {
-      this.#expected = Math.max(this.#expected, expected)
-      this.#reads--
-      this.#sharing = new WeakSet()
+      this.#expectedTicketCount = Math.max(this.#expectedTicketCount, expectedCount)
+      this.#pendingReadCount--
+      this.#sharingHostLists = new WeakSet()
       this.look()
     }))
   }
@@ -163,12 +182,18 @@ export class StoreSharing {
     return this.#rows !== undefined && options.snapshot?.everyMs === 0 && implementation?.resolveConflict === undefined
   }
 
-  /** No replica has the entries of collections, so their process relies on its row, whatever is known of the other hosts. */
+  /**
+   * Whether the processes of a type are cached. A type with collections always is, whatever is known about the other
+   * hosts, because replicas don't have the entries of collections.
+   */
   caches(sworm: string, type: HostedType, held: ReadonlyArray<Held> = []): boolean {
     return this.canCache(type) && (this.isShared(sworm, held) || collectionsOf(type.declared).size > 0)
   }
 
-  /** Answers for which a process has no room are entries, too. A life has begun in the store that all hosts share. */
+  /**
+   * Whether a process is cached. That also holds if it has stored entries (responses that overflow its state become
+   * entries, too), or if it has a life, which can only begin in a store that all hosts share.
+   */
   isCached(process: LocalProcess): boolean {
     const { snapshots, sworm, type } = process
     if (snapshots === undefined || !this.canCache(type)) return false

@@ -1,7 +1,8 @@
 /**
  * Guards a snapshot store against use by two clusters, which would continue each other's processes and reject each
- * other's writes by their epochs. A mark in the store names the cluster that uses it; others stay out until it is removed
- * or expires. The mark prevents mistakes only: epochs keep older snapshots from replacing newer ones.
+ * other's writes by their epochs. A mark in the store names the cluster that uses it, and other clusters stay out until
+ * the mark is removed or expires. The mark only catches configuration mistakes: it is the epochs that prevent older
+ * snapshots from replacing newer ones.
  */
 import { Effect, Semaphore } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -11,20 +12,20 @@ import { isTestClock } from "../../util/clocks.ts"
 import { orUnknown, twoBackends } from "./oneBackend.ts"
 import { ageOfMark, encodeMark, EXPIRY_MS, MARK_KEY, readMark, RENEW_MS } from "./storeMark.ts"
 
-const TEST_RENEWALS = 120
-/** How often a cluster that is kept out checks the mark, at most. */
-const LOOK_MS = 1000
+const MAX_RENEWALS_IN_TESTS = 120
+/** A cluster that is locked out checks the mark at most once in this interval. */
+const RECHECK_MS = 1000
 
 export class StoreUse {
   readonly #core: Core
   readonly #store: SnapshotStore
-  readonly #turn = Semaphore.makeUnsafe(1)
-  #lookedMs = -Infinity
+  readonly #checkLock = Semaphore.makeUnsafe(1)
+  #lastCheckMs = -Infinity
   /** Whether this node has found the store free, or used by its own cluster. */
-  #isOurs = false
-  /** Set with the first use: from then on the mark is checked and renewed. */
-  #isRenewed = false
-  #refusal: string | undefined
+  #isUsedByOwnCluster = false
+  /** Whether the periodic check and renewal of the mark has started, which happens on first use. */
+  #isRenewing = false
+  #lockoutReason: string | undefined
   #backend: string | undefined
 
   constructor(core: Core, store: SnapshotStore) {
@@ -32,88 +33,95 @@ export class StoreUse {
     this.#store = store
   }
 
-  /** Names this node's backend in the mark. `isNow`: renews the mark without waiting for the first use. */
-  markAs(backend: string, isNow: boolean): void {
+  /** Sets the backend name for the mark. With `shouldMarkNow`, renewal starts immediately instead of on first use. */
+  markAs(backend: string, shouldMarkNow: boolean): void {
     this.#backend = backend
-    if (isNow) this.#core.parts.fork(this.refusal)
+    if (shouldMarkNow) this.#core.parts.fork(this.refusal)
   }
 
-  /** Returns why this cluster must not use the store, if so. Called before each use; it usually returns an exit. */
+  /**
+   * Returns why this cluster must not use the store, or `undefined` if it may. This runs before each use of the store,
+   * so the usual case returns a finished `Exit`.
+   */
   get refusal(): Effect.Effect<string | undefined> {
-    if (!this.#isRenewed) this.#renew()
-    const ms = this.#refusal === undefined ? 2 * RENEW_MS : LOOK_MS
-    return this.#refusal === undefined && this.#isKnown(ms) ? Effect.undefined : this.#refusalWithin(ms)
+    if (!this.#isRenewing) this.#startRenewing()
+    const ms = this.#lockoutReason === undefined ? 2 * RENEW_MS : RECHECK_MS
+    return this.#lockoutReason === undefined && this.#wasCheckedWithin(ms)
+      ? Effect.undefined
+      : this.#lockoutReasonWithin(ms)
   }
 
-  /** Checks the mark again if another cluster may have taken the store while this node did not run. */
+  /**
+   * Like `refusal`, but demands a fresh check, since another cluster may have taken the store while this node stalled.
+   */
   get refusalNow(): Effect.Effect<string | undefined> {
-    return this.#refusalWithin(LOOK_MS)
+    return this.#lockoutReasonWithin(RECHECK_MS)
   }
 
-  #isKnown(maxAgeMs: number): boolean {
-    return this.#core.parts.nowMs() - this.#lookedMs < maxAgeMs
+  #wasCheckedWithin(maxAgeMs: number): boolean {
+    return this.#core.parts.nowMs() - this.#lastCheckMs < maxAgeMs
   }
 
-  /** Returns the refusal by a mark that was read at most this long ago. */
-  #refusalWithin(ms: number): Effect.Effect<string | undefined> {
+  /** Returns the reason for a lockout according to a mark that was read at most `ms` ago. */
+  #lockoutReasonWithin(ms: number): Effect.Effect<string | undefined> {
     return Effect.suspend(() => {
-      if (this.#isKnown(ms)) return Effect.succeed(this.#refusal)
-      return this.#turn.withPermits(1)(Effect.suspend(() => {
-        // the previous caller may have just read it
-        if (this.#isKnown(ms)) return Effect.succeed(this.#refusal)
-        // errors of the store are reported where it is used
-        return Effect.map(orUnknown(() => this.#claim), () => {
-          this.#lookedMs = this.#core.parts.nowMs()
-          return this.#refusal
+      if (this.#wasCheckedWithin(ms)) return Effect.succeed(this.#lockoutReason)
+      return this.#checkLock.withPermits(1)(Effect.suspend(() => {
+        // The previous holder of the lock may have just read the mark.
+        if (this.#wasCheckedWithin(ms)) return Effect.succeed(this.#lockoutReason)
+        // Errors are ignored here, because the request that uses the store next will report them.
+        return Effect.map(orUnknown(() => this.#checkAndRenewMark), () => {
+          this.#lastCheckMs = this.#core.parts.nowMs()
+          return this.#lockoutReason
         })
       }))
     })
   }
 
-  get #claim(): Effect.Effect<void, unknown> {
+  get #checkAndRenewMark(): Effect.Effect<void, unknown> {
     return Effect.flatMap(readMark(this.#store), (mark) => {
       const { node, wallMs } = this.#core.parts
       const nowMs = wallMs()
       const ageMs = ageOfMark(mark, nowMs)
       if (mark !== undefined && mark.cluster !== node.cluster && ageMs < EXPIRY_MS) {
-        return Effect.sync(() => this.#refuse(mark.cluster, mark.node))
+        return Effect.sync(() => this.#recordLockout(mark.cluster, mark.node))
       }
-      const wasRefused = this.#refusal !== undefined
-      this.#refusal = undefined
-      this.#isOurs = true
+      const wasLockedOut = this.#lockoutReason !== undefined
+      this.#lockoutReason = undefined
+      this.#isUsedByOwnCluster = true
       const backend = this.#backend
       if (ageMs < 2 * RENEW_MS && backend !== undefined && mark?.backend !== undefined && mark.backend !== backend) {
         this.#core.reports.warn(twoBackends(backend, mark.backend, mark.node), "two backends")
       }
-      // one node renews the mark for the whole cluster
+      // One renewal is enough for the whole cluster, so this node skips its own if the mark is fresh.
       if (ageMs < RENEW_MS && mark?.backend === backend) return Effect.void
-      const own = encodeMark({ cluster: node.cluster, node: node.id, atMs: nowMs, backend })
-      const written = this.#store.put(...MARK_KEY, own)
-      return wasRefused
+      const ownMark = encodeMark({ cluster: node.cluster, node: node.id, atMs: nowMs, backend })
+      const written = this.#store.put(...MARK_KEY, ownMark)
+      return wasLockedOut
         ? Effect.andThen(written, info("The snapshot store is free: this cluster uses it now"))
         : written
     })
   }
 
-  #refuse(cluster: string, node: string): void {
-    const own = this.#core.parts.node.cluster
-    const refusal =
-      `the snapshot store is in use by another cluster, "${cluster}" (node "${node}"). Give "${own}" a store of its ` +
+  #recordLockout(cluster: string, node: string): void {
+    const ownCluster = this.#core.parts.node.cluster
+    const reason =
+      `the snapshot store is in use by another cluster, "${cluster}" (node "${node}"). Give "${ownCluster}" a store of its ` +
       `own, such as another directory or prefix, or stop "${cluster}"`
-    if (refusal === this.#refusal) return
-    this.#refusal = refusal
+    if (reason === this.#lockoutReason) return
+    this.#lockoutReason = reason
     this.#core.reports.warn(
-      `Processes with snapshots can't start here, and their changes are not kept: ${refusal}`,
+      `Processes with snapshots can't start here, and their changes are not kept: ${reason}`,
       "store in use"
     )
   }
 
-  #renew(): void {
-    this.#isRenewed = true
+  #startRenewing(): void {
+    this.#isRenewing = true
     const renew = Effect.andThen(Effect.sleep(RENEW_MS), this.refusalNow)
-    // a month of a test would take half a million renewals
-    const inTest = Effect.repeat(renew, { times: TEST_RENEWALS })
-    this.#core.parts.fork(Effect.clockWith((clock) => isTestClock(clock) ? inTest : Effect.forever(renew)))
+    // Renewals are limited under a test clock, where advancing by a month would take half a million of them.
+    const limitedRenewals = Effect.repeat(renew, { times: MAX_RENEWALS_IN_TESTS })
+    this.#core.parts.fork(Effect.clockWith((clock) => isTestClock(clock) ? limitedRenewals : Effect.forever(renew)))
   }
 
   /** Removes the mark when the last node of the cluster leaves. */
@@ -121,7 +129,7 @@ export class StoreUse {
     return Effect.suspend(() => {
       const { members, node } = this.#core.parts
       const isLast = !members.view().present.some(({ id, status }) => id !== node.id && status === "alive")
-      if (!this.#isOurs || !isLast || this.#refusal !== undefined) return Effect.void
+      if (!this.#isUsedByOwnCluster || !isLast || this.#lockoutReason !== undefined) return Effect.void
       return orUnknown(() => this.#store.remove(...MARK_KEY))
     })
   }

@@ -1,13 +1,13 @@
 /**
- * The stored form of the answers to messages with a key. A row is written as a whole, so each call would write all answers
- * again. Instead it has the latest ones, and refers to blocks of older ones in items:
+ * The stored form of the responses to messages with an idempotency key. A row is written as a whole, so each call would
+ * rewrite all responses. Instead, the row has only the latest responses, and refers to items with blocks of older ones:
  *
  * ```text
  *   row:   [state, latest answers, [[slot, id], …]]
  *   slot:  [id, answers]
  * ```
  *
- * A slot is random and is written once, so no copy can overwrite a block of another.
+ * A slot number is random and is written only once, so no instance can overwrite a block of another instance.
  */
 import { refersTo } from "../../process/image/packedState.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
@@ -24,13 +24,13 @@ export type BlockRef = readonly [slot: number, id: string]
 export const blockKey = ({ name, sworm }: NamedProcess, [slot]: BlockRef): string =>
   `answers ${slot} ${keyOf(sworm, name)}`
 
-/** `id` is unique in the cluster. */
+/** Derives a random slot number from `id`, which must be unique in the cluster. */
 export const newBlockRef = (id: string): BlockRef => [(hash32(id) >>> 12) * 2 ** 32 + (hash32(`slot ${id}`) >>> 0), ""]
 
 export const encodeBlock = ([, id]: BlockRef, { bytes }: ResponseBlock): Uint8Array =>
   new Uint8Array(msgpack.encode([id, bytes]))
 
-/** Returns `undefined` if the block is gone. Earlier releases use slots again, under other ids. */
+/** Returns the bytes of a block, or `undefined` if the block is gone. Earlier releases reuse slots under other ids. */
 export const decodeBlock = ([, id]: BlockRef, item: Uint8Array | undefined): Uint8Array | undefined => {
   const [found, bytes] = item === undefined ? [] : asArray(msgpack.decode(item), 2)
   return found === id ? asBytes(bytes) : undefined

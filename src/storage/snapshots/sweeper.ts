@@ -1,8 +1,10 @@
 /**
- * Deletes from a store with transactions the entries of collections that are cleared, expired answers, and ended rows once no late
- * commit can revive their names. Commits queue that work as items (`housekeeping.ts`), so any node can do it, also after a crash.
+ * Deletes obsolete data from a store with transactions: the entries of cleared collections, expired responses to
+ * idempotent calls, and the rows of deleted processes once no late commit can revive them. Commits queue these tasks as
+ * items (`housekeeping.ts`), so any node can run them, even after a crash.
  *
- * Each request begins where the last one has ended: beside a long transaction, PostgreSQL keeps deleted rows in its index.
+ * Each request begins where the previous one ended, because PostgreSQL leaves deleted rows in its index while a long
+ * transaction is open.
  */
 import { Effect, Queue, Semaphore } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -17,22 +19,22 @@ import type { RowStore } from "./rowStore.ts"
 import { orMissing, type Unstored } from "./storeRequests.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
-const LOOK_MS = 60 * 60_000
+const SWEEP_INTERVAL_MS = 60 * 60_000
 const RETRY_MS = 10_000
-const TASKS = 500
-/** Entries that one transaction deletes, so that others don't wait for long. */
-const ENTRIES = 1000
-/** Rows whose answers are dropped at once. Each is read whole. */
-const ROWS = 16
-/** The wait for the first look at answers, in which a new node learns who holds the names. */
-const FIRST_LOOK_MS = 10_000
+const TASKS_PER_PAGE = 500
+/** One transaction deletes at most this many entries, so that other writes don't wait for long. */
+const ENTRIES_PER_DELETE = 1000
+/** The number of rows whose responses are expired concurrently. It is small, since each row is read in full. */
+const MAX_CONCURRENT_ROWS = 16
+/** The sweep of responses is delayed by this long, so that a new node first learns which nodes hold the names. */
+const RESPONSE_SWEEP_DELAY_MS = 10_000
 
 export class Sweeper {
   readonly #core: Core
   readonly #rows: RowStore
-  readonly #oneRange = Semaphore.makeUnsafe(1)
-  readonly #fewRows = Semaphore.makeUnsafe(ROWS)
-  readonly #queues = new Set<string>()
+  readonly #rangeDeleteLock = Semaphore.makeUnsafe(1)
+  readonly #rowPermits = Semaphore.makeUnsafe(MAX_CONCURRENT_ROWS)
+  readonly #startedQueues = new Set<string>()
 
   constructor(core: Core, rows: RowStore) {
     this.#core = core
@@ -42,41 +44,54 @@ export class Sweeper {
   begin({ id, types }: Hosted): void {
     const { hasTrash, transactions, trash } = this.#rows
     if (transactions === undefined) return
-    const serve = (queue: string, before: Effect.Effect<unknown>, hasWork: Effect.Effect<void>): void => {
-      this.#queues.add(queue)
-      // the store's errors are logged where they occur
+    const startSweeping = (queue: string, beforeSweep: Effect.Effect<unknown>, hasWork: Effect.Effect<void>): void => {
+      this.#startedQueues.add(queue)
+      // Failures need no logging here, because `StoreRequests` has already logged them.
       this.#core.parts.fork(
-        Effect.forever(Effect.matchEffect(Effect.andThen(before, this.#sweep(transactions, queue)), {
+        Effect.forever(Effect.matchEffect(Effect.andThen(beforeSweep, this.#sweep(transactions, queue)), {
           onFailure: () => Effect.sleep(RETRY_MS),
-          onSuccess: () => Effect.timeoutOption(hasWork, LOOK_MS)
+          onSuccess: () => Effect.timeoutOption(hasWork, SWEEP_INTERVAL_MS)
         }))
       )
     }
     const hasKeys = [...types.values()].some((type) => type.hasKeys)
-    if (hasKeys && !this.#queues.has(answerQueue(id))) serve(answerQueue(id), Effect.sleep(FIRST_LOOK_MS), Effect.never)
-    if (this.#queues.has(SWEEP)) return
-    serve(SWEEP, hasTrash.close, hasTrash.await)
-    const own = Effect.flatMap(Queue.takeBetween(trash, 1, TASKS), (tasks) => this.#doAll(transactions, tasks))
-    this.#core.parts.fork(Effect.forever(Effect.catch(own, () => hasTrash.open)))
+    if (hasKeys && !this.#startedQueues.has(answerQueue(id))) {
+      startSweeping(answerQueue(id), Effect.sleep(RESPONSE_SWEEP_DELAY_MS), Effect.never)
+    }
+    if (this.#startedQueues.has(SWEEP)) return
+    startSweeping(SWEEP, hasTrash.close, hasTrash.await)
+    const runLocalTasks = Effect.flatMap(
+      Queue.takeBetween(trash, 1, TASKS_PER_PAGE),
+      (tasks) => this.#runTasks(transactions, tasks)
+    )
+    this.#core.parts.fork(Effect.forever(Effect.catch(runLocalTasks, () => hasTrash.open)))
   }
 
   #sweep(transactions: Transactions, queue: string, from = sweepKey(0, "", queue)): Effect.Effect<void, Unstored> {
-    const due = this.#rows.requests.run(
+    const dueTasks = this.#rows.requests.run(
       "look for what has ended or expired",
       () =>
-        transactions.range({ sworm: ITEMS, from, to: sweepKey(this.#core.parts.wallMs() + 1, "", queue), limit: TASKS })
+        transactions.range({
+          sworm: ITEMS,
+          from,
+          to: sweepKey(this.#core.parts.wallMs() + 1, "", queue),
+          limit: TASKS_PER_PAGE
+        })
     )
     return Effect.flatMap(
-      Effect.tap(due, (tasks) => this.#doAll(transactions, tasks)),
-      (tasks) => tasks.length < TASKS ? Effect.void : this.#sweep(transactions, queue, tasks.at(-1)![0])
+      Effect.tap(dueTasks, (tasks) => this.#runTasks(transactions, tasks)),
+      (tasks) => tasks.length < TASKS_PER_PAGE ? Effect.void : this.#sweep(transactions, queue, tasks.at(-1)![0])
     )
   }
 
-  #doAll(transactions: Transactions, tasks: ReadonlyArray<RangeEntry>): Effect.Effect<unknown, Unstored> {
-    return Effect.forEach(tasks, (task) => this.#do(transactions, task), { concurrency: "unbounded" })
+  #runTasks(transactions: Transactions, tasks: ReadonlyArray<RangeEntry>): Effect.Effect<unknown, Unstored> {
+    return Effect.forEach(tasks, (task) => this.#runTask(transactions, task), { concurrency: "unbounded" })
   }
 
-  /** A kill may have kept the end out of the name's record. The row then stays until the name wakes, and ends by it. */
+  /**
+   * Deletes the row of a deleted process. If a node was killed before it stored the deletion in the name's record, the
+   * row stays, because the process learns of its deletion from that row when it next wakes.
+   */
   #removeRow({ names, removeRow }: Transactions, process: NamedProcess, id: string): Effect.Effect<void, Unstored> {
     const [rows, { name, sworm }] = [this.#rows, process]
     return Effect.gen({ self: this }, function* () {
@@ -91,20 +106,22 @@ export class Sweeper {
     })
   }
 
-  #do(transactions: Transactions, [key, task]: RangeEntry): Effect.Effect<void, Unstored> {
+  #runTask(transactions: Transactions, [key, task]: RangeEntry): Effect.Effect<void, Unstored> {
     const { requests } = this.#rows
     return Effect.gen({ self: this }, function* () {
       const fields = yield* orMissing(requests.decoded("a task of the sweeper", () => asTexts(msgpack.decode(task))))
       const [kind, id = "", sworm = "", name = ""] = fields ?? []
       if (kind === "row") yield* this.#removeRow(transactions, { sworm, name }, id)
       if (kind === "answers") {
-        const isDone = yield* this.#fewRows.withPermit(dropExpiredAnswers(this.#core, this.#rows, { sworm, name }))
+        const isDone = yield* this.#rowPermits.withPermit(dropExpiredAnswers(this.#core, this.#rows, { sworm, name }))
         if (!isDone) return
       }
       if (kind === "entries") {
         for (let from: string | undefined = entryPrefix(id); from !== undefined;) {
-          const range: RowRange = { sworm: ITEMS, from, to: endOfPrefix(entryPrefix(id)), limit: ENTRIES }
-          from = yield* this.#oneRange.withPermit(requests.run("delete entries", () => transactions.removeRange(range)))
+          const range: RowRange = { sworm: ITEMS, from, to: endOfPrefix(entryPrefix(id)), limit: ENTRIES_PER_DELETE }
+          from = yield* this.#rangeDeleteLock.withPermit(
+            requests.run("delete entries", () => transactions.removeRange(range))
+          )
         }
       }
       yield* this.#rows.writeItems([[key, undefined]])
