@@ -67,6 +67,7 @@ const steps: ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]
   ["types of the sources, with default settings", withDefaultSettings],
   ["types of the page's script", () => runTool("ts7/bin/tsc", ["--project", "adapters/observe/page/browser"], quiet)],
   ["types of the room example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/room/page"], quiet)],
+  ["types of the cards example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/cards/page"], quiet)],
   ["types of the auction example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/auction/page"], quiet)],
   ["types of the examples in the docs", () => checkSnippets()],
   ["identifiers in the mutants", () => runScript("scripts/mutants.ts", ["--check"], quiet)],

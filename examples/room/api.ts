@@ -1,23 +1,26 @@
-/** A chat room, as servers and pages know it: a process whose state is its latest lines. */
+/** A chat room, as servers and pages know it. Its state is its latest lines, and each new line is an event. */
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, View } from "@sworm/sworm"
+import { Process } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
+import * as Room from "@sworm/sworm/room"
 
 const text = (max: number) => Schema.String.check(Schema.isNonEmpty(), Schema.isMaxLength(max))
+const [who, said] = [text(30), { id: text(50), text: text(1000) }]
 
-/** A line by a visitor, whose page chooses the `id`. */
-const said = { id: text(50), who: text(30), text: text(1000) }
-export const Line = Schema.Struct({ ...said, at: Schema.Number })
+export const Line = Schema.Struct({ ...said, who, at: Schema.Number })
 export type Line = typeof Line.Type
+export const append = (lines: ReadonlyArray<Line>, line: Line): ReadonlyArray<Line> => [...lines, line].slice(-100)
 
-export const Room = Process.make("Room", {
-  state: Schema.Array(Line),
-  // a line that a page sends again is said once
-  protocol: [Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id })]
+// The page chooses the id, so a line that the page sends again is said once.
+const Say = Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id }).middleware(Room.Connected)
+
+export const Chat = Room.from(Process.make("Chat", { state: Schema.Array(Line), protocol: [Say] }), {
+  join: Rpc.make("Join", { payload: { who }, success: Schema.Array(Line) }),
+  connection: Schema.Struct({ who }),
+  presence: Schema.Struct({ who, isTyping: Schema.optionalKey(Schema.Boolean) }),
+  event: Line,
+  reduce: append
 })
 
-export const Latest = View.of(Room, "Latest", Schema.Array(Line), (lines) => lines)
-
-/** What pages may do. */
-export const RoomApi = Remote.expose(Room, ["Say"], { views: [Latest], create: true, list: true })
+export const ChatApi = Remote.expose(Chat, ["Say"], { room: true, create: true, list: true })

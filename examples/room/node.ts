@@ -10,7 +10,7 @@
 import { Layer } from "effect"
 import process from "node:process"
 import * as Setup from "@sworm/sworm/setup"
-import { RoomLayer, Rooms } from "./room.ts"
+import { ChatLayer, Chats } from "./room.ts"
 import { serve } from "./web.ts"
 
 const [file = "rooms.db", ...ports] = process.argv.slice(2)
@@ -21,7 +21,7 @@ const addresses = ports.length === 0
   ? {}
   : { id: `node-${port}`, listen: addressOf(port), peers: others.map(addressOf) }
 
-const App = serve(port).pipe(Layer.provide(Rooms.layer), Layer.provide(RoomLayer))
+const App = serve(port).pipe(Layer.provide(Chats.layer), Layer.provide(ChatLayer))
 const node = await Setup.start(App, { database: file, ...addresses, signals: true })
 console.log(`http://127.0.0.1:${port} is open (process ${process.pid})`)
 // The channel to main.ts closes when that program stops, which may have happened while this node was starting.

@@ -1,21 +1,22 @@
-/** What a chat room does. Pages import only `api.ts`. */
-import { Effect, Ref } from "effect"
+/** The handlers of a chat room. Pages import only `api.ts`. */
+import { Effect, Layer, Ref } from "effect"
 import { Sworm } from "@sworm/sworm"
-import { type Line, Room } from "./api.ts"
+import * as Room from "@sworm/sworm/room"
+import { append, Chat } from "./api.ts"
 
-// `Say` is answered once the line is in the store, so that the loss of all nodes loses nothing
-export class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room], durable: true }) {}
+export class Chats extends Sworm.Service<Chats>()("Chats", { processes: [Chat], durable: true }) {}
 
-const latest = (lines: ReadonlyArray<Line>): ReadonlyArray<Line> => lines.slice(-100)
-
-export const RoomLayer = Rooms.toLayer(Room, {
+export const ChatLayer = Chats.toLayer(Chat, {
   init: () => Effect.succeed([]),
   handlers: {
-    Say: (line, { state }) => Ref.update(state, (lines) => latest([...lines, { ...line, at: Date.now() }]))
-  },
-  // after a split: the lines of both sides
-  resolveConflict: (mine, theirs) => {
-    const lines = new Map([...theirs, ...mine].map((line) => [line.id, line]))
-    return latest([...lines.values()].sort((a, b) => a.at - b.at))
+    ...Room.handlers(Chat, {
+      connect: ({ payload }) => Effect.succeed(payload),
+      snapshot: (_, self) => Ref.get(self.state)
+    }),
+    Say: Effect.fnUntraced(function* (said, self) {
+      const line = { ...said, who: (yield* Chat.caller(self)).data.who, at: Date.now() }
+      yield* Ref.update(self.state, (lines) => append(lines, line))
+      yield* Chat.emit(self, line)
+    })
   }
-})
+}).pipe(Layer.provide(Room.layer))

@@ -1,22 +1,16 @@
 // The room example, started by its command, with visitors on several nodes, with and without a browser.
-import { Effect, Layer, Option, Stream } from "effect"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import process from "node:process"
 import { WebSocket } from "ws"
-import { SnapshotStore } from "@sworm/sworm"
-import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as Remote from "@sworm/sworm/remote"
-import { Latest, Room, RoomApi } from "../../examples/room/api.ts"
-import { RoomLayer, Rooms } from "../../examples/room/room.ts"
-import { until as soon } from "../../examples/workers/nodes.ts"
+import { ChatApi } from "../../examples/room/api.ts"
 import { currentRuntimeName } from "../../scripts/runtimes.ts"
 import { Browser, type Page, withChromium } from "../support/browser.ts"
 import { needing, onNode } from "../support/needs.ts"
 import { freePort, Server, until } from "./server.ts"
-import { play, startNodes } from "./stage.ts"
 
 const LIMIT = 120_000
 
@@ -47,19 +41,23 @@ class Nodes {
 
 /** A visitor of a room, without a browser. */
 class Visitor {
-  readonly rooms: Remote.PromiseClient<typeof RoomApi> & Remote.Closable
+  readonly rooms: Remote.PromiseClient<typeof ChatApi> & Remote.Closable
   readonly #room: string
   texts = ""
 
   constructor(port: number, room: string) {
     this.#room = room
     const webSocket = (url: string) => new WebSocket(url) as never
-    this.rooms = Remote.client(RoomApi, { url: `http://127.0.0.1:${port}/api`, webSocket })
-    this.rooms.view(Latest, room).subscribe(({ value = [] }) => this.texts = value.map(({ text }) => text).join())
+    this.rooms = Remote.client(ChatApi, { url: `http://127.0.0.1:${port}/api`, webSocket })
+    this.#joined.subscribe(({ value }) => this.texts = value?.state.map(({ text }) => text).join() ?? "")
+  }
+
+  get #joined() {
+    return this.rooms.join(this.#room, { who: "ada" })
   }
 
   say(text: string, id: string = text): Promise<void> {
-    return this.rooms(this.#room).Say({ id, who: "ada", text })
+    return this.#joined.call.Say({ id, text })
   }
 
   hears(texts: string): Promise<void> {
@@ -122,46 +120,18 @@ describe(`examples/room, on ${currentRuntimeName}`, () => {
   }, LIMIT)
 })
 
-describe("a room after a split", () => {
-  it("has the lines of both sides", () =>
-    Effect.runPromise(play(() =>
-      Effect.gen(function* () {
-        const network = yield* VirtualNetwork.VirtualNetwork
-        const nodes = yield* startNodes(Rooms.layer.pipe(Layer.provide(RoomLayer)), Rooms, "a", "b")
-        const lobby = Effect.map(Rooms, (rooms) => rooms.client(Room, "lobby", { timeout: "2 seconds" }))
-        const holder = Effect.flatMap(Rooms, (rooms) => Effect.map(rooms.whereis("lobby"), Option.getOrThrow))
-        const say = (id: string) => Effect.flatMap(lobby, (room) => room.Say({ id, who: "ada", text: id }))
-        const texts = Effect.map(
-          Effect.flatMap(Rooms, (rooms) => Stream.runHead(rooms.follow(Latest, "lobby"))),
-          (lines) => Option.getOrThrow(lines).map(({ text }) => text).join()
-        )
-        yield* nodes[0]!.run(Effect.flatMap(Rooms, (rooms) => rooms.register("lobby", Room, {})))
-        yield* nodes[0]!.run(say("before"))
-        network.partition(["a"], ["b"])
-        for (const { id, run } of nodes) {
-          yield* soon(`${id} has a room`, Effect.map(run(holder), ({ node }) => node === id))
-        }
-        // the store takes the lines of one side: visitors of the other get no answer before the split has healed
-        const unanswered = yield* Effect.filter(nodes, ({ id, run }) => Effect.isFailure(run(say(id))))
-        assert.lengthOf(unanswered, 1)
-        network.heal()
-        // a page repeats its line until it is answered
-        for (const { id, run } of unanswered) yield* soon(`${id} is answered`, Effect.as(run(say(id)), true))
-        for (const { id, run } of nodes) {
-          yield* soon(`${id} knows both`, Effect.map(run(texts), (all) => /^before,(a,b|b,a)$/.test(all)))
-        }
-      }).pipe(Effect.provide(SnapshotStore.layerFencedMemory))
-    )), LIMIT)
-})
-
-const type = async (page: Page, who: string, text: string): Promise<void> => {
-  await page.until(`document.querySelector("form")`)
-  for (const [name, value] of Object.entries({ who, text })) {
-    await page.evaluate(`document.querySelector("[name=${name}]").select()`)
-    await page.type(value)
-  }
-  await page.evaluate(`document.querySelector("button").click()`)
+const type = async (page: Page, text: string): Promise<void> => {
+  await page.until(`document.activeElement.matches("input")`)
+  await page.type(text)
 }
+
+const submit = async (page: Page, text: string): Promise<void> => {
+  await type(page, text)
+  await page.evaluate(`document.querySelector("form button").click()`)
+}
+
+const reads = (selector: string, text: string): string =>
+  `document.querySelector("${selector}")?.innerText === ${JSON.stringify(text)}`
 
 const shows = (text: string): string => `document.querySelector("ol")?.innerText.includes(${JSON.stringify(text)})`
 
@@ -176,9 +146,11 @@ needing(onNode, withChromium).describe("the page of examples/room, with React an
     nodes = await Nodes.start(join(folder, "rooms.db"))
     browser = await Browser.start()
     const page = await browser.open(`http://127.0.0.1:${nodes.ports[0]}`)
-    await page.until(`document.body.innerText.includes("There is no such room")`)
+    await submit(page, "Eve")
+    await page.until(`document.body?.innerText.includes("There is no such room")`)
     await page.evaluate(`document.querySelector("button").click()`)
     await page.until(`document.querySelector("form") && document.querySelector("nav").innerText === "lobby"`)
+    await page.goto(`http://127.0.0.1:${nodes.ports[0]}`)
   }, LIMIT)
   afterAll(async () => {
     await browser?.close()
@@ -186,14 +158,21 @@ needing(onNode, withChromium).describe("the page of examples/room, with React an
     rmSync(folder, { recursive: true })
   }, LIMIT)
 
-  it("shows two people on different nodes each other's lines", async () => {
+  it("shows two people on different nodes each other's lines, presence and typing", async () => {
     const [a, b] = nodes.ports
-    const wide = await browser.open(`http://127.0.0.1:${a}`)
-    const narrow = await browser.open(`http://127.0.0.1:${b}`, { width: 390, dark: true })
-    await type(wide, "Ada", "Is anybody here?")
+    const wide = await browser.open(`http://127.0.0.1:${a}?who=Ada`)
+    await wide.until(reads("ul", "Ada"))
+    const narrow = await browser.open(`http://127.0.0.1:${b}?who=Ben`, { width: 390, dark: true })
+    for (const page of [wide, narrow]) await page.until(`document.querySelector("ul")?.children.length === 2`)
+    await type(wide, "Is anybody")
+    await narrow.until(reads("[role=status]", "Ada is typing…"))
+    await submit(wide, " here?")
+    await narrow.until(reads("[role=status]", ""))
     await narrow.until(shows("Is anybody here?"))
-    await type(narrow, "Ben", `<img src=x onerror="alert(1)"> ${"long".repeat(100)}`)
+    await submit(narrow, `<img src=x onerror="alert(1)"> ${"long".repeat(100)}`)
     await wide.until(shows(`<img src=x onerror="alert(1)"> long`))
+    await type(narrow, "I am")
+    await wide.until(reads("[role=status]", "Ben is typing…"))
     for (const [name, page] of Object.entries({ wide, narrow })) {
       await page.until(`!document.querySelector(".waits")`)
       await page.screenshot(`.reports/room-${name}.png`)
@@ -201,16 +180,19 @@ needing(onNode, withChromium).describe("the page of examples/room, with React an
       assert.deepStrictEqual(page.errors, [], name)
       assert.deepStrictEqual([...new Set(page.requests.map((url) => new URL(url).hostname))], ["127.0.0.1"], name)
     }
+    await narrow.goto(`http://127.0.0.1:${b}`)
+    await wide.until(reads("ul", "Ada"))
   }, LIMIT)
 
   it("sends lines that were written while the node was gone when it is back", async () => {
     const [, b, c] = nodes.ports as [number, number, number]
-    const [here, there] = [await browser.open(`http://127.0.0.1:${b}`), await browser.open(`http://127.0.0.1:${c}`)]
-    await type(here, "Ada", "before")
+    const here = await browser.open(`http://127.0.0.1:${b}?who=Ada`)
+    const there = await browser.open(`http://127.0.0.1:${c}?who=Ben`)
+    await submit(here, "before")
     await there.until(shows("before"))
     await nodes.end(c, "SIGTERM")
     await there.until(`document.querySelector("output").innerText === "reconnecting"`)
-    await type(there, "Ben", "meanwhile")
+    await submit(there, "meanwhile")
     const back = new Server("room/node.ts", join(folder, "rooms.db"), String(c), String(b))
     try {
       await here.until(shows("meanwhile"))
@@ -218,7 +200,7 @@ needing(onNode, withChromium).describe("the page of examples/room, with React an
         `!document.querySelector(".waits") && document.querySelector("output").innerText !== "reconnecting"`
       )
       await there.until(shows("meanwhile"))
-      assert.strictEqual(await there.evaluate(`document.querySelectorAll("li").length`), 4)
+      assert.strictEqual(await there.evaluate(`document.querySelectorAll("ol li").length`), 4)
     } finally {
       await back.stop()
     }

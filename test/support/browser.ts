@@ -87,6 +87,8 @@ export class Page {
   readonly errors: Array<string> = []
   /** Each address that the page has asked for. */
   readonly requests: Array<string> = []
+  /** Each message that the page's WebSockets have received. */
+  readonly frames: Array<string> = []
 
   constructor(tools: DevTools, session: string) {
     this.#tools = tools
@@ -104,14 +106,16 @@ export class Page {
     readonly entry?: { readonly level: string; readonly text: string; readonly url?: string }
     readonly exceptionDetails?: { readonly text: string; readonly exception?: { readonly description?: string } }
     readonly request?: { readonly url: string }
+    readonly response?: { readonly payloadData: string }
   }): void {
-    const { args = [], entry, exceptionDetails, request, type } = params
+    const { args = [], entry, exceptionDetails, request, response, type } = params
     if (method === "Runtime.consoleAPICalled" && type === "error") {
       this.errors.push(args.map(({ description, value }) => description ?? String(value)).join(" "))
     } else if (exceptionDetails !== undefined) {
       this.errors.push(exceptionDetails.exception?.description ?? exceptionDetails.text)
     } else if (entry?.level === "error") this.errors.push(`${entry.text} ${entry.url ?? ""}`)
     else if (method === "Network.requestWillBeSent" && request !== undefined) this.requests.push(request.url)
+    else if (method === "Network.webSocketFrameReceived") this.frames.push(response!.payloadData)
   }
 
   async begin(): Promise<void> {
