@@ -32,7 +32,7 @@ export type JoinFailure<Join> =
  */
 export interface RoomStore<State, Event, Presence, OwnPresence, Calls, E>
   extends ViewStore<RoomValue<State, Presence>, E> {
-  /** The exposed messages, sent from this connection. While the store is joining, calls wait until it has joined. */
+  /** The exposed messages, sent from this connection. While the store joins or resumes, calls wait until it has joined. */
   readonly call: Calls
   /** Passes a snapshot and then each event to the listener. Returns a function that removes the listener. */
   readonly listen: (listener: RoomListener<State, Event>) => () => void

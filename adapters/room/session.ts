@@ -149,7 +149,7 @@ export class RoomSession {
     this.#presenceDue.openUnsafe()
   }
 
-  /** Makes a message come from this connection. Calls wait for the first welcome, and keep their order. */
+  /** Makes a message come from this connection. Calls wait while the session joins, and keep their order. */
   readonly fromConnection = (send: SendMessage): SendMessage => (name, input, onElements) =>
     this.#callOrder.use("", (turn) =>
       Effect.gen({ self: this }, function* () {
@@ -162,7 +162,7 @@ export class RoomSession {
         return yield* withHeaders(send(name, input, onElements), { [CONNECTION_HEADER]: this.#token ?? "" })
       }))
 
-  /** Returns the error of a wait for the first welcome. */
+  /** Returns the error of a wait for a welcome. */
   notJoined(): Unreachable {
     return new Unreachable({
       name: this.name,
@@ -250,6 +250,8 @@ export class RoomSession {
         // A stream that was live is retried even after a rejection, since the page may have renewed its login.
         if (wasLive && reason !== "Encoding") failures = 0
         else if (!isTransient(error) && !mayBeStarting) return yield* Effect.fail(error)
+        // The room may close the connection meanwhile, so a call must not overtake the next join.
+        this.#settled.closeUnsafe()
         this.#showBreak(error)
         const waitMs = Math.min(MAX_REJOIN_MS, 100 * 2 ** failures) * (1 + (yield* Random.next)) / 2
         yield* Effect.raceFirst(Effect.sleep(waitMs), link.closed)

@@ -173,3 +173,15 @@ itVirtual("Metrics count connections, events and closes", () =>
     assert.strictEqual((yield* Metric.value(Metrics.roomEvents)).count, 2)
     assert.strictEqual((yield* Metric.value(Metric.withAttributes(Metrics.roomCloses, { reason: "Left" }))).count, 1)
   }).pipe(Effect.provideService(Metric.MetricRegistry, new Map())))
+
+itVirtual("A call that is made during a long outage waits for the new connection", () =>
+  Effect.gen(function* () {
+    const { join, untilHooks, wire } = yield* serveChat({ grace: "2 seconds" })
+    const [ada, server] = [yield* join("ada"), wire.server]
+    wire.server = undefined
+    wire.cut()
+    yield* untilHooks(2)
+    const restore = Effect.delay(Effect.sync(() => void (wire.server = server)), "1 second")
+    const [user] = yield* Effect.all([ada.call.Who(), restore], { concurrency: "unbounded" })
+    assert.deepStrictEqual([user, yield* untilHooks(3)], ["ada", ["connect ada", "close ada Lost", "connect ada"]])
+  }))
