@@ -39,6 +39,7 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "sends",
     "workflows",
     "browsers",
+    "rooms",
     "http",
     "placement",
     "simulation",

@@ -8,23 +8,23 @@
  * import { Rpc } from "effect/rpc"
  * import { Collection, Process, Sworm } from "@sworm/sworm"
  *
- * const Room = Process.make("Room", {
+ * const Chat = Process.make("Chat", {
  *   state: Schema.Int,
  *   protocol: [
  *     Rpc.make("Post", { payload: { text: Schema.String } }),
  *     Rpc.make("Latest", { success: Schema.Array(Schema.String) })
  *   ]
  * })
- * const messages = Collection.of(Room, "messages", Schema.String, {
+ * const messages = Collection.of(Chat, "messages", Schema.String, {
  *   keys: "integer"
  * })
  *
- * class Rooms extends Sworm.Service<Rooms>()("Rooms", {
- *   processes: [Room],
+ * class Chats extends Sworm.Service<Chats>()("Chats", {
+ *   processes: [Chat],
  *   durable: true
  * }) {}
  *
- * export const RoomLive = Rooms.toLayer(Room, {
+ * export const ChatLive = Chats.toLayer(Chat, {
  *   init: () => Effect.succeed(0),
  *   handlers: {
  *     Post: ({ text }, self) =>

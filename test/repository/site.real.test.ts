@@ -213,9 +213,9 @@ needing(onNode).describe("the site", () => {
   needing(withChromium).it("shows the type of a name in an example when the pointer is over it", async () => {
     const page = await open("/", {})
     await page.until(isAlive)
-    await page.evaluate(`[...document.querySelectorAll(".twoslash-hover")].find((one) => one.innerText === "Room")
+    await page.evaluate(`[...document.querySelectorAll(".twoslash-hover")].find((one) => one.innerText === "Desk")
       .firstElementChild.dispatchEvent(new MouseEvent("mouseenter"))`)
-    await page.until(`/const Room: .*Rpc<"Greet"/s.test(document.querySelector(".v-popper__popper--shown")?.innerText)`)
+    await page.until(`/const Desk: .*Rpc<"Greet"/s.test(document.querySelector(".v-popper__popper--shown")?.innerText)`)
   }, LOOK_MS)
 
   needing(withChromium).it("fits a wide screen and a phone, light and dark, without an error", async () => {
