@@ -1,52 +1,56 @@
-/** Keeps calls in their order through steps that may wait, such as `allow`: those run concurrently, and calls begin in turn. */
+/**
+ * Preserves the order of calls across steps that may wait, such as `allow`. Those steps run concurrently, but each call
+ * begins only after the earlier calls to the same name have begun.
+ */
 import { Effect, Latch } from "effect"
 
-/** The place of a call among those to its name. */
+/** The position of a call in the queue of calls to one name. */
 export interface CallTurn {
-  /** Returns once all earlier turns have ended. It is `Effect.void` if there are none. */
+  /** Completes once all earlier turns have ended. It is `Effect.void` itself if there are no earlier turns. */
   readonly wait: Effect.Effect<void>
-  /** Ends the turn, when its call has begun or never will. May be called again. */
+  /** Ends the turn, once its call has begun or will never begin. Calling this function twice is harmless. */
   readonly end: () => void
 }
 
 /** A turn in a doubly linked list. */
-interface InLine {
-  previous: InLine | undefined
-  next: InLine | undefined
-  /** Opens when it becomes the first. One that has begun as the first has none. */
+interface TurnNode {
+  previous: TurnNode | undefined
+  next: TurnNode | undefined
+  /** Opens when this turn reaches the head of the queue. A turn that was added to an empty queue has no latch. */
   readonly latch: Latch.Latch | undefined
 }
 
+/** Holds a queue of turns for each key. */
 export class CallTurns {
-  /** The last turn of each line. */
-  readonly #last = new Map<string, InLine>()
+  /** The last turn of each queue, by key. */
+  readonly #lastTurns = new Map<string, TurnNode>()
 
   take(key: string): CallTurn {
-    const previous = this.#last.get(key)
+    const previous = this.#lastTurns.get(key)
     const latch = previous === undefined ? undefined : Latch.makeUnsafe()
-    let own: InLine | undefined = { previous, next: undefined, latch }
-    if (previous !== undefined) previous.next = own
-    this.#last.set(key, own)
+    let node: TurnNode | undefined = { previous, next: undefined, latch }
+    if (previous !== undefined) previous.next = node
+    this.#lastTurns.set(key, node)
     return {
-      // yields, so that the call before it gets under way first, and a long line doesn't fill the stack
+      // Yielding lets the previous call start first, and prevents a long queue from overflowing the stack.
       wait: latch === undefined ? Effect.void : Effect.andThen(latch.await, Effect.yieldNow),
       end: () => {
-        const ended = own
-        own = undefined
-        if (ended !== undefined) this.#remove(key, ended)
+        const endedNode = node
+        node = undefined
+        if (endedNode !== undefined) this.#remove(key, endedNode)
       }
     }
   }
 
-  #remove(key: string, { next, previous }: InLine): void {
+  #remove(key: string, { next, previous }: TurnNode): void {
     if (next !== undefined) next.previous = previous
-    else if (previous !== undefined) this.#last.set(key, previous)
-    else this.#last.delete(key)
+    else if (previous !== undefined) this.#lastTurns.set(key, previous)
+    else this.#lastTurns.delete(key)
     if (previous !== undefined) previous.next = next
     else next?.latch?.openUnsafe()
   }
 
-  /** Takes a turn that ends with the effect at the latest. */
+  /** Runs a call with a new turn, and ends the turn when the call exits, unless the call has ended it earlier. */
   use<A, E>(key: string, call: (turn: CallTurn) => Effect.Effect<A, E>): Effect.Effect<A, E> {
     return Effect.suspend(() => {
       let turn: CallTurn | undefined

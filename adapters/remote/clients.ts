@@ -20,12 +20,13 @@ export interface PaceOptions {
   readonly atMost?: Duration.Input | undefined
 }
 
-/** An exposed view. */
+/** Follows one exposed view, and decodes its values. */
 export interface ViewSource {
   readonly follow: (name: string, follower: ViewFollower) => Effect.Effect<never, unknown>
   readonly decode: (name: string, value: Schema.Json) => Effect.Effect<unknown, unknown>
 }
 
+/** The operations of one exposed process type, from which the clients with effects and with promises are built. */
 export interface TypeClient {
   /** Returns an object with a method for each exposed message. */
   readonly methods: (method: (send: SendMessage, isStream: boolean) => unknown) => object
@@ -35,9 +36,10 @@ export interface TypeClient {
   readonly list: ((query?: ListQuery) => Effect.Effect<unknown, unknown>) | undefined
 }
 
+/** Returns the option `atMost` in milliseconds. */
 export const everyMsOf = ({ atMost = 0 }: PaceOptions = {}): number => Duration.toMillis(atMost)
 
-const typeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): TypeClient => {
+const makeTypeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): TypeClient => {
   const messages = new Map(
     messagesOf(exposed).map((rpc) => [rpc._tag, [makeSender(link, exposed, rpc, isShared), !!streamOf(rpc)] as const])
   )
@@ -65,30 +67,30 @@ const typeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): T
   }
 }
 
-/** What the extension of an exposed type gets to build the type's client. */
+/** The parts from which the extension of an exposed type builds the type's client. */
 export interface ExtendedClient {
   readonly link: ClientLink
   readonly exposed: AnyExposed
   readonly isShared: boolean
   readonly untyped: TypeClient
-  /** Returns the ordinary client, which has promises or effects. */
+  /** Builds the ordinary client, which uses either promises or effects. */
   readonly typed: (client: TypeClient) => object
   readonly hasPromises: boolean | undefined
 }
 
-/** Returns the client of one declaration, or an object with a client for each of several. */
+/** Returns the client for one declaration, or an object of clients for an object of declarations. */
 export const clientsOf = (
   link: ClientLink,
-  declared: AnyExposed | ExposedTypes,
+  declarations: AnyExposed | ExposedTypes,
   typed: ExtendedClient["typed"],
   hasPromises?: boolean
 ): object => {
   const clientOf = (exposed: AnyExposed, isShared: boolean): object => {
-    const untyped = typeClient(link, exposed, isShared)
+    const untyped = makeTypeClient(link, exposed, isShared)
     const parts: ExtendedClient = { link, exposed, isShared, untyped, typed, hasPromises }
     return exposed.extension?.client(parts as never) ?? typed(untyped)
   }
-  return Array.isArray(declared.tags) ? clientOf(declared as AnyExposed, false) : Object.fromEntries(
-    Object.entries(declared as ExposedTypes).map(([key, one]) => [key, clientOf(one, true)])
+  return Array.isArray(declarations.tags) ? clientOf(declarations as AnyExposed, false) : Object.fromEntries(
+    Object.entries(declarations as ExposedTypes).map(([key, exposed]) => [key, clientOf(exposed, true)])
   )
 }

@@ -75,55 +75,56 @@ export type EffectClient<E> = E extends Exposed<infer T, infer Tags, infer V, in
     & (false extends L ? unknown : RemoteListing<ListedMetadata<L>>)
   : never
 
-/** Elements of a stream that wait for its reader before the server has to. */
-const BUFFER = 16
+/** How many elements of a stream are buffered for its reader before the server has to wait. */
+const STREAM_BUFFER_SIZE = 16
 
-/** A stream of what an effect offers while it runs. */
-const produced = <A>(
+/** Runs an effect in the background, and returns a stream of the values that the effect offers to its queue. */
+const streamFromProducer = <A>(
   options: { readonly bufferSize: number; readonly strategy?: "sliding" },
   run: (queue: Queue.Queue<A, unknown | Cause.Done>) => Effect.Effect<unknown, unknown>
 ): Stream.Stream<A, unknown> =>
   Stream.unwrap(Effect.gen(function* () {
     const queue = yield* Queue.make<A, unknown>({ capacity: options.bufferSize, strategy: options.strategy })
-    const ending = Effect.onExit(
+    const producer = Effect.onExit(
       run(queue),
       (exit) => exit._tag === "Success" ? Queue.end(queue) : Queue.failCause(queue, exit.cause)
     )
-    // immediately, so that it keeps its place among the calls to its name
-    yield* Effect.forkScoped(ending, { startImmediately: true })
+    // The fiber starts immediately, so that the stream keeps its position among the calls to its name.
+    yield* Effect.forkScoped(producer, { startImmediately: true })
     return Stream.fromQueue(queue)
   }))
 
-/** The elements of a message that is answered by a stream. */
+/** Sends a message whose response is a stream, and returns the stream's elements. */
 export const elementsOf = (send: SendMessage, name: string, input: unknown): Stream.Stream<unknown, unknown> =>
-  produced(
-    { bufferSize: BUFFER },
+  streamFromProducer(
+    { bufferSize: STREAM_BUFFER_SIZE },
     (queue) => send(name, input, (values) => Effect.asVoid(Queue.offerAll(queue, values)))
   )
 
-/** The values of a view. Only those that the reader takes are decoded. */
+/** Returns the values of a view. A value is only decoded when the reader takes it. */
 export const valuesOf = (
   { decode, follow }: ViewSource,
   name: string,
   options: PaceOptions | undefined
 ): Stream.Stream<unknown, unknown> => {
-  let last: unknown
+  let previous: unknown
   return Stream.mapEffect(
-    produced<Schema.Json>({ bufferSize: 1, strategy: "sliding" }, (queue) =>
+    streamFromProducer<Schema.Json>({ bufferSize: 1, strategy: "sliding" }, (queue) =>
       follow(name, {
         everyMs: everyMsOf(options),
         onValue: (value) => Effect.asVoid(Queue.offer(queue, value))
       })),
-    (value) => Effect.map(decode(name, value), (decoded) => last = shareUnchanged(last, decoded))
+    (value) => Effect.map(decode(name, value), (decoded) => previous = shareUnchanged(previous, decoded))
   )
 }
 
-const withEffects = ({ create, list, methods, view }: TypeClient): object =>
+const makeEffectClient = ({ create, list, methods, view }: TypeClient): object =>
   Object.assign(
     (name: string) =>
       methods((send, isStream) => (input: unknown) => isStream ? elementsOf(send, name, input) : send(name, input)),
     {
-      follow: (followed: AnyView, name: string, options?: PaceOptions) => valuesOf(view(followed), name, options),
+      follow: (followedView: AnyView, name: string, options?: PaceOptions) =>
+        valuesOf(view(followedView), name, options),
       ...create && { create },
       ...list && { list }
     }
@@ -179,4 +180,4 @@ export const connect: {
     Scope.Scope
   >
 } = (exposed: AnyExposed | ExposedTypes, options: ConnectOptions) =>
-  Effect.map(makeLink(options), (link) => clientsOf(link, exposed, withEffects) as never)
+  Effect.map(makeLink(options), (link) => clientsOf(link, exposed, makeEffectClient) as never)

@@ -1,4 +1,4 @@
-/** Errors of the way between a client and the cluster. What the cluster answers itself is a `CallError`. */
+/** The errors that occur between a web client and the cluster. Errors from inside the cluster are `CallError`s. */
 import { Schema } from "effect"
 import { type ErrorClass, TaggedError } from "../../src/util/readable.ts"
 import { withMayHaveRun } from "../../src/util/mayHaveRun.ts"

@@ -48,7 +48,10 @@ export interface ExposeOptions<
   readonly maxBytes?: number | undefined
 }
 
-/** What another module, such as `room`, adds to an exposed type. A page loads that module only if it declares such a type. */
+/**
+ * The additions that another module, such as `room`, makes to an exposed type. A page loads that module only if it
+ * declares such a type.
+ */
 export interface Extension {
   /** The messages that the web server passes to the extension instead of a process. They have no plain HTTP routes. */
   readonly messages: ReadonlyArray<Rpc.AnyWithProps>
@@ -63,9 +66,9 @@ export interface ExtensionTypes {
   readonly effects: unknown
 }
 
-/** A process type that has an extension, as a result of `Room.from` does. */
+/** A process type that has an extension, such as the result of `Room.from`. */
 export interface Extensible<out Types extends ExtensionTypes = ExtensionTypes> {
-  /** Carries the types. It doesn't exist at run time. */
+  /** Carries the extension's types for the compiler. The property doesn't exist at run time. */
   readonly "~clients"?: Types
   /** Checks the exposed tags and views, and returns the extension if it is enabled. */
   readonly "~extend": (tags: ReadonlyArray<string>, isEnabled: boolean) => Extension | undefined
@@ -111,7 +114,7 @@ export type RemoteClient<T extends Process.Any, Tags extends string> = {
   >[Tag & RpcsOf<T>["_tag"]]
 }
 
-/** The schema of what a client gives to `create`. */
+/** The schema of the input that a client passes to `create`. */
 export type CreateSchema<T extends Process.Any, C extends Creatable> = C extends Schema.Struct.Fields ? Schema.Struct<C>
   : T["args"]
 
@@ -135,7 +138,7 @@ export interface NamePage<out Metadata> {
 /** The result of a call on the client of a process. */
 export type RemoteResult = Effect.Effect<unknown, unknown> | Stream.Stream<unknown, unknown>
 
-const MAX_BYTES = 64 * 1024
+const DEFAULT_MAX_BYTES = 64 * 1024
 
 /**
  * Declares which messages of a process type can be reached from outside the cluster. Servers and browsers share this
@@ -167,32 +170,36 @@ export const expose = <
 >(
   type: T,
   tags: Tags,
-  { create = false as C, list = false as L, maxBytes = MAX_BYTES, room, views = [], ...others }: ExposeOptions<
-    V,
-    C,
-    L,
-    R
-  > = {}
+  { create = false as C, list = false as L, maxBytes = DEFAULT_MAX_BYTES, room, views = [], ...unknownOptions }:
+    ExposeOptions<
+      V,
+      C,
+      L,
+      R
+    > = {}
 ): Exposed<T, Tags[number], V, C, L, R> => {
-  warnOfOptions("Remote.expose", Known.expose, others)
-  const missing = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
-  if (missing !== undefined) {
-    throw new InvalidInput({ what: "exposed message", detail: `"${type.name}" has no message "${missing}"` })
+  warnOfOptions("Remote.expose", Known.expose, unknownOptions)
+  const missingTag = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
+  if (missingTag !== undefined) {
+    throw new InvalidInput({ what: "exposed message", detail: `"${type.name}" has no message "${missingTag}"` })
   }
-  const ambiguous = views.find(({ name }) => tags.includes(name))
-  if (ambiguous !== undefined) {
-    throw new InvalidInput({ what: "exposed view", detail: `"${ambiguous.name}" is the name of a message, too` })
+  const ambiguousView = views.find(({ name }) => tags.includes(name))
+  if (ambiguousView !== undefined) {
+    throw new InvalidInput({ what: "exposed view", detail: `"${ambiguousView.name}" is the name of a message, too` })
   }
   const names = [...tags, ...views.map(({ name }) => name)]
-  const taken = names.find((tag) => tag === CREATE && create || tag === LIST && list)
-  if (taken !== undefined) {
-    throw new InvalidInput({ what: `option ${taken}`, detail: `a message or view is exposed as "${taken}" already` })
+  const conflictingTag = names.find((tag) => tag === CREATE && create || tag === LIST && list)
+  if (conflictingTag !== undefined) {
+    throw new InvalidInput({
+      what: `option ${conflictingTag}`,
+      detail: `a message or view is exposed as "${conflictingTag}" already`
+    })
   }
   const extension = (type as Partial<Extensible>)["~extend"]?.(names, !!room)
   return { type, tags, views, create, list, maxBytes, room, extension }
 }
 
-/** A followed view as a message: it is answered by a stream of `ViewFrame`. */
+/** Returns the message that follows a view. Its response is a stream of `ViewFrame` values. */
 const viewMessage = ({ middleware = [], name }: AnyView): Rpc.Any =>
   middleware.reduce<Rpc.AnyWithProps>(
     (rpc, service) => (rpc as unknown as Rpc.Rpc<string>).middleware(service) as unknown as Rpc.AnyWithProps,
@@ -208,16 +215,19 @@ const createMessage = (payload: Schema.Top | Schema.Struct.Fields): Rpc.Any =>
   Rpc.make(CREATE, { payload, success: Schema.Boolean })
 
 const listMessage = (metadata: true | Schema.Top): Rpc.Any => {
-  const text = Schema.optionalKey(Schema.String)
+  const optionalString = Schema.optionalKey(Schema.String)
   const limit = Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 200 })))
   const entry = { name: Schema.String, ...metadata !== true && { metadata: Schema.optionalKey(metadata) } }
   return Rpc.make(LIST, {
-    payload: { prefix: text, after: text, limit },
-    success: Schema.Struct({ entries: Schema.Array(Schema.Struct(entry)), next: text })
+    payload: { prefix: optionalString, after: optionalString, limit },
+    success: Schema.Struct({ entries: Schema.Array(Schema.Struct(entry)), next: optionalString })
   }).annotate(Process.Reads, true)
 }
 
-/** The exposed messages as their type declares them, one for each view, and those that create and list. */
+/**
+ * Returns all messages that a client can send: the exposed messages, a message for each view, and `create` and `list`
+ * if they are enabled.
+ */
 export const messagesOf = ({ create, list, tags, type, views }: AnyExposed): ReadonlyArray<Rpc.AnyWithProps> =>
   [
     ...type.protocol.filter(({ _tag }) => tags.includes(_tag)),
@@ -226,10 +236,10 @@ export const messagesOf = ({ create, list, tags, type, views }: AnyExposed): Rea
     ...list ? [listMessage(list)] : []
   ] as ReadonlyArray<Rpc.Any> as ReadonlyArray<Rpc.AnyWithProps>
 
-/** Whether one of `messagesOf` is the one that lists names, and so goes to no process. */
+/** Whether a message of `messagesOf` is the built-in `list`, which the server handles without calling a process. */
 export const isList = ({ list }: AnyExposed, { _tag }: Rpc.Any): boolean => _tag === LIST && list !== false
 
-/** Returns the schema of a message's elements, if it is answered by a stream. */
+/** Returns the schema of a message's stream, or `undefined` if its response is a single value. */
 export const streamOf = ({ successSchema }: Rpc.AnyWithProps): RpcSchema.Stream<Schema.Top, Schema.Top> | undefined =>
   RpcSchema.isStreamSchema(successSchema) ? successSchema : undefined
 
@@ -239,15 +249,18 @@ export const declaredErrorsOf = (rpc: Rpc.AnyWithProps): ReadonlyArray<Schema.To
   ...[...rpc.middlewares].map(({ error }) => error)
 ]
 
-/** All errors of a message. Sworm's come first, since an error schema like `Schema.Unknown` fits them as well. */
+/**
+ * Returns the union of all errors of a message. Sworm's errors come first, because a declared schema such as
+ * `Schema.Unknown` would match them as well.
+ */
 export const errorsOf = (rpc: Rpc.AnyWithProps): Schema.Top =>
   Schema.Union([CallError, NotAllowed, Unreachable, ...declaredErrorsOf(rpc)])
 
-/** Whether a repeated message is executed once. Keys have no effect on messages that are answered by a stream. */
+/** Whether a message has an idempotency key. Keys have no effect on messages whose response is a stream. */
 export const hasKey = (rpc: Rpc.AnyWithProps): boolean =>
   streamOf(rpc) === undefined &&
   PrimaryKey.symbol in ((rpc.payloadSchema as { readonly prototype?: object }).prototype ?? {})
 
-/** Whether a message can be repeated without harm. */
+/** Whether a message is safe to retry, because it is read-only or has an idempotency key. */
 export const isRepeatable = (rpc: Rpc.AnyWithProps): boolean =>
   Context.get(rpc.annotations, Process.Reads) || hasKey(rpc)

@@ -1,6 +1,6 @@
 /**
- * Follows a view over connections that break. Each opening of its stream begins with the whole value, and is admitted with
- * the headers of that moment. Frames are applied as they arrive, whatever the reader's pace.
+ * Follows a view across broken connections. Each time the view's stream is opened, it begins with the whole value, and
+ * is authorized with the current headers. Frames are applied as they arrive, regardless of the reader's pace.
  */
 import { Clock, Effect, type Schema } from "effect"
 import { CallError } from "../../src/SwormError.ts"
@@ -11,12 +11,15 @@ import type { ClientLink } from "./link.ts"
 import { waitMs } from "./requests.ts"
 import type { SendMessage } from "./sending.ts"
 
-/** Receives what happens to a followed view. */
+/** The callbacks that receive the values and errors of a followed view. */
 export interface ViewFollower {
   readonly everyMs: number
-  /** Takes an encoded value. If it fails, the following ends with that. */
+  /** Receives an encoded value. If this effect fails, the subscription ends with that error. */
   readonly onValue: (value: Schema.Json) => Effect.Effect<void, unknown>
-  /** Takes an error after which the stream is opened again. A follower that has this also waits for its first value. */
+  /**
+   * Receives each error after which the stream is reopened. With this callback, transient errors are retried even
+   * before the first value has arrived.
+   */
   readonly onBreak?: ((error: unknown) => void) | undefined
 }
 
@@ -30,18 +33,18 @@ class ViewUnreachable extends Unreachable {
 const reasonOf = (error: unknown): string | undefined =>
   error instanceof Unreachable ? error._tag : error instanceof CallError ? error.reason : undefined
 
-/** Reasons that pass with time. `Stopped` also comes from a server whose node leaves. */
-const PASSING: ReadonlyArray<string | undefined> = [
+/** The reasons of transient errors. `Stopped` is among them, because a server also sends it when its node leaves. */
+const TRANSIENT_REASONS: ReadonlyArray<string | undefined> = [
   "Unreachable",
   "Timeout",
   "OutcomeUnknown",
   "MailboxFull",
   "Stopped"
 ]
-/** Reasons that a server may give while it starts, or while it is of an earlier deployment. */
-const STARTING: ReadonlyArray<string | undefined> = ["NotRegistered", "UnknownMessage"]
+/** The reasons that a server may give while it starts, or while it still runs an earlier deployment. */
+const STARTUP_REASONS: ReadonlyArray<string | undefined> = ["NotRegistered", "UnknownMessage"]
 
-/** Follows until an error that is no matter of time. */
+/** Follows a view, and reopens its stream after transient errors. Fails with the first permanent error. */
 export const followView = (
   { closed, connectMs }: ClientLink,
   send: SendMessage,
@@ -51,17 +54,17 @@ export const followView = (
   Effect.gen(function* () {
     const nowMs = steadyMs(yield* Clock.Clock)
     let hadValue = false
-    /** The error that has ended the last stream with a value. */
-    let broke: unknown
-    /** Limits the attempts after errors that may or may not pass. */
-    let untilMs: number | undefined
+    /** The error that ended the last stream that delivered a value. */
+    let lastStreamError: unknown
+    /** The deadline for retries after errors that may or may not be transient. */
+    let deadlineMs: number | undefined
     for (let failures = 0;; failures++) {
       let value: Schema.Json | undefined
-      const take = (frames: ReadonlyArray<unknown>): Effect.Effect<void, unknown> => {
+      const onFrames = (frames: ReadonlyArray<unknown>): Effect.Effect<void, unknown> => {
         for (const frame of frames) value = applyFrame(value, frame as ViewFrame)
         return onValue(value!)
       }
-      const error = yield* Effect.match(send(name, { everyMs, ...onBreak && { whileReachable: true } }, take), {
+      const error = yield* Effect.match(send(name, { everyMs, ...onBreak && { whileReachable: true } }, onFrames), {
         // A server that shuts down ends all streams with one error, which has no name.
         onFailure: (error) =>
           error instanceof Unreachable
@@ -72,17 +75,19 @@ export const followView = (
       const reason = reasonOf(error)
       if (reason === "Encoding") return yield* Effect.fail(error)
       if (value !== undefined) {
-        // also after a refusal: it may be of a token that the page has renewed since
+        // The stream is reopened even after a rejection, because the page may have renewed its token since.
         hadValue = true
-        broke = error
+        lastStreamError = error
         failures = 0
-        untilMs = undefined
-      } else if (reason === "NotRegistered" && reasonOf(broke) === "Stopped") {
-        // the process has ended
-        return yield* Effect.fail(broke)
-      } else if (!PASSING.includes(reason) || !hadValue && onBreak === undefined) {
-        const mayPass = hadValue ? STARTING.includes(reason) : error instanceof Unreachable && error.mayHaveRun
-        if (!mayPass || nowMs() > (untilMs ??= nowMs() + connectMs)) return yield* Effect.fail(error)
+        deadlineMs = undefined
+      } else if (reason === "NotRegistered" && reasonOf(lastStreamError) === "Stopped") {
+        // The process has stopped and its name is gone, so the process was deleted.
+        return yield* Effect.fail(lastStreamError)
+      } else if (!TRANSIENT_REASONS.includes(reason) || !hadValue && onBreak === undefined) {
+        const mayBeTransient = hadValue
+          ? STARTUP_REASONS.includes(reason)
+          : error instanceof Unreachable && error.mayHaveRun
+        if (!mayBeTransient || nowMs() > (deadlineMs ??= nowMs() + connectMs)) return yield* Effect.fail(error)
       }
       onBreak?.(error)
       yield* Effect.raceFirst(Effect.sleep(waitMs(failures)), closed)

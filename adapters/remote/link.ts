@@ -35,21 +35,27 @@ interface LinkSettings extends Omit<ConnectOptions, "headers"> {
   readonly headers?: Headers.Input | ClientLink["headers"] | undefined
 }
 
+/** The transport of a client, and the state that all its calls share. */
 export interface ClientLink {
   /** Requests on this transport are interrupted when the scope closes. */
   readonly transport: RemoteTransport
   readonly connectMs: number
-  /** May fail with the reason why there are none. */
+  /**
+   * Yields the headers for the next message. Fails with an explanation if the user's function for headers has failed.
+   */
   readonly headers: Effect.Effect<Headers.Input, string>
-  /** The services around `connect`, among which are the client sides of middleware. */
+  /** The services that were provided to `connect`, which include the client sides of middleware. */
   readonly services: Context.Context<never>
   readonly turns: CallTurns
-  /** Is interrupted when the scope closes. */
+  /** Waits until the client's scope closes, and is then interrupted. */
   readonly closed: Effect.Effect<never>
 }
 
-/** Returns the absolute address with the scheme of its protocol; `undefined` if there is none. */
-const addressOf = (url: string, isWebSocket: boolean): string | undefined => {
+/**
+ * Resolves a URL against the page's location, and sets its scheme for WebSocket or HTTP. Returns `undefined` if the URL
+ * is invalid.
+ */
+const resolveUrl = (url: string, isWebSocket: boolean): string | undefined => {
   try {
     const { href } = new URL(url, (globalThis as { readonly location?: { readonly href: string } }).location?.href)
     const [, rest] = /^(?:http|ws)(s?:[^#]*)/.exec(href) ?? []
@@ -59,16 +65,18 @@ const addressOf = (url: string, isWebSocket: boolean): string | undefined => {
   }
 }
 
+/** Creates a link, which stays open until the scope closes. */
 export const makeLink = (
-  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...others }: LinkSettings
+  { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...otherOptions }: LinkSettings
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
-    warnOfOptions("the client", Known.connect, { protocol, ...others })
-    const open = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
-    const isWebSocket = open !== undefined && protocol !== "http"
+    warnOfOptions("the client", Known.connect, { protocol, ...otherOptions })
+    const openSocket = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
+    const isWebSocket = openSocket !== undefined && protocol !== "http"
     const connectMs = Duration.toMillis(connectTimeout)
-    const address = addressOf(url, isWebSocket)
-    // calls fail, and not `connect`: a server that renders a page loads its modules, too
+    const address = resolveUrl(url, isWebSocket)
+    // An invalid URL fails the calls rather than `connect`, because server-side rendering also loads a page's modules,
+    // and can't resolve a relative URL.
     const transport: RemoteTransport = address === undefined
       ? (request) =>
         Effect.fail(noAnswer(request, `the url "${url}" must begin with http:// or https://, or in a page with /`))
@@ -76,30 +84,31 @@ export const makeLink = (
       ? yield* makeWebSocketTransport(
         address,
         connectMs,
-        open,
-        protocol === undefined ? addressOf(url, false) : undefined
+        openSocket,
+        protocol === undefined ? resolveUrl(url, false) : undefined
       )
       : makeHttpTransport(address, connectMs)
-    const ended = Deferred.makeUnsafe<never>()
-    const running = new Set<Fiber.Fiber<unknown, unknown>>()
+    const closeSignal = Deferred.makeUnsafe<never>()
+    const runningFibers = new Set<Fiber.Fiber<unknown, unknown>>()
     yield* Effect.addFinalizer(() =>
-      Effect.map(Deferred.interrupt(ended), () => running.forEach((fiber) => fiber.interruptUnsafe()))
+      Effect.map(Deferred.interrupt(closeSignal), () => runningFibers.forEach((fiber) => fiber.interruptUnsafe()))
     )
-    const closed = Deferred.await(ended)
-    // a race with `closed` would take twice as many fibers
-    const untilClosed: RemoteTransport = (request) =>
+    const closed = Deferred.await(closeSignal)
+    // Requests are tracked and interrupted by hand, because racing each request with `closed` would take twice as many
+    // fibers.
+    const closableTransport: RemoteTransport = (request) =>
       Effect.callback((resume) => {
-        if (Deferred.isDoneUnsafe(ended)) return resume(closed)
+        if (Deferred.isDoneUnsafe(closeSignal)) return resume(closed)
         const fiber = Effect.runForkWith(Fiber.getCurrent()!.context)(transport(request))
-        running.add(fiber)
+        runningFibers.add(fiber)
         fiber.addObserver((exit) => {
-          running.delete(fiber)
+          runningFibers.delete(fiber)
           resume(exit)
         })
         return Fiber.interrupt(fiber)
       })
     return {
-      transport: untilClosed,
+      transport: closableTransport,
       connectMs,
       headers: Effect.isEffect(headers) ? headers : Effect.succeed(headers),
       services: yield* Effect.context<never>(),

@@ -1,11 +1,15 @@
-/** Warns of mistakes in a client's options on the console, once each: a browser has no node, and no log. */
+/**
+ * Warns about mistakes in a client's options. The warnings go to the console, because a browser has no node and no
+ * logger.
+ */
 import { mistakesIn, type OptionShape } from "../../src/util/optionMistakes.ts"
 
-const warned = new Set<string>()
+const printedWarnings = new Set<string>()
 
-export const warnOfOptions = (of: string, shape: OptionShape, options: unknown): void => {
-  for (const text of mistakesIn(of, shape, options)) {
-    if (!warned.has(text)) console.warn(text)
-    warned.add(text)
+/** Warns about unknown or invalid options. Each distinct warning is printed once. */
+export const warnOfOptions = (owner: string, shape: OptionShape, options: unknown): void => {
+  for (const text of mistakesIn(owner, shape, options)) {
+    if (!printedWarnings.has(text)) console.warn(text)
+    printedWarnings.add(text)
   }
 }

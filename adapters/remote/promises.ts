@@ -44,14 +44,14 @@ export interface PromiseCallOptions extends AbortOptions {
   readonly waitForViews?: boolean | undefined
 }
 
-type Promised<Answer> = Answer extends Effect.Effect<infer A, infer E> ? CallPromise<A, E>
-  : Answer extends Stream.Stream<infer A, infer _E> ? AsyncIterable<A>
+type Promised<Reply> = Reply extends Effect.Effect<infer A, infer E> ? CallPromise<A, E>
+  : Reply extends Stream.Stream<infer A, infer _E> ? AsyncIterable<A>
   : never
 
 /** The client of one process: a method for each exposed message. */
 export type ProcessPromises<T extends Process.Any, Tags extends string> = {
-  readonly [Tag in Tags]: RemoteClient<T, Tags>[Tag] extends (...payload: infer Payload) => infer Answer
-    ? (...payload: [...Payload, options?: PromiseCallOptions]) => Promised<Answer>
+  readonly [Tag in Tags]: RemoteClient<T, Tags>[Tag] extends (...payload: infer Payload) => infer Reply
+    ? (...payload: [...Payload, options?: PromiseCallOptions]) => Promised<Reply>
     : never
 }
 
@@ -101,7 +101,7 @@ export interface Closable {
   readonly close: () => Promise<void>
 }
 
-const withPromises = (scope: Scope.Scope) => ({ create, list, methods, view }: TypeClient): object => {
+const makePromiseClient = (scope: Scope.Scope) => ({ create, list, methods, view }: TypeClient): object => {
   const stores = new ViewStores()
   const call = promising({
     isOpen: () => scope.state._tag !== "Closed",
@@ -114,14 +114,14 @@ const withPromises = (scope: Scope.Scope) => ({ create, list, methods, view }: T
       methods((send, isStream) => (input: unknown, options?: PromiseCallOptions) => {
         warnOfOptions("a call", Known.promiseCall, options)
         if (isStream) return iterableOf(call, name, elementsOf(send, name, input), options)
-        const sent = send(name, input)
-        return call(name, options?.waitForViews ? Effect.tap(sent, () => stores.refresh(name)) : sent, options)
+        const response = send(name, input)
+        return call(name, options?.waitForViews ? Effect.tap(response, () => stores.refresh(name)) : response, options)
       }),
     {
-      view: (followed: AnyView, name: string, options?: PaceOptions) =>
-        stores.get(followed.name, view(followed), name, everyMsOf(options)),
-      follow: (followed: AnyView, name: string, options?: PaceOptions & AbortOptions) =>
-        iterableOf(call, name, valuesOf(view(followed), name, options), options),
+      view: (followedView: AnyView, name: string, options?: PaceOptions) =>
+        stores.get(followedView.name, view(followedView), name, everyMsOf(options)),
+      follow: (followedView: AnyView, name: string, options?: PaceOptions & AbortOptions) =>
+        iterableOf(call, name, valuesOf(view(followedView), name, options), options),
       ...create && {
         create: (name: string, input: unknown, options?: AbortOptions) =>
           call(name, Effect.tap(create(name, input), () => Effect.sync(() => stores.retry(name))), options)
@@ -161,13 +161,16 @@ export const client = <E extends AnyExposed | ExposedTypes>(
     throw new InvalidInput({ what: "name of a client", detail: `"close" is taken: choose another` })
   }
   const scope = Scope.makeUnsafe()
-  const current = typeof headers === "function"
+  const currentHeaders = typeof headers === "function"
     ? Effect.tryPromise({ try: async () => await headers(), catch: (error) => `its headers failed (${error})` })
     : headers
-  // forked, since the connection's fibers would inherit the scheduler of `runSync`
+  // The link is created in a forked fiber, because the connection's fibers would otherwise inherit the scheduler of
+  // `runSync`.
   const link = Effect.runSync(
-    Effect.runFork(Scope.provide(makeLink({ ...options, headers: current }), scope)).pollUnsafe()!
+    Effect.runFork(Scope.provide(makeLink({ ...options, headers: currentHeaders }), scope)).pollUnsafe()!
   )
   const close = (): Promise<void> => Effect.runPromise(Scope.close(scope, Exit.void))
-  return Object.assign(clientsOf(link, exposed, withPromises(scope), true), { close }) as PromiseClient<E> & Closable
+  return Object.assign(clientsOf(link, exposed, makePromiseClient(scope), true), { close }) as
+    & PromiseClient<E>
+    & Closable
 }

@@ -28,16 +28,18 @@ export interface PromiseRunner {
     effect: Effect.Effect<A, unknown>,
     signal: AbortSignal | undefined
   ) => Promise<Exit.Exit<A, unknown>>
-  /** The error of an effect that the close has interrupted. */
+  /** Returns the error for an effect that was interrupted because the runner has closed. */
   readonly closed: (name: string, mayHaveRun: boolean) => object
 }
 
+/** Runs an effect on behalf of the process with this name, and returns a promise of its result. */
 export type PromiseOf = <A>(
   name: string,
   effect: Effect.Effect<A, unknown>,
   options?: AbortOptions
 ) => CallPromise<A, unknown>
 
+/** Returns a function that runs effects on this runner, and turns them into promises. */
 export const promising = (runner: PromiseRunner): PromiseOf =>
 <A>(
   name: string,
@@ -45,30 +47,30 @@ export const promising = (runner: PromiseRunner): PromiseOf =>
   { signal }: AbortOptions = {}
 ): CallPromise<A, unknown> => {
   const isOpen = runner.isOpen()
-  const settled = async (): Promise<CallResult<A, unknown>> => {
+  const runToResult = async (): Promise<CallResult<A, unknown>> => {
     signal?.throwIfAborted()
     const exit = await runner.run(effect, signal)
     if (exit._tag === "Success") return { ok: true, value: exit.value }
     signal?.throwIfAborted()
     if (Cause.hasDies(exit.cause)) throw Cause.squash(exit.cause)
-    // `isRetryable` reads the mark, since a runner never opens again.
+    // A closed runner never reopens, so the flag `isClosed` makes `isRetryable` return `false`.
     const error = Cause.hasInterruptsOnly(exit.cause)
       ? Object.assign(runner.closed(name, isOpen), { isClosed: true })
       : Cause.squash(exit.cause)
     return { ok: false, error }
   }
-  const result = settled()
+  const result = runToResult()
   const reply = result.then(({ error, ok, value }) => ok ? value : Promise.reject(error))
   return Object.assign(reply, {
     result: () => {
-      // the caller handles the error there
+      // The caller handles the error through `result`, so `reply` must not cause an unhandled rejection.
       reply.catch(() => {})
       return result
     }
   })
 }
 
-/** Each iteration opens the stream, and ends it when its loop is left. */
+/** Converts a stream to an async iterable. Each loop opens the stream anew, and leaving the loop ends the stream. */
 export const iterableOf = (
   call: PromiseOf,
   name: string,
@@ -76,11 +78,11 @@ export const iterableOf = (
   options: AbortOptions = {}
 ): AsyncIterable<unknown> => ({
   async *[Symbol.asyncIterator]() {
-    const own = Scope.makeUnsafe()
-    const end = (): void => void Effect.runFork(Scope.close(own, Exit.void))
-    options.signal?.addEventListener("abort", end)
+    const streamScope = Scope.makeUnsafe()
+    const closeStream = (): void => void Effect.runFork(Scope.close(streamScope, Exit.void))
+    options.signal?.addEventListener("abort", closeStream)
     try {
-      const pull = await call(name, Scope.provide(Stream.toPull(stream), own), options)
+      const pull = await call(name, Scope.provide(Stream.toPull(stream), streamScope), options)
       const next = Pull.catchDone(pull, () => Effect.undefined)
       for (let values; (values = await call(name, next, options)) !== undefined;) {
         for (const value of values) {
@@ -89,8 +91,8 @@ export const iterableOf = (
         }
       }
     } finally {
-      options.signal?.removeEventListener("abort", end)
-      end()
+      options.signal?.removeEventListener("abort", closeStream)
+      closeStream()
     }
   }
 })

@@ -1,4 +1,4 @@
-/** Requests of the typed client as its transports take them. */
+/** Defines the requests that the typed client passes to its transports, and the rules for retrying them. */
 import type { Effect } from "effect"
 import { Unreachable } from "./errors.ts"
 import type { EncodedExit } from "./frames.ts"
@@ -9,30 +9,39 @@ export interface RemoteRequest {
   /** The name of the process. */
   readonly name: string
   readonly frame: string
-  /** Whether the server may execute it twice, since it has a key or only reads. */
+  /** Whether the request is safe to send twice, because it has an idempotency key or is read-only. */
   readonly isRepeatable: boolean
-  /** Called once the request has its place among the transport's others. */
+  /** Called once the transport has queued the request, so that later requests can't overtake it. */
   readonly onQueued: () => void
-  /** Takes encoded elements of its stream. The server sends more when the effect has ended. */
+  /**
+   * Receives encoded elements of the response stream. The server sends more elements after this effect has completed.
+   */
   readonly onElements: (values: ReadonlyArray<unknown>) => Effect.Effect<void, unknown>
   /** Whether an attempt that got no final response may have been executed. Invariant: it never becomes `false` again. */
   mayHaveRun: boolean
-  /** Whether an element of its stream has arrived: then it can't begin anew. */
+  /** Whether an element of the response stream has arrived. From then on, the request can't be retried. */
   isStreaming: boolean
 }
 
-/** Sends a request, again where that is safe, and returns its final response. Fails with `Unreachable`, or as `onElements`. */
+/**
+ * Sends a request, retries it if that is safe, and returns its final response. Fails with `Unreachable`, or with the
+ * error of `onElements`.
+ */
 export type RemoteTransport = (request: RemoteRequest) => Effect.Effect<EncodedExit, unknown>
 
-/** How many connections may break under one request. */
+/** How many broken connections one request may survive. */
 export const MAX_BREAKS = 10
 
 /** Whether sending the request again could execute it twice, or repeat elements of its stream. */
 export const isSpent = ({ isRepeatable, isStreaming, mayHaveRun }: RemoteRequest): boolean =>
   isStreaming || mayHaveRun && !isRepeatable
 
+/** Returns the error for a request that got no final response. */
 export const noAnswer = ({ mayHaveRun, name }: RemoteRequest, detail: string): Unreachable =>
   new Unreachable({ name, mayHaveRun, detail })
 
-/** Waits between attempts in ms: they double up to 5 s, and differ by client, so that a new server isn't overrun. */
+/**
+ * Returns the delay before the next attempt. The delay doubles up to 5 seconds, and has jitter, so that clients don't
+ * overwhelm a new server together.
+ */
 export const waitMs = (failures: number): number => Math.min(5000, 100 * 2 ** failures) * (0.5 + Math.random() / 2)

@@ -1,7 +1,8 @@
 /** Sends one message of the typed client: checks its payload, runs its middleware, encodes it, and decodes the response. */
 import { Cause, Context, Effect, Exit, Fiber, Schema, Tracer } from "effect"
 import type { Rpc } from "effect/rpc"
-// by name, since esbuild keeps all of a module that is imported through an index
+// These functions are imported from their modules, because esbuild bundles all of a module that is imported through an
+// index.
 import { fromInput, merge } from "effect/http/Headers"
 import { CurrentHeaders } from "effect/rpc/RpcClient"
 import { describeInvalidPayload, withReadableErrors } from "../../src/model/schemas/misfits.ts"
@@ -16,7 +17,10 @@ import type { RemoteRequest } from "./requests.ts"
 import type { CallTurn } from "./callOrder.ts"
 import { asMayHaveRun, hasNotRun } from "../../src/util/mayHaveRun.ts"
 
-/** Sends a message to a name. Returns its reply, or ends with its stream, whose elements go to `onElements`. */
+/**
+ * Sends a message to a process, and returns the reply. For a stream, the elements go to `onElements`, and the effect
+ * completes when the stream ends.
+ */
 export type SendMessage = (
   name: string,
   input: unknown,
@@ -31,36 +35,39 @@ interface SentCall {
 
 type Conversion = (name: string, value: unknown) => Exit.Exit<unknown, CallError>
 
-const misfit = (name: string, detail: string, mayHaveRun = false): CallError =>
+const encodingError = (name: string, detail: string, mayHaveRun = false): CallError =>
   new CallError({ name, reason: "Encoding", detail, mayHaveRun })
 
-/** Converts values by a schema. One that doesn't fit is a `CallError` that names its field. */
-export const conversionOf = (direction: "encode" | "decode", schema: Schema.Top, what: string): Conversion => {
+/**
+ * Returns a function that encodes or decodes values with a schema. An invalid value fails with a `CallError` that names
+ * the field.
+ */
+export const conversionOf = (direction: "encode" | "decode", schema: Schema.Top, errorPrefix: string): Conversion => {
   const codec = plainSchema(schema) as unknown as Schema.Codec<unknown>
   const convert = withReadableErrors({
     encode: Schema.encodeUnknownExit(codec),
     decode: Schema.decodeUnknownExit(codec)
-  }, what)
+  }, errorPrefix)
   return (name, value) => {
     const exit = direction === "encode" ? convert.encode(value) : convert.decode(value)
     return exit._tag === "Success"
       ? Exit.succeed(exit.value)
-      : Exit.fail(misfit(name, String(Cause.squash(exit.cause)), direction === "decode"))
+      : Exit.fail(encodingError(name, String(Cause.squash(exit.cause)), direction === "decode"))
   }
 }
 
-/** Gives errors the advice that fits a client outside the cluster. */
-const advised = (error: unknown, sent: CallErrorExtras, isKeyed: boolean): unknown => {
+/** Converts a decoded `CallError` to the subclass whose advice suits a client outside the cluster. */
+const refineError = (error: unknown, extras: CallErrorExtras, isKeyed: boolean): unknown => {
   if (!(error instanceof CallError)) return error
   const { detail, name, reason } = error
-  const props = { name, reason, detail, code: sent.code, mayHaveRun: sent.mayHaveRun }
+  const props = { name, reason, detail, code: extras.code, mayHaveRun: extras.mayHaveRun }
   if (isKeyReused(error)) return new KeyReused({ ...props, detail: detail.slice(KEY_REUSED_PREFIX.length) })
   if (reason === "MailboxFull") return new Overloaded({ ...props, detail: detail || "too many messages wait" })
   return new (isKeyed && (reason === "Timeout" || reason === "OutcomeUnknown") ? Repeatable : CallError)(props)
 }
 
 /** Whether an error says that this attempt has not reached the handler. */
-const isRefusal = ({ errorSchema }: Rpc.AnyWithProps, error: unknown): boolean =>
+const isRejection = ({ errorSchema }: Rpc.AnyWithProps, error: unknown): boolean =>
   error instanceof CallError
     ? !(error instanceof KeyReused || ["Timeout", "OutcomeUnknown", "Crashed"].includes(error.reason))
     : !Schema.is(errorSchema)(error)
@@ -70,14 +77,17 @@ const isTraced = (fiber: Fiber.Fiber<unknown, unknown>): boolean =>
   fiber.getRef(Tracer.Tracer) !== Tracer.Tracer.defaultValue() ||
   Context.getOrUndefined(fiber.context, Tracer.ParentSpan) !== undefined
 
-/** The trace context of a request, as effect's `RpcClient` sends it. */
+/** Returns the trace context of a request, in the form that Effect's `RpcClient` sends. */
 const traceOf = ({ annotations, sampled, spanId, traceId }: Tracer.AnySpan): object =>
   Context.get(annotations, Tracer.DisablePropagation) ? {} : { traceId, spanId, sampled }
 
 const encoder = new TextEncoder()
-let lastId = 0
+let lastRequestId = 0
 
-/** `isShared`: the connection is one for several process types. */
+/**
+ * Returns the function that sends one kind of message. `isShared` says that the connection serves several process
+ * types.
+ */
 export const makeSender = (
   link: ClientLink,
   { maxBytes, type }: AnyExposed,
@@ -87,31 +97,31 @@ export const makeSender = (
   const { _tag: tag } = rpc
   const stream = streamOf(rpc)
   const isKeyed = hasKey(rpc)
-  const mayRepeat = isRepeatable(rpc)
+  const isSafeToRetry = isRepeatable(rpc)
   const encode = conversionOf("encode", rpc.payloadSchema, `payload of "${tag}": `)
   const decode = stream === undefined
     ? conversionOf("decode", rpc.successSchema, `reply to "${tag}": `)
     : conversionOf("decode", Schema.Array(stream.success), `elements of "${tag}": `)
   const decodeError = conversionOf("decode", errorsOf(rpc), `error of "${tag}": `)
-  const middleware = [...rpc.middlewares].flatMap((one) => clientMiddlewareOf(link.services, one) ?? [])
+  const middleware = [...rpc.middlewares].flatMap((service) => clientMiddlewareOf(link.services, service) ?? [])
 
   const outcomeOf = ({ mayHaveRun, name }: RemoteRequest, exit: EncodedExit): Effect.Effect<unknown, unknown> => {
     if (exit._tag === "Success") return stream === undefined ? decode(name, exit.value) : Effect.void
-    const unknown = (detail: string) => Effect.fail(new Unreachable({ name, mayHaveRun: true, detail }))
-    const failed = exit.cause.find((reason) => reason._tag === "Fail")
-    if (failed === undefined) return unknown("the server has stopped it")
-    return Effect.flatMap(decodeError(name, failed.error), (decoded) => {
-      const error = advised(decoded, failed.error as CallErrorExtras, isKeyed)
-      // a refusal of the repetition says nothing about the attempt before it
-      return mayHaveRun && isKeyed && isRefusal(rpc, error)
-        ? unknown(`the connection broke, and its repetition was refused (${error})`)
+    const failAsUnknown = (detail: string) => Effect.fail(new Unreachable({ name, mayHaveRun: true, detail }))
+    const failure = exit.cause.find((reason) => reason._tag === "Fail")
+    if (failure === undefined) return failAsUnknown("the server has stopped it")
+    return Effect.flatMap(decodeError(name, failure.error), (decoded) => {
+      const error = refineError(decoded, failure.error as CallErrorExtras, isKeyed)
+      // If a retry is rejected, the outcome is still unknown, because the earlier attempt may have run.
+      return mayHaveRun && isKeyed && isRejection(rpc, error)
+        ? failAsUnknown(`the connection broke, and its repetition was refused (${error})`)
         : Effect.fail(mayHaveRun ? asMayHaveRun(error) : error)
     })
   }
 
   const transmit = Effect.fnUntraced(function* (call: SentCall, message: OutgoingRequest) {
     const { name, onElements, turn } = call
-    const id = ++lastId
+    const id = ++lastRequestId
     const frame = JSON.stringify({
       ...message,
       id,
@@ -121,17 +131,19 @@ export const makeSender = (
       heartbeats: true
     })
     const bytes = frame.length * 3 <= maxBytes ? 0 : encoder.encode(frame).length
-    if (bytes > maxBytes) return yield* misfit(name, `the message has ${bytes} bytes, and maxBytes allows ${maxBytes}`)
+    if (bytes > maxBytes) {
+      return yield* encodingError(name, `the message has ${bytes} bytes, and maxBytes allows ${maxBytes}`)
+    }
     if (turn.wait !== Effect.void) {
       const detail = "an earlier call to this name still waits for its headers or its middleware"
-      const late = () => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail }))
-      yield* Effect.timeoutOrElse(turn.wait, { duration: link.connectMs, orElse: late })
+      const onTimeout = () => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail }))
+      yield* Effect.timeoutOrElse(turn.wait, { duration: link.connectMs, orElse: onTimeout })
     }
     const request: RemoteRequest = {
       id,
       name,
       frame,
-      isRepeatable: mayRepeat,
+      isRepeatable: isSafeToRetry,
       onQueued: turn.end,
       onElements: (values) => Effect.flatMap(decode(name, values) as Exit.Exit<Array<unknown>, CallError>, onElements),
       mayHaveRun: false,
@@ -140,36 +152,39 @@ export const makeSender = (
     return yield* outcomeOf(request, yield* link.transport(request))
   })
 
-  /** Makes the request of a call, and sends it through the middleware. `trace` are its fields for a span. */
+  /** Builds the request of a call, and sends it through the middleware. `trace` holds the request's tracing fields. */
   const send = (call: SentCall, input: unknown, trace?: object): Effect.Effect<unknown, unknown> => {
     const { name } = call
     let payload: unknown
     try {
-      // a payload whose fields are all optional may be left out
+      // The caller may omit a payload whose fields are all optional.
       payload = rpc.payloadSchema.make((input === undefined && "fields" in rpc.payloadSchema ? {} : input) as never)
     } catch (error) {
-      return Effect.fail(misfit(name, describeInvalidPayload({ tag }, input, error)))
+      return Effect.fail(encodingError(name, describeInvalidPayload({ tag }, input, error)))
     }
-    // Middleware may send the request several times, or fail with the error of another call.
-    let unrefused = 0
-    const wrapped = middleware.reduce<SendRequest>(
+    // Middleware may send the request several times, or fail with the error of another call. The attempts that may have
+    // run are therefore counted here, to set `mayHaveRun` on the final error.
+    let attemptsThatMayHaveRun = 0
+    const sendThroughMiddleware = middleware.reduce<SendRequest>(
       (next, run) => (request) => run({ rpc, request, next }),
       (request) =>
         Effect.suspend(() => {
-          unrefused++
+          attemptsThatMayHaveRun++
           return Effect.mapError(transmit(call, request), (error) => {
-            if (hasNotRun(error)) unrefused--
+            if (hasNotRun(error)) attemptsThatMayHaveRun--
             return error
           })
         })
     )
     return Effect.matchEffect(link.headers, {
       onFailure: (detail) => Effect.fail(new Unreachable({ name, mayHaveRun: false, detail })),
-      onSuccess: (own) => {
-        const headers = merge(Fiber.getCurrent()!.getRef(CurrentHeaders), fromInput(own))
-        const sent = wrapped({ _tag: "Request", id: lastId, tag, payload, headers, ...trace } as never)
-        return Effect.mapError(sent, (error) => {
-          if (unrefused === 0) return error
+      onSuccess: (clientHeaders) => {
+        const headers = merge(Fiber.getCurrent()!.getRef(CurrentHeaders), fromInput(clientHeaders))
+        const response = sendThroughMiddleware(
+          { _tag: "Request", id: lastRequestId, tag, payload, headers, ...trace } as never
+        )
+        return Effect.mapError(response, (error) => {
+          if (attemptsThatMayHaveRun === 0) return error
           return error instanceof Repeatable && !isKeyed ? new CallError(error) : asMayHaveRun(error)
         })
       }

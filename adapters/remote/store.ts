@@ -6,73 +6,81 @@ import { shareUnchanged } from "../../src/model/schemas/structuralSharing.ts"
 
 type AnySnapshot = ViewSnapshot<unknown, unknown>
 
-/** How long a call waits for its views. */
-const REFRESH_MS = 5000
+/** How long a call with `waitForViews` waits for its views. */
+const REFRESH_TIMEOUT_MS = 5000
 
 interface RefreshableStore extends ViewStore<unknown, unknown> {
-  /** Waits for a value that is read after this moment, or for an error. A new stream begins with one, on every server. */
+  /**
+   * Waits for a value that the server reads after this moment, or for an error. It reopens the stream, because every
+   * server begins a new stream with the current value.
+   */
   readonly refresh: Effect.Effect<void>
 }
 
 const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number): RefreshableStore => {
-  /** Each refers to the store, so that one that is followed is not collected. */
+  /** Each subscription refers to the store, so that a store with subscribers is not garbage-collected. */
   const subscriptions = new Set<{ readonly listener: (snapshot: AnySnapshot) => void; readonly store: object }>()
   let snapshot: AnySnapshot = CONNECTING
   let fiber: Fiber.Fiber<never, unknown> | undefined
-  /** Callers that wait for the stream that is being opened, and for the one after it. */
-  let refreshing: Array<() => void> = []
-  let refreshingNext: Array<() => void> = []
+  /** The callers of `refresh` that wait for the stream that is being opened. */
+  let refreshWaiters: Array<() => void> = []
+  /** The callers of `refresh` that came too late for that stream, and need another stream. */
+  let nextRefreshWaiters: Array<() => void> = []
 
-  const refreshed = (goesOn: boolean): void => {
-    const served = goesOn ? refreshing : [...refreshing, ...refreshingNext]
-    refreshing = goesOn ? refreshingNext : []
-    refreshingNext = []
-    if (refreshing.length > 0) {
+  /**
+   * Resumes the callers of `refresh` that the current stream has served, or all callers if the view is no longer live.
+   */
+  const advanceRefreshes = (isLive: boolean): void => {
+    const servedWaiters = isLive ? refreshWaiters : [...refreshWaiters, ...nextRefreshWaiters]
+    refreshWaiters = isLive ? nextRefreshWaiters : []
+    nextRefreshWaiters = []
+    if (refreshWaiters.length > 0) {
       stop()
       start(snapshot.connection === "live")
     }
-    for (const resume of served) resume()
+    for (const resume of servedWaiters) resume()
   }
 
-  const show = (value: unknown, error: unknown, connection: AnySnapshot["connection"]): void => {
+  const publish = (value: unknown, error: unknown, connection: AnySnapshot["connection"]): void => {
     snapshot = { value, error, connection }
     for (const { listener } of subscriptions) {
       try {
         listener(snapshot)
       } catch (thrown) {
-        // reported as uncaught, like the error of an event listener: the view and its other listeners go on
+        // The error is reported as uncaught, as for an event listener, so that the view and its other listeners
+        // continue.
         queueMicrotask(() => {
           throw thrown
         })
       }
     }
-    refreshed(connection === "live")
+    advanceRefreshes(connection === "live")
   }
 
   const start = (hadValue = false): void => {
-    const own = fiber = Effect.runFork(Effect.andThen(
-      // listeners are not called from within `subscribe` a second time
+    const startedFiber = fiber = Effect.runFork(Effect.andThen(
+      // Yielding ensures that a listener is not called a second time from within `subscribe`.
       Effect.yieldNow,
       follow(name, {
         everyMs,
         onValue: (encoded) =>
           Effect.map(decode(name, encoded), (value) => {
             hadValue = true
-            show(shareUnchanged(snapshot.value, value), undefined, "live")
+            publish(shareUnchanged(snapshot.value, value), undefined, "live")
           }),
-        onBreak: (error) => show(snapshot.value, error, hadValue ? "reconnecting" : "connecting")
+        onBreak: (error) => publish(snapshot.value, error, hadValue ? "reconnecting" : "connecting")
       })
     ))
-    own.addObserver((exit) => {
-      if (fiber !== own || exit._tag === "Success") return
-      show(snapshot.value, Cause.hasInterruptsOnly(exit.cause) ? undefined : Cause.squash(exit.cause), "ended")
+    startedFiber.addObserver((exit) => {
+      if (fiber !== startedFiber || exit._tag === "Success") return
+      publish(snapshot.value, Cause.hasInterruptsOnly(exit.cause) ? undefined : Cause.squash(exit.cause), "ended")
     })
   }
 
   const stop = (): void => {
-    const stopped = fiber
+    const stoppedFiber = fiber
     fiber = undefined
-    stopped?.interruptUnsafe()
+    stoppedFiber?.interruptUnsafe()
   }
 
   const store: RefreshableStore = {
@@ -80,8 +88,8 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
       if (fiber === undefined || snapshot.error !== undefined || snapshot.connection === "ended") {
         return resume(Effect.void)
       }
-      refreshingNext.push(() => resume(Effect.void))
-      if (refreshing.length === 0) refreshed(true)
+      nextRefreshWaiters.push(() => resume(Effect.void))
+      if (refreshWaiters.length === 0) advanceRefreshes(true)
     }),
     getSnapshot: () => snapshot,
     subscribe: (listener) => {
@@ -91,12 +99,12 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
       if (fiber === undefined) start()
       return () => {
         subscriptions.delete(subscription)
-        // later, since frameworks unsubscribe and subscribe again in one step
+        // The stream stops in a microtask, because frameworks often unsubscribe and resubscribe in the same tick.
         queueMicrotask(() => {
           if (subscriptions.size > 0) return
           stop()
           snapshot = CONNECTING
-          refreshed(false)
+          advanceRefreshes(false)
         })
       }
     },
@@ -104,7 +112,7 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
       if (fiber === undefined) return
       stop()
       start()
-      show(snapshot.value, undefined, snapshot.value === undefined ? "connecting" : "reconnecting")
+      publish(snapshot.value, undefined, snapshot.value === undefined ? "connecting" : "reconnecting")
     }
   }
   return store
@@ -113,32 +121,34 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
 /** The stores of one process type. Equal arguments give the same store for as long as anything refers to it. */
 export class ViewStores {
   readonly #stores = new Map<string, readonly [name: string, WeakRef<RefreshableStore>]>()
-  readonly #collected = new FinalizationRegistry<string>((key) => {
+  readonly #finalizers = new FinalizationRegistry<string>((key) => {
     if (this.#stores.get(key)?.[1].deref() === undefined) this.#stores.delete(key)
   })
 
   get(view: string, source: ViewSource, name: string, everyMs: number): ViewStore<unknown, unknown> {
     const key = JSON.stringify([view, name, everyMs])
-    const known = this.#stores.get(key)?.[1].deref()
-    if (known !== undefined) return known
+    const existing = this.#stores.get(key)?.[1].deref()
+    if (existing !== undefined) return existing
     const store = makeStore(source, name, everyMs)
     this.#stores.set(key, [name, new WeakRef(store)])
-    this.#collected.register(store, key)
+    this.#finalizers.register(store, key)
     return store
   }
 
-  /** Follows the views of a name again, unless they have its value: it has just been created. */
-  retry(created: string): void {
-    for (const store of this.#of(created)) if (store.getSnapshot().connection !== "live") store.retry()
+  /** Resubscribes to the views of a process that has just been created, except for the views that are already live. */
+  retry(name: string): void {
+    for (const store of this.#storesOf(name)) if (store.getSnapshot().connection !== "live") store.retry()
   }
 
-  /** Waits, for a limited time, until the followed views of a name have all that was changed before. */
+  /**
+   * Waits until the followed views of a process reflect all earlier changes, or until `REFRESH_TIMEOUT_MS` has passed.
+   */
   refresh(name: string): Effect.Effect<unknown> {
-    const all = Effect.forEach(this.#of(name), ({ refresh }) => refresh, { concurrency: "unbounded" })
-    return Effect.timeoutOrElse(all, { duration: REFRESH_MS, orElse: () => Effect.void })
+    const refreshAll = Effect.forEach(this.#storesOf(name), ({ refresh }) => refresh, { concurrency: "unbounded" })
+    return Effect.timeoutOrElse(refreshAll, { duration: REFRESH_TIMEOUT_MS, orElse: () => Effect.void })
   }
 
-  #of(name: string): ReadonlyArray<RefreshableStore> {
-    return [...this.#stores.values()].flatMap(([its, known]) => its === name && known.deref() || [])
+  #storesOf(name: string): ReadonlyArray<RefreshableStore> {
+    return [...this.#stores.values()].flatMap(([storeName, ref]) => storeName === name && ref.deref() || [])
   }
 }

@@ -1,8 +1,13 @@
-/** The contract of a view's store. It has no imports, so that the hooks add nothing else to a page. */
+/**
+ * The interface of a view's store. This file has no imports, so that the React and Preact hooks add nothing else to a
+ * bundle.
+ */
 
 /** The state of a view in a page, at one moment. */
 export interface ViewSnapshot<out A, out E> {
-  /** The latest value, also while the connection is broken; `undefined` before the first one. */
+  /**
+   * The latest value, which stays available while the connection is broken. It is `undefined` before the first value.
+   */
   readonly value: A | undefined
   /** Why the view is not `"live"`, once that is known. */
   readonly error: E | undefined

@@ -1,19 +1,22 @@
-/** Which headers of HTTP requests processes get, and how requests are refused. */
+/** Selects the HTTP headers that processes receive, and builds the responses that reject a request. */
 import { type HttpServerRequest, HttpServerResponse } from "effect/http"
 
+/** A request to the web server. */
 export type HttpRequest = HttpServerRequest.HttpServerRequest
+/** A response of the web server. */
 export type HttpResponse = HttpServerResponse.HttpServerResponse
+/** The headers of a request, by lower-case name. */
 export type RequestHeaders = Readonly<Record<string, string | undefined>>
 
 /** Headers of the connection and the body, which say nothing about the caller. */
-const OMITTED =
+const TRANSPORT_HEADERS =
   /^(?:accept(?:-.*)?|cache-control|connection|content-.*|keep-alive|pragma|sec-.*|te|transfer-encoding|upgrade.*)$/u
 
-/** The headers that go to the middleware of a message and to `allow`. */
+/** Returns the headers that are passed to the middleware of a message and to `allow`. */
 export const callerHeaders = (headers: RequestHeaders): Record<string, string> =>
   Object.fromEntries(
     Object.entries(headers).filter((entry): entry is [string, string] =>
-      entry[1] !== undefined && !OMITTED.test(entry[0])
+      entry[1] !== undefined && !TRANSPORT_HEADERS.test(entry[0])
     )
   )
 
@@ -21,17 +24,23 @@ export const callerHeaders = (headers: RequestHeaders): Record<string, string> =
 export const isJson = (headers: RequestHeaders): boolean =>
   (headers["content-type"] ?? "").split(";")[0]!.trim().toLowerCase() === "application/json"
 
-/** Marks a refusal that was made before anything had begun, so that clients can tell it from the status of a proxy. */
+/**
+ * The header that marks a request as rejected before it began. It lets clients distinguish Sworm's rejections from a
+ * proxy's errors.
+ */
 export const NOT_BEGUN = { "sworm-refused": "not-begun" } as const
 
 /** Lets pages of other origins read `NOT_BEGUN`. */
 export const EXPOSED = { "access-control-expose-headers": "sworm-refused" } as const
 
-/** Refuses a request before anything has begun. */
+/** Returns the response for a request that is rejected before it has begun. */
 export const refuse = (status: number, error: string): HttpResponse =>
   HttpServerResponse.jsonUnsafe({ error }, { status, headers: NOT_BEGUN })
 
-/** Refuses a request while no routes are served. Any page may read that, since it tells nothing else. */
+/**
+ * Returns the response for a request that arrives while no routes are served. Pages of any origin may read it, because
+ * it reveals nothing else.
+ */
 export const notServing = ({ headers: { origin } }: HttpRequest): HttpResponse =>
   HttpServerResponse.empty({
     status: 503,

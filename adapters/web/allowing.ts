@@ -1,4 +1,7 @@
-/** Asks `allow`: before each call, and again while a stream is read. Whatever goes wrong with it refuses the call. */
+/**
+ * Runs `allow` before each call, and regularly while a stream is open. If `allow` fails or times out, the call is
+ * rejected.
+ */
 import { Cause, type Duration, Effect, Exit } from "effect"
 import type { Headers } from "effect/http"
 import { refusedRequest } from "../remote/frames.ts"
@@ -18,52 +21,55 @@ export interface RemoteCall {
 /** Decides whether a web client may make a call. With `false`, the call fails with `NotAllowed`. */
 export type Allow = (call: RemoteCall) => Effect.Effect<boolean>
 
+/** The user's `allow` function, and the logger for its failures. */
 export interface AllowRules {
   readonly allow: Allow
   /** Logs a warning with the annotations of a process. */
   readonly warnAbout: (name: string, text: string) => Effect.Effect<void>
 }
 
-/** How long `allow` may take. Later calls of the connection to the same name wait for it. */
+/** How long `allow` may take. Later calls on the same connection to the same name wait during this time. */
 const ALLOW_TIMEOUT_MS = 30_000
 
-const LATE = Symbol("late")
-const whenLate = { duration: ALLOW_TIMEOUT_MS, orElse: () => Effect.succeed(LATE) }
+const TIMED_OUT = Symbol("late")
+const allowTimeout = { duration: ALLOW_TIMEOUT_MS, orElse: () => Effect.succeed(TIMED_OUT) }
 
-/** Returns what `allow` says. Fails with an encoded error if it says nothing in time. */
+/** Returns the decision of `allow`. Fails with an encoded error if `allow` times out. */
 export const isAllowed = ({ allow, warnAbout }: AllowRules, call: RemoteCall): Effect.Effect<boolean, object> => {
   const { name, tag } = call
-  const asked = Effect.suspend((): Effect.Effect<boolean | symbol> => {
-    const answer = allow(call)
-    // most answers are known at once, and need no timer
-    return Exit.isExit(answer) ? answer : Effect.timeoutOrElse(answer, whenLate)
+  const decision = Effect.suspend((): Effect.Effect<boolean | symbol> => {
+    const result = allow(call)
+    // Most decisions are available immediately, and need no timer.
+    return Exit.isExit(result) ? result : Effect.timeoutOrElse(result, allowTimeout)
   })
-  const warnOf = (why: string) => warnAbout(name, `allow failed for "${tag}" to "${name}", so it is refused: ${why}`)
-  return Effect.matchCauseEffect(asked, {
-    onFailure: (cause) => Effect.as(warnOf(Cause.pretty(cause)), false),
-    onSuccess: (answer) =>
-      answer !== LATE ? Effect.succeed(answer as boolean) : Effect.andThen(
-        warnOf(`no answer within ${ALLOW_TIMEOUT_MS} ms`),
+  const warnOfFailure = (reason: string) =>
+    warnAbout(name, `allow failed for "${tag}" to "${name}", so it is refused: ${reason}`)
+  return Effect.matchCauseEffect(decision, {
+    onFailure: (cause) => Effect.as(warnOfFailure(Cause.pretty(cause)), false),
+    onSuccess: (result) =>
+      result !== TIMED_OUT ? Effect.succeed(result as boolean) : Effect.andThen(
+        warnOfFailure(`no answer within ${ALLOW_TIMEOUT_MS} ms`),
         Effect.fail(refusedRequest(name, "MailboxFull", "the server could not check the caller's rights in time"))
       )
   })
 }
 
-/** Fails with an encoded error unless `allow` agrees. */
+/** Fails with an encoded error unless `allow` accepts the call. */
 export const requireAllowed = (rules: AllowRules, call: RemoteCall): Effect.Effect<void, object> =>
   Effect.flatMap(
     isAllowed(rules, call),
-    (is) => is ? Effect.void : Effect.fail({ _tag: "NotAllowed", name: call.name, tag: call.tag })
+    (isAccepted) => isAccepted ? Effect.void : Effect.fail({ _tag: "NotAllowed", name: call.name, tag: call.tag })
   )
 
+/** Sets `mayHaveRun` on an encoded error that ends a stream, because the stream has already begun. */
 export const ofBegunStream = (error: object): object => "mayHaveRun" in error ? { ...error, mayHaveRun: true } : error
 
-/** Fails with an encoded error once `allow` no longer agrees. */
+/** Runs `allow` at an interval, and fails with an encoded error once `allow` no longer accepts the call. */
 export const withdrawal = (
   rules: AllowRules,
   call: RemoteCall,
-  every: Duration.Duration
+  interval: Duration.Duration
 ): Effect.Effect<never, object> =>
-  // The check is built when it is due, so that a waiting stream doesn't keep its closures.
-  Effect.flatMap(Effect.sleep(every), () =>
-    Effect.andThen(Effect.mapError(requireAllowed(rules, call), ofBegunStream), withdrawal(rules, call, every)))
+  // The check is only built when it is due, so that an idle stream doesn't hold the check's closures in memory.
+  Effect.flatMap(Effect.sleep(interval), () =>
+    Effect.andThen(Effect.mapError(requireAllowed(rules, call), ofBegunStream), withdrawal(rules, call, interval)))

@@ -26,7 +26,7 @@ export type Create<Input, Args, Metadata> = (
   request: CreateRequest<Input>
 ) => Effect.Effect<Creation<Args, Metadata>, NotAllowed>
 
-/** The method of a sworm's client that is used, with erased types. */
+/** The method of a sworm's client that `createProcess` uses, with erased types. */
 export interface CreatingSworm {
   readonly register: (
     key: unknown,
@@ -36,8 +36,11 @@ export interface CreatingSworm {
   ) => Effect.Effect<unknown, RegisterError>
 }
 
-/** The reason that a client gets for each failure of a registration. `Unavailable` doesn't tell whether the name exists now. */
-const reasons: Readonly<Record<Exclude<RegisterError["_tag"], "NameTaken">, CallFailure>> = {
+/**
+ * Maps each failure of a registration to the reason that the client gets. After `Unavailable`, the process may or may
+ * not exist.
+ */
+const reasonByErrorTag: Readonly<Record<Exclude<RegisterError["_tag"], "NameTaken">, CallFailure>> = {
   InvalidInput: "Encoding",
   StartFailed: "Crashed",
   TooManyProcesses: "MailboxFull",
@@ -45,20 +48,20 @@ const reasons: Readonly<Record<Exclude<RegisterError["_tag"], "NameTaken">, Call
   Unregistered: "Stopped"
 }
 
-const asGiven: Create<unknown, unknown, unknown> = ({ input }) => Effect.succeed({ args: input })
+const useInputAsArgs: Create<unknown, unknown, unknown> = ({ input }) => Effect.succeed({ args: input })
 
-/** Returns whether it has created the process; `false`: the name is taken. */
+/** Creates a process, and returns `true`. Returns `false` if the name is taken. */
 export const createProcess = (
   sworm: CreatingSworm,
   type: Process.Any,
   key: unknown,
   request: CreateRequest<unknown>,
-  { create = asGiven, timeout = "5 seconds", warnAbout }: Pick<AllowRules, "warnAbout"> & {
+  { create = useInputAsArgs, timeout = "5 seconds", warnAbout }: Pick<AllowRules, "warnAbout"> & {
     readonly create?: Create<unknown, unknown, unknown> | undefined
     readonly timeout?: Duration.Input | undefined
   }
 ): Effect.Effect<boolean, CallError | NotAllowed> => {
-  const failed = (reason: CallFailure) =>
+  const failWith = (reason: CallFailure) =>
     Effect.fail(new CallError({ name: request.name, reason, detail: "", mayHaveRun: reason !== "MailboxFull" }))
   return Effect.suspend(() => create(request)).pipe(
     Effect.flatMap(({ args, ...options }) =>
@@ -67,10 +70,10 @@ export const createProcess = (
         onFailure: (error) =>
           error._tag === "NameTaken" ? Effect.succeed(false) : Effect.andThen(
             warnAbout(request.name, `A client could not create a "${type.name}": ${error.message}`),
-            failed(reasons[error._tag])
+            failWith(reasonByErrorTag[error._tag])
           )
       })
     ),
-    Effect.timeoutOrElse({ duration: timeout, orElse: () => failed("Timeout") })
+    Effect.timeoutOrElse({ duration: timeout, orElse: () => failWith("Timeout") })
   )
 }

@@ -1,15 +1,17 @@
 /**
- * Effect's router matches a path in lower case, at the offsets of the original. `İ` is the only character whose lower case is
- * longer, so no route is found behind a name like "İzmir". The router therefore gets a placeholder for it.
+ * Works around a bug in Effect's router, which matches a path in lower case, but uses the offsets of the original path.
+ * `İ` is the only character whose lower case is longer, so no route would match after a name such as "İzmir". The
+ * router therefore gets a placeholder for that character.
  */
 
 /** A lone surrogate, which neither a name nor a decoded URL can contain. */
 const PLACEHOLDER = "\udc30"
 
-const ESCAPED = /%c4%b0/gi
+const ESCAPED_DOTTED_I = /%c4%b0/gi
 
-/** Replaces each `İ` in the path of a URL, and none in its query. */
-export const hideDottedI = (url: string): string => url.replace(/^[^?]*/, (path) => path.replace(ESCAPED, PLACEHOLDER))
+/** Replaces each `İ` in the path of a URL with the placeholder. The query is left unchanged. */
+export const hideDottedI = (url: string): string =>
+  url.replace(/^[^?]*/, (path) => path.replace(ESCAPED_DOTTED_I, PLACEHOLDER))
 
-/** Undoes `hideDottedI` in a parameter of a route. */
+/** Reverses `hideDottedI` in a route parameter. */
 export const restoreDottedI = (name: string): string => name.replace(/\p{Surrogate}/gu, "İ")

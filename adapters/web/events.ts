@@ -1,9 +1,10 @@
 /**
- * A stream as server-sent events. The head of the response waits until the stream is admitted, so that a refusal has its
- * status, and is sent at once then. The last event is `end`, or `failure` with the error.
+ * Sends a stream as server-sent events. The response headers are sent as soon as the stream is admitted, but not
+ * earlier, so that a rejection gets its proper status. The last event is `end`, or `failure` with the error.
  *
- * `EventSource` connects again whenever a response ends, with the id of the last event, and stops at a status other than
- * 200 (HTML, 9.2.3). So the last event of a finished stream has the id `end`, and a request with that id gets 204.
+ * Whenever a response ends, `EventSource` reconnects with the id of the last event, and it only stops at a status other
+ * than 200 (HTML, 9.2.3). The last event of a finished stream therefore has the id `end`, and a request with that id
+ * gets status 204.
  */
 import { Effect, type Scope, Stream } from "effect"
 import { HttpServerResponse } from "effect/http"
@@ -12,52 +13,61 @@ import type { ClientConnection } from "./connections.ts"
 import { ALIVE, type ExchangeEvent, HttpExchange } from "./exchange.ts"
 import { type EncodedError, errorOf, isTransient } from "./statuses.ts"
 
-const FINISHED = "end"
+/** The id of the last event of a finished stream. */
+const FINISHED_ID = "end"
 
-/** Comments keep proxies and servers from ending an idle connection, as `Bun.serve` does after 10 seconds. */
-const COMMENT = ":\n\n"
+/**
+ * An empty comment event. It prevents proxies and servers from closing an idle connection, as `Bun.serve` does after 10
+ * seconds.
+ */
+const KEEP_ALIVE_COMMENT = ":\n\n"
 
-const data = (value: unknown): string => `data: ${JSON.stringify(value) ?? ""}\n`
+const dataLine = (value: unknown): string => `data: ${JSON.stringify(value) ?? ""}\n`
 
 /** Converts an element of a stream to the data of its event. */
 type ToData = (element: unknown) => unknown
 
 const eventsOf = (toData: ToData) => (response: ExchangeEvent): string => {
-  if (response._tag === "Alive") return COMMENT
-  if (response._tag === "Chunk") return response.values.map((value) => `${data(toData(value))}\n`).join("")
+  if (response._tag === "Alive") return KEEP_ALIVE_COMMENT
+  if (response._tag === "Chunk") return response.values.map((value) => `${dataLine(toData(value))}\n`).join("")
   const error = errorOf(response)
-  if (error === undefined) return `event: end\n${data(null)}id: ${FINISHED}\n\n`
-  return `event: failure\n${data(error)}${isTransient(error) ? "" : `id: ${FINISHED}\n`}\n`
+  if (error === undefined) return `event: end\n${dataLine(null)}id: ${FINISHED_ID}\n\n`
+  return `event: failure\n${dataLine(error)}${isTransient(error) ? "" : `id: ${FINISHED_ID}\n`}\n`
 }
 
 const eventStream = (events: Stream.Stream<Uint8Array>): HttpResponse =>
   HttpServerResponse.stream(events, { contentType: "text/event-stream" })
 
-/** A server that leaves refuses nothing: a status would stop the `EventSource`, which the next server can serve. */
-const isRefusal = (error: EncodedError | undefined): error is EncodedError =>
+/**
+ * Whether an error should become an HTTP status. A shutdown should not, because a status would stop the `EventSource`,
+ * although the next server can serve it.
+ */
+const isRejection = (error: EncodedError | undefined): error is EncodedError =>
   error !== undefined && error._tag !== "Unreachable"
 
-/** Servers send the head with the first chunk, so an admitted stream begins with a comment. */
+/** Begins an admitted stream with a comment, because servers only send the headers together with the first chunk. */
 class EventExchange extends HttpExchange {
   streamAdmitted(): void {
     this.add(ALIVE)
   }
 }
 
-/** Answers with the stream that `open` begins. Only an error before any other event is a refusal. */
+/**
+ * Responds with the stream that `open` begins. An error only becomes an HTTP status if it precedes all other events.
+ */
 export const respondWithEvents = Effect.fnUntraced(function* (
   { headers, method }: HttpRequest,
   errorResponse: (error: EncodedError) => HttpResponse,
   open: (exchange: HttpExchange) => Effect.Effect<ClientConnection, HttpResponse, Scope.Scope>,
   toData: ToData
 ): Effect.fn.Return<HttpResponse, HttpResponse, Scope.Scope> {
-  if (headers["last-event-id"] === FINISHED) return HttpServerResponse.empty({ status: 204 })
+  if (headers["last-event-id"] === FINISHED_ID) return HttpServerResponse.empty({ status: 204 })
   if (method === "HEAD") return eventStream(Stream.empty)
   const exchange = new EventExchange()
   const connection = yield* open(exchange)
-  const first = yield* exchange.peek()
-  const error = first._tag === "Exit" ? errorOf(first) : undefined
-  if (isRefusal(error)) return errorResponse(error)
+  const firstEvent = yield* exchange.peek()
+  const error = firstEvent._tag === "Exit" ? errorOf(firstEvent) : undefined
+  if (isRejection(error)) return errorResponse(error)
   connection.startHeartbeats()
   return eventStream(exchange.body(eventsOf(toData)))
 })

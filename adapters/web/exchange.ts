@@ -1,19 +1,24 @@
-/** One request over HTTP. It has a connection of its own, which ends with the response, or when the client leaves. */
+/**
+ * Serves one request over HTTP. The request has a connection of its own, which ends when the response is complete or
+ * the client disconnects.
+ */
 import { Cause, Deferred, Effect, Exit, type Scope, Stream } from "effect"
 import type { FromClient, FromServer } from "../remote/frames.ts"
 import { type HttpResponse, refuse } from "./access.ts"
 import type { ClientConnection, Connections, ResponseSink } from "./connections.ts"
 
-/** The id of the only request of a connection. */
+/** The request id for plain HTTP routes, whose connections each carry a single request. */
 export const ONLY = "1"
 
-const MALFORMED = Effect.fail(refuse(400, "the body is not a message of Remote.connect"))
+const REJECT_MALFORMED = Effect.fail(refuse(400, "the body is not a message of Remote.connect"))
 
+/** A final response, or a chunk of a stream. */
 export type RpcResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
 
 /** A response, or a sign of life: the stream has been admitted, or a heartbeat is due. */
 export type ExchangeEvent = RpcResponse | typeof ALIVE
 
+/** The event that shows the client that its request is still being served. */
 export const ALIVE = { _tag: "Alive" } as const
 
 const utf8 = new TextEncoder()
@@ -21,10 +26,13 @@ const utf8 = new TextEncoder()
 /** Hands the responses to a single reader, at that reader's pace. */
 export class HttpExchange implements ResponseSink {
   #connection!: ClientConnection
-  /** Invariant: at most one of each kind, since a chunk is acknowledged only when it is taken. */
+  /**
+   * The events that wait for the reader. Invariant: there is at most one of each kind, because a chunk is only
+   * acknowledged when the reader takes it.
+   */
   #events: ReadonlyArray<ExchangeEvent> = []
-  /** Defined while the reader waits. */
-  #arrival: Deferred.Deferred<void> | undefined
+  /** Completes when the next event arrives. It is defined only while the reader waits. */
+  #nextEvent: Deferred.Deferred<void> | undefined
   #isFinished = false
 
   /** Begins the request. It is interrupted when the scope closes. */
@@ -33,11 +41,14 @@ export class HttpExchange implements ResponseSink {
     message: unknown,
     headers: Readonly<Record<string, string>>
   ): Effect.Effect<ClientConnection, HttpResponse, Scope.Scope> {
-    // Other messages have no response.
-    if ((Object(message) as FromClient)._tag !== "Request") return MALFORMED
+    // Only a `Request` is valid here, because other messages have no response.
+    if ((Object(message) as FromClient)._tag !== "Request") return REJECT_MALFORMED
     return Effect.flatMap(connections.open(this, headers), (connection) => {
       this.#connection = connection
-      return Effect.flatMap(connection.receive(message), (isValid) => isValid ? Effect.succeed(connection) : MALFORMED)
+      return Effect.flatMap(
+        connection.receive(message),
+        (isValid) => isValid ? Effect.succeed(connection) : REJECT_MALFORMED
+      )
     })
   }
 
@@ -51,16 +62,16 @@ export class HttpExchange implements ResponseSink {
 
   protected add(event: ExchangeEvent): void {
     if (!this.#events.includes(event)) this.#events = [...this.#events, event]
-    const arrival = this.#arrival
-    this.#arrival = undefined
-    if (arrival !== undefined) Deferred.doneUnsafe(arrival, Exit.void)
+    const nextEvent = this.#nextEvent
+    this.#nextEvent = undefined
+    if (nextEvent !== undefined) Deferred.doneUnsafe(nextEvent, Exit.void)
   }
 
   /** Waits for the next event, and leaves it for `body`. */
   peek(): Effect.Effect<ExchangeEvent> {
     const [event] = this.#events
     if (event !== undefined) return Effect.succeed(event)
-    return Effect.map(Deferred.await(this.#arrival ??= Deferred.makeUnsafe()), () => this.#events[0]!)
+    return Effect.map(Deferred.await(this.#nextEvent ??= Deferred.makeUnsafe()), () => this.#events[0]!)
   }
 
   /** Returns the text of all events up to the final response, in UTF-8. */

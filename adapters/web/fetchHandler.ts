@@ -1,4 +1,4 @@
-/** Routes as a function from `Request` to `Response`, for a server that the program has already. */
+/** Turns routes into a function from `Request` to `Response`, for a server that the program already has. */
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
 import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { RequestsUnderWay } from "../internal/httpServer/underWay.ts"
@@ -8,14 +8,17 @@ import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { statuses } from "./statuses.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
 
-const FINISH_MS = 5000
+const SHUTDOWN_TIMEOUT_MS = 5000
 
-const CUT_OFF = HttpServerResponse.jsonUnsafe(
+const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
   callError("", "OutcomeUnknown", "this server has closed before the answer came"),
   { status: statuses.OutcomeUnknown }
 )
 
-/** Ends a streamed body at the close. Its client sees a broken connection, and not the interruption of its call. */
+/**
+ * Ends a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
+ * call.
+ */
 const untilClosed = (response: HttpResponse, closed: Latch.Latch): HttpResponse => {
   const { body } = response
   if (body._tag !== "Stream") return response
@@ -41,14 +44,16 @@ export const fetchHandler = <E, R>(
 
     const serve = Effect.gen(function* () {
       if (leaving.isLeaving) return notServing(yield* HttpServerRequest.HttpServerRequest)
-      // the scope of a request lasts until its body is sent
+      // The scope of a request lasts until its body has been sent, so a streamed response counts as in flight.
       yield* Effect.acquireRelease(Effect.sync(() => requests.begin()), (end) => Effect.sync(end))
-      const response = yield* Effect.interruptible(Effect.raceFirst(app, Effect.as(closed.await, CUT_OFF)))
+      const response = yield* Effect.interruptible(Effect.raceFirst(app, Effect.as(closed.await, CLOSED_RESPONSE)))
       return untilClosed(response, closed)
     })
     const leave = Effect.gen(function* () {
       leaving.announce()
-      if (!requests.isIdle) yield* Effect.timeoutOption(Effect.andThen(leaving.finish, requests.untilIdle), FINISH_MS)
+      if (!requests.isIdle) {
+        yield* Effect.timeoutOption(Effect.andThen(leaving.finish, requests.untilIdle), SHUTDOWN_TIMEOUT_MS)
+      }
       closed.openUnsafe()
     })
     yield* Effect.addFinalizer(() => withClosingClock(leave))
@@ -56,6 +61,6 @@ export const fetchHandler = <E, R>(
     const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
       serve
     )
-    // servers pass a second argument, which effect would take for a context
+    // The wrapper drops the second argument that servers pass, which Effect would mistake for a context.
     return (request) => handle(request)
   })

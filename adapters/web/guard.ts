@@ -10,7 +10,7 @@ import { credentialsIn, type PageTrust, parseOrigins, trustOf } from "./origins.
 /** Changes a request before any middleware sees it. */
 export type RequestFilter = (request: HttpRequest) => HttpRequest
 
-/** The filters of the server that builds the routes. `undefined`: it has none. */
+/** The request filters of the server that builds the routes, or `undefined` if that server doesn't support filters. */
 export const CurrentFilters: Context.Reference<Set<RequestFilter> | undefined> = Context.Reference<
   Set<RequestFilter> | undefined
 >("sworm/web/Filters", { defaultValue: () => undefined })
@@ -24,15 +24,16 @@ export type AddRoute = (
 
 type ResponseHeaders = Readonly<Record<string, string>>
 
-/** States change, and `allow` decides for each request. */
-const UNCACHED: ResponseHeaders = { "cache-control": "no-store" }
+/** Responses must not be cached, because states change, and because `allow` must decide on each request. */
+const NO_CACHE_HEADERS: ResponseHeaders = { "cache-control": "no-store" }
 
-/** Headers of a streamed response, which nginx and caches would collect otherwise. */
-const UNBUFFERED: ResponseHeaders = { ...UNCACHED, "x-accel-buffering": "no" }
+/** The headers of a streamed response, which nginx and caches would otherwise buffer. */
+const NO_BUFFERING_HEADERS: ResponseHeaders = { ...NO_CACHE_HEADERS, "x-accel-buffering": "no" }
 
 /**
- * Headers that let a page of another origin read the response. The typed client always sends credentials, and browsers
- * refuse `*` then; an anonymous page's credentials are dropped here instead.
+ * Returns the headers that let a page of another origin read the response. The typed client always sends credentials,
+ * and browsers reject `*` for such requests. For an anonymous page, the server therefore allows credentials, but
+ * discards them.
  */
 const corsHeaders = (
   { headers: { origin } }: HttpRequest,
@@ -40,10 +41,10 @@ const corsHeaders = (
   isTypedClient: boolean
 ): ResponseHeaders => {
   if (origin === undefined || trust === "own" || trust === "refused") return { vary: "origin" }
-  const allowed: ResponseHeaders = trust === "listed" || isTypedClient
+  const allowHeaders: ResponseHeaders = trust === "listed" || isTypedClient
     ? { "access-control-allow-origin": origin, "access-control-allow-credentials": "true" }
     : { "access-control-allow-origin": "*" }
-  return { vary: "origin", ...allowed, ...EXPOSED }
+  return { vary: "origin", ...allowHeaders, ...EXPOSED }
 }
 
 const preflight = ({ headers }: HttpRequest): HttpResponse =>
@@ -59,15 +60,20 @@ const preflight = ({ headers }: HttpRequest): HttpResponse =>
 const withoutCredentials = (request: HttpRequest): HttpRequest =>
   request.modify({ headers: credentialsIn(request.headers).reduce(Headers.remove, request.headers) })
 
-/** Whether a URL leads to a route, which may be below a prefix unless `isExact`. */
-const leadsTo = (url: string, pattern: string, isExact = false): boolean => {
+/** Whether a URL matches a route's pattern. Unless `isExact` is set, the route may be mounted under any prefix. */
+const matchesRoute = (url: string, pattern: string, isExact = false): boolean => {
   const segmentsOf = (path: string) => path.toLowerCase().split("/").filter((segment) => segment !== "").reverse()
-  const found = segmentsOf(url.split("?")[0]!)
-  if (isExact && found.length !== segmentsOf(pattern).length) return false
-  return segmentsOf(pattern).every((segment, at) => segment.startsWith(":") ? at < found.length : segment === found[at])
+  const urlSegments = segmentsOf(url.split("?")[0]!)
+  if (isExact && urlSegments.length !== segmentsOf(pattern).length) return false
+  return segmentsOf(pattern).every((segment, index) =>
+    segment.startsWith(":") ? index < urlSegments.length : segment === urlSegments[index]
+  )
 }
 
-/** Whether the escapes of a URL are UTF-8. `URLSearchParams` turns others into U+FFFD. */
+/**
+ * Whether the percent-escapes of a URL are valid UTF-8. `URLSearchParams` would silently turn invalid escapes into
+ * U+FFFD.
+ */
 const isUtf8 = (url: string): boolean => {
   try {
     for (const escapes of url.match(/(%[\da-f]{2})+/gi) ?? []) decodeURIComponent(escapes)
@@ -77,15 +83,18 @@ const isUtf8 = (url: string): boolean => {
   }
 }
 
-const isUnrouted = (error: unknown): error is HttpServerError.HttpServerError =>
+const isRouteNotFound = (error: unknown): error is HttpServerError.HttpServerError =>
   HttpServerError.isHttpServerError(error) && error.reason._tag === "RouteNotFound"
 
-const refusedOrigin = (path: string, origin: string, host = ""): string =>
+const rejectedOriginWarning = (path: string, origin: string, host = ""): string =>
   `A page of "${origin}" was refused at ${path}, where the request came for the host "${host}". If the page is yours, add its ` +
   "origin to the option origins of Web.layer. If it is this server's, have the proxy pass the header Host on " +
   "(nginx: proxy_set_header Host $http_host)"
 
-/** `path` is where the typed client connects, `entries` the option `origins`. */
+/**
+ * Returns a function that adds guarded routes. `path` is where the typed client connects, and `entries` is the option
+ * `origins`.
+ */
 export const makeGuard = Effect.fnUntraced(function* (
   path: string,
   entries: ReadonlyArray<string>
@@ -96,20 +105,23 @@ export const makeGuard = Effect.fnUntraced(function* (
   const nowMs = yield* Effect.clockWith((clock) => Effect.succeed(exactMs(clock)))
   const warnRarely = rareWarnings(nowMs, (effect) => void run(Effect.forkIn(effect, scope, { startImmediately: true })))
   const origins = parseOrigins(entries)
-  for (const [entry, why] of origins.unusable) {
-    yield* warn(`The entry "${entry}" in the option origins of Web.layer at ${path} can never match: ${why}`)
+  for (const [entry, reason] of origins.unusable) {
+    yield* warn(`The entry "${entry}" in the option origins of Web.layer at ${path} can never match: ${reason}`)
   }
 
-  /** The methods of each pattern. */
-  const patterns = new Map<string, ReadonlyArray<string>>()
-  // not by routes for the other methods: the program may have its own at these paths
+  /** The HTTP methods that each route pattern supports. */
+  const methodsByPattern = new Map<string, ReadonlyArray<string>>()
+  // A middleware sends the status 405, because routes for the other methods could collide with the program's own
+  // routes.
   yield* router.addGlobalMiddleware((routed) =>
     Effect.catch(routed, (error) => {
-      if (!isUnrouted(error)) return Effect.fail(error)
+      if (!isRouteNotFound(error)) return Effect.fail(error)
       const { method, url } = (error as HttpServerError.HttpServerError).request
-      const allowed = new Set([...patterns].flatMap(([pattern, methods]) => leadsTo(url, pattern, true) ? methods : []))
-      if (allowed.size === 0 || allowed.has(method)) return Effect.fail(error)
-      const allow = [...allowed].sort().join(", ")
+      const allowedMethods = new Set(
+        [...methodsByPattern].flatMap(([pattern, methods]) => matchesRoute(url, pattern, true) ? methods : [])
+      )
+      if (allowedMethods.size === 0 || allowedMethods.has(method)) return Effect.fail(error)
+      const allow = [...allowedMethods].sort().join(", ")
       return Effect.succeed(
         HttpServerResponse.setHeader(refuse(405, `use one of the methods ${allow}`), "allow", allow)
       )
@@ -118,17 +130,19 @@ export const makeGuard = Effect.fnUntraced(function* (
   yield* router.addGlobalMiddleware((routed) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
       const url = hideDottedI(request.url)
-      const isAffected = url !== request.url && [...patterns].some(([pattern, methods]) =>
-        pattern.includes(":") && methods.includes(request.method) && leadsTo(url, pattern)
+      const isAffected = url !== request.url && [...methodsByPattern].some(([pattern, methods]) =>
+        pattern.includes(":") && methods.includes(request.method) && matchesRoute(url, pattern)
       )
       if (!isAffected) return routed
       return Effect.provideService(routed, HttpServerRequest.HttpServerRequest, request.modify({ url }))
     })
   )
   const filters = yield* CurrentFilters
-  // a login check in the server's middleware must not see the cookies of an anonymous page either
+  // The filter runs before all middleware, so that a login check there doesn't see the cookies of an anonymous page
+  // either.
   const filter: RequestFilter = (request) =>
-    trustOf(request.headers, origins) === "anonymous" && [...patterns.keys()].some((one) => leadsTo(request.url, one))
+    trustOf(request.headers, origins) === "anonymous" &&
+      [...methodsByPattern.keys()].some((pattern) => matchesRoute(request.url, pattern))
       ? withoutCredentials(request)
       : request
   if (filters !== undefined && origins.admitsAll) {
@@ -138,12 +152,15 @@ export const makeGuard = Effect.fnUntraced(function* (
     )
   }
 
-  const refusalOf = ({ headers, method, url }: HttpRequest, trust: PageTrust): HttpResponse | undefined => {
-    // credentials that have passed the filter, as by a rewritten URL, may have satisfied a middleware
+  const rejectionOf = ({ headers, method, url }: HttpRequest, trust: PageTrust): HttpResponse | undefined => {
+    // If credentials have bypassed the filter, for example through a rewritten URL, a middleware may have accepted
+    // them.
     const isUnfiltered = trust === "anonymous" && filters !== undefined && credentialsIn(headers).length > 0
     if (trust === "refused" || isUnfiltered) {
-      // one kind for all origins, since strangers can make them up
-      if (headers["origin"] !== undefined) warnRarely("origin", refusedOrigin(path, headers["origin"], headers["host"]))
+      // All origins share one rate limit for this warning, because attackers can invent any number of origins.
+      if (headers["origin"] !== undefined) {
+        warnRarely("origin", rejectedOriginWarning(path, headers["origin"], headers["host"]))
+      }
       return refuse(403, "pages of this origin may not call: see the option origins of Web.layer")
     }
     if (!isUtf8(url)) return refuse(400, "the address has escapes that are not UTF-8")
@@ -153,24 +170,24 @@ export const makeGuard = Effect.fnUntraced(function* (
   const guarded = (pattern: string, respond: Parameters<AddRoute>[2]) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
       const trust = trustOf(request.headers, origins)
-      const refusal = refusalOf(request, trust)
-      // a preflight request is refused by the lack of headers
+      const rejection = rejectionOf(request, trust)
+      // A preflight request always gets status 204. For a rejected origin, the response lacks the CORS headers.
       const response = request.method === "OPTIONS"
         ? Effect.succeed(preflight(request))
-        : refusal === undefined
+        : rejection === undefined
         ? respond(trust === "anonymous" ? withoutCredentials(request) : request)
-        : Effect.succeed(refusal)
+        : Effect.succeed(rejection)
       return Effect.map(response, (response) =>
         HttpServerResponse.setHeaders(response, {
           ...corsHeaders(request, trust, pattern === path),
-          ...response.body._tag === "Stream" ? UNBUFFERED : request.method === "GET" ? UNCACHED : {}
+          ...response.body._tag === "Stream" ? NO_BUFFERING_HEADERS : request.method === "GET" ? NO_CACHE_HEADERS : {}
         }))
     })
 
   return (method, pattern, respond) =>
     Effect.gen(function* () {
       yield* router.add(method, pattern, guarded(pattern, respond))
-      if (!patterns.has(pattern)) yield* router.add("OPTIONS", pattern, guarded(pattern, respond))
-      patterns.set(pattern, [...patterns.get(pattern) ?? ["OPTIONS"], method])
+      if (!methodsByPattern.has(pattern)) yield* router.add("OPTIONS", pattern, guarded(pattern, respond))
+      methodsByPattern.set(pattern, [...methodsByPattern.get(pattern) ?? ["OPTIONS"], method])
     })
 })

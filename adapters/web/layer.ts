@@ -82,7 +82,7 @@ export const layer = <
   exposed: Exposed<T, Tags, AnyView, C>,
   options: LayerOptions & NoInfer<NameOptionsOf<T, C, Metadata>>
 ): Layer.Layer<never, never, Self | HttpRouter.HttpRouter> =>
-  routes(
+  makeRoutes(
     [served(sworm, exposed, pickKnownOptions(Known.served, options))],
     false,
     reportOptions("Web.layer", Known.web, options)
@@ -121,19 +121,19 @@ export const layerAll = <Types extends ReadonlyArray<Served<unknown>>>(
   options: PathOptions
 ): Layer.Layer<never, never, Effect.Services<Types[number]["sworm"]> | HttpRouter.HttpRouter> => {
   const names = types.map(({ exposed }) => exposed.type.name)
-  const twice = names.find((name, at) => names.indexOf(name) !== at)
-  if (twice !== undefined) {
-    const detail = `"${twice}" is among them twice: give the second one a path of its own`
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index)
+  if (duplicate !== undefined) {
+    const detail = `"${duplicate}" is among them twice: give the second one a path of its own`
     throw new InvalidInput({ what: `process types at ${options.path}`, detail })
   }
-  return routes<Effect.Services<Types[number]["sworm"]>>(
+  return makeRoutes<Effect.Services<Types[number]["sworm"]>>(
     types as never,
     true,
     reportOptions("Web.layerAll", Known.webPath, options)
   )
 }
 
-const routes = <Self>(
+const makeRoutes = <Self>(
   types: ReadonlyArray<Served<Self>>,
   isShared: boolean,
   { origins = [], path, ...options }: PathOptions
@@ -142,14 +142,16 @@ const routes = <Self>(
     const leaving = yield* CurrentLeaving
     const calls = yield* serveCalls(types, isShared, options)
 
-    const add = yield* makeGuard(path, origins)
-    yield* add("GET", path, (request) => overWebSocket(calls, request, leaving))
-    yield* add("POST", path, (request) => overHttp(calls, request))
-    const below = types.map(({ exposed }) => {
-      const own: `/${string}` = isShared ? `${path}/${exposed.type.name}` : path
-      return [own, exposed] as const
+    const addRoute = yield* makeGuard(path, origins)
+    yield* addRoute("GET", path, (request) => overWebSocket(calls, request, leaving))
+    yield* addRoute("POST", path, (request) => overHttp(calls, request))
+    const typesWithPaths = types.map(({ exposed }) => {
+      const typePath: `/${string}` = isShared ? `${path}/${exposed.type.name}` : path
+      return [typePath, exposed] as const
     })
-    const document = HttpServerResponse.jsonUnsafe(openApi(below))
-    yield* add("GET", `${path}/openapi.json`, () => Effect.succeed(document))
-    for (const [own, exposed] of below) yield* addPlainRoutes(add, own, calls.connections, exposed)
+    const document = HttpServerResponse.jsonUnsafe(openApi(typesWithPaths))
+    yield* addRoute("GET", `${path}/openapi.json`, () => Effect.succeed(document))
+    for (const [typePath, exposed] of typesWithPaths) {
+      yield* addPlainRoutes(addRoute, typePath, calls.connections, exposed)
+    }
   }))

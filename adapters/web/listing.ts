@@ -1,4 +1,7 @@
-/** Lists stored names for a client, a page at a time. A page and its `next` have only names that the client may see. */
+/**
+ * Lists stored names for a client, one page at a time. A page and its `next` cursor contain only names that the client
+ * may see.
+ */
 import { type Duration, Effect, Schema, Stream } from "effect"
 import type { DurableEntry, DurableQuery } from "../../src/Registry.ts"
 import { CallError, type Unavailable } from "../../src/SwormError.ts"
@@ -8,19 +11,23 @@ import type { AnyExposed, ListQuery, NamePage } from "../remote/exposed.ts"
 /** Selects the stored names of a process type that clients can list. */
 export type ListFilter<Metadata> = Pick<DurableQuery<Metadata | undefined>, "group" | "where">
 
-/** The method of a sworm's client that is used, with erased types. */
+/** The method of a sworm's client that `listNames` uses, with erased types. */
 export interface ListingSworm {
   readonly stored: (query: DurableQuery) => Stream.Stream<DurableEntry, Unavailable>
 }
 
-const USUAL_LIMIT = 50
-/** How many names are read for one page, of which a client may see few. */
-const MAX_READ = 10_000
+const DEFAULT_PAGE_SIZE = 50
+/**
+ * How many names may be read to fill one page. The limit is needed because a client may be allowed to see very few
+ * names.
+ */
+const MAX_NAMES_READ = 10_000
 
+/** Returns one page of the names that match the query and that `isVisible` accepts. */
 export const listNames = (
   sworm: ListingSworm,
   { list, type }: AnyExposed,
-  { after, limit = USUAL_LIMIT, prefix }: ListQuery,
+  { after, limit = DEFAULT_PAGE_SIZE, prefix }: ListQuery,
   isVisible: (name: string) => Effect.Effect<boolean, unknown>,
   { list: { group, where } = {}, timeout = "5 seconds" }: {
     readonly list?: ListFilter<unknown> | undefined
@@ -28,26 +35,28 @@ export const listNames = (
   }
 ): Effect.Effect<NamePage<unknown>, unknown> =>
   Effect.gen(function* () {
-    const fits = typeof list === "boolean" ? () => false : Schema.is(list)
+    const matchesSchema = typeof list === "boolean" ? () => false : Schema.is(list)
     const entries: Array<NamePage<unknown>["entries"][number]> = []
-    let read = 0
+    let readCount = 0
     let isComplete = true
-    const take = Effect.fnUntraced(function* (entry: DurableEntry) {
+    const addEntry = Effect.fnUntraced(function* (entry: DurableEntry) {
       const { metadata, name } = entry
       const isListed = entry.type === type.name && (where?.(entry) ?? true) && (yield* isVisible(name))
       isComplete = !(isListed && entries.length === limit)
-      if (isListed && isComplete) entries.push(metadata !== undefined && fits(metadata) ? { name, metadata } : { name })
-      if (++read === MAX_READ) isComplete = false
+      if (isListed && isComplete) {
+        entries.push(metadata !== undefined && matchesSchema(metadata) ? { name, metadata } : { name })
+      }
+      if (++readCount === MAX_NAMES_READ) isComplete = false
       return isComplete
     })
-    const failed = (why: string) =>
+    const failListing = (reason: string) =>
       Effect.andThen(
-        warn(`A client could not list the names of "${type.name}": ${why}`),
+        warn(`A client could not list the names of "${type.name}": ${reason}`),
         Effect.fail(new CallError({ name: prefix ?? "", reason: "Timeout", detail: "" }))
       )
-    const stored = Stream.catch(sworm.stored({ after, group, prefix }), ({ message }) =>
-      Stream.fromEffect(failed(message)))
-    yield* Effect.timeoutOrElse(Stream.runForEachWhile(stored, take), {
+    const storedEntries = Stream.catch(sworm.stored({ after, group, prefix }), ({ message }) =>
+      Stream.fromEffect(failListing(message)))
+    yield* Effect.timeoutOrElse(Stream.runForEachWhile(storedEntries, addEntry), {
       duration: timeout,
       orElse: () =>
         Effect.sync(() => void (isComplete = false))
@@ -55,7 +64,7 @@ export const listNames = (
     if (isComplete) return { entries }
     const next = entries.at(-1)?.name
     if (next !== undefined) return { entries, next }
-    return yield* failed(
-      `none of the ${read} names that were read in time is for it. Narrow the list by a prefix or a group`
+    return yield* failListing(
+      `none of the ${readCount} names that were read in time is for it. Narrow the list by a prefix or a group`
     )
   })

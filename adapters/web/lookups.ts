@@ -1,6 +1,6 @@
 /**
- * Limits how many names that this node doesn't know are looked up for clients: each look-up may ask the store, and
- * strangers can make up names.
+ * Limits the rate at which names that this node doesn't know are looked up for clients. Each lookup may query the
+ * store, and attackers can invent any number of names.
  */
 import { Effect } from "effect"
 import { exactMs } from "../../src/util/clocks.ts"
@@ -8,14 +8,17 @@ import { exactMs } from "../../src/util/clocks.ts"
 /** How long a look-up may wait for its turn. */
 const MAX_WAIT_MS = 2000
 
-/** Returns an effect that waits for its turn, and answers `false` at once if too many wait. */
+/**
+ * Returns an effect that waits until a lookup is permitted. It yields `false` immediately if too many lookups are
+ * waiting.
+ */
 export const makeLookupLimit = (perSecond: number): Effect.Effect<boolean> => {
-  let nextMs = 0
+  let nextFreeMs = 0
   return Effect.clockWith((clock) => {
     const nowMs = exactMs(clock)()
-    const turnMs = Math.max(nowMs, nextMs)
-    if (turnMs - nowMs > MAX_WAIT_MS) return Effect.succeed(false)
-    nextMs = turnMs + 1000 / perSecond
-    return turnMs > nowMs ? Effect.as(Effect.sleep(turnMs - nowMs), true) : Effect.succeed(true)
+    const permittedAtMs = Math.max(nowMs, nextFreeMs)
+    if (permittedAtMs - nowMs > MAX_WAIT_MS) return Effect.succeed(false)
+    nextFreeMs = permittedAtMs + 1000 / perSecond
+    return permittedAtMs > nowMs ? Effect.as(Effect.sleep(permittedAtMs - nowMs), true) : Effect.succeed(true)
   })
 }

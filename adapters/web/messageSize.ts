@@ -1,4 +1,7 @@
-/** `maxBytes` for messages over a WebSocket. The client checks it too, but may have another limit, or be another program. */
+/**
+ * Enforces `maxBytes` for WebSocket messages. The typed client checks the size too, but a client may have another
+ * limit, or be another program.
+ */
 import { Buffer } from "node:buffer"
 import { failure, type FromServer, refusedRequest } from "../remote/frames.ts"
 
@@ -9,8 +12,8 @@ interface ParsedRequest {
 }
 
 /**
- * Returns the response to a request that is too large. Its connection goes on, since a close would leave the outcome of the
- * client's other calls unknown. `message` is the parsed frame.
+ * Returns an error response if a request is too large. The connection stays open, because closing it would leave the
+ * outcome of the client's other calls unknown. `message` is the parsed frame.
  */
 export const sizeRefusal = (frame: string | Uint8Array, message: unknown, maxBytes: number): FromServer | undefined => {
   if (frame.length * 3 <= maxBytes) return undefined

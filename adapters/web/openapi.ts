@@ -14,10 +14,13 @@ import { CONFLICT, DECLARED, NOT_ALLOWED, statuses } from "./statuses.ts"
 
 const params = { name: Schema.String }
 
-const withStatus = (schema: Schema.Top, ...all: ReadonlyArray<number>): ReadonlyArray<Schema.Top> =>
-  [...new Set(all)].map((status) => schema.pipe(HttpApiSchema.status(status)))
+const withStatus = (schema: Schema.Top, ...codes: ReadonlyArray<number>): ReadonlyArray<Schema.Top> =>
+  [...new Set(codes)].map((status) => schema.pipe(HttpApiSchema.status(status)))
 
-/** The body of `callError`. Two fields are optional, since a server of 0.2.0 may respond during an upgrade. */
+/**
+ * The schema of an encoded `CallError`. Two fields are optional, because a server of 0.2.0 may respond during an
+ * upgrade.
+ */
 const CallErrorBody = Schema.Struct({
   ...CallError.fields,
   code: Schema.optionalKey(
@@ -28,7 +31,7 @@ const CallErrorBody = Schema.Struct({
   )
 }).annotate({ identifier: "CallErrorEncoded" })
 
-/** The body of `refuse`. */
+/** The body of the response to a request that is rejected before it has begun. */
 const RequestRefused = Schema.Struct({ error: Schema.String }).annotate({ identifier: "RequestRefused" })
 
 /** The body of a message without a payload. Generated clients send the content type only with a body. */
@@ -59,7 +62,9 @@ const eventSchema = (kind: string | undefined, data: object): object => ({
   required: kind === undefined ? ["data"] : ["event", "data"]
 })
 
-/** Describes the events of `events.ts`, in place of those that effect's own servers send. */
+/**
+ * Rewrites an operation so that it describes the events of `events.ts`, instead of the events of Effect's own servers.
+ */
 const withLastEvents = (operation: object): object => {
   const { responses } = operation as StreamOperation
   const { data } = responses[200]!.content["text/event-stream"]!.schema.properties
@@ -76,7 +81,10 @@ const withLastEvents = (operation: object): object => {
   }
 }
 
-/** The methods of a message, its usual one first. `GET` is left out if a query can't hold the payload. */
+/**
+ * Returns the HTTP methods of a message, with the preferred method first. `GET` is omitted if a query string can't hold
+ * the payload.
+ */
 const methodsOf = (rpc: Rpc.AnyWithProps): ReadonlyArray<"GET" | "POST"> => {
   if (!hasGet(rpc) || !isVoid(rpc.payloadSchema) && !fitsQuery(rpc.payloadSchema)) return ["POST"]
   return streamOf(rpc) === undefined ? ["POST", "GET"] : ["GET", "POST"]
@@ -94,8 +102,8 @@ const endpointsOf = (
   const success = stream === undefined
     ? reply
     : HttpApiSchema.StreamSse({ data: (view?.schema ?? stream.success) as never })
-  return methodsOf(rpc).map((method, at) => {
-    const id = at === 0 ? tag : `${tag}.${method.toLowerCase()}`
+  return methodsOf(rpc).map((method, index) => {
+    const id = index === 0 ? tag : `${tag}.${method.toLowerCase()}`
     const input = method === "POST"
       ? { payload: isVoid(payloadSchema) ? NoPayload : payloadSchema }
       : isVoid(payloadSchema)
@@ -124,11 +132,11 @@ const groupOf = (path: string, exposed: Exposed<Process.Any, string>): unknown =
   return HttpApiGroup.make(exposed.type.name).add(...endpoints as unknown as [never])
 }
 
-/** `types` has the path of each process type. */
+/** Returns the OpenAPI document for these process types, each of which is paired with its path. */
 export const openApi = (
   types: ReadonlyArray<readonly [path: string, exposed: Exposed<Process.Any, string>]>
 ): unknown => {
   const title = types.map(([, { type }]) => type.name).join(", ")
-  const groups = types.map((one) => groupOf(...one)) as unknown as [never]
+  const groups = types.map((pathAndType) => groupOf(...pathAndType)) as unknown as [never]
   return OpenApi.fromApi(HttpApi.make(title).annotate(OpenApi.Title, title).add(...groups))
 }

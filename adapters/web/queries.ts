@@ -1,46 +1,61 @@
-/** Payloads in the query of a `GET` request, in OpenAPI's default style: `form`, exploded. */
+/** Reads payloads from the query string of a `GET` request, in OpenAPI's default style: `form`, exploded. */
 import { Effect, Schema, SchemaAST } from "effect"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { type HttpRequest, type HttpResponse, refuse } from "./access.ts"
 
-const textTree = (payload: Schema.Top): SchemaAST.AST => SchemaAST.toEncoded(Schema.toCodecStringTree(payload).ast)
+const stringTreeOf = (payload: Schema.Top): SchemaAST.AST => SchemaAST.toEncoded(Schema.toCodecStringTree(payload).ast)
 
 const membersOf = (ast: SchemaAST.AST): ReadonlyArray<SchemaAST.AST> =>
   ast._tag === "Union" ? ast.types.flatMap(membersOf) : [ast]
 
-const isText = (ast: SchemaAST.AST): boolean =>
+const isString = (ast: SchemaAST.AST): boolean =>
   membersOf(ast).every(({ _tag }) => !["Objects", "Arrays", "Suspend", "Declaration", "Unknown", "Any"].includes(_tag))
 
-const isList = (ast: SchemaAST.AST): boolean => ast._tag === "Arrays" && [...ast.elements, ...ast.rest].every(isText)
+const isStringList = (ast: SchemaAST.AST): boolean =>
+  ast._tag === "Arrays" && [...ast.elements, ...ast.rest].every(isString)
 
-/** Whether a query can hold every value of a payload: its fields are text, or lists of text. */
+/**
+ * Whether a query string can hold every value of a payload, which requires that its fields are strings or lists of
+ * strings.
+ */
 export const fitsQuery = (payload: Schema.Top): boolean => {
-  const tree = textTree(payload)
+  const tree = stringTreeOf(payload)
   return tree._tag === "Objects" && tree.indexSignatures.length === 0 &&
-    tree.propertySignatures.every(({ type }) => membersOf(type).every((member) => isText(member) || isList(member)))
+    tree.propertySignatures.every(({ type }) =>
+      membersOf(type).every((member) => isString(member) || isStringList(member))
+    )
 }
 
-/** The required fields that are lists. An empty list leaves no trace in a query. */
+/**
+ * Returns the required fields that are lists. These need special care, because an empty list doesn't appear in a query
+ * string.
+ */
 const requiredLists = (payload: Schema.Top): ReadonlyArray<string> => {
-  const tree = textTree(payload)
+  const tree = stringTreeOf(payload)
   const fields = tree._tag === "Objects" ? tree.propertySignatures : []
-  return fields.filter(({ type }) => !SchemaAST.isOptional(type) && membersOf(type).some(isList))
+  return fields.filter(({ type }) => !SchemaAST.isOptional(type) && membersOf(type).some(isStringList))
     .map(({ name }) => String(name))
 }
 
-/** Returns a reader of the payload in a query, which gives it the form that it has in a body. */
+/**
+ * Returns a function that reads a payload from a query string, and converts it to the JSON form that a request body
+ * would have.
+ */
 export const queryPayload = (payload: Schema.Top): (request: HttpRequest) => Effect.Effect<unknown, HttpResponse> => {
-  const fromText = Schema.decodeUnknownEffect(
+  const decodeStrings = Schema.decodeUnknownEffect(
     Schema.toCodecArrayFromSingle(Schema.toCodecStringTree(payload)) as unknown as Schema.Codec<unknown>
   )
   const toJson = Schema.encodeUnknownEffect(plainSchema(payload) as unknown as Schema.Codec<unknown>)
-  const lists = requiredLists(payload)
+  const listFields = requiredLists(payload)
   return ({ url }) => {
     const query = new URLSearchParams(/\?.*/su.exec(url)?.[0])
-    const fields = Object.fromEntries([...new Set([...lists, ...query.keys()])].map((key) => {
+    const fields = Object.fromEntries([...new Set([...listFields, ...query.keys()])].map((key) => {
       const values = query.getAll(key)
       return [key, values.length === 1 ? values[0] : values]
     }))
-    return Effect.mapError(Effect.flatMap(fromText(fields), toJson), (error) => refuse(400, `query: ${error.message}`))
+    return Effect.mapError(
+      Effect.flatMap(decodeStrings(fields), toJson),
+      (error) => refuse(400, `query: ${error.message}`)
+    )
   }
 }

@@ -2,8 +2,9 @@
 import { Context, Effect, type Scope } from "effect"
 import type { Dispatch } from "../../src/Dispatch.ts"
 
+/** Tracks the nodes that a web server's routes depend on. */
 export class ServedNodes {
-  /** A node has one entry for each of its uses, since those end separately. */
+  /** A node has a separate entry for each layer that uses it, because those layers close independently. */
   readonly #uses = new Set<{ readonly isReady: () => boolean }>()
 
   /** Whether each node has joined its cluster, and is known to the other members. */

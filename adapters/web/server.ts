@@ -1,9 +1,9 @@
 /**
- * The web server, with WebSockets by `ws`. It leaves without cutting anybody:
+ * The web server, which uses `ws` for WebSockets. It shuts down gracefully, in three steps:
  *
- * 1. `/ready` fails, so that a balancer sends new clients elsewhere, and responses ask for new connections.
- * 2. After the notice period each part ends its connections, once their requests are answered (`Leaving`).
- * 3. The server stops. What is left after `leaveTimeout` is cut.
+ * 1. `/ready` fails, so that a load balancer sends new clients elsewhere, and responses ask clients to reconnect.
+ * 2. After the notice period, each connection is closed once its requests have their responses (`Leaving`).
+ * 3. The server stops. Connections that are still open after `leaveTimeout` are closed by force.
  */
 import { Context, Duration, Effect, Layer, Option } from "effect"
 import { HttpServer, HttpServerResponse } from "effect/http"
@@ -56,15 +56,15 @@ export interface ServerOptions {
 }
 
 /** The limit of `node:http` for receiving a request. */
-const RECEIVE_MS = 300_000
+const RECEIVE_TIMEOUT_MS = 300_000
 
-/** A client waits equally long for a silent server. */
-const SILENCE_MS = 20_000
+/** The default of `silenceTimeout`, which equals the time that a client waits for a silent server. */
+const DEFAULT_SILENCE_TIMEOUT_MS = 20_000
 
-/** The longest delay that timers take. */
+/** The longest delay that `setTimeout` supports, less a margin. */
 const MAX_TIMER_MS = 2 ** 31 - 10_000
 
-const make = Effect.fnUntraced(function* (
+const makeServer = Effect.fnUntraced(function* (
   { leaveTimeout = "30 seconds", maxConnections = 10_000, notice = "5 seconds", readyPath = "/ready", ...options }:
     ServerOptions,
   address: Address
@@ -72,7 +72,7 @@ const make = Effect.fnUntraced(function* (
   const leaving = new Leaving()
   const filters = new Set<RequestFilter>()
   const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(Duration.toMillis(options.idleTimeout ?? IDLE_MS)))
-  const silenceMs = Math.min(MAX_TIMER_MS, Duration.toMillis(options.silenceTimeout ?? SILENCE_MS))
+  const silenceMs = Math.min(MAX_TIMER_MS, Duration.toMillis(options.silenceTimeout ?? DEFAULT_SILENCE_TIMEOUT_MS))
   if (!(silenceMs > 0)) {
     throw new InvalidInput({ what: "option silenceTimeout of Web.layerServer", detail: "give a duration above 0" })
   }
@@ -87,7 +87,7 @@ const make = Effect.fnUntraced(function* (
       const isReady = isServing && !leaving.isLeaving && nodes.areReady
       return isReady ? HttpServerResponse.empty({ status: 200 }) : notServing(request)
     }
-    // RFC 9112, 3.2
+    // A server must reject an invalid `Host` header with status 400 (RFC 9112, 3.2).
     if (!URL.canParse(`http://${request.headers["host"] ?? "localhost"}`)) {
       return refuse(400, "the header host is invalid")
     }
@@ -98,8 +98,9 @@ const make = Effect.fnUntraced(function* (
     address,
     maxConnections,
     idleMs,
-    // balancers open connections in advance, and the limit of a head begins with the connection
-    receiveMs: { head: Math.max(IDLE_MS, idleMs), all: Math.max(RECEIVE_MS, idleMs) },
+    // The timeout for headers is at least the idle timeout, because it starts with the connection, and load balancers
+    // open connections in advance.
+    receiveMs: { head: Math.max(IDLE_MS, idleMs), all: Math.max(RECEIVE_TIMEOUT_MS, idleMs) },
     screen,
     isLeaving: () => leaving.isLeaving,
     webSockets: makeSockets(options.maxMessageBytes, silenceMs)
@@ -110,10 +111,11 @@ const make = Effect.fnUntraced(function* (
       leaving.announce()
       yield* Effect.sleep(notice)
     }
-    // without notice the port closes first, while a proxy still uses the connections that it has and opens no new ones
+    // Without a notice period, the port closes before the shutdown is announced. A proxy then still uses its existing
+    // connections, instead of opening new connections to a port that is about to close.
     yield* stopAccepting
     leaving.announce()
-    // a request that was under way may have opened a WebSocket
+    // `finish` runs a second time, because a request that was in flight may have opened a WebSocket.
     yield* Effect.timeoutOption(Effect.all([leaving.finish, untilAllResponded, leaving.finish]), leaveTimeout)
   })
 
@@ -153,5 +155,5 @@ export const layerServer = (options: ServerOptions = {}): Layer.Layer<HttpServer
     reportOptions("Web.layerServer", Known.webServer, options)
     const address = parseAddress(options.listen ?? "127.0.0.1:8080")
     if (address instanceof TransportError) return yield* address
-    return yield* make(options, address)
+    return yield* makeServer(options, address)
   }))

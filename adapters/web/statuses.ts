@@ -9,7 +9,7 @@ import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
 import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN } from "./access.ts"
 
-/** HTTP status of each `CallError`. */
+/** The HTTP status for each reason of a `CallError`. */
 export const statuses: Readonly<Record<CallFailure, number>> = {
   Encoding: 400,
   NotRegistered: 404,
@@ -21,13 +21,14 @@ export const statuses: Readonly<Record<CallFailure, number>> = {
   Stopped: 503,
   Timeout: 504
 }
+/** The status for a call that `allow` has rejected. */
 export const NOT_ALLOWED = 403
-/** Status of a key that comes again with another payload. */
+/** The status for an idempotency key that is reused with another payload. */
 export const CONFLICT = 409
-/** Status of errors that the message declares. */
+/** The status for errors that the message declares. */
 export const DECLARED = 422
 
-const ofOtherErrors = new Map<unknown, number>([
+const statusByErrorTag = new Map<unknown, number>([
   ["InvalidInput", 400],
   ["NotRegistered", 404],
   ["NameTaken", CONFLICT],
@@ -41,8 +42,9 @@ export const httpStatus = (error: unknown): number =>
     ? CONFLICT
     : error instanceof CallError
     ? statuses[error.reason]
-    : ofOtherErrors.get(Object(error)._tag) ?? 500
+    : statusByErrorTag.get(Object(error)._tag) ?? 500
 
+/** The fields of an encoded error that decide its HTTP status. */
 export interface EncodedError {
   readonly _tag?: string
   readonly reason?: CallFailure
@@ -57,26 +59,26 @@ const statusOf = (error: EncodedError): number => {
   return error._tag === "NotAllowed" ? NOT_ALLOWED : DECLARED
 }
 
-/** The encoded error of a final response; `undefined` if it has succeeded. */
+/** Returns the encoded error of a final response, or `undefined` if the request has succeeded. */
 export const errorOf = (response: FromServer): EncodedError | undefined => {
   if (response._tag !== "Exit" || response.exit._tag === "Success") return undefined
-  const failed = response.exit.cause.find((reason) => reason._tag === "Fail")
-  return failed?.error ?? callError("", "Crashed")
+  const failure = response.exit.cause.find((reason) => reason._tag === "Fail")
+  return failure?.error ?? callError("", "Crashed")
 }
 
-/** Returns the response for each error of a message. */
+/** Returns a function that converts each error of a message to an HTTP response. */
 export const errorResponses = (rpc: Rpc.AnyWithProps): (error: EncodedError) => HttpResponse => {
   // A handler that declares `NotAllowed` can fail with it after it has run.
   const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
   return (error) => {
     const status = statusOf(error)
-    const isRefused = error._tag === "CallError" && error.mayHaveRun === false
-    const headers = isRefused || (status === NOT_ALLOWED && !isDeclared(error)) ? NOT_BEGUN : {}
-    // Thousands of idle connections would use up the memory that is left.
-    const closing = error.detail === SHORT_OF_MEMORY && { connection: "close" }
-    return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closing } })
+    const isRejected = error._tag === "CallError" && error.mayHaveRun === false
+    const headers = isRejected || (status === NOT_ALLOWED && !isDeclared(error)) ? NOT_BEGUN : {}
+    // The connection is closed if memory is short, because thousands of idle connections would use up the rest.
+    const closeHeader = error.detail === SHORT_OF_MEMORY && { connection: "close" }
+    return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closeHeader } })
   }
 }
 
-/** Whether an error has cut a stream on its way, so that it is not finished. */
+/** Whether an error has interrupted a stream that isn't finished, so that the client should reconnect. */
 export const isTransient = (error: EncodedError): boolean => error._tag === "Unreachable" || statusOf(error) >= 502

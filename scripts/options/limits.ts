@@ -196,8 +196,8 @@ const ofViews = (): ReadonlyArray<Limit> => [
   [
     "names in one page of `list`",
     `${count("adapters/remote/exposed.ts", /const limit = .*maximum: (\w+)/)}, by default ` +
-    `${count("adapters/web/listing.ts", "USUAL_LIMIT")}; the server reads up to ` +
-    `${count("adapters/web/listing.ts", "MAX_READ")} names to fill a page`
+    `${count("adapters/web/listing.ts", "DEFAULT_PAGE_SIZE")}; the server reads up to ` +
+    `${count("adapters/web/listing.ts", "MAX_NAMES_READ")} names to fill a page`
   ]
 ]
 

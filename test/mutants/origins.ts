@@ -34,7 +34,7 @@ export const originMutants: ReadonlyArray<Mutant> = [
     id: "finished-stream-again",
     what: "an `EventSource` runs a finished stream again",
     rule: "at most once",
-    edits: edit("adapters/web/events.ts", 'headers["last-event-id"] === FINISHED', "false"),
+    edits: edit("adapters/web/events.ts", 'headers["last-event-id"] === FINISHED_ID', "false"),
     test: ["test/web/events.test.ts", "A finished stream is not run again"]
   }
 ]

@@ -19,7 +19,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "last-attempt-counts",
     what: "a call over HTTP that may have run is reported as not executed if its repetition finds no server",
     rule: "at most once",
-    edits: edit(http, "request.mayHaveRun ||= ended.mayHaveRun", "request.mayHaveRun = ended.mayHaveRun"),
+    edits: edit(http, "request.mayHaveRun ||= outcome.mayHaveRun", "request.mayHaveRun = outcome.mayHaveRun"),
     test: [once, "its repetitions find no server"]
   },
   {
@@ -28,8 +28,8 @@ export const webMutants: ReadonlyArray<Mutant> = [
     rule: "at most once",
     edits: edit(
       "adapters/remote/webSocket.ts",
-      "if (!isRestart) sent.request.mayHaveRun = true",
-      "sent.request.mayHaveRun = !isRestart"
+      "if (!isRestart) entry.request.mayHaveRun = true",
+      "entry.request.mayHaveRun = !isRestart"
     ),
     test: [once, "when the next server leaves"]
   },
