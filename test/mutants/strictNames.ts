@@ -55,6 +55,20 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     test: [firstCalls, "if the registration fails afterwards"]
   },
   {
+    id: "first-call-outlives-caller",
+    what: "the first call of a new name goes on after its caller has left",
+    rule: "R1",
+    edits: edit("src/messaging/calls/caller.ts", "(response, () => fiber.interruptUnsafe())", "(response, () => {})"),
+    test: [firstCalls, "is interrupted as soon as its caller leaves"]
+  },
+  {
+    id: "aliased-serves-before-claim",
+    what: "a woken process serves before the store has granted its aliases, and is closed in the middle of a turn",
+    rule: "sleep",
+    edits: edit("src/membership/strict/authority.ts", " && !this.#parts.sections.awaitsAliases(key)", ""),
+    test: [firstCalls, "doesn't disturb a concurrent wake"]
+  },
+  {
     id: "plain-call-acquires",
     what: "a call to an absent name writes to the store",
     rule: "sleep",

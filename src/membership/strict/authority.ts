@@ -410,7 +410,7 @@ export class StoreAuthority implements Authority {
     // needn't wait, since its row prevents both.
     const lacksClaim = this.isNew(process.sworm, process.name) || !this.#parts.sections.hasAcceptedClaim(key)
     const awaitsClaim = lacksClaim && !process.snapshots?.storage.isCached(process)
-    if (this.#isOwnedHere(key) && this.holds() && !awaitsClaim) {
+    if (this.#isOwnedHere(key) && this.holds() && !awaitsClaim && !this.#parts.sections.awaitsAliases(key)) {
       this.#waitingProcesses.delete(key)
       return true
     }

@@ -38,7 +38,7 @@ export interface SectionsParts {
   readonly store: string
   /** Called when this node has written a live or adopted claim. */
   readonly onClaimed: (key: string) => void
-  /** Called when the store has accepted a claim of this node for a name of which it had none. */
+  /** Called when the store has accepted a claim of this node for a name of which it had none, or a released one. */
   readonly onFirstAccepted: (key: string) => void
   readonly replica: Replica
   readonly layout: Layout
@@ -111,7 +111,7 @@ export class StoreSections implements Contract {
       writes: [entry, ...moveStateDeletions, { put: layout.version(own), value: encodeVersion(version) }],
       isWanted: () => this.#isLatest(key, version),
       onDone: (_, deleted) => {
-        const isFirst = mode === "live" && !this.hasAcceptedClaim(key)
+        const isFirst = mode === "live" && !this.#hasUnreleasedClaim(key)
         if (key.startsWith("n")) {
           if (this.#isLateTombstone(key, value as NameEntry | undefined, deleted)) {
             remember(this.#lateTombstoneVersions, version)
@@ -132,6 +132,21 @@ export class StoreSections implements Contract {
   /** Whether the store has a claim of this node for a name, in any mode. */
   hasAcceptedClaim(key: string): boolean {
     return (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim !== undefined
+  }
+
+  /** Whether the store has a claim of this node for a name that this node has not released. */
+  #hasUnreleasedClaim(key: string): boolean {
+    const claim = (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim
+    return claim !== undefined && claim.mode !== "released"
+  }
+
+  /**
+   * Whether the store has yet to grant the aliases of a first claim. It rejects that claim while another operation has
+   * reserved or acquired one of the aliases, which would close a serving process in the middle of a turn.
+   */
+  awaitsAliases(key: string): boolean {
+    const claim = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim
+    return claim !== undefined && extrasOf(claim).aliases.length > 0 && !this.#hasUnreleasedClaim(key)
   }
 
   /** Makes the next live claim of a name delete the state that a move has left in the store. */

@@ -1,6 +1,6 @@
 // On a strict backend, `ensure` on the home of a name acquires it during the look-up, and runs the first turn beside the claim.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, Layer, Ref, Schema } from "effect"
+import { Deferred, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { TIMEOUT_MS } from "../../support.ts"
@@ -114,6 +114,20 @@ describe("the first call by ensure on the name's home", { timeout: TIMEOUT_MS },
     assert.lengthOf(await cluster.get("b", (lamps) => lamps.members("hall")), 1, `after ${trips.join(" | ")}`)
   })
 
+  it("is interrupted as soon as its caller leaves, before that caller's cleanup", async () => {
+    const { cluster, hooks, name } = await open()
+    const begun = Deferred.makeUnsafe<void>()
+    hooks.handler = Effect.suspend(() => Deferred.doneUnsafe(begun, Exit.void) ? Effect.never : Effect.void)
+    let cleanup: Exit.Exit<number, unknown> | undefined
+    const left = cluster.begin("b", (lamps) => {
+      const first = lamps.ensure(Lamp, name, { watts: 40 }, { timeout: "1 minute" }).Add()
+      const cleanUp = Effect.map(Effect.exit(lamps.client(Lamp, name).Add()), (exit) => void (cleanup = exit))
+      return Effect.raceFirst(Effect.ensuring(first, cleanUp), Effect.delay(Deferred.await(begun), 10 * TRIP_MS))
+    })
+    await cluster.ended(left)
+    assert.deepStrictEqual(cleanup, Exit.succeed(1))
+  })
+
   it("frees the name if no registration follows", async () => {
     const { add, cluster, name, trips } = await open()
     assert.isTrue(Exit.isFailure(await cluster.ended(add("b", name, 0.5))))
@@ -141,6 +155,27 @@ describe("the first call by ensure on the name's home", { timeout: TIMEOUT_MS },
     }
   })
 })
+
+it("a call by an alias doesn't disturb a concurrent wake of its process", async () => {
+  const { add, asleep, cluster, hooks, name, stores } = await open()
+  hooks.handler = Effect.sleep(20 * TRIP_MS)
+  for (const home of ["b", "a"]) {
+    const [real, alias] = [cluster.nameAt(home, (n) => `real-${n}`), cluster.nameAt("b", (n) => `${name}${home}${n}`)]
+    await cluster.ended(add(home, real))
+    await cluster.get(home, (lamps) => lamps.alias(alias, real))
+    await asleep()
+    // The alias is reserved until its look-up returns, so the store refuses the claim of the woken process.
+    const byName = add(home, real)
+    await cluster.pass(TRIP_MS / 4)
+    for (const store of ["names", "snapshots"] as const) {
+      if (home === "a") stores.change({ delay: { minMs: 5 * TRIP_MS, maxMs: 5 * TRIP_MS } }, { store, node: "b" })
+    }
+    const byAlias = add("b", alias)
+    const responses = [await cluster.ended(byName), await cluster.ended(byAlias)]
+    assert.sameDeepMembers(responses, [Exit.succeed(2), Exit.succeed(3)], `the home is ${home}`)
+    assert.strictEqual(cluster.whereis("b", alias), home)
+  }
+}, TIMEOUT_MS)
 
 it("a look-up that finds a process which has just started doesn't acquire its name again", async () => {
   const { cluster, hooks, name, trips } = await open()
