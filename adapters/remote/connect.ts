@@ -33,7 +33,7 @@ export type FollowFailure<W extends AnyView> =
   | ViewError<W>
   | ClientErrorOf<NonNullable<W["middleware"]>[number]>
 
-/** Clients of the exposed processes by name: `rooms("kitchen").Say({ text: "hello" })`. */
+/** Clients of the exposed processes by name: `chats("kitchen").Say({ text: "hello" })`. */
 export interface RemoteClients<T extends Process.Any, Tags extends string, V extends AnyView> {
   (name: string): RemoteClient<T, Tags>
   /**
@@ -143,16 +143,16 @@ const makeEffectClient = ({ create, list, methods, view }: TypeClient): object =
  * import { Process } from "@sworm/sworm"
  * import * as Remote from "@sworm/sworm/remote"
  *
- * const Room = Process.make("Room", {
+ * const Chat = Process.make("Chat", {
  *   protocol: [Rpc.make("Say", { payload: { text: Schema.String } })]
  * })
- * const RoomApi = Remote.expose(Room, ["Say"])
+ * const ChatApi = Remote.expose(Chat, ["Say"])
  *
  * export const program = Effect.gen(function* () {
- *   const rooms = yield* Remote.connect(RoomApi, {
- *     url: "https://chat.example/rooms"
+ *   const chats = yield* Remote.connect(ChatApi, {
+ *     url: "https://chat.example/chats"
  *   })
- *   yield* rooms("kitchen").Say({ text: "hello" })
+ *   yield* chats("kitchen").Say({ text: "hello" })
  * })
  * ```
  */

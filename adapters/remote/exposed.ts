@@ -151,13 +151,13 @@ const DEFAULT_MAX_BYTES = 64 * 1024
  * import { Process } from "@sworm/sworm"
  * import * as Remote from "@sworm/sworm/remote"
  *
- * export const Room = Process.make("Room", {
+ * export const Chat = Process.make("Chat", {
  *   protocol: [
  *     Rpc.make("Say", { payload: { text: Schema.String } }),
  *     Rpc.make("Clear")
  *   ]
  * })
- * export const RoomApi = Remote.expose(Room, ["Say"])
+ * export const ChatApi = Remote.expose(Chat, ["Say"])
  * ```
  */
 export const expose = <

@@ -55,7 +55,7 @@ export type ProcessPromises<T extends Process.Any, Tags extends string> = {
     : never
 }
 
-/** Clients of the exposed processes by name: `await rooms("kitchen").Say({ text: "hello" })`. */
+/** Clients of the exposed processes by name: `await chats("kitchen").Say({ text: "hello" })`. */
 export interface PromiseClients<T extends Process.Any, Tags extends string, V extends AnyView> {
   (name: string): ProcessPromises<T, Tags>
   /** Returns the store of an exposed view. Equal arguments give the same store, so a component may call this as it renders. */
@@ -142,15 +142,15 @@ const makePromiseClient = (scope: Scope.Scope) => ({ create, list, methods, view
  * import { Process } from "@sworm/sworm"
  * import * as Remote from "@sworm/sworm/remote"
  *
- * const Room = Process.make("Room", {
+ * const Chat = Process.make("Chat", {
  *   protocol: [Rpc.make("Say", { payload: { text: Schema.String } })]
  * })
- * const rooms = Remote.client(Remote.expose(Room, ["Say"]), {
- *   url: "https://chat.example/rooms"
+ * const chats = Remote.client(Remote.expose(Chat, ["Say"]), {
+ *   url: "https://chat.example/chats"
  * })
  *
  * export const greet = async (): Promise<void> =>
- *   await rooms("kitchen").Say({ text: "hello" })
+ *   await chats("kitchen").Say({ text: "hello" })
  * ```
  */
 export const client = <E extends AnyExposed | ExposedTypes>(

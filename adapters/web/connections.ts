@@ -62,7 +62,7 @@ const allowed = (headers: unknown, names: ReadonlySet<string>): Record<string, s
 /** Says why a tag is not served. */
 const unknownTag = (tag: string, tags: ReadonlyMap<string, unknown>): string =>
   [...tags.keys()].some((known) => known.endsWith(`/${tag}`))
-    ? `this path serves several process types: give the client an object of them, like { rooms: RoomApi }`
+    ? `this path serves several process types: give the client an object of them, like { chats: ChatApi }`
     : `"${tag}" is not exposed here`
 
 /** The connections at one path. */

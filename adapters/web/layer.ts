@@ -57,13 +57,13 @@ export interface LayerOptions extends PathOptions, ServedOptions {}
  * import * as Remote from "@sworm/sworm/remote"
  * import * as Web from "@sworm/sworm/web"
  *
- * const Room = Process.make("Room", {
+ * const Chat = Process.make("Chat", {
  *   protocol: [Rpc.make("Say", { payload: { text: Schema.String } })]
  * })
- * class Rooms extends Sworm.Service<Rooms>()("Rooms", { processes: [Room] }) {}
+ * class Chats extends Sworm.Service<Chats>()("Chats", { processes: [Chat] }) {}
  *
- * export const Calls = Web.layer(Rooms, Remote.expose(Room, ["Say"]), {
- *   path: "/rooms",
+ * export const Calls = Web.layer(Chats, Remote.expose(Chat, ["Say"]), {
+ *   path: "/chats",
  *   allow: ({ name }) => Effect.succeed(name.startsWith("public/"))
  * })
  * ```
