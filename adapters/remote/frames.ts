@@ -15,7 +15,7 @@ export type EncodedExit = RpcMessage.ResponseExitEncoded["exit"]
 /** The first message of a client that reads heartbeats and split messages. */
 export const ACCEPT = '{"_tag":"Accept","heartbeats":true,"parts":true}'
 
-/** A server sends this at once to a client that has asked for it, and then every `HEARTBEAT_MS`. */
+/** A server sends this at once to a client that has asked for it, and then after each `HEARTBEAT_MS` without a pushed chunk. */
 export const HEARTBEAT = '{"_tag":"Heartbeat"}'
 export const HEARTBEAT_MS = 5000
 

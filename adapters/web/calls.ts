@@ -27,7 +27,7 @@ import { type AllowRules, isAllowed, ofBegunStream, type RemoteCall, requireAllo
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
 import type { PushedStream, ServedExtension } from "./extensions.ts"
 import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
-import type { CallHandler, RunningRequest } from "./runningRequest.ts"
+import { type CallHandler, releasing, type RunningRequest } from "./runningRequest.ts"
 
 /** The methods of a sworm's client that are used, with erased types. */
 export interface CalledSworm extends CreatingSworm, ListingSworm {
@@ -238,7 +238,7 @@ export const makeHandlers = (
       handled: Effect.Effect<unknown, unknown>,
       { headers, name }: RemoteCall
     ): Effect.Effect<null, object> =>
-      Effect.matchCauseEffect(readsHeaders ? RpcClient.withHeaders(handled, headers) : handled, {
+      Effect.matchCauseEffect(readsHeaders ? RpcClient.withHeaders(releasing(handled), headers) : releasing(handled), {
         onSuccess: () => Effect.succeed(null),
         onFailure: concealed(name)
       })

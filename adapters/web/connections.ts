@@ -43,6 +43,8 @@ export interface ConnectionParts {
   /** Whether each request gets a span. */
   readonly isTraced: boolean
   readonly alarms: Alarms
+  /** The clock of `alarms`. */
+  readonly nowMs: () => number
 }
 
 const isId = (u: unknown): u is RequestId => typeof u === "string" || typeof u === "number"
@@ -126,6 +128,8 @@ export class ClientConnection implements RequestOwner {
   /** The result of `leave`. Defined once the connection is leaving. */
   #left: Deferred.Deferred<boolean> | undefined
   #heartbeat: Alarm | undefined
+  /** When `sendText` last sent a message. */
+  #pushedAtMs = -Infinity
   #isClosed = false
 
   constructor(all: Connections, id: number, sink: ResponseSink, inherited: Inherited) {
@@ -189,8 +193,10 @@ export class ClientConnection implements RequestOwner {
   }
 
   sendText(text: string, done: () => void): boolean {
-    if (!this.#isClosed) this.#sink.sendText?.(text, done, this.#inherited.services)
-    return this.#sink.sendText !== undefined
+    if (this.#sink.sendText === undefined) return false
+    this.#pushedAtMs = this.#all.parts.nowMs()
+    if (!this.#isClosed) this.#sink.sendText(text, done, this.#inherited.services)
+    return true
   }
 
   streamAdmitted(): void {
@@ -206,8 +212,15 @@ export class ClientConnection implements RequestOwner {
   /** Sends heartbeats until the connection closes. Each interval begins when the previous heartbeat has been written. */
   startHeartbeats(delayMs: number = HEARTBEAT_MS): void {
     if (this.#isClosed) return
-    if (delayMs > 0) this.#heartbeat = this.#all.parts.alarms.in(delayMs, () => this.startHeartbeats(0))
-    else Effect.runForkWith(this.#inherited.services)(Effect.map(this.#sink.heartbeat(), () => this.startHeartbeats()))
+    if (delayMs > 0) {
+      this.#heartbeat = this.#all.parts.alarms.in(delayMs, () => this.startHeartbeats(this.#untilHeartbeatMs()))
+    } else {Effect.runForkWith(this.#inherited.services)(Effect.map(this.#sink.heartbeat(), () =>
+        this.startHeartbeats()))}
+  }
+
+  /** A pushed chunk is a sign of life, too, so the clients of a busy room need no heartbeats. */
+  #untilHeartbeatMs(): number {
+    return this.#pushedAtMs + HEARTBEAT_MS - this.#all.parts.nowMs()
   }
 
   /**

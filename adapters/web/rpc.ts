@@ -43,34 +43,33 @@ export const readJson = ({ arrayBuffer }: HttpRequest, maxBytes: number): Effect
   )
 
 /** Serves a client until its connection ends. */
-const serveSocket = (
+const serveSocket = Effect.fnUntraced(function* (
   { connections, maxBytesOf }: ServedCalls,
   socket: Socket.Socket,
   headers: Readonly<Record<string, string>>,
   leaving: Leaving | undefined
-): Effect.Effect<void, Socket.SocketError, Scope.Scope> =>
-  Effect.gen(function* () {
-    const writer = yield* socket.writer
-    const close = (code: number, reason: string) => Effect.ignore(writer.write(new Socket.CloseEvent(code, reason)))
-    const paced = new PacedWriter(writer)
-    const connection = yield* connections.open(paced, headers)
-    const restart = (isAnswered: boolean) => isAnswered ? close(RESTARTING.code, RESTARTING.reason) : Effect.void
-    yield* leaving?.join(Effect.flatMap(connection.leave, restart)) ?? Effect.void
-    const { pull } = yield* socket.reader
-    while (true) {
-      for (const frame of yield* pull) {
-        const message = typeof frame === "string" ? parse(frame) : undefined
-        const tooDeep = nestingOfJson(message, frame.length)
-        if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
-        const tooLarge = sizeRefusal(frame, message, maxBytesOf(message))
-        const isValid = yield* tooLarge === undefined
-          ? connection.receive(message)
-          : Effect.as(paced.send(tooLarge), true)
-        if (!isValid) return yield* close(1007, "not a message of Remote.connect")
-        paced.notice(message, connection)
-      }
+): Effect.fn.Return<void, Socket.SocketError, Scope.Scope> {
+  const writer = yield* socket.writer
+  const close = (code: number, reason: string) => Effect.ignore(writer.write(new Socket.CloseEvent(code, reason)))
+  const paced = new PacedWriter(writer)
+  const connection = yield* connections.open(paced, headers)
+  const restart = (isAnswered: boolean) => isAnswered ? close(RESTARTING.code, RESTARTING.reason) : Effect.void
+  yield* leaving?.join(Effect.flatMap(connection.leave, restart)) ?? Effect.void
+  const { pull } = yield* socket.reader
+  while (true) {
+    for (const frame of yield* pull) {
+      const message = typeof frame === "string" ? parse(frame) : undefined
+      const tooDeep = nestingOfJson(message, frame.length)
+      if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
+      const tooLarge = sizeRefusal(frame, message, maxBytesOf(message))
+      const isValid = yield* tooLarge === undefined
+        ? connection.receive(message)
+        : Effect.as(paced.send(tooLarge), true)
+      if (!isValid) return yield* close(1007, "not a message of Remote.connect")
+      paced.notice(message, connection)
     }
-  })
+  }
+})
 
 /** `GET` with an upgrade. */
 export const overWebSocket = (

@@ -38,6 +38,17 @@ export interface RequestOwner {
 
 const encodeExit = Schema.encodeSync(Schema.toCodecJson(Schema.Exit(Schema.Any, Schema.Any, Schema.Defect())))
 
+/**
+ * Wraps an effect that runs once, and drops the reference when the effect starts. A waiting fiber keeps the effects that
+ * enclose its wait, so an open stream would otherwise keep all that was needed to begin it.
+ */
+export const releasing = <A, E>(effect: Effect.Effect<A, E> | undefined): Effect.Effect<A, E> =>
+  Effect.suspend(() => {
+    const started = effect!
+    effect = undefined
+    return started
+  })
+
 const clientSpanOf = ({ sampled, spanId, traceId }: RpcMessage.RequestEncoded): Tracer.ExternalSpan | undefined =>
   typeof traceId === "string" && typeof spanId === "string"
     ? Tracer.externalSpan({ traceId, spanId, sampled: sampled === true })

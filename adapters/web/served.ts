@@ -146,12 +146,14 @@ export const serveCalls = <Self>(
       }
     }
 
+    const nowMs = exactMs(yield* Effect.clockWith(Effect.succeed))
     const connections = new Connections({
       handlers,
       messageHeaders,
       services,
       isTraced: (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue(),
-      alarms: new Alarms(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* afterInScope)
+      alarms: new Alarms(nowMs, yield* afterInScope),
+      nowMs
     })
     yield* Effect.addFinalizer(() => connections.close)
     yield* (yield* CurrentLeaving)?.join(Effect.sync(() => connections.leave())) ?? Effect.void

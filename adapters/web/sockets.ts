@@ -1,12 +1,14 @@
 /** WebSockets of the web server, as sockets of effect. */
-import { Cause, Context, Effect, Exit, Scope } from "effect"
+import { Cause, Context, Deferred, Effect, Exit, Scope } from "effect"
 import { Socket } from "effect/socket"
+import { Buffer } from "node:buffer"
 import type { Socket as NetSocket } from "node:net"
-import { nextTick } from "node:process"
+import { nextTick, versions } from "node:process"
 import type { Duplex } from "node:stream"
 import { type WebSocket, WebSocketServer } from "ws"
 import type { UpgradeRequest, WebSocketAcceptor } from "../internal/httpServer/upgrades.ts"
 import { SilenceWatch } from "./silence.ts"
+import { SocketReader } from "./socketReader.ts"
 
 const MAX_MESSAGE_BYTES = 1024 * 1024
 
@@ -15,31 +17,6 @@ export const NeededMessageBytes: Context.Reference<number> = Context.Reference<n
   "sworm/web/NeededMessageBytes",
   { defaultValue: () => 0 }
 )
-
-/** `ws` closes a socket after an error, and the socket's reader reports that. */
-const ignoreError = (): void => {}
-
-const handshake = (
-  server: WebSocketServer,
-  silence: SilenceWatch,
-  { head, incoming, onOpen, stream }: UpgradeRequest
-): Effect.Effect<WebSocket, Socket.SocketError> =>
-  Effect.callback((resume) => {
-    const fail = (): void => {
-      const cause = new Error("The connection has closed before the upgrade")
-      resume(Effect.fail(new Socket.SocketError({ reason: new Socket.SocketOpenError({ kind: "Unknown", cause }) })))
-    }
-    if (stream.destroyed) return fail()
-    // `ws` answers a request that is no valid upgrade itself
-    stream.once("close", fail)
-    server.handleUpgrade(incoming, stream, head as Buffer, (socket) => {
-      stream.off("close", fail)
-      onOpen()
-      socket.on("error", ignoreError)
-      silence.add(socket, stream as NetSocket)
-      resume(Effect.succeed(socket))
-    })
-  })
 
 /** Lets all messages of this tick share one system call. */
 const gather = (stream: Duplex): void => {
@@ -90,10 +67,39 @@ const send: typeof sendAndWait = (socket, stream, data) =>
     return Effect.void
   })
 
+/** The first byte of a frame that has a whole text message (RFC 6455, 5.2). */
+const WHOLE_TEXT = 0x81
+/** A frame whose second byte has this value has its length in the next two bytes. */
+const LONG = 126
+
+let lastText: string | undefined
+let lastFrame: Buffer
+
+/** Returns the frame of a text of less than 64 KiB. A broadcast sends one text to many sockets, which share its frame. */
+const frameOf = (text: string): Buffer => {
+  if (text === lastText) return lastFrame
+  const length = Buffer.byteLength(text)
+  const header = length < LONG ? [WHOLE_TEXT, length] : [WHOLE_TEXT, LONG, length >> 8, length & 0xff]
+  lastText = text
+  lastFrame = Buffer.allocUnsafe(header.length + length)
+  lastFrame.set(header)
+  lastFrame.write(text, header.length)
+  return lastFrame
+}
+
+/** The longest text whose UTF-8 always fits `frameOf`. */
+const MAX_FRAMED_LENGTH = 0xffff / 3
+
+/**
+ * Whether frames can be written to the upgraded stream. Without compression, `ws` writes each of its own frames there
+ * immediately, so the order stays intact. Bun's replacement for `ws` doesn't use the stream.
+ */
+const TAKES_FRAMES = versions["bun"] === undefined
+
 /** The writer of this server's sockets, which can also write without a fiber. */
 export interface DirectWriter extends Socket.Writer {
   /** Calls `done` once the text has left, or the socket has failed. The socket's reader must have been opened. */
-  readonly writeText: (text: string, done: () => void) => void
+  writeText(text: string, done: () => void): void
 }
 
 const GOING_AWAY = 1001
@@ -102,42 +108,104 @@ const closeCode = (exit: Exit.Exit<unknown, unknown>): number =>
   Exit.isSuccess(exit) ? 1000 : Cause.hasInterruptsOnly(exit.cause) ? GOING_AWAY : 1011
 
 /** A socket that opens with its reader or its first write, and closes with its reader or its request. */
-const toSocket = Effect.fnUntraced(function* (server: WebSocketServer, silence: SilenceWatch, request: UpgradeRequest) {
-  let opened: WebSocket
-  const acquire = Effect.acquireRelease(
-    Effect.map(handshake(server, silence, request), (socket) => (opened = socket) as unknown as Socket.WebSocketLike),
-    (socket, exit) => Effect.sync(() => socket.close(closeCode(exit)))
-  )
-  const scope = yield* Scope.fork(request.scope)
-  const open = yield* Effect.cached(Scope.provide((yield* Socket.fromWebSocket(acquire)).reader, scope))
-  const write: Socket.Writer["write"] = (data) => Effect.flatMap(open, () => send(opened, request.stream, data))
-  const writer: DirectWriter = {
-    write,
-    writeAll: (chunks) => Effect.forEach(chunks, write, { discard: true }),
-    writeText: (text, done) => opened.send(text, done)
+class ServerSocket implements DirectWriter {
+  readonly #stream: Duplex
+  readonly #silence: SilenceWatch
+  /** The handshake needs this, and releases it. */
+  #request: UpgradeRequest | undefined
+  /** The server for the limit of the route that has asked for this socket. */
+  #server: WebSocketServer | undefined
+  readonly #handshake = Deferred.makeUnsafe<void, Socket.SocketError>()
+  /** Both are defined once the handshake has succeeded. */
+  #socket: WebSocket | undefined
+  #reader: SocketReader | undefined
+  #closeCode: number | undefined
+
+  constructor(request: UpgradeRequest, silence: SilenceWatch) {
+    this.#request = request
+    this.#stream = request.stream
+    this.#silence = silence
+    Effect.runSync(Scope.addFinalizerExit(request.scope, this.#close))
   }
-  return Socket.make({
-    reader: Effect.andThen(Effect.addFinalizer((exit) => Scope.close(scope, exit)), open),
-    writer: Effect.succeed(writer)
-  })
-})
+
+  /** Returns the socket for a route. The first route decides the server. */
+  acceptBy(server: WebSocketServer): Socket.Socket {
+    this.#server ??= server
+    const opened = Effect.suspend(() => Effect.map(this.#open(), () => this.#reader!))
+    return Socket.make({
+      reader: Effect.andThen(Effect.addFinalizer(this.#close), opened),
+      writer: Effect.succeed(this)
+    })
+  }
+
+  #open(): Effect.Effect<void, Socket.SocketError> {
+    const request = this.#request
+    this.#request = undefined
+    if (request !== undefined) this.#shakeHands(request)
+    return Deferred.await(this.#handshake)
+  }
+
+  #shakeHands({ head, incoming, onOpen, stream }: UpgradeRequest): void {
+    const fail = (): void => {
+      const cause = new Error("The connection has closed before the upgrade")
+      const reason = new Socket.SocketOpenError({ kind: "Unknown", cause })
+      Deferred.doneUnsafe(this.#handshake, Effect.fail(new Socket.SocketError({ reason })))
+    }
+    if (stream.destroyed) return fail()
+    // `ws` responds to an invalid upgrade itself, and closes the stream.
+    stream.once("close", fail)
+    this.#server!.handleUpgrade(incoming, stream, head as Buffer, (socket) => {
+      stream.off("close", fail)
+      onOpen()
+      this.#silence.add(socket, stream as NetSocket)
+      this.#socket = socket
+      this.#reader = new SocketReader(socket)
+      this.#closeIfDue()
+      Deferred.doneUnsafe(this.#handshake, Exit.void)
+    })
+  }
+
+  readonly #close = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> =>
+    Effect.sync(() => {
+      this.#closeCode ??= closeCode(exit)
+      this.#closeIfDue()
+    })
+
+  #closeIfDue(): void {
+    if (this.#closeCode === undefined) return
+    this.#reader?.release()
+    this.#socket?.close(this.#closeCode)
+  }
+
+  readonly write: Socket.Writer["write"] = (data) =>
+    Effect.flatMap(Effect.suspend(() => this.#open()), () => send(this.#socket!, this.#stream, data))
+
+  readonly writeAll: Socket.Writer["writeAll"] = (chunks) => Effect.forEach(chunks, this.write, { discard: true })
+
+  writeText(text: string, done: () => void): void {
+    const socket = this.#socket!
+    const isFramed = TAKES_FRAMES && text.length <= MAX_FRAMED_LENGTH && socket.readyState === socket.OPEN
+    if (isFramed) this.#stream.write(frameOf(text), done)
+    else socket.send(text, done)
+  }
+}
 
 export const makeSockets = (maxMessageBytes: number | undefined, silenceMs: number): WebSocketAcceptor => {
   const silence = new SilenceWatch(silenceMs)
   /** The servers of `ws` by their limit of a message, which can't be set for one connection. */
   const servers = new Map<number, WebSocketServer>()
-  const serverFor = (maxPayload: number): WebSocketServer => {
+  const serverFor = (neededBytes: number): WebSocketServer => {
+    const maxPayload = maxMessageBytes ?? Math.max(MAX_MESSAGE_BYTES, neededBytes)
     const server = servers.get(maxPayload) ??
       new WebSocketServer({ noServer: true, maxPayload, perMessageDeflate: false })
     servers.set(maxPayload, server)
     return server
   }
   return {
-    accept: (request) =>
-      Effect.flatMap(
-        NeededMessageBytes,
-        (needed) => toSocket(serverFor(maxMessageBytes ?? Math.max(MAX_MESSAGE_BYTES, needed)), silence, request)
-      ),
+    accept: (request) => {
+      const socket = new ServerSocket(request, silence)
+      return Effect.map(NeededMessageBytes, (needed) => socket.acceptBy(serverFor(needed)))
+    },
     closeAll: () => {
       for (const { clients } of servers.values()) for (const socket of clients) socket.close(GOING_AWAY)
     }

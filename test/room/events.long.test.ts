@@ -1,6 +1,7 @@
 // What a client of a room is shown: a snapshot, and then the stored events that are addressed to it.
 import { assert } from "@effect/vitest"
 import { Effect, Stream } from "effect"
+import { HEARTBEAT, HEARTBEAT_MS } from "../../adapters/remote/frames.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { protocols, until, Wire } from "../web/virtual/wire.ts"
 import { record } from "./chat.ts"
@@ -117,3 +118,14 @@ itVirtual(
       assert.deepStrictEqual(late.slice(0, -1), ada.seen.slice(0, 4098))
     })
 )
+
+itVirtual("Events replace heartbeats, which resume when the room is quiet", () =>
+  Effect.gen(function* () {
+    const { join, room, wire } = yield* serveChat()
+    yield* join("ada")
+    const heartbeats = () => wire.received.filter((text) => text === HEARTBEAT).length
+    for (const line of numbered(10)) yield* Effect.delay(room.Say({ lines: [line] }), HEARTBEAT_MS - 1000)
+    assert.strictEqual(heartbeats(), 1)
+    yield* Effect.sleep(HEARTBEAT_MS + 100)
+    assert.strictEqual(heartbeats(), 2)
+  }))

@@ -65,12 +65,18 @@ it.each(["websocket", "http"] as const)(
       mood: "typing"
     }])
 
+    // The server frames these events itself, and their sizes cross the limit of a frame's short header.
+    const sized = [...Array.from({ length: 40 }, (_, at) => "é" + "x".repeat(30 + at)), "€".repeat(8000)]
+    for (const line of sized) await other.call.Say({ lines: [line] })
+    await soon(() => seen.length === 4 + sized.length)
+    assert.deepStrictEqual(seen.slice(4), sized)
+
     await bob!.close()
     assert.strictEqual(other.getSnapshot().connection, "ended")
     page.dispatchEvent(new Event("pagehide"))
     await soon(async () => (await hooks()).length === 4)
     page.dispatchEvent(new Event("pageshow"))
-    await soon(() => seen.at(-1) === 3)
+    await soon(() => seen.at(-1) === lines.length + sized.length)
     stop()
     await soon(async () => (await hooks()).length === 6)
     assert.deepStrictEqual((await hooks()).slice(2), [

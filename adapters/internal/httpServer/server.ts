@@ -68,6 +68,9 @@ type RunApp = (request: AppRequest, reply: SendResponse) => Fiber.Fiber<unknown>
 const unavailableResponse = HttpServerResponse.empty({ status: 503 })
 const switchingProtocolsResponse = HttpServerResponse.empty({ status: 101 })
 
+/** A client may reset its connection at any time, which must not crash the program. */
+const ignoreError = (): void => {}
+
 const abort = (fiber: Fiber.Fiber<unknown>): void =>
   fiber.interruptUnsafe(undefined, HttpServerError.ClientAbort.annotation)
 
@@ -123,8 +126,7 @@ export const openServer = Effect.fnUntraced(function* (
   }
 
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void => {
-    // A client may reset the connection at any time, which must not crash the program.
-    incoming.on("error", () => {})
+    incoming.on("error", ignoreError)
     const end = requestsInFlight.begin()
     const body = new IncomingBody(incoming, sendContinue)
     const isHead = incoming.method === "HEAD"
@@ -139,7 +141,7 @@ export const openServer = Effect.fnUntraced(function* (
   }
 
   const onUpgrade = (incoming: IncomingMessage, stream: Duplex, head: Uint8Array): void => {
-    stream.on("error", () => {})
+    stream.on("error", ignoreError)
     upgradedStreams.add(stream)
     const end = requestsInFlight.begin()
     const scope = Scope.makeUnsafe()
@@ -149,7 +151,7 @@ export const openServer = Effect.fnUntraced(function* (
       isOpen = true
       end()
     }
-    const socket = Effect.runSync(Effect.cached(webSockets!.accept({ incoming, stream, head, scope, onOpen })))
+    const socket = webSockets!.accept({ incoming, stream, head, scope, onOpen })
     const fiber = handle(makeRequest(incoming, body, socket), (response) => {
       if (isOpen) return Effect.succeed(switchingProtocolsResponse)
       if (stream.destroyed || stream.writableEnded) return Effect.void
@@ -158,8 +160,8 @@ export const openServer = Effect.fnUntraced(function* (
     fiber.addObserver((exit) => Effect.runFork(Scope.close(scope, exit)))
     // The server allows half-open sockets, so a socket must be destroyed explicitly if its client leaves before the
     // handshake.
-    stream.once("end", () => isOpen || stream.destroy())
-    stream.once("close", () => {
+    stream.on("end", () => isOpen || stream.destroy())
+    stream.on("close", () => {
       upgradedStreams.delete(stream)
       end()
       if (!stream.writableEnded) abort(fiber)

@@ -24,6 +24,7 @@ export interface UpgradeRequest {
 export interface WebSocketAcceptor {
   /**
    * Returns a socket that performs the handshake on its first use. Until then, the app can still reject the request.
+   * Each run of the effect returns a socket of the same connection.
    */
   readonly accept: (request: UpgradeRequest) => Effect.Effect<Socket.Socket>
   /** Notifies all clients that the server is shutting down. */

@@ -1,0 +1,80 @@
+/**
+ * Reads a WebSocket of `ws` for an Effect `Socket`. `Socket.fromWebSocket` behaves alike, but it can also reconnect, and its
+ * closures, scopes and latch would take about 5 KB for each client.
+ */
+import { type Array as Arr, Effect } from "effect"
+import { Socket } from "effect/socket"
+import type { Buffer } from "node:buffer"
+import type { WebSocket } from "ws"
+
+/** The socket is paused while its unread messages have this many bytes. */
+const MAX_UNREAD_BYTES = 64 * 1024
+
+const ABNORMAL_CLOSURE = 1006
+
+type SocketMessage = string | Uint8Array
+
+export class SocketReader implements Socket.Reader {
+  readonly #socket: WebSocket
+  #unread: Array<SocketMessage> = []
+  #unreadBytes = 0
+  /** Why the socket has ended. `pull` fails with this error after it has returned the unread messages. */
+  #error: Socket.SocketError | undefined
+  /** Invariant: `pull` waits only while there is no unread message and no error. */
+  #resumePull: ((result: SocketReader["pull"]) => void) | undefined
+
+  constructor(socket: WebSocket) {
+    this.#socket = socket
+    socket.on("message", (data, isBinary) => this.#add(data as Buffer, isBinary))
+    socket.on("error", (cause) => this.#fail(new Socket.SocketReadError({ cause })))
+    socket.on(
+      "close",
+      (code, reason) => this.#fail(new Socket.SocketCloseError({ code, closeReason: `${reason ?? ""}` }))
+    )
+  }
+
+  readonly upgrade: Socket.Reader["upgrade"] = Socket.SocketUpgradeError.unsupported
+
+  readonly pull: Effect.Effect<Arr.NonEmptyReadonlyArray<SocketMessage>, Socket.SocketError> = Effect.callback(
+    (resume) => {
+      this.#resumePull = resume
+      this.#settlePull()
+      return Effect.sync(() => {
+        if (this.#resumePull === resume) this.#resumePull = undefined
+      })
+    }
+  )
+
+  /** Stops reading messages. A paused socket is resumed, so that it can receive the client's part of the closing handshake. */
+  release(): void {
+    if (this.#socket.isPaused) this.#socket.resume()
+    this.#fail(new Socket.SocketCloseError({ code: ABNORMAL_CLOSURE }))
+  }
+
+  #add(data: Buffer, isBinary: boolean): void {
+    if (this.#error !== undefined) return
+    // The bytes are copied, since a `Buffer` can be a view of other messages, too.
+    this.#unread.push(isBinary ? new Uint8Array(data) : data.toString())
+    // An empty message takes memory, too.
+    this.#unreadBytes += data.length || 1
+    this.#settlePull()
+    // Bun's replacement for `ws` has no `pause`.
+    if (this.#unreadBytes >= MAX_UNREAD_BYTES) this.#socket.pause?.()
+  }
+
+  #fail(reason: Socket.SocketError["reason"]): void {
+    this.#error ??= new Socket.SocketError({ reason })
+    this.#settlePull()
+  }
+
+  #settlePull(): void {
+    const [resume, messages] = [this.#resumePull, this.#unread]
+    if (resume === undefined || (messages.length === 0 && this.#error === undefined)) return
+    this.#resumePull = undefined
+    if (messages.length === 0) return resume(Effect.fail(this.#error!))
+    this.#unread = []
+    this.#unreadBytes = 0
+    if (this.#socket.isPaused) this.#socket.resume()
+    resume(Effect.succeed(messages as Arr.NonEmptyArray<SocketMessage>))
+  }
+}
