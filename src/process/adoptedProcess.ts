@@ -1,7 +1,7 @@
 /**
- * An adopted object of this program that has a name and handles messages, such as an incoming socket or a running game. Its
- * handlers run one at a time, like those of a process. Sworm has not started it and could not start it again: it is never
- * moved, and it survives a handler that dies.
+ * An adopted object of this program that has a name and handles messages, such as an incoming socket or a running game.
+ * Its handlers run one at a time, like those of a process. Sworm has not started it and could not start it again: it is
+ * never moved, and it survives a handler that dies.
  */
 import { Effect, Exit } from "effect"
 import type { AdoptedHandlers, Hosted, HostedType, PlainCodec } from "../model/hosted/hosted.ts"
@@ -12,13 +12,13 @@ import { withScheduler } from "../util/scheduler.ts"
 import type { Failed } from "./envelope.ts"
 import { LocalProcess, type ProcessOwner } from "./localProcess.ts"
 
-/** Replaces the codecs of args and state, which an adopted object doesn't have even if its type declares them. */
-const unused = (codec: PlainCodec): PlainCodec => ({ ...codec, encode: Exit.succeed, decode: Exit.succeed })
+/** Returns a codec that converts nothing. An adopted object has no args or state, even if its type declares them. */
+const passThroughCodec = (codec: PlainCodec): PlainCodec => ({ ...codec, encode: Exit.succeed, decode: Exit.succeed })
 
 const typeOf = ({ context, handlers, type }: AdoptedHandlers): HostedType => ({
   ...type,
-  args: unused(type.args),
-  state: unused(type.state),
+  args: passThroughCodec(type.args),
+  state: passThroughCodec(type.state),
   hasState: false,
   options: { ...type.options, idleTimeoutMs: undefined, snapshot: undefined },
   implementation: { init: () => Exit.void, handlers },
@@ -34,12 +34,17 @@ const hostedOf = (sworm: string, type: HostedType): Hosted => ({
   maxResident: Infinity
 })
 
-const nothing = (): void => {}
+const noop = (): void => {}
 
-/** The services that an adopted object needs: it has no restarts, timers, snapshots or moves. */
-type Owner = Pick<ProcessOwner, "maxAnswerBytes" | "node" | "nowMs" | "remembers" | "timings" | "wallMs" | "workload">
+/** The services that an adopted object needs from its node. The object has no restarts, timers, snapshots or moves. */
+type NodeServices = Pick<
+  ProcessOwner,
+  "maxAnswerBytes" | "node" | "nowMs" | "remembers" | "timings" | "wallMs" | "workload"
+>
 
-const ownerOf = ({ maxAnswerBytes, node, nowMs, remembers, timings, wallMs, workload }: Owner): ProcessOwner => ({
+const ownerOf = (
+  { maxAnswerBytes, node, nowMs, remembers, timings, wallMs, workload }: NodeServices
+): ProcessOwner => ({
   workload,
   node,
   nowMs,
@@ -48,25 +53,26 @@ const ownerOf = ({ maxAnswerBytes, node, nowMs, remembers, timings, wallMs, work
   maxAnswerBytes,
   remembers,
   renew: () => undefined,
-  crashed: nothing,
-  ended: nothing,
-  listTimers: nothing,
-  armTimers: nothing,
-  timerFailed: nothing,
-  warn: nothing,
-  serves: nothing,
+  crashed: noop,
+  ended: noop,
+  listTimers: noop,
+  armTimers: noop,
+  timerFailed: noop,
+  warn: noop,
+  serves: noop,
   moveOn: () => false,
-  used: nothing
+  used: noop
 })
 
+/** The process that runs the handlers of an adopted object. A handler that dies is only logged. */
 export class AdoptedProcess extends LocalProcess {
   constructor(
-    owner: Owner,
+    owner: NodeServices,
     sworm: string,
     name: string,
-    answering: AdoptedHandlers
+    adoptedHandlers: AdoptedHandlers
   ) {
-    const type = typeOf(answering)
+    const type = typeOf(adoptedHandlers)
     super(ownerOf(owner), hostedOf(sworm, type), type, name, { type: type.name, args: {}, restart: "temporary" }, 0)
   }
 

@@ -1,6 +1,6 @@
 /**
- * The ancestry of one copy of a process: the states of other copies that it descends from or has merged. A snapshot that it
- * does not account for may have changes that it lacks.
+ * The ancestry of one instance of a process: the states of other instances that this instance descends from or has
+ * merged. A snapshot that the ancestry doesn't include may have changes that this instance lacks.
  */
 import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import {
@@ -14,34 +14,38 @@ import {
 const NONE: ReadonlyArray<never> = []
 
 export class Ancestry {
-  #after: ReadonlyArray<ClaimId> = NONE
-  /** The claims in `#after` from whose states this one descends. The states of the others have lost a conflict. */
-  #origin: ReadonlyArray<ClaimId> = this.#after
+  #mergedClaims: ReadonlyArray<ClaimId> = NONE
+  /** The claims in `#mergedClaims` from whose states this instance descends. The other states have lost a conflict. */
+  #ancestorClaims: ReadonlyArray<ClaimId> = this.#mergedClaims
 
-  /** Claims whose states have been merged into this one. */
+  /** The claims whose states have been merged into the state of this instance. */
   get after(): ReadonlyArray<ClaimId> {
-    return this.#after
+    return this.#mergedClaims
   }
 
-  /** Whether the state of this copy descends from the snapshot of another. */
+  /** Whether the state of this instance descends from a snapshot of another instance. */
   descendsFrom(snapshot: HolderState): boolean {
-    return includesState(this.#origin, snapshot)
+    return includesState(this.#ancestorClaims, snapshot)
   }
 
-  /** Records that the states of these claims were merged into this one. `isTaken`: this one descends from them. */
-  comesAfter(claims: ReadonlyArray<ClaimId>, isTaken: boolean): void {
-    const areSame = this.#origin === this.#after
-    this.#after = withMergedStates([...this.#after, ...claims], [])
-    if (isTaken) this.#origin = areSame ? this.#after : withMergedStates([...this.#origin, ...claims], [])
+  /** Records that the states of these claims were merged. With `isAncestor`, this instance also descends from them. */
+  comesAfter(claims: ReadonlyArray<ClaimId>, isAncestor: boolean): void {
+    const wereListsSame = this.#ancestorClaims === this.#mergedClaims
+    this.#mergedClaims = withMergedStates([...this.#mergedClaims, ...claims], [])
+    if (isAncestor) {
+      this.#ancestorClaims = wereListsSame
+        ? this.#mergedClaims
+        : withMergedStates([...this.#ancestorClaims, ...claims], [])
+    }
   }
 
   /**
-   * Like `comesAfter`, for a live copy. It need not descend from those that it has merged, whose states it may have dropped,
-   * nor from what its node has stored after its own last snapshot.
+   * Records the merge of a running instance. Only that instance's last snapshot counts as an ancestor, since the
+   * instance may have dropped the states that it has merged, and its node may have stored other states later.
    */
-  comesAfterCopy(holder: SectionId, claim: InstanceHistory, isTaken: boolean): void {
+  comesAfterCopy(holder: SectionId, claim: InstanceHistory, isAncestor: boolean): void {
     this.comesAfter(withMergedInstance([], holder, claim), false)
     const epoch = claim.extras?.replicas?.epoch ?? 0
-    if (isTaken) this.comesAfter(withMergedInstance([], holder, { ...claim, epoch, merged: [] }), true)
+    if (isAncestor) this.comesAfter(withMergedInstance([], holder, { ...claim, epoch, merged: [] }), true)
   }
 }

@@ -1,12 +1,12 @@
 /** Annotations of messages: Sworm's own, and those of effect/cluster. */
 import { Context, type Effect, PrimaryKey } from "effect"
-// not from the index, which would add all of effect/cluster to a program
+// An import from the index would add all of effect/cluster to a program.
 import * as ClusterSchema from "effect/cluster/ClusterSchema"
 import { type Rpc, RpcSchema } from "effect/rpc"
 import { KeyPerCaller, Reads, SamePayload } from "../Process.ts"
 
-/** Annotations of effect/cluster that have no effect here, with what does the same. */
-const ignored = [
+/** The annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
+const ignoredAnnotations = [
   [
     "Persisted",
     `processes with snapshot: "eachCall" store what a call has changed, and self.send stores a message with that`
@@ -17,6 +17,7 @@ const ignored = [
   ["Dynamic", "declare a message for each case"]
 ] as const
 
+/** Whether the message is declared as read-only, with `Process.Reads`. */
 export const isRead = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, Reads)
 
 /** Whether the handler runs to its end when its caller gives up (`ClusterSchema.Uninterruptible`). */
@@ -24,16 +25,18 @@ export const isUninterruptible = ({ annotations }: Rpc.AnyWithProps): boolean =>
   ClusterSchema.isUninterruptibleForServer(annotations)
 
 /** Whether the payload has a primary key. */
-const hasKey = ({ payloadSchema }: Rpc.AnyWithProps): boolean =>
+const hasPrimaryKey = ({ payloadSchema }: Rpc.AnyWithProps): boolean =>
   PrimaryKey.symbol in ((payloadSchema as { readonly prototype?: object }).prototype ?? {})
 
 /** Whether the message is executed once for each key. */
 export const isKeyed = (rpc: Rpc.AnyWithProps): boolean =>
-  hasKey(rpc) && !isRead(rpc) && !RpcSchema.isStreamSchema(rpc.successSchema)
+  hasPrimaryKey(rpc) && !isRead(rpc) && !RpcSchema.isStreamSchema(rpc.successSchema)
 
+/** Returns the effect that identifies the caller, if the message has the annotation `Process.KeyPerCaller`. */
 export const keyCallerOf = ({ annotations }: Rpc.AnyWithProps): Effect.Effect<string, never, unknown> | undefined =>
   Context.get(annotations, KeyPerCaller)
 
+/** Whether an idempotency key may be reused only with the same payload (`Process.SamePayload`). */
 export const needsSamePayload = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, SamePayload)
 
 const NEEDS_KEY =
@@ -41,12 +44,12 @@ const NEEDS_KEY =
 
 /** Describes the parts of a declaration that have no effect, one line each. */
 export const withoutEffect = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
-  ...ignored.flatMap(([name, instead]) =>
+  ...ignoredAnnotations.flatMap(([name, alternative]) =>
     Context.getOrUndefined<never, unknown, never>(rpc.annotations, ClusterSchema[name])
-      ? [`its annotation ${name} has no effect here: ${instead}`]
+      ? [`its annotation ${name} has no effect here: ${alternative}`]
       : []
   ),
-  ...hasKey(rpc) && RpcSchema.isStreamSchema(rpc.successSchema)
+  ...hasPrimaryKey(rpc) && RpcSchema.isStreamSchema(rpc.successSchema)
     ? ["its primaryKey has no effect, since its answer is a stream: each call is executed"]
     : [],
   ...keyCallerOf(rpc) !== undefined && !isKeyed(rpc) ? [`its annotation KeyPerCaller ${NEEDS_KEY}`] : [],

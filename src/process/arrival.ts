@@ -1,6 +1,6 @@
 /**
- * The target's copy of a moved process (PROTOCOL R6): it is prepared, serves once the move is committed, and receives the
- * messages that were queued at the source.
+ * The target's side of a move (PROTOCOL R6). The new instance is prepared, serves once the move is committed, and
+ * receives the messages that were queued at the source.
  */
 import type { Effect } from "effect"
 import type { StartFailed } from "../SwormError.ts"
@@ -8,14 +8,20 @@ import type { GivenState } from "./image/image.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { ProcessBasics } from "./basics.ts"
 
-/** Time to wait for the next part of a commit, while the copy already serves because the source has released its claim. */
-const COMMIT_MS = 2000
+/**
+ * How long an instance waits for the next part of a move's commit. The instance already serves during that wait,
+ * because the source has released its claim.
+ */
+const COMMIT_PART_TIMEOUT_MS = 2000
 
-/** The deferred start of a moved process. Its `acquire` or `init` needs what the old instance releases or saves when it closes. */
+/**
+ * A start that is deferred after a move, because `acquire` or `init` needs what the old instance releases or saves when
+ * it closes.
+ */
 export interface Late {
   readonly from: SectionId
   readonly state: GivenState | undefined
-  /** Nodes on which it failed to start. */
+  /** The nodes on which the process has failed to start. */
   readonly tried: ReadonlyArray<string>
   /** Deadline for retrying a busy node. */
   readonly untilMs?: number
@@ -27,15 +33,14 @@ interface ArrivingProcess extends ProcessBasics {
 
 export class Arrival {
   readonly #process: ArrivingProcess
-  #from: SectionId | undefined
+  #source: SectionId | undefined
   #offeredEpoch = 0
-  #preparedMs = 0
-  /** Epoch and number of the last part of a commit that was received. */
-  #epoch = 0
-  #part = 0
-  /** Deadline for the next part. */
-  #untilMs = 0
-  #late: Late | undefined
+  #preparedAtMs = 0
+  /** The epoch and the part number of the last commit request that has arrived from the source. */
+  #lastCommitEpoch = 0
+  #lastCommitPart = 0
+  #nextPartDeadlineMs = 0
+  #deferredStart: Late | undefined
 
   constructor(process: ArrivingProcess) {
     this.#process = process
@@ -43,69 +48,69 @@ export class Arrival {
 
   /** Records the source of the move, and the epoch of the claim that it has offered. */
   prepared(from: SectionId, offeredEpoch: number): void {
-    this.#from = from
+    this.#source = from
     this.#offeredEpoch = offeredEpoch
-    this.#preparedMs = this.#process.nowMs()
+    this.#preparedAtMs = this.#process.nowMs()
   }
 
   get preparedMs(): number {
-    return this.#preparedMs
+    return this.#preparedAtMs
   }
 
-  /** Section of the source node, until this copy serves. */
+  /** Section of the source node, until this instance serves. */
   get preparedFrom(): SectionId | undefined {
-    return this.#from
+    return this.#source
   }
 
-  /** Epoch of the claim that the source offered; this copy has a higher one. */
+  /** The epoch of the claim that the source has offered. This instance has a higher epoch. */
   get preparedAbove(): number {
     return this.#offeredEpoch
   }
 
-  /** Called when the process begins to serve; from `prepared`, the messages of the commit are still to come. */
+  /** Called when the process begins to serve. If it was `prepared`, the source's queued messages have yet to arrive. */
   serves(isPrepared: boolean): void {
-    if (isPrepared) this.#untilMs = this.#process.nowMs() + COMMIT_MS
-    this.#from = undefined
+    if (isPrepared) this.#nextPartDeadlineMs = this.#process.nowMs() + COMMIT_PART_TIMEOUT_MS
+    this.#source = undefined
   }
 
-  /** Records a part of a commit; `false` if it, or a later one, was received before. */
+  /** Records a part of the move's commit. Returns `false` if this part, or a later part, has already arrived. */
   takesPart(epoch: number, part: number): boolean {
-    if (this.#epoch > epoch || (this.#epoch === epoch && this.#part >= part)) return false
-    this.#epoch = epoch
-    this.#part = part
+    if (this.#lastCommitEpoch > epoch || (this.#lastCommitEpoch === epoch && this.#lastCommitPart >= part)) return false
+    this.#lastCommitEpoch = epoch
+    this.#lastCommitPart = part
     return true
   }
 
-  /** Called when the messages of a part are in the mailbox; after the last part no more are expected. */
+  /** Called when the messages of a part of the commit are in the mailbox. No more are expected after the last part. */
   partReceived(isLast: boolean): void {
-    this.#untilMs = isLast ? 0 : this.#process.nowMs() + COMMIT_MS
+    this.#nextPartDeadlineMs = isLast ? 0 : this.#process.nowMs() + COMMIT_PART_TIMEOUT_MS
   }
 
   /** Whether messages that were queued at the source may still arrive with the commit. */
   awaitsCommit(nowMs: number): boolean {
-    return this.#process.status === "prepared" || this.#untilMs > nowMs
+    return this.#process.status === "prepared" || this.#nextPartDeadlineMs > nowMs
   }
 
   // ---- deferred start
 
   /** Called instead of `start` if the old instance has to close first. */
-  startLate(late: Late): Effect.Effect<void, StartFailed> {
-    this.#late = late
-    return this.#process.code.rest(late.state)
+  startLate(deferredStart: Late): Effect.Effect<void, StartFailed> {
+    this.#deferredStart = deferredStart
+    return this.#process.code.rest(deferredStart.state)
   }
 
   /** The deferred start, until the process has started here. */
   get late(): Late | undefined {
-    return this.#late
+    return this.#deferredStart
   }
 
   /** Called when the process has started, or restarts from another state. */
   endLate(): void {
-    this.#late = undefined
+    this.#deferredStart = undefined
   }
 
-  /** Records the nodes on which it failed to start, and the deadline for retrying a busy one. */
+  /** Records the nodes on which the process has failed to start, and the deadline for retrying a busy node. */
   triedAt(tried: ReadonlyArray<string>, untilMs: number): void {
-    if (this.#late !== undefined) this.#late = { ...this.#late, tried, untilMs }
+    if (this.#deferredStart !== undefined) this.#deferredStart = { ...this.#deferredStart, tried, untilMs }
   }
 }

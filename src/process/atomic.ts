@@ -1,6 +1,6 @@
 /**
- * The image and the timetable of an _atomic_ process, which stores each turn before it replies (`snapshot: "eachCall"`).
- * `nonAtomic.ts` has those of all other processes.
+ * The image and the timetable of an _atomic_ process, which stores each turn before it replies
+ * (`snapshot: "eachCall"`). `nonAtomic.ts` has those of all other processes.
  *
  * - Timers and `stop` are part of the stored image, and a timer counts only once it is stored.
  * - A turn can be rolled back until it is stored, even if it has changed the state in place.
@@ -67,7 +67,7 @@ export class AtomicImage extends ProcessImage {
   override markStored(stored: StoredImage): void {
     super.markStored(stored)
     const history = this.ownHistory
-    // Both have the same state, and one buffer takes less memory.
+    // Both images have the same state, so they share one buffer to save memory.
     if (stored.version === history.version) history.packed = stored.packed
     history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
     this.release(stored.version)
@@ -87,7 +87,7 @@ export class AtomicImage extends ProcessImage {
 
   #warnOfClose(): void {
     const { stopReason } = this.process.lifecycle
-    // The end of a name deletes its data anyway.
+    // No warning is needed if the process is deleted, since that deletes its data anyway.
     if (!endsName(stopReason)) this.warnOfLoss(`its process was closed (${stopReason})`)
   }
 
@@ -100,9 +100,9 @@ export class AtomicImage extends ProcessImage {
     this.reportRemoved(stored?.version ?? 0, "its process has crashed", false)
   }
 
-  override replace(merged: Image, dropsOwn: boolean): void {
+  override replace(merged: Image, dropsOwnChanges: boolean): void {
     this.set({ agenda: merged.agenda })
-    super.replace(merged, dropsOwn)
+    super.replace(merged, dropsOwnChanges)
   }
 }
 
@@ -113,7 +113,7 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
     super.inherit(claimed, origin)
   }
 
-  /** A tick would have left a snapshot, so an instance that starts from its args has missed none. */
+  /** Each tick stores a snapshot, so an instance that starts from its args can't have missed a tick. */
   protected claimHasNextTick(_: Timer, origin: ImageOrigin): boolean {
     return origin === "args"
   }
@@ -135,7 +135,7 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
     return this.process.isFree || !this.hasMessageOf(timer)
   }
 
-  /** A timer outlasts only its own handler: a message that waits is dropped together with its timer. */
+  /** A replaced timer counts only if its own handler has replaced it. A queued message is dropped with its timer. */
   protected isOwed(replaced: Timer, writer: Writer | undefined): boolean {
     const { atHand } = this.process
     return writer === atHand?.turn && isMessageOf(atHand, replaced)
@@ -146,7 +146,7 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
     return !hasState || implementation?.resolveConflict !== undefined
   }
 
-  /** Outside a turn, no reply waits for a commit, so the change needs one of its own. */
+  /** Schedules a commit for a timer that has changed outside a turn, since no turn would store that change. */
   protected changed(): void {
     const { isFree, isServing, snapshots } = this.process
     if (isFree && isServing) snapshots!.schedule(0)
@@ -161,7 +161,7 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
     return true
   }
 
-  /** The timer of a turn that doesn't commit stays, and fires again. */
+  /** Consumes the timer only if its turn commits. Otherwise the timer stays, and fires again. */
   handlerEnded(envelope: Envelope, exit: Exit.Exit<unknown, unknown>, commits: boolean): void {
     if (commits) this.consume(envelope, exit)
   }

@@ -1,4 +1,7 @@
-/** The work that Sworm repeats by itself after a failover, as a process hands it to its probation. */
+/**
+ * An _attempt_ is work that Sworm repeats by itself after a failover: a timer, a send or `run`. A process on probation
+ * submits each attempt to its probation, since that work may have killed the previous node.
+ */
 import { Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
@@ -8,21 +11,26 @@ import { ownEnvelope } from "./ownTurns.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Attachments } from "./image/image.ts"
 
-/** How long messages wait for a `run` that is held back. Mostly it only waits for the claim to be stored. */
-const RUN_FIRST_MS = 500
+/** How long messages wait for a `run` that a probation delays. Usually `run` only waits until the claim is stored. */
+const MAX_WAIT_FOR_RUN_MS = 500
 
 export interface Attempt {
-  /** Names it in a sentence. */
+  /** The description of the work in logs and errors, such as "its run". */
   readonly label: string
-  /** Set for a `run` that has no steps and no end. */
+  /** Whether the work is a `run` that reports no progress and is not expected to end. */
   readonly isEndless?: boolean
-  /** Runs it, and calls `ended` afterwards. `isUntried`: no code of the program has run, so nothing is proved. */
-  readonly begin: (ended: (isUntried?: boolean) => void) => void
-  /** Called if it doesn't begin: its process has ceased to serve, or a repetition has replaced it. */
+  /**
+   * Runs the work, and calls `onEnded` afterwards. `isUntried` says that no user code has run, so that the attempt
+   * doesn't prove the work harmless.
+   */
+  readonly begin: (onEnded: (isUntried?: boolean) => void) => void
+  /** Called if the attempt never begins, because its process has stopped serving or a retry has replaced it. */
   readonly dropped?: () => void
-  /** Called in place of `begin` during a quarantine. Absent: it waits for the end of that. */
-  readonly quarantined?: ((why: string, release: () => void) => void) | undefined
-  /** Set for `run`: whether it has got past this attempt, by the state that was just stored. */
+  /**
+   * Called in place of `begin` during a quarantine. Without this callback, the attempt waits until the quarantine ends.
+   */
+  readonly quarantined?: ((quarantineReason: string, release: () => void) => void) | undefined
+  /** Whether the state that was just stored shows that `run` has got past this attempt. Only `run` has this check. */
   readonly isOver?: () => boolean
 }
 
@@ -31,7 +39,7 @@ export interface Probation {
   attempt(attempt: Attempt): void
   /** Whether attempts need no more watching. */
   readonly isOver: boolean
-  /** Why its attempts are held back for long. */
+  /** The reason for the quarantine of the process, or `undefined` if the process is not in quarantine. */
   readonly quarantine: string | undefined
   /** Ends the quarantine. */
   release(): void
@@ -40,7 +48,7 @@ export interface Probation {
   serves(): void
 }
 
-/** A stored send, or one that comes back; `undefined` for internal messages that run no code of the program. */
+/** Returns the attempt for the delivery or the return of a send, or `undefined` if the message runs no user code. */
 export const attemptOfSend = (
   process: { readonly name: string; readonly image: { readonly parts: Attachments } },
   envelope: Envelope,
@@ -48,21 +56,22 @@ export const attemptOfSend = (
 ): Attempt | undefined => {
   const { message: { tag }, payload } = envelope
   if (tag !== "Deliver" && tag !== "TakeBack") return undefined
-  // a repeated delivery only fetches its receipt, without which a process in quarantine could not be ended
+  // A repeated delivery only fetches its receipt, without which a process in quarantine could not be deleted.
   if (tag === "Deliver" && isRepeated(process.image.parts.ledger ?? EMPTY_LEDGER, payload as SendBatch)) {
     return undefined
   }
   return {
     label: tag === "Deliver" ? `a send from "${(payload as SendBatch).from.name}"` : "the return of a send",
-    begin: (ended) => {
+    begin: (onEnded) => {
       const answer: Envelope["answer"] = (exit) => {
         envelope.answer(exit)
-        ended(tag === "Deliver" && (exit._tag !== "Success" || (exit.value as Receipt).handled === 0))
+        onEnded(tag === "Deliver" && (exit._tag !== "Success" || (exit.value as Receipt).handled === 0))
       }
       receive({ ...envelope, answer, forward: () => envelope.forward(), isAdmitted: true })
     },
     dropped: () => envelope.answer(refusedCall(process, "Stopped", "Superseded")),
-    quarantined: (why) => envelope.answer(callError(process, "Crashed", `it is in quarantine: ${why}`))
+    quarantined: (quarantineReason) =>
+      envelope.answer(callError(process, "Crashed", `it is in quarantine: ${quarantineReason}`))
   }
 }
 
@@ -78,42 +87,44 @@ export const runOnProbation = (
   implementation: ErasedImplementation
 ): Effect.Effect<unknown, unknown> =>
   Effect.flatten(Effect.suspend(() => {
-    const [why, during] = [probation.quarantine, implementation.quarantine?.during]
-    const admitted = admitRun(process, probation, implementation)
-    if (why === undefined || during === undefined) return admitted
-    const released = Effect.map(Effect.suspend(() => during(why, process.self)), () => probation.release())
-    return Effect.raceFirst(admitted, Effect.andThen(released, Effect.never))
+    const [quarantineReason, duringQuarantine] = [probation.quarantine, implementation.quarantine?.during]
+    const admittedRun = admitRun(process, probation, implementation)
+    if (quarantineReason === undefined || duringQuarantine === undefined) return admittedRun
+    const awaitRelease = Effect.map(Effect.suspend(() => duringQuarantine(quarantineReason, process.self)), () =>
+      probation.release())
+    return Effect.raceFirst(admittedRun, Effect.andThen(awaitRelease, Effect.never))
   }))
 
-/** Waits until `run` may begin, and returns it. */
+/** Waits until the probation lets `run` begin, and returns the effect to run. */
 const admitRun = (process: RunningProcess, probation: Probation, { quarantine, run }: ErasedImplementation) =>
   Effect.callback<Effect.Effect<unknown, unknown>>((resume) => {
-    const own = Effect.suspend(() => run!(process.self))
+    const userRun = Effect.suspend(() => run!(process.self))
     const wasBusy = process.timetable.isBusy
-    const labelNow = (): string | undefined =>
+    const currentLabel = (): string | undefined =>
       quarantine !== undefined ? quarantine.attempt(Ref.getUnsafe(process.self.state)) : "its run"
-    const label = labelNow()
-    if (label === undefined) return resume(Effect.succeed(own))
+    const label = currentLabel()
+    if (label === undefined) return resume(Effect.succeed(userRun))
     let onBegun: (() => void) | undefined
     let isWaiting = true
-    const goOn = (next: Effect.Effect<unknown, unknown>): void => {
+    const continueWith = (next: Effect.Effect<unknown, unknown>): void => {
       isWaiting = false
       resume(Effect.succeed(next))
       onBegun?.()
     }
-    const instead = quarantine?.instead
+    const insteadOfRun = quarantine?.instead
     probation.attempt({
       label,
       isEndless: quarantine === undefined && !wasBusy,
-      begin: (ended) => isWaiting ? goOn(Effect.ensuring(own, Effect.sync(ended))) : ended(),
-      isOver: () => labelNow() !== label || (wasBusy && !process.timetable.isBusy),
-      quarantined: instead &&
-        ((why, release) => goOn(Effect.andThen(Effect.map(instead(why, process.self), release), own)))
+      begin: (onEnded) => isWaiting ? continueWith(Effect.ensuring(userRun, Effect.sync(onEnded))) : onEnded(),
+      isOver: () => currentLabel() !== label || (wasBusy && !process.timetable.isBusy),
+      quarantined: insteadOfRun &&
+        ((quarantineReason, release) =>
+          continueWith(Effect.andThen(Effect.map(insteadOfRun(quarantineReason, process.self), release), userRun)))
     })
     if (isWaiting) holdMessages(process, Effect.callback<void>((done) => void (onBegun = () => done(Exit.void))))
     return Effect.sync(() => void (isWaiting = false))
   })
 
-/** Handlers may rely on `run` having begun, as when they publish what it subscribes to. */
-const holdMessages = (process: RunningProcess, begun: Effect.Effect<void>): void =>
-  process.receive(ownEnvelope(() => Effect.timeoutOption(begun, RUN_FIRST_MS), () => {}))
+/** Delays the messages until `run` has begun, since a handler may publish events to which `run` subscribes. */
+const holdMessages = (process: RunningProcess, runHasBegun: Effect.Effect<void>): void =>
+  process.receive(ownEnvelope(() => Effect.timeoutOption(runHasBegun, MAX_WAIT_FOR_RUN_MS), () => {}))

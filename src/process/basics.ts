@@ -4,7 +4,9 @@ import type { Spec } from "../protocol/rules/claims.ts"
 import type { Envelope, Failed } from "./envelope.ts"
 import type { ProcessSnapshots, SnapshottedProcess } from "./processSnapshots.ts"
 
-/** The members of a process that any part may use. Each part extends this with the other parts that it needs. */
+/**
+ * The members of a process that any part may use. Each part extends this interface with the other parts that it needs.
+ */
 export interface ProcessBasics extends SnapshottedProcess {
   readonly hosted: Hosted
   readonly spec: Spec

@@ -1,7 +1,7 @@
 /**
- * Measures the latency of calls and its parts, by message and by process. While the calls of a message are quick, one in 64
- * is timed, and the others only decrement a counter. Once one is slow, all are timed until one is quick again.
- * The messages of timers are measured like calls.
+ * Measures the latency of calls and its parts, by message and by process. While the calls of a message are fast, one
+ * call in 64 is timed, and the others only decrement a counter. After a slow call, all calls are timed until a call is
+ * fast again. The messages of timers are measured like calls.
  */
 import type { Message } from "../model/hosted/hosted.ts"
 import { BlockedTime, type SetTimeout } from "../util/blockedTime.ts"
@@ -25,6 +25,7 @@ export interface Sum {
   readonly parts: Parts
 }
 
+/** The totals of the recent calls, by message and by process. */
 export interface Recent {
   /** The length of the period: 60 s at most. */
   readonly forMs: number
@@ -41,9 +42,9 @@ export interface Timing {
   readonly sinceMs: number
   beganMs: number | undefined
   handledMs: number | undefined
-  /** The begin of its measurement of `BlockedTime`, while that runs. */
+  /** The value that `BlockedTime.begin` has returned for this call, while that measurement runs. */
   blockedFrom: number | undefined
-  /** How many requests and replies were waiting for the store when its reply began to. */
+  /** The number of requests and replies that were waiting for the store when this call's reply began to wait. */
   ahead: number
   hasEnded: boolean
 }
@@ -54,71 +55,80 @@ interface TimedTarget {
   readonly name: string
 }
 
-/** Sampling: one in `SAMPLED` calls is timed while they take less than `SLOW_MS`. */
+/** Sampling: one in `SAMPLE_EVERY` calls is timed while they take less than `SLOW_MS`. */
 const SLOW_MS = 1
-const SAMPLED = 64
-/** Calls that only wait for their commit are sampled, too, while at least this many wait: they share its time. */
+const SAMPLE_EVERY = 64
+/**
+ * Calls that only wait for their commit are sampled while at least this many wait, since they have similar latencies.
+ */
 const SAMPLED_COMMITS = 16
 const SLOW_COMMIT_MS = 100
-const HALF_MS = 30_000
+const HALF_PERIOD_MS = 30_000
 /** Maximum number of processes with totals, for each half of the recent period. */
 const MAX_PROCESSES = 64
 
-interface Summing extends Sum {
+interface MutableSum extends Sum {
   calls: number
   longest: number
   totalMs: number
   readonly parts: PartSums
 }
 
-const summing = (of: Pick<Sum, "sworm" | "type" | "message" | "name">): Summing => ({
-  ...of,
+const emptySum = (subject: Pick<Sum, "sworm" | "type" | "message" | "name">): MutableSum => ({
+  ...subject,
   calls: 0,
   longest: 0,
   totalMs: 0,
   parts: noParts()
 })
 
-const add = (sum: Summing, { parts, tookMs }: Sample, calls: number): void => {
+const addSample = (sum: MutableSum, { parts, tookMs }: Sample, calls: number): void => {
   sum.calls += calls
   sum.longest = Math.max(sum.longest, tookMs)
   sum.totalMs += calls * tookMs
   addParts(sum.parts, parts, calls)
 }
 
-const addToMessage = (sums: Map<string, Summing>, sample: Sample, calls: number): void => {
+const addToMessage = (sums: Map<string, MutableSum>, sample: Sample, calls: number): void => {
   const { key, message, sworm, type } = sample.kind
-  if (!sums.has(key)) sums.set(key, summing({ sworm, type, message }))
-  add(sums.get(key)!, sample, calls)
+  if (!sums.has(key)) sums.set(key, emptySum({ sworm, type, message }))
+  addSample(sums.get(key)!, sample, calls)
 }
 
-interface Half {
+/** The totals of 30 seconds. The recent period consists of the current and the previous half. */
+interface HalfPeriod {
   readonly sinceMs: number
-  readonly messages: Map<string, Summing>
-  readonly processes: Map<string, Summing>
+  readonly messages: Map<string, MutableSum>
+  readonly processes: Map<string, MutableSum>
   /** A lower bound of the total time of each process, once there are `MAX_PROCESSES`. */
   leastMs: number
 }
 
-const halfSince = (sinceMs: number): Half => ({ sinceMs, messages: new Map(), processes: new Map(), leastMs: 0 })
+const newHalfPeriod = (sinceMs: number): HalfPeriod => ({
+  sinceMs,
+  messages: new Map(),
+  processes: new Map(),
+  leastMs: 0
+})
 
+/** The latency statistics of the calls to this node's processes. */
 export class Timings {
   readonly recorded: RecordedCalls
   readonly #nowMs: () => number
   readonly blocked: BlockedTime
-  readonly #samples = new Map<Message, Sample>()
+  readonly #lastSamples = new Map<Message, Sample>()
   /** The sums since the node started, by message. */
-  readonly #totals = new Map<string, Summing>()
-  #half: Half
-  #before: Half
+  readonly #totals = new Map<string, MutableSum>()
+  #currentHalf: HalfPeriod
+  #previousHalf: HalfPeriod
 
   /** `delay` is the timer that detects a blocked event loop. */
   constructor(nowMs: () => number, delay?: SetTimeout) {
     this.#nowMs = nowMs
     this.blocked = new BlockedTime(nowMs, delay)
     this.recorded = new RecordedCalls(nowMs)
-    this.#half = halfSince(nowMs())
-    this.#before = halfSince(this.#half.sinceMs)
+    this.#currentHalf = newHalfPeriod(nowMs())
+    this.#previousHalf = newHalfPeriod(this.#currentHalf.sinceMs)
   }
 
   get nowMs(): number {
@@ -133,7 +143,7 @@ export class Timings {
 
   /** Begins to time a call that has waited for `waitedMs` already. */
   begin(message: Message, waitedMs: number, isOfTimer = false): Timing {
-    const weight = 1 + uncounted(message)
+    const weight = 1 + uncountedCallsOf(message)
     message.untimed = message.untimedFrom = (message.timedEvery ?? 1) - 1
     const sinceMs = this.#nowMs() - waitedMs
     return {
@@ -149,47 +159,55 @@ export class Timings {
   }
 
   /**
-   * Notes that the reply of a call waits for a snapshot. Responses of replicas and of the store aren't read while the event
-   * loop is blocked, so that time is not theirs.
+   * Records that the reply of a call waits for a snapshot. The responses of replicas and of the store aren't read while
+   * the event loop is blocked, so blocked time is measured separately.
    */
   awaitsSnapshot(timing: Timing): void {
     timing.ahead = this.blocked.measurements
-    // a snapshot that needs no other node may have been taken at once
+    // The call may have ended already, if its snapshot needed no other node.
     if (!timing.hasEnded) timing.blockedFrom ??= this.blocked.begin()
   }
 
-  /** Ends the timing of a call that is answered or given up. `storeMs` is the time that the snapshot store took. */
-  end(timing: Timing, of: TimedTarget, message: Message, storeMs: number): void {
+  /**
+   * Ends the timing of a call that has been answered or abandoned. `storeMs` is the time that the snapshot store took.
+   */
+  end(timing: Timing, target: TimedTarget, message: Message, storeMs: number): void {
     const { beganMs, blockedFrom, handledMs, isOfTimer, sinceMs, weight } = timing
     timing.blockedFrom = undefined
     timing.hasEnded = true
     const now = this.#nowMs()
-    const began = beganMs ?? now
-    const handled = handledMs ?? now
+    const handlerStartMs = beganMs ?? now
+    const handlerEndMs = handledMs ?? now
     const tookMs = now - sinceMs
-    const busy = blockedFrom === undefined ? 0 : Math.min(now - handled, this.blocked.end(blockedFrom))
-    const store = Math.min(now - handled - busy, storeMs)
+    const blockedMs = blockedFrom === undefined ? 0 : Math.min(now - handlerEndMs, this.blocked.end(blockedFrom))
+    const store = Math.min(now - handlerEndMs - blockedMs, storeMs)
     const isQuick = tookMs < SLOW_MS
-    const isOneOfMany = handled - sinceMs < SLOW_MS && tookMs < SLOW_COMMIT_MS &&
+    const sharesCommit = handlerEndMs - sinceMs < SLOW_MS && tookMs < SLOW_COMMIT_MS &&
       Math.max(timing.ahead, this.blocked.measurements) >= SAMPLED_COMMITS
-    message.timedEvery = isQuick ? SAMPLED : isOneOfMany ? SAMPLED_COMMITS : 1
-    if (message.timedEvery === 1) timeNext(message)
-    const { name, sworm, type } = of
-    const known = this.#samples.get(message)?.kind
-    const kind = known?.sworm === sworm ? known : withKey({ sworm, type, message: message.tag })
-    const replicas = now - handled - busy - store
-    const parts = { waiting: began - sinceMs, handler: handled - began, replicas, store, busy }
+    message.timedEvery = isQuick ? SAMPLE_EVERY : sharesCommit ? SAMPLED_COMMITS : 1
+    if (message.timedEvery === 1) timeNextCall(message)
+    const { name, sworm, type } = target
+    const cachedKind = this.#lastSamples.get(message)?.kind
+    const kind = cachedKind?.sworm === sworm ? cachedKind : withKey({ sworm, type, message: message.tag })
+    const replicas = now - handlerEndMs - blockedMs - store
+    const parts = {
+      waiting: handlerStartMs - sinceMs,
+      handler: handlerEndMs - handlerStartMs,
+      replicas,
+      store,
+      busy: blockedMs
+    }
     const sample = { kind, isOfTimer, tookMs, parts }
-    this.#samples.set(message, sample)
-    this.#count(weight, sample, now)
-    const half = this.#current(now)
-    const process = half.processes.get(keyOf(sworm, name)) ?? admitted(half, of, weight * tookMs)
-    if (process !== undefined) add(process, sample, weight)
+    this.#lastSamples.set(message, sample)
+    this.#addCalls(weight, sample, now)
+    const half = this.#halfPeriodAt(now)
+    const processSum = half.processes.get(keyOf(sworm, name)) ?? startProcessSum(half, target, weight * tookMs)
+    if (processSum !== undefined) addSample(processSum, sample, weight)
   }
 
-  /** Adds calls like this one. */
-  #count(calls: number, sample: Sample, now: number): void {
-    addToMessage(this.#current(now).messages, sample, calls)
+  /** Counts a number of calls that have the same latency as the sample. */
+  #addCalls(calls: number, sample: Sample, now: number): void {
+    addToMessage(this.#halfPeriodAt(now).messages, sample, calls)
     addToMessage(this.#totals, sample, calls)
     this.recorded.add(sample, calls, now)
   }
@@ -199,30 +217,30 @@ export class Timings {
     this.recorded.failed(withKey({ sworm, type, message: tag }), isOfTimer)
   }
 
-  /** Counts a call that a full mailbox refused. Its time, if it is being measured, says nothing. */
+  /** Counts a call that a full mailbox has rejected. Its timing is discarded, since no handler has run. */
   refused(sworm: string, message: Message, timing: Timing | undefined): void {
     if (timing !== undefined) message.untimedFrom = (message.untimedFrom ?? 0) + timing.weight
     this.failed(sworm, message)
   }
 
-  /** Counts all calls until now, also those that were not timed, and times the next of each message. */
+  /** Adds the untimed calls so far to the totals, and makes sure that the next call of each message is timed. */
   catchUp(): void {
     const now = this.#nowMs()
-    for (const [message, sample] of this.#samples) {
-      const calls = uncounted(message)
-      timeNext(message)
+    for (const [message, sample] of this.#lastSamples) {
+      const calls = uncountedCallsOf(message)
+      timeNextCall(message)
       message.untimedFrom = 0
-      if (calls > 0) this.#count(calls, sample, now)
+      if (calls > 0) this.#addCalls(calls, sample, now)
     }
   }
 
-  #current(now: number): Half {
-    if (now - this.#half.sinceMs >= HALF_MS) {
-      const isNext = now - this.#half.sinceMs < 2 * HALF_MS
-      this.#before = isNext ? this.#half : halfSince(now - HALF_MS)
-      this.#half = halfSince(now)
+  #halfPeriodAt(now: number): HalfPeriod {
+    if (now - this.#currentHalf.sinceMs >= HALF_PERIOD_MS) {
+      const isAdjacent = now - this.#currentHalf.sinceMs < 2 * HALF_PERIOD_MS
+      this.#previousHalf = isAdjacent ? this.#currentHalf : newHalfPeriod(now - HALF_PERIOD_MS)
+      this.#currentHalf = newHalfPeriod(now)
     }
-    return this.#half
+    return this.#currentHalf
   }
 
   /** The sums since the node started, by message. */
@@ -233,42 +251,53 @@ export class Timings {
   /** The sums of the last 30 to 60 s, the greatest first. */
   get recent(): Recent {
     const now = this.#nowMs()
-    const half = this.#current(now)
-    const both = (which: "messages" | "processes"): ReadonlyArray<Sum> => {
-      const sums = new Map<string, Summing>()
-      for (const [key, one] of [...this.#before[which], ...half[which]]) {
-        const sum = sums.get(key) ?? summing(one)
+    const half = this.#halfPeriodAt(now)
+    const sumBothHalves = (grouping: "messages" | "processes"): ReadonlyArray<Sum> => {
+      const sums = new Map<string, MutableSum>()
+      for (const [key, halfSum] of [...this.#previousHalf[grouping], ...half[grouping]]) {
+        const sum = sums.get(key) ?? emptySum(halfSum)
         sums.set(key, sum)
-        sum.calls += one.calls
-        sum.longest = Math.max(sum.longest, one.longest)
-        sum.totalMs += one.totalMs
-        addParts(sum.parts, one.parts, 1)
+        sum.calls += halfSum.calls
+        sum.longest = Math.max(sum.longest, halfSum.longest)
+        sum.totalMs += halfSum.totalMs
+        addParts(sum.parts, halfSum.parts, 1)
       }
       return [...sums.values()].sort((a, b) => b.totalMs - a.totalMs)
     }
-    return { forMs: now - this.#before.sinceMs, messages: both("messages"), processes: both("processes") }
+    return {
+      forMs: now - this.#previousHalf.sinceMs,
+      messages: sumBothHalves("messages"),
+      processes: sumBothHalves("processes")
+    }
   }
 }
 
-const uncounted = ({ untimed = 0, untimedFrom = 0 }: Message): number => untimedFrom - untimed
+const uncountedCallsOf = ({ untimed = 0, untimedFrom = 0 }: Message): number => untimedFrom - untimed
 
-/** Times the next call with the message. Those that were not timed before it stay uncounted. */
-const timeNext = (message: Message): void => {
-  message.untimedFrom = uncounted(message)
+/** Makes sure that the next call of the message is timed. The earlier untimed calls are counted later. */
+const timeNextCall = (message: Message): void => {
+  message.untimedFrom = uncountedCallsOf(message)
   message.untimed = 0
 }
 
-/** Begins the totals of a process. If there are too many, the process with the smallest total time is dropped, or left out. */
-const admitted = (half: Half, { name, sworm, type }: TimedTarget, totalMs: number): Summing | undefined => {
+/**
+ * Creates the totals of a process. At the limit, the process with the smallest total time is dropped, which may be the
+ * new process.
+ */
+const startProcessSum = (
+  half: HalfPeriod,
+  { name, sworm, type }: TimedTarget,
+  totalMs: number
+): MutableSum | undefined => {
   const { processes } = half
   if (processes.size >= MAX_PROCESSES) {
     if (totalMs <= half.leastMs) return undefined
-    const least = [...processes.values()].reduce((a, b) => b.totalMs < a.totalMs ? b : a)
-    half.leastMs = least.totalMs
+    const smallestSum = [...processes.values()].reduce((a, b) => b.totalMs < a.totalMs ? b : a)
+    half.leastMs = smallestSum.totalMs
     if (totalMs <= half.leastMs) return undefined
-    processes.delete(keyOf(least.sworm, least.name!))
+    processes.delete(keyOf(smallestSum.sworm, smallestSum.name!))
   }
-  const process = summing({ sworm, type, name })
-  processes.set(keyOf(sworm, name), process)
-  return process
+  const processSum = emptySum({ sworm, type, name })
+  processes.set(keyOf(sworm, name), processSum)
+  return processSum
 }

@@ -1,4 +1,4 @@
-/** Notices mistakes in the code of a process that would lose changes without a sign. */
+/** Detects mistakes in the code of a process that would lose changes silently. */
 import type { Ref } from "effect"
 import type { HostedType, Message } from "../model/hosted/hosted.ts"
 import { savepointOf } from "./image/formats.ts"
@@ -8,17 +8,22 @@ import type { Turn } from "./processImage.ts"
 import { reportMistake } from "../util/mistakes.ts"
 import { setUnwatched, watchedRef } from "../util/watchedRef.ts"
 
-/** Warns of a field of the state that its schema lacks, and so drops. */
+/** Warns if the state has a field that its schema lacks, since that field is not stored. */
 export const checkFields = ({ name, state: codec }: HostedType, state: unknown): void => {
   const struct = (codec.versions?.all.at(-1) ?? codec).schema
   if (struct._tag !== "Objects" || struct.indexSignatures.length > 0 || struct.propertySignatures.length === 0) return
-  const field = Object.keys(state as object).find((key) => !struct.propertySignatures.some((one) => one.name === key))
+  const field = Object.keys(state as object).find((key) =>
+    !struct.propertySignatures.some((property) => property.name === key)
+  )
   if (field !== undefined) {
     reportMistake(`The field "${field}" of the state of "${name}" is not stored: add it to the schema`)
   }
 }
 
-/** The first turns of each type are checked for a mutation, and later one in `CHECK_EVERY`, a prime so that no pattern evades it. */
+/**
+ * The first `CHECKED_TURNS` turns of each process type are checked for a mutation, and then one turn in `CHECK_EVERY`.
+ * That number is a prime, so that no periodic pattern of messages evades the check.
+ */
 const CHECKED_TURNS = 100
 const CHECK_EVERY = 127
 const turnCounts = new WeakMap<HostedType, number>()
@@ -35,22 +40,22 @@ export const checkForMutation = (type: HostedType, turn: Turn): void => {
   )
 }
 
-const isMutated = (type: HostedType, { checkpoint: { image, packed }, image: owner }: Turn): boolean => {
-  const encode = (of: Image | undefined): Uint8Array | undefined => {
-    const saved = of && savepointOf(type, of, packed)
+const isMutated = (type: HostedType, { checkpoint: { image, packed }, image: processImage }: Turn): boolean => {
+  const encode = (candidate: Image | undefined): Uint8Array | undefined => {
+    const saved = candidate && savepointOf(type, candidate, packed)
     return typeof saved === "object" ? saved.state : undefined
   }
   if (packed === undefined) return false
-  const present = encode(image)
-  if (present === undefined) return true
-  if (haveSameState(present, packed)) return false
+  const currentBytes = encode(image)
+  if (currentBytes === undefined) return true
+  if (haveSameState(currentBytes, packed)) return false
   // The bytes also differ if the schema adds a nonce or a time, or if decoding has filled in a default.
-  const [again, restored] = [encode(image), encode(owner.decode(packed))]
-  return again !== undefined && haveSameState(present, again) && restored !== undefined &&
-    !haveSameState(present, restored)
+  const [secondEncoding, roundTripBytes] = [encode(image), encode(processImage.decode(packed))]
+  return secondEncoding !== undefined && haveSameState(currentBytes, secondEncoding) && roundTripBytes !== undefined &&
+    !haveSameState(currentBytes, roundTripBytes)
 }
 
-/** Returns the copy of the state for a message that only reads. It warns when it is changed. */
+/** Returns the `Ref` of the state for a read-only message. A write to that `Ref` is lost, and logs a warning. */
 export const stateToRead = ({ tag, type }: Message, value: unknown): Ref.Ref<unknown> =>
   watchedRef(value, {
     onWrite: (state, next) => {

@@ -22,7 +22,7 @@ const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
   return {
     type,
     tag: _tag,
-    // a payload whose fields are all optional may be left out
+    // A payload whose fields are all optional may be left out.
     make: (input) => payload.make((input === undefined && hasFields ? {} : input) as never),
     payload: plainCodec(payloadSchema, `payload of "${_tag}": `),
     success: isStream
@@ -44,14 +44,14 @@ const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
   }
 }
 
-/** Copies a compiled type for the layer of one node: its messages count that node's calls. */
+/** Copies a compiled type for the layer of one node, since the messages hold counters of that node's calls. */
 export const copyForNode = (type: HostedType): HostedType => ({
   ...type,
   inLayer: captureContext(),
   messages: new Map(Array.from(type.messages, ([tag, message]) => [tag, { ...message }]))
 })
 
-/** Codec for the args of a type. A type that declares none accepts any, and ignores them. */
+/** Returns the codec for the args of a process type. A type that declares no args accepts and ignores any value. */
 const argsCodec = (schema: Schema.Top): PlainCodec => {
   const codec = plainCodec(schema)
   const { fields } = schema as { readonly fields?: Schema.Struct.Fields }
@@ -70,9 +70,9 @@ export const compileType = (
   const messages = new Map(type.protocol.map((rpc) => [rpc._tag, compileMessage(type.name, rpc as Rpc.AnyWithProps)]))
   const hasState = type.state !== (Schema.Void as Schema.Top)
   const hasKeys = [...messages.values()].some(({ hasKey }) => hasKey === true)
-  const ofDurable: Process.ProcessOptions = durable !== true ? {} : {
+  const durableDefaults: Process.ProcessOptions = durable !== true ? {} : {
     snapshot: hasState || hasKeys ? "eachCall" : undefined,
-    // `run` ends when its process becomes passive
+    // A type with `run` gets no idle timeout, since `run` ends when its process becomes passive.
     idleTimeout: implementation?.run === undefined ? "1 minute" : undefined
   }
   return {
@@ -83,7 +83,7 @@ export const compileType = (
     hasReads: type.protocol.some((rpc) => isRead(rpc as Rpc.AnyWithProps)),
     hasKeys,
     messages,
-    options: resolveOptions(enforcedOptions(durable), type.options, defaults, ofDurable),
+    options: resolveOptions(enforcedOptions(durable), type.options, defaults, durableDefaults),
     implementation,
     // The context is flattened, or Effect might copy all services whenever a process adds its own.
     context: flattenContext(withScheduler(context)),

@@ -2,7 +2,7 @@ import { Context, type Effect } from "effect"
 import type { ProcessBasics } from "./basics.ts"
 import type { RunningHandler, WaitGraph } from "./waitGraph.ts"
 
-/** A process, as the calls and registrations that its code makes see it. */
+/** The members of a process that are needed when its code makes a call or a registration. */
 export interface CallingProcess extends ProcessBasics {
   readonly waits: WaitGraph
   readonly handlers: {
@@ -11,7 +11,9 @@ export interface CallingProcess extends ProcessBasics {
   }
 }
 
-/** The process whose code is running: set for its handlers, `init` and everything they fork. */
+/**
+ * The process whose code is running. The reference is set for handlers, for `init`, and for all fibers that they fork.
+ */
 export const CurrentProcess: Context.Reference<CallingProcess | undefined> = Context.Reference(
   "sworm/CurrentProcess",
   { defaultValue: (): CallingProcess | undefined => undefined }

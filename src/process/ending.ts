@@ -1,7 +1,8 @@
 /**
- * The end that a process decides itself. Its code calls `stop`, which is due after the current message. A process with
- * unsettled sends then *drains*: it stays, and takes only their internal messages. At last the end is committed, if another
- * copy could have changes that this one lacks. A `permanent` process starts from its args instead.
+ * Ends a process at its own request. The process's code calls `stop`, which takes effect after the current message. A
+ * process with pending sends then _drains_: it handles only the internal messages of those sends. Finally, the end is
+ * committed if another instance could have changes that this instance lacks. A `permanent` process starts again from
+ * its args instead of ending.
  */
 import { Effect, Exit, Fiber, Schedule } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
@@ -21,9 +22,9 @@ export class OwnEnd<P extends EndingProcess<P>> {
   readonly #process: P
   #isDraining = false
   #awaitsShutdown = false
-  /** Commits the end after a `stop`, and returns whether it holds. */
-  #committing: Fiber.Fiber<boolean> | undefined
-  #waitingAnswer: MovedCall | undefined
+  /** The fiber that commits the end after a `stop`. Its result says whether the store has accepted the end. */
+  #commitFiber: Fiber.Fiber<boolean> | undefined
+  #heldResponse: MovedCall | undefined
 
   constructor(process: P) {
     this.#process = process
@@ -31,7 +32,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
 
   /** Ends the process normally after the current message. */
   stopSoon(): void {
-    // a passive process handles no message after which it could stop
+    // A passive process stops immediately, since it has no current message to wait for.
     if (this.#process.status === "passive") return this.stop()
     this.#process.image.setStopDue(true)
     if (this.#process.isFree) this.#process.pump()
@@ -46,18 +47,21 @@ export class OwnEnd<P extends EndingProcess<P>> {
       return process.lifecycle.startOver()
     }
     if (!this.staysForSends()) {
-      const committed = this.#hasStoredStop && !process.owner.storage!.hasLife(process) ? undefined : this.commit()
-      if (committed === undefined) return process.owner.ended(process, "Ended", "")
-      if (this.#committing === undefined) this.#endAfter(committed)
+      const commitEnd = this.#hasStoredStop && !process.owner.storage!.hasLife(process) ? undefined : this.commit()
+      if (commitEnd === undefined) return process.owner.ended(process, "Ended", "")
+      if (this.#commitFiber === undefined) this.#endAfterCommit(commitEnd)
     }
     process.code.stopRun()
     process.pump()
   }
 
-  /** Called when it has taken the row of another copy: an end that it has decided from its own image is void. */
+  /**
+   * Cancels a `stop` after the process has loaded the row of another instance, since the `stop` was based on outdated
+   * data.
+   */
   annul(): void {
     this.#process.image.setStopDue(false)
-    this.#committing?.interruptUnsafe()
+    this.#commitFiber?.interruptUnsafe()
   }
 
   // ---- admission
@@ -81,8 +85,8 @@ export class OwnEnd<P extends EndingProcess<P>> {
   }
 
   /**
-   * A process that awaits its shutdown takes no timers or sends. A process that drains takes only the internal messages of sends,
-   * and none while its end is committed.
+   * Whether the process may handle a message. A process that awaits its shutdown handles no timers or sends. A draining
+   * process handles only the internal messages of sends, and no message while its end is being committed.
    */
   admits(envelope: Envelope | undefined): boolean {
     const isOfSends = envelope?.message.isOfSends === true
@@ -90,9 +94,12 @@ export class OwnEnd<P extends EndingProcess<P>> {
     return !this.#isDraining || (!this.isCommitting && isOfSends)
   }
 
-  // ---- its sends
+  // ---- pending sends
 
-  /** Makes the process stay for its sends, if it has any, and end after them wherever it runs next. */
+  /**
+   * Delays the end of a process that has unsettled sends, and returns whether the end is delayed. The `stop` is stored,
+   * so the process ends after those sends on whichever node runs it.
+   */
   staysForSends(): boolean {
     const process = this.#process
     if (!process.isAtomic || process.owner.sends?.delaysEnd(process) !== true) return false
@@ -111,7 +118,10 @@ export class OwnEnd<P extends EndingProcess<P>> {
     this.drain(false)
   }
 
-  /** Whether a reset would forget senders. It does so only to let the process end, since they may repeat their sends. */
+  /**
+   * Whether a reset would drop the records of senders. A reset drops them only to let the process end, since a sender
+   * without a record may deliver a send twice.
+   */
   get forgetsSenders(): boolean {
     return (this.#process.image.parts.ledger?.senders.length ?? 0) > 0 &&
       this.#process.owner.sends?.hasDelayedEnd(this.#process) === true
@@ -120,30 +130,36 @@ export class OwnEnd<P extends EndingProcess<P>> {
   // ---- the commit
 
   get isCommitting(): boolean {
-    return this.#committing !== undefined
+    return this.#commitFiber !== undefined
   }
 
-  /** Whether it has decided an end that the store may yet refuse. */
+  /** Whether the process has decided to end, but the store may still reject that end. */
   get isUnconfirmed(): boolean {
     return this.isCommitting || (this.#process.image.isStopping && !this.#hasStoredStop)
   }
 
-  /** The reply that waits for the end. Each write of the row keeps it, or a failover would repeat its call. */
+  /**
+   * The reply that waits until the end is stored. Each write of the row includes it, or a failover would repeat its
+   * call.
+   */
   get waitingAnswer(): MovedCall | undefined {
-    return this.#waitingAnswer
+    return this.#heldResponse
   }
 
   holdAnswer(answer: MovedCall | undefined): void {
-    this.#waitingAnswer = answer
+    this.#heldResponse = answer
   }
 
-  /** Commits an end that the process has decided, and returns whether it holds; `undefined` if it needs no commit. */
+  /**
+   * Commits an end that the process has decided, and returns whether the store has accepted it. Returns `undefined` if
+   * the end needs no commit.
+   */
   commit(): Effect.Effect<boolean> | undefined {
     const attempt = this.#process.snapshots && this.#process.owner.storage!.commitEnd(this.#process)
     if (attempt === undefined) return undefined
-    const isOpen = (outcome: CommitOutcome): boolean =>
+    const isUndecided = (outcome: CommitOutcome): boolean =>
       outcome !== STORED && outcome !== SUPERSEDED && this.#process.status !== "closed"
-    const settled = Effect.repeat(attempt, { while: isOpen, schedule: Schedule.spaced(RETRY_MS) })
+    const settled = Effect.repeat(attempt, { while: isUndecided, schedule: Schedule.spaced(RETRY_MS) })
     return Effect.map(settled, (outcome) => outcome === STORED)
   }
 
@@ -151,25 +167,32 @@ export class OwnEnd<P extends EndingProcess<P>> {
     return this.#process.image.stored?.image.agenda?.isStopping === true
   }
 
-  /** Refuses messages until its end is committed, or is void. */
-  #endAfter(committed: Effect.Effect<boolean>): void {
+  /** Rejects messages until the end of the process is committed or cancelled. */
+  #endAfterCommit(commitEnd: Effect.Effect<boolean>): void {
     const process = this.#process
-    const ended = Effect.tap(committed, (is) => Effect.sync(() => is && process.owner.ended(process, "Ended", "")))
-    this.#committing = Effect.runForkWith(process.type.context)(ended)
+    const ended = Effect.tap(
+      commitEnd,
+      (isStored) => Effect.sync(() => isStored && process.owner.ended(process, "Ended", ""))
+    )
+    this.#commitFiber = Effect.runForkWith(process.type.context)(ended)
     this.drain(true)
-    this.#committing.addObserver(() => {
-      this.#committing = undefined
+    this.#commitFiber.addObserver(() => {
+      this.#commitFiber = undefined
       this.drain(this.#hasStoredStop)
       if (process.status === "waking") process.lifecycle.wake()
     })
   }
 
-  /** Waits until the end is stored, and returns whether it is; `undefined` if there is nothing to wait for. */
+  /**
+   * Waits for the end of the process to be stored, and returns whether that has succeeded. Returns `undefined` if there
+   * is nothing to wait for.
+   */
   awaitStored(): Effect.Effect<boolean> | undefined {
     const process = this.#process
-    const ending = this.#committing
-    if (ending === undefined) return process.status === "closed" ? process.owner.awaitEnd?.(process) : undefined
-    const stored = (holds: boolean) => (holds ? process.owner.awaitEnd?.(process) : undefined) ?? Exit.succeed(holds)
-    return Effect.flatMap(Fiber.join(ending), stored)
+    const commitFiber = this.#commitFiber
+    if (commitFiber === undefined) return process.status === "closed" ? process.owner.awaitEnd?.(process) : undefined
+    const awaitDeletion = (isCommitted: boolean) =>
+      (isCommitted ? process.owner.awaitEnd?.(process) : undefined) ?? Exit.succeed(isCommitted)
+    return Effect.flatMap(Fiber.join(commitFiber), awaitDeletion)
   }
 }

@@ -14,7 +14,7 @@ import { notRun } from "./untaken.ts"
 export interface WaitingProcess {
   readonly name: string
   readonly waits: {
-    /** The process on this node that has a pending call of this one. */
+    /** The process on this node for whose response this process is waiting. */
     readonly waitingFor: WaitingProcess | undefined
     waitFor(process: WaitingProcess | undefined): void
   }
@@ -27,11 +27,11 @@ export type Failed = Exit.Failure<unknown, unknown>
 export interface Envelope {
   readonly message: Message
   readonly payload: unknown
-  /** The process that sent it, when it is on this node. */
+  /** The process that has sent the message, if that process runs on this node. */
   readonly from: WaitingProcess | undefined
-  /** The processes that wait for the reply, on any node, the sender last. Limited to `MAX_CHAIN`: the first are dropped. */
+  /** The processes on any node that wait for the reply, with the sender last. Only the last `MAX_CHAIN` are listed. */
   readonly chain: ReadonlyArray<string>
-  /** Replies to the sender; called once. */
+  /** Sends the reply to the sender. It is called exactly once. */
   readonly answer: (exit: Exit.Exit<unknown, unknown>) => void
   /** Returns the message as plain data for the node that takes it over. */
   readonly forward: () => Forwarded
@@ -50,37 +50,52 @@ export interface Envelope {
   readonly firedMs?: number | undefined
   /** The timer that this message consumes. */
   readonly firing?: Timer | undefined
-  /** When the handler of that timer began, in ms since 1970. The next run of a repeated timer follows this time. */
+  /**
+   * The time at which the timer's handler began, in ms since 1970. A repeated timer's next run is computed from this
+   * time.
+   */
   firingSinceMs?: number | undefined
-  /** The exit of the handler that has consumed that timer. The reply doesn't show whether a `CallError` is the handler's own. */
+  /**
+   * The exit of the handler that has consumed that timer. The reply doesn't show whether a `CallError` is the handler's
+   * own.
+   */
   firingExit?: Exit.Exit<unknown, unknown> | undefined
-  /** Set while its handler runs, if that can be undone. */
+  /** The turn of the message while its handler runs, if the handler's changes can be rolled back. */
   turn?: Turn | undefined
   /** Whether the message was queued at the source of a move, and came with the process. */
   readonly isMoved?: boolean | undefined
   /** The time that the message has waited in the inbox of the node. */
   readonly waitedMs?: number | undefined
-  /** The time limit of a call. It has one of the two, and gets the other when it is queued. */
+  /** The time limit of a call. A call arrives with one of the two fields, and gets the other when it is queued. */
   deadlineMs?: number | undefined
   timeoutMs?: number | undefined
-  /** Set for a message that only reads, once a turn has stored the state for it. */
+  /** Whether a turn has already stored the state for this read-only message. */
   hasWaitedForStore?: boolean | undefined
-  /** Set for a send to a process on probation, once it may begin. */
+  /** Whether the probation of the receiving process has allowed this send to begin. */
   readonly isAdmitted?: boolean | undefined
-  /** Set while its reply waits for a commit, and later messages may be handled. */
+  /** Whether the reply waits for a commit while later messages may be handled. */
   isHeld?: boolean | undefined
-  /** Set for a local call or cast until it waits: its handler begins in its sender's `AsyncLocalStorage` context. */
+  /**
+   * Whether this is a local call or cast that has not been queued. Its handler then begins in the sender's
+   * `AsyncLocalStorage` context.
+   */
   isDirect?: boolean | undefined
   /** Set if the call is timed. */
   timing?: Timing | undefined
-  /** The error that took the place of the handler. No other error of the turn reaches the caller with `mayHaveRun: false`. */
+  /**
+   * The error with which the message was rejected before its handler ran. No other error of the turn reaches the caller
+   * with `mayHaveRun: false`.
+   */
   refusal?: CallError | undefined
 }
 
 /** The chain of a message for which no process waits. */
 export const NO_CHAIN: ReadonlyArray<string> = []
 
-/** Whether a message is handled beside the others. A timer's message is not: it has to consume the timer, whatever its handler does. */
+/**
+ * Whether a message is read-only, and so runs concurrently with other messages. The message of a timer never is, since
+ * it has to consume its timer.
+ */
 export const isRead = ({ firing, message }: Envelope): boolean => message.isRead === true && firing === undefined
 
 /** The reply to a message whose handler may have begun. */
@@ -99,11 +114,13 @@ export const refuseInTurn = (envelope: Envelope, error: CallError): Exit.Exit<ne
   return Exit.fail(error)
 }
 
-/** The reply to a repetition of a call that was cut short after a part of it had been committed. */
+/** The error detail for the retry of a call that was interrupted after some of its changes had been committed. */
 export const HALF_DONE =
   "its handler was cut short after a reentrant call or a stream had committed some of its changes"
 
-/** Converts an error of code that has had an effect. The advice that the message is safe to repeat no longer holds. */
+/**
+ * Converts the error of code that has already changed something to `OutcomeUnknown`, since a retry is no longer safe.
+ */
 export const afterChange = ({ detail, name }: CallError, subject: string): CallError => {
   const cause = detail.replace(/(\. This message|\. The call|: call again).*/, "")
   return new CallError({ name, reason: "OutcomeUnknown", detail: `${subject} has failed after a change: ${cause}` })

@@ -1,8 +1,9 @@
 /**
- * Shows the state of a process to its followers. That needs neither the mailbox nor the process's resources: following
- * doesn't wait for messages that are queued, doesn't wake a passive process, and doesn't keep one from becoming passive.
+ * Shows the state of a process to its followers. Following needs neither the mailbox nor the process's resources, so it
+ * doesn't wait for queued messages, doesn't wake a passive process, and doesn't delay passivation.
  *
- * With `snapshot: "eachCall"` followers see the last stored state, otherwise the one that the last message has left.
+ * With `snapshot: "eachCall"`, followers see the last stored state. Otherwise they see the state after the last
+ * message.
  */
 import { Effect, Exit, Ref, Stream } from "effect"
 import type { StateView, StopReason } from "../Process.ts"
@@ -33,7 +34,7 @@ export class Followers {
     return this.#process.nowMs()
   }
 
-  /** Whether somebody follows a view of its state. */
+  /** Whether any view of the process has a follower. */
   get hasAny(): boolean {
     return this.#published?.isUnused === false
   }
@@ -51,7 +52,7 @@ export class Followers {
     return () => state
   }
 
-  /** Answers with a stream of a view. */
+  /** Responds to a follower's request with a stream of the view's frames. */
   show(envelope: Envelope, view: StateView): void {
     const process = this.#process
     if (process.status === "closed") return envelope.answer(refusedCall(process, "Stopped", ""))
@@ -59,12 +60,12 @@ export class Followers {
       return envelope.answer(refusedCall(process, "UnknownMessage", "it has no state that can be followed"))
     }
     const frames = openStream((onEnd) => {
-      // the process may have been closed before the stream is read
+      // The process may have been closed before the stream is read.
       if (process.status === "closed") return Stream.fromEffect(refusedCall(process, "Stopped", ""))
       if (process.isAtomic && !process.snapshots!.isStoredInEpoch) {
-        // the new reader may have seen a later state of another copy
+        // The present value is withdrawn, since the new reader may have seen a later state of another instance.
         this.#published?.withdraw()
-        // the first snapshot is otherwise taken after a message
+        // The view needs a stored state, and the first snapshot would otherwise be taken only after a message.
         process.snapshots?.schedule(0)
       }
       this.#published ??= new PublishedViews(this, (run) => void Effect.runForkWith(process.type.context)(run))
@@ -82,7 +83,10 @@ export class Followers {
     this.#published?.publish()
   }
 
-  /** Shows a change that other code than a handler may have made, such as `run`. The changes of a handler are shown at its end. */
+  /**
+   * Publishes a change that was made outside a handler, for example by `run`. A handler's changes are published when it
+   * ends.
+   */
   stateWritten(): void {
     const { code, isAtomic, isFree } = this.#process
     if (!isAtomic && (isFree || code.isActive)) this.#published?.publishSoon()

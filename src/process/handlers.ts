@@ -1,13 +1,16 @@
 /**
- * The running handlers of a process: that of the current message, reentrant calls within it, and messages that only read.
+ * The running handlers of a process: the handler of the current message, reentrant calls within that handler, and
+ * read-only messages.
  *
- * Normal case: `begin` runs a handler. When that has finished, the sender gets the reply, and the mailbox goes on. A handler
- * that returns an `Exit` needs no fiber. With `snapshot: "eachCall"` the reply waits until the state is committed. With
- * `groupCommit`, and among the messages of sends, the next handler runs meanwhile: the reply is *held*.
+ * Normal case: `begin` runs a handler. When the handler has finished, the sender gets the reply, and the next message
+ * begins. A handler that returns an `Exit` needs no fiber. With `snapshot: "eachCall"` the reply waits until the state
+ * is committed. With `groupCommit`, and among the messages of sends, the next handler runs meanwhile: the reply is
+ * *held*.
  *
- * Faults:
- * - A handler that dies crashes the process. The call fails with `Crashed`, and the queued messages wait for the restart.
- * - A move or a crash interrupts the messages that only read, and they are sent again.
+ * Failure cases:
+ * - A handler that dies crashes the process. The call fails with `Crashed`, and the queued messages wait for the
+ *   restart.
+ * - A move or a crash interrupts the read-only messages, and their senders retry them.
  */
 import { Cause, Effect, Exit, type Fiber, Ref } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
@@ -33,8 +36,8 @@ import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import type { RunningHandler } from "./waitGraph.ts"
 
 type HandlerFiber = Fiber.Fiber<unknown, unknown>
-type HandlerEnd = Exit.Exit<unknown, unknown>
-type AfterHandler = (envelope: Envelope, exit: HandlerEnd) => void
+type HandlerExit = Exit.Exit<unknown, unknown>
+type AfterHandler = (envelope: Envelope, exit: HandlerExit) => void
 
 interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "timings">
@@ -44,43 +47,45 @@ interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProces
   }
 }
 
-let lastRun = 0
-/** Arguments of `ProcessHandlers.#first`, set right before the handler's fiber starts. */
+let lastHandlerId = 0
+/** Arguments of `ProcessHandlers.#recordFiberAndRun`, set right before the handler's fiber starts. */
 let nextHandlers: ProcessHandlers | undefined
 let nextEffect: Effect.Effect<unknown, unknown> = Effect.void
 
-/** Stands for the working state while no handler runs, so that an earlier state can be freed. */
-const WORKING = Symbol()
+/**
+ * The value of `#settledState` while no handler runs. Holding no state then lets an earlier state be garbage-collected.
+ */
+const USE_WORKING_STATE = Symbol()
 
-const crashOf = (exit: HandlerEnd): Failed | undefined =>
+const crashOf = (exit: HandlerExit): Failed | undefined =>
   exit._tag === "Failure" && Cause.hasDies(exit.cause) ? exit : undefined
 
-/** State of the messages that run beside the current one; allocated only for processes that get some. */
-class Concurrent {
-  /** Number of held replies. */
+/** The messages that run concurrently with the current message. Only processes that get such messages allocate this. */
+class ConcurrentHandlers {
+  /** The number of replies that wait for a commit while later messages are handled. */
   held = 0
-  /** Reentrant calls. */
+  /** The running reentrant calls. */
   nested: Map<Envelope, RunningHandler> | undefined
-  /** Messages that only read. */
+  /** The fibers of the running read-only messages. */
   reads: Map<Envelope, HandlerFiber> | undefined
   /** Crash of a reentrant call, which takes effect when the waiting handler has ended. */
   crashAfter: Failed | undefined
-  /** The ends of the turns that are cut short, and wait for the reentrant calls within them. */
+  /** The callbacks that roll back interrupted turns, once the reentrant calls within those turns have ended. */
   postponed: Array<() => void> = []
 }
 
 export class ProcessHandlers {
   readonly #process: HandlingProcess
   #current: Envelope | undefined
-  /** Number of the current handler. */
-  #run = 0
-  /** Fiber of the current handler, if that needs one. */
+  /** The id of the current handler, which is unique on this node. */
+  #handlerId = 0
+  /** The fiber of the current handler, or `undefined` if the handler is synchronous. */
   #fiber: HandlerFiber | undefined
-  /** The state before the current message, for messages that only read. */
-  #finishedState: unknown
+  /** The state before the current message, which read-only messages see. */
+  #stateBeforeMessage: unknown
   /** The state when the running handlers began, or were last partially committed. */
-  #settledState: unknown = WORKING
-  #concurrent: Concurrent | undefined
+  #settledState: unknown = USE_WORKING_STATE
+  #concurrent: ConcurrentHandlers | undefined
 
   constructor(process: HandlingProcess) {
     this.#process = process
@@ -93,13 +98,15 @@ export class ProcessHandlers {
   }
 
   get hasBegunAny(): boolean {
-    return this.#run > 0
+    return this.#handlerId > 0
   }
 
   /** The current handler and the reentrant ones, the outermost first. */
   get running(): ReadonlyArray<RunningHandler> {
     const envelope = this.#current
-    const current = envelope === undefined ? [] : [{ envelope, run: this.#run, fiber: this.#fiber, hasBegun: true }]
+    const current = envelope === undefined
+      ? []
+      : [{ envelope, run: this.#handlerId, fiber: this.#fiber, hasBegun: true }]
     return this.#concurrent?.nested === undefined ? current : [...current, ...this.#concurrent.nested.values()]
   }
 
@@ -109,37 +116,49 @@ export class ProcessHandlers {
     return [...nested?.values() ?? []].map(({ fiber }) => fiber!).concat(this.#fiber ?? [], [...reads?.values() ?? []])
   }
 
-  /** Interrupts the handler of a message, which still sends a reply; `false` if it has no fiber. */
+  /**
+   * Interrupts the handler of a message, whose sender still gets a reply. Returns `false` if the message has no fiber.
+   */
   interrupt(envelope: Envelope): boolean {
     const fiber = this.#current === envelope
       ? this.#fiber
       : this.#concurrent?.nested?.get(envelope)?.fiber ?? this.#concurrent?.reads?.get(envelope)
-    // a send whose handler outlasts the timeout of its delivery would never end otherwise
+    // Sends are not interrupted, or a handler that takes longer than the delivery's timeout would never finish.
     if (envelope.message.isOfSends !== true) fiber?.interruptUnsafe()
     return fiber !== undefined
   }
 
   // ---- turns
 
-  /** The state without the changes of unfinished handlers, or of one that has just died. Changes in place can't be left out. */
+  /**
+   * The state without the changes of unfinished handlers, or of a handler that has just died. In-place mutations remain
+   * visible.
+   */
   get settledState(): unknown {
-    // A middleware may still be running after the answer of a turn has been remembered.
-    const hasEnded = this.#settledState === WORKING || this.#current?.turn?.isCutShort(Exit.interrupt()) === false
+    // A middleware may still be running after the response of a turn has been remembered.
+    const hasEnded = this.#settledState === USE_WORKING_STATE ||
+      this.#current?.turn?.isCutShort(Exit.interrupt()) === false
     return hasEnded ? Ref.getUnsafe(this.#process.state) : this.#settledState
   }
 
-  /** Makes the changes so far count, since other code has built on them. `inner` is the reentrant turn that has ended. */
+  /**
+   * Protects the changes so far from a rollback, since other code has built on them. `inner` is the reentrant turn that
+   * has ended.
+   */
   commitPartially(inner?: Turn): void {
     this.#process.image.splitTurns(inner)
-    this.#settle()
+    this.#markStateSettled()
   }
 
-  #settle(): void {
-    this.#settledState = this.#process.isFree ? WORKING : Ref.getUnsafe(this.#process.state)
+  #markStateSettled(): void {
+    this.#settledState = this.#process.isFree ? USE_WORKING_STATE : Ref.getUnsafe(this.#process.state)
     this.#process.image.noteHandled()
   }
 
-  /** The replies that retries of half-done calls get if this node is lost. Each snapshot has them until the calls are answered. */
+  /**
+   * The replies that retries of half-done calls get if this node is lost. Each snapshot includes these replies until
+   * the calls are answered.
+   */
   get halfDone(): ReadonlyArray<MovedCall> {
     if (this.#concurrent?.nested === undefined) return []
     const halfDone = this.running.filter(({ envelope }) => envelope.turn?.isHalfDone === true)
@@ -148,13 +167,18 @@ export class ProcessHandlers {
     )
   }
 
-  /** Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held. */
+  /**
+   * Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held.
+   */
   get heldTurns(): Effect.Effect<boolean> | undefined {
     return (this.#concurrent?.held ?? 0) === 0 ? undefined : this.#process.snapshots?.commits?.earlier
   }
 
-  /** Postpones a rollback while a reentrant call within that turn is running, since the call builds on the turn's changes. */
-  #postpones(envelope: Envelope, exit: HandlerEnd, ended: AfterHandler): boolean {
+  /**
+   * Postpones a rollback while a reentrant call within that turn is running, since the call builds on the turn's
+   * changes.
+   */
+  #postponeRollback(envelope: Envelope, exit: HandlerExit, onEnded: AfterHandler): boolean {
     if (this.#concurrent?.nested === undefined || envelope.turn?.isCutShort(exit) !== true) return false
     // A call that only waits for its commit is part of this turn's checkpoint already.
     const innermost = this.running.findLast(({ envelope: { turn }, fiber, hasBegun }) =>
@@ -163,19 +187,19 @@ export class ProcessHandlers {
         : this.#process.image.history.turns.includes(turn)
     )
     if (innermost?.envelope === envelope) return false
-    return this.#concurrent.postponed.push(() => ended.call(this, envelope, exit)) > 0
+    return this.#concurrent.postponed.push(() => onEnded.call(this, envelope, exit)) > 0
   }
 
   /** Ends the turn of a message, and consumes its timer. Returns the reply if there is nothing to commit. */
-  #endTurn(envelope: Envelope, own: HandlerEnd): HandlerEnd | undefined {
+  #endTurn(envelope: Envelope, handlerExit: HandlerExit): HandlerExit | undefined {
     const { firing, turn } = envelope
     if (turn === undefined && firing === undefined) return undefined
     const process = this.#process
     const { image, status } = process
     // If a nested call has died, its partial changes are in the state, so the outer turn must not commit.
     const crash = this.#concurrent?.crashAfter
-    const exit = crash ?? own
-    let reply: HandlerEnd | undefined = crash
+    const exit = crash ?? handlerExit
+    let reply: HandlerExit | undefined = crash
     const isServing = status === "running" || status === "frozen"
     if (isServing && turn !== undefined && (turn.isVoid || turn.isCutShort(exit))) {
       reply = this.#rollBack(envelope, exit)
@@ -189,11 +213,11 @@ export class ProcessHandlers {
     return reply
   }
 
-  /** Undoes a turn, and returns its reply. */
-  #rollBack({ isAnswered, message, turn }: Envelope, exit: HandlerEnd): HandlerEnd {
+  /** Rolls a turn back, and returns its reply. */
+  #rollBack({ isAnswered, message, turn }: Envelope, exit: HandlerExit): HandlerExit {
     const process = this.#process
     const { error, isHalfDone, isVoid } = turn!
-    // The image has gone back already for a void turn, but its handler may have changed the state in place since.
+    // A void turn was rolled back already, but its handler may have mutated the state since.
     if (isVoid) turn!.advance()
     process.image.rollBack(turn!)
     process.snapshots?.undone()
@@ -205,21 +229,24 @@ export class ProcessHandlers {
     return error === undefined ? exit : Exit.fail(isHalfDone ? afterChange(error, "its handler") : error)
   }
 
-  /** Returns `undefined` if the reply can be sent now. Otherwise `reply` is called later, and the result says if turns may follow. */
-  #commit(envelope: Envelope, exit: HandlerEnd, reply: AfterHandler): "alone" | "shareable" | undefined {
+  /**
+   * Commits a turn. Returns `undefined` if the reply can be sent now. Otherwise `reply` is called later, and the result
+   * is `"shareable"` if the next turn may begin before the commit has ended.
+   */
+  #commit(envelope: Envelope, exit: HandlerExit, reply: AfterHandler): "alone" | "shareable" | undefined {
     const { owner: { timings }, snapshots } = this.#process
     const { timing } = envelope
     if (timing !== undefined) timing.handledMs = timings.nowMs
     if (snapshots!.commits === undefined) return void (Exit.hasDies(exit) || snapshots!.handled())
-    const isSealed = snapshots!.commits.add(envelope, exit, (late) => reply.call(this, envelope, late))
+    const isSealed = snapshots!.commits.add(envelope, exit, (finalExit) => reply.call(this, envelope, finalExit))
     if (timing !== undefined) timings.awaitsSnapshot(timing)
-    // Until the first commit, messages that only read have no stored image to look at.
+    // Until the first commit, read-only messages have no stored image to read.
     return isSealed && snapshots!.isStored ? "shareable" : "alone"
   }
 
   // ---- the current message
 
-  /** Whether this message can begin now; without one, whether any could. */
+  /** Whether the message `next` can begin now. Without a message, returns whether the process is completely free. */
   mayBegin(next: Envelope | undefined): boolean {
     const concurrent = this.#concurrent
     if (this.#current !== undefined || concurrent === undefined) return this.#current === undefined
@@ -227,7 +254,7 @@ export class ProcessHandlers {
       (concurrent.held === 0 || (next !== undefined && this.#mayShareCommit(next)))
   }
 
-  /** Whether the turn of a message may share a commit with those before and after it. */
+  /** Whether the turn of a message may share a commit with the turns before and after it. */
   #mayShareCommit({ message }: Envelope): boolean {
     const { mailboxCapacity, snapshot } = this.#process.options
     return (snapshot?.groupCommit === true || message.isOfSends === true) && !message.isStream &&
@@ -236,50 +263,50 @@ export class ProcessHandlers {
 
   begin(envelope: Envelope): void {
     this.#current = envelope
-    this.#run = ++lastRun
-    // a call that an earlier handler has given up may still run, but this one doesn't wait for it
+    this.#handlerId = ++lastHandlerId
+    // A call that an earlier handler has abandoned may still run, but the new handler doesn't wait for that call.
     this.#process.existing.waits?.waitFor(undefined)
     if (this.#process.type.hasState) this.#settledState = Ref.getUnsafe(this.#process.state)
-    if (this.#process.type.hasReads === true) this.#finishedState = Ref.getUnsafe(this.#process.state)
-    this.#launch(envelope, this.#handled)
+    if (this.#process.type.hasReads === true) this.#stateBeforeMessage = Ref.getUnsafe(this.#process.state)
+    this.#launch(envelope, this.#onHandlerEnded)
   }
 
-  #handled(envelope: Envelope, exit: HandlerEnd): void {
+  #onHandlerEnded(envelope: Envelope, exit: HandlerExit): void {
     this.#fiber = undefined
-    if (this.#postpones(envelope, exit, this.#handled)) return
-    const uncommitted = this.#endTurn(envelope, exit)
-    if (uncommitted !== undefined) return this.#finish(envelope, uncommitted)
+    if (this.#postponeRollback(envelope, exit, this.#onHandlerEnded)) return
+    const replyWithoutCommit = this.#endTurn(envelope, exit)
+    if (replyWithoutCommit !== undefined) return this.#finish(envelope, replyWithoutCommit)
     // A reentrant call may have outlived this handler.
     if (this.#concurrent !== undefined && !Exit.hasDies(exit)) this.commitPartially()
-    const waits = this.#process.snapshots && this.#commit(envelope, exit, this.#finish)
-    if (waits === undefined) return this.#finish(envelope, exit)
-    // the message of a timer stays at hand, so that the timer doesn't fire again
-    const isHeld = waits === "shareable" && this.#current === envelope && this.#mayShareCommit(envelope) &&
+    const commitMode = this.#process.snapshots && this.#commit(envelope, exit, this.#finish)
+    if (commitMode === undefined) return this.#finish(envelope, exit)
+    // The message of a timer remains the current message until it is stored, so that the timer doesn't fire again.
+    const isHeld = commitMode === "shareable" && this.#current === envelope && this.#mayShareCommit(envelope) &&
       envelope.timer === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
     if (isHeld) {
       envelope.isHeld = true
-      ;(this.#concurrent ??= new Concurrent()).held++
+      ;(this.#concurrent ??= new ConcurrentHandlers()).held++
       this.#current = undefined
       this.#process.pump()
     }
   }
 
-  #finish(envelope: Envelope, exit: HandlerEnd): void {
+  #finish(envelope: Envelope, exit: HandlerExit): void {
     const process = this.#process
     if (envelope.isHeld === true) this.#concurrent!.held--
     else this.#current = undefined
     envelope.isHeld &&= false
-    const pending = this.takeCrash()
-    const crash = crashOf(exit) ?? pending
-    if (crash === undefined && envelope.message.isRead !== true) this.#settle()
+    const pendingCrash = this.takeCrash()
+    const crash = crashOf(exit) ?? pendingCrash
+    if (crash === undefined && envelope.message.isRead !== true) this.#markStateSettled()
     if (crash === undefined) process.existing.followers?.handled()
     answer(process, envelope, exit, crash)
-    this.#goOn()
+    this.#continueMailbox()
   }
 
-  #goOn(): void {
+  #continueMailbox(): void {
     const process = this.#process
-    if (process.isFree) this.#settledState = WORKING
+    if (process.isFree) this.#settledState = USE_WORKING_STATE
     if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
     process.pump()
   }
@@ -291,37 +318,39 @@ export class ProcessHandlers {
     const process = this.#process
     if (!process.isAtomic) return true
     const { stored } = process.image
-    // the state of `init` is not stored, but a next copy would begin with it, too
+    // The state of `init` may be read without being stored, since the next instance would begin with the same state.
     if (stored === undefined) return !process.hasRun
     return process.snapshots!.isStored && (!process.isFree || stored.image.state === Ref.getUnsafe(process.state))
   }
 
-  /** The state that a message sees which only reads: the stored one, or that before the current message. */
+  /**
+   * Returns the state that a read-only message sees: the stored state, or else the state before the current message.
+   */
   stateFor(envelope: Envelope): unknown {
     const { image: { stored }, isAtomic, isFree, state } = this.#process
     if (isFree || this.#current === envelope) return Ref.getUnsafe(state)
-    return isAtomic && stored !== undefined ? stored.image.state : this.#finishedState
+    return isAtomic && stored !== undefined ? stored.image.state : this.#stateBeforeMessage
   }
 
-  /** Handles a message that only reads. It neither waits for others nor delays them. */
+  /** Handles a read-only message, which neither waits for other messages nor delays them. */
   read(envelope: Envelope): void {
-    const reads = (this.#concurrent ??= new Concurrent()).reads ??= new Map()
+    const reads = (this.#concurrent ??= new ConcurrentHandlers()).reads ??= new Map()
     if (reads.size >= concurrencyLimit(this.#process)) {
       return envelope.answer(
         refusedCall(this.#process, "MailboxFull", `${reads.size} read-only messages are already running`)
       )
     }
     if (isStackDeep()) return queueMicrotask(() => this.#process.receive(envelope))
-    this.#launch(envelope, this.#hasRead, reads)
+    this.#launch(envelope, this.#onReadEnded, reads)
   }
 
-  #hasRead(envelope: Envelope, exit: HandlerEnd): void {
+  #onReadEnded(envelope: Envelope, exit: HandlerExit): void {
     this.#concurrent!.reads!.delete(envelope)
     if (envelope.timing !== undefined) endTiming(this.#process, envelope, envelope.timing)
-    // it has changed nothing, so its sender may repeat it elsewhere
-    const isCut = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
+    // An interrupted read has changed nothing, so its sender may retry it on another instance.
+    const wasInterrupted = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
     envelope.answer(
-      isCut ? refusedCall(this.#process, "Stopped", "Superseded") : replyOf(this.#process, envelope, exit)
+      wasInterrupted ? refusedCall(this.#process, "Stopped", "Superseded") : replyOf(this.#process, envelope, exit)
     )
   }
 
@@ -330,13 +359,13 @@ export class ProcessHandlers {
   /** Handles a reentrant call while the handler that waits for its sender is suspended, once `ready` has completed. */
   beginNested(envelope: Envelope, ready: Effect.Effect<void> = Effect.void): void {
     const process = this.#process
-    const nested = (this.#concurrent ??= new Concurrent()).nested ??= new Map()
+    const nested = (this.#concurrent ??= new ConcurrentHandlers()).nested ??= new Map()
     if (nested.size >= concurrencyLimit(process)) {
       return envelope.answer(refusedCall(process, "MailboxFull", `${nested.size} reentrant calls are already running`))
     }
     // A restart would drop the changes of this call, and its commit would include those of a failed turn.
-    const isOvertaken = process.status === "restarting" && !process.isFree
-    if (isOvertaken || process.image.history.turns.some((turn) => turn.error !== undefined)) {
+    const isRestartPending = process.status === "restarting" && !process.isFree
+    if (isRestartPending || process.image.history.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(
         refusedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")
       )
@@ -348,48 +377,48 @@ export class ProcessHandlers {
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     try {
       const fiber = process.type.inLayer(() =>
-        this.#fork(Effect.withFiber((own) => {
-          const handler = { envelope, run: ++lastRun, fiber: own, hasBegun: false }
+        this.#fork(Effect.withFiber((handlerFiber) => {
+          const handler = { envelope, run: ++lastHandlerId, fiber: handlerFiber, hasBegun: false }
           nested.set(envelope, handler)
           return Effect.flatMap(ready, () => (handler.hasBegun = true, invoke(process, envelope)))
         }))
       )
       const exit = fiber.pollUnsafe()
-      if (exit !== undefined) return this.#handledNested(envelope, exit)
-      this.#await(envelope, fiber, this.#handledNested)
+      if (exit !== undefined) return this.#onNestedEnded(envelope, exit)
+      this.#observeHandler(envelope, fiber, this.#onNestedEnded)
     } finally {
       callStack.depth--
     }
   }
 
-  #handledNested(envelope: Envelope, exit: HandlerEnd): void {
-    if (this.#postpones(envelope, exit, this.#handledNested)) return
+  #onNestedEnded(envelope: Envelope, exit: HandlerExit): void {
+    if (this.#postponeRollback(envelope, exit, this.#onNestedEnded)) return
     const { snapshots } = this.#process
-    const uncommitted = this.#endTurn(envelope, exit) ??
+    const replyWithoutCommit = this.#endTurn(envelope, exit) ??
       (crashOf(exit) ?? (isInterrupted(exit) && envelope.turn === undefined ? exit : undefined))
-    if (uncommitted !== undefined) return this.#finishNested(envelope, uncommitted)
+    if (replyWithoutCommit !== undefined) return this.#finishNested(envelope, replyWithoutCommit)
     this.commitPartially(envelope.turn)
-    const waits = snapshots && this.#commit(envelope, exit, this.#finishNested)
-    if (waits === undefined) this.#finishNested(envelope, exit)
-    else this.#endPostponed()
+    const commitMode = snapshots && this.#commit(envelope, exit, this.#finishNested)
+    if (commitMode === undefined) this.#finishNested(envelope, exit)
+    else this.#endPostponedTurns()
   }
 
-  #endPostponed(): void {
+  #endPostponedTurns(): void {
     for (const end of this.#concurrent!.postponed.splice(0)) end()
   }
 
-  #finishNested(envelope: Envelope, exit: HandlerEnd): void {
+  #finishNested(envelope: Envelope, exit: HandlerExit): void {
     const process = this.#process
     const concurrent = this.#concurrent!
     concurrent.nested!.delete(envelope)
-    // a reentrant call that dies crashes the process too, after the waiting handler has been interrupted
-    const isLast = this.#current === undefined
-    if (!isLast) concurrent.crashAfter ??= crashOf(exit)
-    answer(process, envelope, exit, isLast ? crashOf(exit) : undefined)
+    // A reentrant call that dies crashes the process too, after the waiting handler has been interrupted.
+    const isOutermost = this.#current === undefined
+    if (!isOutermost) concurrent.crashAfter ??= crashOf(exit)
+    answer(process, envelope, exit, isOutermost ? crashOf(exit) : undefined)
     if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
-    this.#endPostponed()
+    this.#endPostponedTurns()
     process.existing.followers?.handled()
-    this.#goOn()
+    this.#continueMailbox()
   }
 
   /** Returns and clears the pending crash of a reentrant call. */
@@ -401,14 +430,18 @@ export class ProcessHandlers {
 
   // ---- fibers
 
-  /** Runs the current handler, or one of the `reads`, and calls `ended` with its exit. */
-  #launch(envelope: Envelope, ended: AfterHandler, reads?: Map<Envelope, HandlerFiber>): void {
-    // entering a context would slow a direct call, which is in its caller's already
-    if (envelope.isDirect === true) this.#launchHere(envelope, ended, reads)
-    else this.#process.type.inLayer(this.#launchHere.bind(this, envelope, ended, reads))
+  /** Runs the current handler, or one of the `reads`, and calls `onEnded` with its exit. */
+  #launch(envelope: Envelope, onEnded: AfterHandler, reads?: Map<Envelope, HandlerFiber>): void {
+    // A direct call is in its caller's async context already, and entering another context would slow it down.
+    if (envelope.isDirect === true) this.#launchInCurrentContext(envelope, onEnded, reads)
+    else this.#process.type.inLayer(this.#launchInCurrentContext.bind(this, envelope, onEnded, reads))
   }
 
-  #launchHere(envelope: Envelope, ended: AfterHandler, reads: Map<Envelope, HandlerFiber> | undefined): void {
+  #launchInCurrentContext(
+    envelope: Envelope,
+    onEnded: AfterHandler,
+    reads: Map<Envelope, HandlerFiber> | undefined
+  ): void {
     const process = this.#process
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     process.touch()
@@ -416,15 +449,17 @@ export class ProcessHandlers {
     try {
       const beganMs = process.workload.pacer.begin()
       const effect = invoke(process, envelope)
-      const fiber = isOver(effect) ? undefined : this.#fork(reads === undefined ? this.#asCurrent(effect) : effect)
+      const fiber = isOver(effect)
+        ? undefined
+        : this.#fork(reads === undefined ? this.#asCurrentHandler(effect) : effect)
       if (beganMs !== UNMEASURED) process.workload.ran(beganMs, process, envelope.message.tag)
-      const exit = fiber === undefined ? effect as HandlerEnd : fiber.pollUnsafe()
-      if (exit !== undefined) return ended.call(this, envelope, exit)
+      const exit = fiber === undefined ? effect as HandlerExit : fiber.pollUnsafe()
+      if (exit !== undefined) return onEnded.call(this, envelope, exit)
       if (reads === undefined) envelope.from?.waits.waitFor(process)
       else reads.set(envelope, fiber!)
-      this.#await(envelope, fiber!, ended)
+      this.#observeHandler(envelope, fiber!, onEnded)
     } catch (defect) {
-      ended.call(this, envelope, Exit.die(defect))
+      onEnded.call(this, envelope, Exit.die(defect))
     } finally {
       callStack.depth--
     }
@@ -434,20 +469,20 @@ export class ProcessHandlers {
     return Effect.runForkWith(this.#process.code.context!)(effect)
   }
 
-  #asCurrent(effect: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
+  #asCurrentHandler(effect: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
     nextHandlers = this
     nextEffect = effect
-    return ProcessHandlers.#first
+    return ProcessHandlers.#recordFiberAndRun
   }
 
   /** First step of the current handler's fiber: records that fiber. One shared effect saves a closure per message. */
-  static readonly #first: Effect.Effect<unknown, unknown> = Effect.withFiber((own) => {
-    nextHandlers!.#fiber = own
+  static readonly #recordFiberAndRun: Effect.Effect<unknown, unknown> = Effect.withFiber((handlerFiber) => {
+    nextHandlers!.#fiber = handlerFiber
     return nextEffect
   })
 
-  /** Calls `ended` when a handler has ended that waits for something. */
-  #await(envelope: Envelope, fiber: HandlerFiber, ended: AfterHandler): void {
+  /** Calls `onEnded` when the fiber of an asynchronous handler has ended. */
+  #observeHandler(envelope: Envelope, fiber: HandlerFiber, onEnded: AfterHandler): void {
     const { workload } = this.#process
     workload.pacer.onHandlerSuspended(envelope.message)
     fiber.addObserver((exit) => {
@@ -455,18 +490,21 @@ export class ProcessHandlers {
         workload.pacer.onResumedHandlerEnded(envelope.message)
         workload.resumed(this.#process, envelope.message.tag)
       }
-      this.#answerLater(() => ended.call(this, envelope, exit))
+      this.#replyFromObserver(() => onEnded.call(this, envelope, exit))
     })
   }
 
-  /** Sends a reply from a fiber's observer. It resumes the caller, whose end may be the next reply: see `callStack.ts`. */
-  #answerLater(answer: () => void): void {
-    if (isStackDeep()) return queueMicrotask(() => this.#answerLater(answer))
+  /**
+   * Sends a reply from a fiber's observer. The reply resumes the caller, whose end may send the next reply, so the
+   * depth of the stack is limited (`callStack.ts`).
+   */
+  #replyFromObserver(answer: () => void): void {
+    if (isStackDeep()) return queueMicrotask(() => this.#replyFromObserver(answer))
     callStack.depth++
     try {
       answer()
     } catch (error) {
-      // an exception that leaves an observer would end the program
+      // An exception that escapes from an observer would terminate the program.
       Effect.runFork(
         about(this.#process, warn(`The answer of "${this.#process.name}" could not be given`, Cause.die(error)))
       )

@@ -1,6 +1,6 @@
 /**
- * Rejects a turn that makes the key of an index invalid. A state whose key was invalid before, as when a deploy has added the index,
- * keeps working: only the queries of that index fail.
+ * Rejects a turn that makes the key of an index invalid. A state whose key was invalid before, as when a deploy has
+ * added the index, keeps working: only the queries of that index fail.
  */
 import { Effect, Exit, Ref } from "effect"
 import { type DeclaredIndex, indexesOf, indexKeyOf, whyUnindexable } from "../model/hosted/indexes.ts"
@@ -8,6 +8,7 @@ import { CallError } from "../SwormError.ts"
 import { CurrentWriter, type Writer } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
+/** Aborts a writer if its changes have made the key of an index invalid. */
 export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | undefined): void => {
   const { image, name, state, sworm, type } = process
   const wasInvalid = (index: DeclaredIndex): boolean => {
@@ -16,16 +17,16 @@ export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | und
     return before !== undefined &&
       typeof indexKeyOf(index, (image.decode(before.packed) ?? before.image).state) === "string"
   }
-  const why = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)
-  if (why === undefined) return
-  // a cast or a timer has no caller that would get the error
-  process.warn(`A turn of "${name}" of "${sworm}" is refused: ${why}`, `index ${sworm}`)
-  writer?.abort(new CallError({ name, reason: "Encoding", detail: `${why}. This message has changed nothing` }))
+  const reason = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)
+  if (reason === undefined) return
+  // A cast or a timer has no caller that would get the error.
+  process.warn(`A turn of "${name}" of "${sworm}" is refused: ${reason}`, `index ${sworm}`)
+  writer?.abort(new CallError({ name, reason: "Encoding", detail: `${reason}. This message has changed nothing` }))
 }
 
-/** Wraps the user's code itself, so that the answer of a refused turn is not remembered by its key. */
-export const withIndexCheck = <A, E>(process: ProcessBasics, handled: Effect.Effect<A, E>): Effect.Effect<A, E> =>
-  !process.isAtomic || indexesOf(process.type).length === 0 ? handled : Effect.onExit(
-    handled,
+/** Checks the index keys directly after a handler, so that the response of a rejected turn is not remembered. */
+export const withIndexCheck = <A, E>(process: ProcessBasics, handler: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  !process.isAtomic || indexesOf(process.type).length === 0 ? handler : Effect.onExit(
+    handler,
     (exit) => Exit.hasDies(exit) ? Effect.void : Effect.map(CurrentWriter, (turn) => refuseIfUnindexable(process, turn))
   )

@@ -1,4 +1,6 @@
-/** Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order. */
+/**
+ * Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order.
+ */
 import { Context, Effect, Exit, type Ref, Scope, Stream, Tracer } from "effect"
 import { hasCollections } from "../model/hosted/collections.ts"
 import type { Message } from "../model/hosted/hosted.ts"
@@ -19,7 +21,7 @@ import type { Timetable } from "./timers/timetable.ts"
 import { handling } from "./tracing.ts"
 import { notRun } from "./untaken.ts"
 
-type Invoked = Effect.Effect<unknown, unknown>
+type HandlerEffect = Effect.Effect<unknown, unknown>
 
 export interface InvokedProcess extends StreamingProcess, Remembering {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
@@ -31,28 +33,35 @@ export interface InvokedProcess extends StreamingProcess, Remembering {
 }
 
 /** Returns an exit if the handler is synchronous, otherwise the effect to run. */
-export const invoke = (process: InvokedProcess, envelope: Envelope): Invoked =>
+export const invoke = (process: InvokedProcess, envelope: Envelope): HandlerEffect =>
   envelope.span !== undefined || (envelope.timer !== undefined && hasTracer(process.type.context))
     ? inSpan(process, envelope)
     : inTurn(process, envelope)
 
 /** Calls the handler of a stored send, in the turn of its delivery. */
-export const invokeSent = (process: InvokedProcess, batch: Envelope, message: Message, payload: unknown): Invoked => {
+export const invokeSent = (
+  process: InvokedProcess,
+  batch: Envelope,
+  message: Message,
+  payload: unknown
+): HandlerEffect => {
   const { answer, forward } = batch
   const result = inMiddleware(process, { message, payload, from: undefined, chain: NO_CHAIN, answer, forward })
   return message.isUninterruptible === true ? Effect.uninterruptible(result) : result
 }
 
-const inSpan = (process: InvokedProcess, envelope: Envelope): Invoked =>
+const inSpan = (process: InvokedProcess, envelope: Envelope): HandlerEffect =>
   handling(process, envelope, () => inTurn(process, envelope))
 
-const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
+const inTurn = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
   const { message, span } = envelope
   if ((message.hasKey === true || process.isAtomic) && !isRead(envelope)) {
     // The payloads of sends and timers were checked when they were stored.
     const isUnchecked = process.isAtomic && message.isOfSends !== true && envelope.firing === undefined
-    const tooDeep = isUnchecked ? nestingOf(envelope.payload) : undefined
-    if (tooDeep !== undefined) return refuseInTurn(envelope, notRun(process.name, "Encoding", `its payload ${tooDeep}`))
+    const nestingError = isUnchecked ? nestingOf(envelope.payload) : undefined
+    if (nestingError !== undefined) {
+      return refuseInTurn(envelope, notRun(process.name, "Encoding", `its payload ${nestingError}`))
+    }
     envelope.turn = process.image.beginTurn()
     // `run` shares the objects of the state by design, and a rollback leaves its mutations in place.
     if (process.isAtomic && !process.hasRun && process.image.stored !== undefined) {
@@ -73,18 +82,18 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): Invoked => {
 }
 
 /** Calls a handler within the middleware of its message. */
-const inMiddleware = (process: InvokedProcess, envelope: Envelope): Invoked => {
-  if (envelope.message.middleware === undefined) return watched(process, envelope)
+const inMiddleware = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
+  if (envelope.message.middleware === undefined) return callWatchedHandler(process, envelope)
   const scope = Context.get(process.code.context! as Context.Context<Scope.Scope>, Scope.Scope)
-  return protect(process, envelope, scope, () => watched(process, envelope))
+  return protect(process, envelope, scope, () => callWatchedHandler(process, envelope))
 }
 
-const watched = (process: InvokedProcess, envelope: Envelope): Invoked => {
+const callWatchedHandler = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
   const handled = callHandler(process, envelope)
   return envelope.turn === undefined ? handled : envelope.turn.watch(handled)
 }
 
-const callHandler = (process: InvokedProcess, envelope: Envelope): Invoked => {
+const callHandler = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
   const { message, payload, timer } = envelope
   const handler = process.type.implementation!.handlers[message.tag]
   if (handler === undefined || message.type !== process.type.name) {
@@ -92,18 +101,18 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): Invoked => {
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
-    if (message === OwnTurn) return withIndexCheck(process, (payload as () => Invoked)())
+    if (message === OwnTurn) return withIndexCheck(process, (payload as () => HandlerEffect)())
     const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
     return refuseInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
-  // each message of a timer is meant, also if it has the same payload again
+  // The messages of a timer are not deduplicated, since each firing counts even if it has the same payload.
   if (message.hasKey === true && timer === undefined) {
-    return handleOnce(process, envelope, () => withIndexCheck(process, handler(payload, process.self) as Invoked))
+    return handleOnce(process, envelope, () => withIndexCheck(process, handler(payload, process.self) as HandlerEffect))
   }
   const self = message.isRead === true
     ? process.readingSelf(stateToRead(message, process.handlers.stateFor(envelope)))
     : process.self
   const result = handler(payload, self)
   if (message.isStream) return Exit.succeed(result)
-  return message.isRead === true ? result as Invoked : withIndexCheck(process, result as Invoked)
+  return message.isRead === true ? result as HandlerEffect : withIndexCheck(process, result as HandlerEffect)
 }

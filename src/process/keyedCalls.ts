@@ -1,12 +1,14 @@
 /**
- * Runs messages with a key (`primaryKey` of an Rpc) once: a repeated message gets the answer of the first one.
+ * Runs each message with an idempotency key (the `primaryKey` of an Rpc) once. A retry gets the first response.
  *
- * - Runs within the middleware, so that a refused message neither reads an answer nor leaves one.
- * - With `Process.KeyPerCaller` each caller has its own keys. With `Process.SamePayload` an answer has the fingerprint of its
- *   payload, and the key is refused with any other.
- * - An answer is remembered if the handler has succeeded, or has failed with an error that the message declares. A crash or
- *   an interruption undoes the turn (`processImage.ts`), and the next message with the key runs the handler again.
- * - Answers belong to the state: they are in the same snapshots, move along with it, and are reset with it after a crash.
+ * - The check runs inside the middleware, so that a rejected message neither reads nor records a response.
+ * - With `Process.KeyPerCaller` each caller has its own keys. With `Process.SamePayload` a response has the fingerprint
+ *   of its payload, and the key is rejected with any other.
+ * - A response is remembered if the handler has succeeded, or has failed with an error that the message declares. A
+ *   crash or an interruption rolls the turn back (`processImage.ts`), and the next message with the key runs the
+ *   handler again.
+ * - Responses are part of the image: they are in the same snapshots as the state, move with the state, and are rolled
+ *   back with it after a crash.
  */
 import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
 import type { Message } from "../model/hosted/hosted.ts"
@@ -35,10 +37,10 @@ import { notRun } from "./untaken.ts"
 
 type KeyedResult = Effect.Effect<unknown, unknown>
 
-/** The answers in the store. */
+/** The remembered responses that are in the store, because there was no room for them in memory. */
 interface SpilledAnswers {
   readonly hasRoom: boolean
-  /** Returns `undefined` if the store is known to have none with this id. */
+  /** Looks a response up. Returns `undefined` if the store is known to have no response with this id. */
   readonly find: (
     id: string,
     caller: string | undefined
@@ -46,43 +48,43 @@ interface SpilledAnswers {
   readonly add: (id: string, caller: string | undefined, answer: KeyedAnswers) => void
 }
 
-/** The process that remembers answers. */
+/** A process that remembers the responses to messages with an idempotency key. */
 export interface Remembering extends ProcessBasics {
-  /** Its node limits the bytes of all answers, since they move in one request with the state. */
+  /** The node limits the total size of the responses, since a move transfers them in one request with the state. */
   readonly owner: { readonly maxAnswerBytes: number }
 }
 
-/** Forgets expired answers; returns whether any are left. */
+/** Deletes the expired responses of a process, and returns whether any responses remain. */
 export const expireAnswers = (process: Remembering): boolean => {
-  const known = process.image.parts.answers
-  known?.expire(process.nowMs())
-  return known !== undefined && known.size > 0
+  const remembered = process.image.parts.answers
+  remembered?.expire(process.nowMs())
+  return remembered !== undefined && remembered.size > 0
 }
 
 const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
   PrimaryKey.isPrimaryKey(payload) ? `${message.tag}\n${PrimaryKey.value(payload)}` : undefined
 
-/** Runs the handler of a message with a key, unless its answer is known. */
+/** Runs the handler of a message with an idempotency key, unless a response is remembered for that key. */
 export const handleOnce = (process: Remembering, envelope: Envelope, handle: () => KeyedResult): KeyedResult => {
   const { keyCaller, tag } = envelope.message
   const id = idOfKeyed(envelope)
   if (id === undefined) return handle()
-  if (keyCaller === undefined) return handleFor(process, envelope, id, undefined, handle)
-  return Effect.flatMap(Effect.exit(keyCaller as Effect.Effect<unknown>), (named) => {
-    if (named._tag === "Success" && typeof named.value === "string") {
-      return handleFor(process, envelope, id, named.value, handle)
+  if (keyCaller === undefined) return handleForCaller(process, envelope, id, undefined, handle)
+  return Effect.flatMap(Effect.exit(keyCaller as Effect.Effect<unknown>), (callerExit) => {
+    if (callerExit._tag === "Success" && typeof callerExit.value === "string") {
+      return handleForCaller(process, envelope, id, callerExit.value, handle)
     }
-    const why = named._tag === "Success"
-      ? `it gave a value of type ${typeof named.value}, not a string`
-      : describe(named)
-    const detail = `KeyPerCaller of "${tag}" names no caller, and the handler has not run: ${why}. ` +
+    const reason = callerExit._tag === "Success"
+      ? `it gave a value of type ${typeof callerExit.value}, not a string`
+      : describe(callerExit)
+    const detail = `KeyPerCaller of "${tag}" names no caller, and the handler has not run: ${reason}. ` +
       "Let the message's middleware provide the services that it reads"
     process.warn(`A message to "${process.name}" of "${process.sworm}" has failed: ${detail}`, "caller of a key")
     return callError(process, "Crashed", detail)
   })
 }
 
-const handleFor = (
+const handleForCaller = (
   process: Remembering,
   envelope: Envelope,
   id: string,
@@ -91,29 +93,33 @@ const handleFor = (
 ): KeyedResult => {
   const { message, payload } = envelope
   const { name } = process
-  const encoded = message.needsSamePayload === true ? fingerprintOf(message, payload) : undefined
-  if (encoded?._tag === "Failure") {
-    return refuse(process, envelope, notRun(name, "Encoding", describe(encoded)))
+  const fingerprintExit = message.needsSamePayload === true ? fingerprintOf(message, payload) : undefined
+  if (fingerprintExit?._tag === "Failure") {
+    return rejectMessage(process, envelope, notRun(name, "Encoding", describe(fingerprintExit)))
   }
-  const origin = caller === undefined && encoded === undefined ? undefined : { caller, fingerprint: encoded?.value }
-  const repeated = (known: KeyedAnswers | undefined): KeyedResult | undefined => {
+  const origin = caller === undefined && fingerprintExit === undefined
+    ? undefined
+    : { caller, fingerprint: fingerprintExit?.value }
+  const replayResponse = (remembered: KeyedAnswers | undefined): KeyedResult | undefined => {
     const nowMs = process.nowMs()
-    if (origin !== undefined && known?.hasDifferentPayload(id, nowMs, origin) === true) {
+    if (origin !== undefined && remembered?.hasDifferentPayload(id, nowMs, origin) === true) {
       const error = new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD, mayHaveRun: false })
-      return refuse(process, envelope, error)
+      return rejectMessage(process, envelope, error)
     }
-    const answer = known?.get(id, nowMs, caller)
-    return answer && read(process, message, answer)
+    const answer = remembered?.get(id, nowMs, caller)
+    return answer && decodeResponse(process, message, answer)
   }
   if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
     const detail = `"${message.tag}" is being handled, and waits for this call with the same key`
     return refuseInTurn(envelope, notRun(process.name, "Reentrant", detail))
   }
-  const inMemory = repeated(process.image.parts.answers)
-  if (inMemory !== undefined) return inMemory
-  const first = (): KeyedResult => handleFirst(process, envelope, id, origin, handle)
-  const stored = spilledAnswersOf(process)?.find(id, caller)
-  return stored === undefined ? first() : Effect.flatMap(stored, (found) => repeated(found) ?? first())
+  const responseInMemory = replayResponse(process.image.parts.answers)
+  if (responseInMemory !== undefined) return responseInMemory
+  const runFirstTime = (): KeyedResult => handleFirst(process, envelope, id, origin, handle)
+  const storedLookup = spilledAnswersOf(process)?.find(id, caller)
+  return storedLookup === undefined
+    ? runFirstTime()
+    : Effect.flatMap(storedLookup, (found) => replayResponse(found) ?? runFirstTime())
 }
 
 const handleFirst = (
@@ -123,35 +129,35 @@ const handleFirst = (
   origin: Origin | undefined,
   handle: () => KeyedResult
 ): KeyedResult => {
-  const [{ message }, caller, known] = [envelope, origin?.caller, process.image.openAnswers()]
-  const scoped = scopedId(id, caller)
-  const isFull = known.isFull(process.nowMs(), process.owner.maxAnswerBytes)
+  const [{ message }, caller, remembered] = [envelope, origin?.caller, process.image.openAnswers()]
+  const callerScopedId = scopedId(id, caller)
+  const isFull = remembered.isFull(process.nowMs(), process.owner.maxAnswerBytes)
   let spilled = isFull ? spilledAnswersOf(process) : undefined
-  if (isFull && spilled?.hasRoom !== true) return refuse(process, envelope, overloaded(process, known))
+  if (isFull && spilled?.hasRoom !== true) return rejectMessage(process, envelope, overloadedError(process, remembered))
   envelope.turn?.whenHalfDone(() => {
-    if (!known.running.has(scoped)) return
-    remember(process, known, id, [CALL_ERROR, HALF_DONE], origin)
-    // The real answer has to replace this one, so it stays in memory, too.
+    if (!remembered.running.has(callerScopedId)) return
+    remember(process, remembered, id, [CALL_ERROR, HALF_DONE], origin)
+    // The final response has to replace this provisional response, so it must be remembered in memory, too.
     spilled = undefined
   })
-  const first = Effect.suspend(() => {
-    known.running.add(scoped)
+  const trackedHandler = Effect.suspend(() => {
+    remembered.running.add(callerScopedId)
     return handle()
   })
-  return Effect.onExit(first, (exit) =>
+  return Effect.onExit(trackedHandler, (exit) =>
     Effect.map(CurrentWriter, (turn) => {
-      known.running.delete(scoped)
-      const given = plainAnswer(message, exit)
-      // a handler may go on after a send that had no room, but its turn is undone
-      if (given === undefined || turn?.error !== undefined) return
-      const answers = spilled === undefined ? known : new KeyedAnswers()
-      remember(process, answers, id, given, origin)
+      remembered.running.delete(callerScopedId)
+      const response = encodeResponse(message, exit)
+      // A handler may continue after a send has found the outbox full, but its turn is rolled back.
+      if (response === undefined || turn?.error !== undefined) return
+      const answers = spilled === undefined ? remembered : new KeyedAnswers()
+      remember(process, answers, id, response, origin)
       envelope.turn?.noteAnswered()
       if (turn?.isVoid !== true) spilled?.add(id, caller, answers)
     }))
 }
 
-/** Returns the fingerprint of a payload. That of a local call has not been encoded yet, and may have no encoding. */
+/** Returns the fingerprint of a payload. The payload of a local call has not been encoded yet, so encoding may fail. */
 const fingerprintOf = (message: Message, payload: unknown): Exit.Exit<string, unknown> => {
   const encoded = message.payload.encode(payload)
   if (encoded._tag === "Failure") return Exit.failCause(encoded.cause)
@@ -162,8 +168,8 @@ const fingerprintOf = (message: Message, payload: unknown): Exit.Exit<string, un
   }
 }
 
-/** Fails a message that is not executed. A cast has no caller to tell, so that is logged. */
-const refuse = (process: Remembering, envelope: Envelope, error: CallError): KeyedResult => {
+/** Fails a message without running its handler. The rejection of a cast is logged, since no caller gets the error. */
+const rejectMessage = (process: Remembering, envelope: Envelope, error: CallError): KeyedResult => {
   const { isAnswered, message } = envelope
   if (isAnswered === false) {
     const text = `The cast "${message.tag}" to "${process.name}" of "${process.sworm}" was refused: ${error.detail}`
@@ -172,30 +178,30 @@ const refuse = (process: Remembering, envelope: Envelope, error: CallError): Key
   return refuseInTurn(envelope, error)
 }
 
-const unsendable = (why: string): PlainResponse => [
+const unsendableResponse = (reason: string): PlainResponse => [
   CALL_ERROR,
-  `it was executed before, and its answer can't be sent: ${why}`
+  `it was executed before, and its answer can't be sent: ${reason}`
 ]
 
 const remember = (
   process: Remembering,
-  known: KeyedAnswers,
+  remembered: KeyedAnswers,
   id: string,
   answer: PlainResponse,
   origin?: Origin
 ): void => {
   const add = (response: PlainResponse): void =>
-    known.add(id, response, momentOf(process), process.type.options.rememberKeysMs, origin)
+    remembered.add(id, response, momentOf(process), process.type.options.rememberKeysMs, origin)
   try {
     add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE : answer)
   } catch (error) {
-    // a value that its schema accepts may still have no encoding: a cycle, a symbol
-    add(unsendable(textOf(error)))
+    // A value that its schema accepts may still be impossible to encode, such as a cyclic object or a symbol.
+    add(unsendableResponse(textOf(error)))
   }
-  if (known.size === 1) process.remembers()
+  if (remembered.size === 1) process.remembers()
 }
 
-const overloaded = (
+const overloadedError = (
   { name, type: { options: { rememberKeysMs } } }: Remembering,
   { bytes, size }: KeyedAnswers
 ): Overloaded => {
@@ -210,23 +216,30 @@ const overloaded = (
 
 const TOO_LARGE: PlainResponse = [CALL_ERROR, "it was executed before, and its answer is too large to be remembered"]
 
-/** The answer to remember; `undefined` if the handler has crashed, was interrupted, or has passed on an undeclared `CallError`. */
-const plainAnswer = ({ error, success }: Message, exit: Exit.Exit<unknown, unknown>): PlainResponse | undefined => {
+/**
+ * Encodes the response to remember. Returns `undefined` if the handler has crashed, was interrupted, or has failed with
+ * an undeclared `CallError`.
+ */
+const encodeResponse = ({ error, success }: Message, exit: Exit.Exit<unknown, unknown>): PlainResponse | undefined => {
   if (exit._tag === "Success") {
     const encoded = success.encode(exit.value)
-    // executed all the same
-    return encoded._tag === "Success" ? [SUCCESS, encoded.value] : unsendable(describe(encoded))
+    // A result that can't be encoded is remembered as an error, since the handler must not run again.
+    return encoded._tag === "Success" ? [SUCCESS, encoded.value] : unsendableResponse(describe(encoded))
   }
   if (Cause.hasDies(exit.cause)) return undefined
   const reason = exit.cause.reasons.find(({ _tag }) => _tag === "Fail")
   if (reason?._tag !== "Fail") return undefined
   const encoded = error.encode(reason.error)
   if (encoded._tag === "Success") return [FAILURE, encoded.value]
-  // a declared error may still fail a check of its schema, and its turn commits
-  return reason.error instanceof CallError ? undefined : unsendable(describe(encoded))
+  // A declared error may fail a check of its schema. Its turn still commits, so a response has to be remembered.
+  return reason.error instanceof CallError ? undefined : unsendableResponse(describe(encoded))
 }
 
-const read = (process: Remembering, message: Message, [kind, value]: PlainResponse): Exit.Exit<unknown, unknown> => {
+const decodeResponse = (
+  process: Remembering,
+  message: Message,
+  [kind, value]: PlainResponse
+): Exit.Exit<unknown, unknown> => {
   if (kind === CALL_ERROR) return callError(process, value === HALF_DONE ? "OutcomeUnknown" : "Encoding", String(value))
   const decoded = (kind === SUCCESS ? message.success : message.error).decode(value)
   if (decoded._tag === "Failure") return callError(process, "Encoding", describe(decoded))
@@ -235,13 +248,14 @@ const read = (process: Remembering, message: Message, [kind, value]: PlainRespon
 
 // ---- expiry
 //
-// Forgets expired answers to messages with a key, also those of processes that get no further messages.
+// Expired responses are deleted periodically, since a process may get no further messages.
 
-const LOOK_MS = 60_000
+const EXPIRY_CHECK_MS = 60_000
 
+/** Returns a function that adds a process to the periodic expiry of its responses. */
 export const makeAnswerExpiry = (fork: (effect: Effect.Effect<void>) => void): (process: Remembering) => void => {
   const processes = new Set<Remembering>()
-  const poll = polling(LOOK_MS, () => processes.size > 0, () => {
+  const poll = polling(EXPIRY_CHECK_MS, () => processes.size > 0, () => {
     for (const process of processes) {
       if (process.status === "closed" || !expireAnswers(process)) processes.delete(process)
     }
@@ -252,19 +266,23 @@ export const makeAnswerExpiry = (fork: (effect: Effect.Effect<void>) => void): (
   }
 }
 
-// ---- answers in the store
+// ---- responses in the store
 //
-// The answers for which a process has no room in memory, in a store with transactions. They are entries of collections that
-// expire: one for each period of `rememberKeys`. While there are any, a new key costs a read, which the queued messages share.
+// A store with transactions holds the responses for which a process has no room in memory. They are entries of expiring
+// collections, one collection for each period of `rememberKeys`. While such entries exist, each new key costs a read,
+// which also looks up the keys of the queued messages.
 
-/** Limit of the queued messages whose keys a read includes. */
+/** The maximum number of queued messages whose keys are looked up in one read. */
 const READ_AHEAD = 128
 const MAX_KEY_LENGTH = 200
 
 /** The keys that the last read of a process has not found. */
-const absences = new WeakMap<object, { readonly epoch: number; readonly keys: Set<string> }>()
+const missingKeysByProcess = new WeakMap<object, { readonly epoch: number; readonly keys: Set<string> }>()
 
-/** An answer is also stored without its caller, for a repetition by a program that names none. */
+/**
+ * Returns the entry keys of a response. It is also stored without its caller, for a retry that reaches a deployment
+ * without `KeyPerCaller`.
+ */
 const entryKeysOf = (id: string, caller: string | undefined): ReadonlyArray<string> =>
   (caller === undefined ? [id] : [id, scopedId(id, caller)]).map((key) =>
     key.length <= MAX_KEY_LENGTH && key.isWellFormed()
@@ -282,21 +300,24 @@ const spilledAnswersOf = (process: ProcessBasics): SpilledAnswers | undefined =>
     find: (id, caller) => {
       const { epoch } = process
       const { generations } = entries
-      const periods = [...generations?.keys() ?? []].filter(isExpiring).length
-      if (periods === 0) return undefined
-      const [own, known] = [entryKeysOf(id, caller), absences.get(process)]
-      if (known?.epoch === epoch && own.every((key) => known.keys.has(key))) return undefined
-      const next = process.queued.slice(0, READ_AHEAD).flatMap((envelope) => idOfKeyed(envelope) ?? [])
-      const keys = [...own, ...next.flatMap((one) => entryKeysOf(one, caller))].slice(0, MAX_PAGE_ENTRIES / periods)
+      const periodCount = [...generations?.keys() ?? []].filter(isExpiring).length
+      if (periodCount === 0) return undefined
+      const [ownKeys, missingKeys] = [entryKeysOf(id, caller), missingKeysByProcess.get(process)]
+      if (missingKeys?.epoch === epoch && ownKeys.every((key) => missingKeys.keys.has(key))) return undefined
+      const queuedIds = process.queued.slice(0, READ_AHEAD).flatMap((envelope) => idOfKeyed(envelope) ?? [])
+      const keys = [...ownKeys, ...queuedIds.flatMap((queuedId) => entryKeysOf(queuedId, caller))].slice(
+        0,
+        MAX_PAGE_ENTRIES / periodCount
+      )
       return Effect.map(entries.getExpiring(keys), (found) => {
-        absences.set(process, { epoch, keys: new Set(keys.filter((_, at) => found[at]!.length === 0)) })
-        return decodeSpilled(found.slice(0, own.length).flat(), momentOf(process), rememberKeysMs)
+        missingKeysByProcess.set(process, { epoch, keys: new Set(keys.filter((_, at) => found[at]!.length === 0)) })
+        return decodeSpilled(found.slice(0, ownKeys.length).flat(), momentOf(process), rememberKeysMs)
       })
     },
     add: (id, caller, answer) => {
       const collection = expiringAt(Math.ceil((Math.floor(process.wallMs() / rememberKeysMs) + 2) * rememberKeysMs))
       for (const key of entryKeysOf(id, caller)) {
-        absences.get(process)?.keys.delete(key)
+        missingKeysByProcess.get(process)?.keys.delete(key)
         entries.append(collection, key, answer.encode())
       }
     }

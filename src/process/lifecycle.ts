@@ -1,15 +1,16 @@
 /**
- * The life cycle of a process. This is the only module that changes a status; `status.ts` has the transitions, and the table that
- * drives the stop sequence.
+ * The life cycle of a process. This is the only module that changes a status; `status.ts` has the transitions, and the
+ * table that drives the stop sequence.
  *
- * A process serves once its claim is written. Whatever makes it stop serving runs the same sequence of steps, and a later stop
- * overtakes an earlier one. A frozen process then resumes or is closed, a passive process wakes with its next message, and a crashed
- * process restarts under a higher epoch.
+ * A process serves once its claim is written. Whatever makes it stop serving runs the same sequence of steps, and a
+ * later stop overtakes an earlier one. A frozen process then resumes or is closed, a passive process wakes with its
+ * next message, and a crashed process restarts under a higher epoch.
  *
- * - Beyond its `restartLimit`, a process is given up. With a durable name it keeps its data, and refuses messages for a growing pause.
+ * - Beyond its `restartLimit`, a process fails permanently. With a durable name it keeps its data, and rejects messages
+ *   for a growing pause.
  * - A restart is abandoned if the process has lost its name meanwhile.
- * - A moved process that fails to start here is moved again, to its source or to a third node. If no node is left, it restarts here,
- *   and pauses like a durable process, since a move must not cost a process its name.
+ * - A moved process that fails to start here is moved again, to its source or to a third node. If no node is left, it
+ *   restarts here, and pauses like a durable process, since a move must not cost a process its name.
  */
 import { Deferred, Effect, Exit, Fiber, Latch, Schedule } from "effect"
 import type { StopReason } from "../Process.ts"
@@ -34,12 +35,18 @@ import * as Status from "./status.ts"
 import { FAILED, RETRY_MS, STORED } from "./storage.ts"
 import type { Timetable } from "./timers/timetable.ts"
 
-/** How long a crash or a shutdown waits for a commit that is under way. The last commit of a shutdown gets the same time. */
+/**
+ * How long a crash or a shutdown waits for a commit that is under way. The last commit of a shutdown has the same time
+ * limit.
+ */
 export const COMMIT_MS = 5000
-/** How long a move waits for a write that is under way. A store that doesn't answer must not keep the image on a leaving node. */
-const LATE_WRITE_MS = 1000
+/**
+ * How long a move waits for a write in progress. An unresponsive store must not delay a move from a leaving node for
+ * longer.
+ */
+const PENDING_WRITE_TIMEOUT_MS = 1000
 
-interface LivingProcess<P> extends ProcessBasics {
+interface ManagedProcess<P> extends ProcessBasics {
   readonly owner: OwnerOf<P>
   readonly late: Late | undefined
   readonly isYetToStart: boolean
@@ -68,7 +75,9 @@ interface Stop {
   handlersEnded?: Deferred.Deferred<void>
   /** The image from which the process restarts. Without one, it starts from its args. */
   restartsFrom?: GivenState | undefined
-  /** Whether the process has failed to start after a move, so that neither its restart policy nor its limit may end it. */
+  /**
+   * Whether the process has failed to start after a move, so that neither its restart policy nor its limit may end it.
+   */
   mustNotEnd?: boolean
   /** The image that a move or a shutdown has taken. */
   finalImage?: Checkpoint | undefined
@@ -76,14 +85,14 @@ interface Stop {
   heldStreams?: Latch.Latch | undefined
 }
 
-export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFacts {
+export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleFacts {
   readonly #process: P
   #status: Status.ProcessStatus = "starting"
   /** The stop that has caused the status, if any. */
   #stop: Stop | undefined
-  #budget: RestartBudget | undefined
+  #restartBudget: RestartBudget | undefined
   /** The fiber of the last restart or wake-up. */
-  #starting: Fiber.Fiber<void> | undefined
+  #startFiber: Fiber.Fiber<void> | undefined
 
   constructor(process: P) {
     this.#process = process
@@ -95,7 +104,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     return this.#status
   }
 
-  #become(status: Status.ProcessStatus, stop?: Stop): void {
+  #setStatus(status: Status.ProcessStatus, stop?: Stop): void {
     const { name, sworm } = this.#process
     if (!Status.mayBecome(this.#status, status)) {
       return void Effect.runFork(fault(`"${name}" of "${sworm}" is ${this.#status}, and can't become ${status}`))
@@ -105,7 +114,9 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     this.#stop = stop
   }
 
-  /** Whether the process has ever served on this node. Until then, its state is still where it came from. */
+  /**
+   * Whether the process has ever served on this node. Until then, the previous node or the store still has its state.
+   */
   get hasServed(): boolean {
     const status = this.#stop?.from ?? this.#status
     return status !== "starting" && status !== "prepared"
@@ -147,15 +158,18 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     queueMicrotask(() => latch.openUnsafe())
   }
 
-  /** Whether a freeze waits for the process's code. That code may change its name despite the lock, since the claim is read later. */
+  /**
+   * Whether a freeze waits for the process's code. That code may change its own registration although the name is
+   * locked, since the claim is read afterwards.
+   */
   get acceptsOwnChanges(): boolean {
     return this.step === "handlers" || this.step === "streams" || this.step === "run"
   }
 
   get refusal(): Exit.Exit<never, CallError> | undefined {
-    const why = this.#budget?.pausedBy
-    if (why === undefined || this.#status !== "restarting") return undefined
-    const detail = `it has crashed too often, and pauses. This message was not handled. Its last crash: ${why}`
+    const crashDetail = this.#restartBudget?.pausedBy
+    if (crashDetail === undefined || this.#status !== "restarting") return undefined
+    const detail = `it has crashed too often, and pauses. This message was not handled. Its last crash: ${crashDetail}`
     return refusedCall(this.#process, "Crashed", detail)
   }
 
@@ -163,7 +177,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
 
   /** Marks the process as the target of a move. It serves once the move is committed. */
   prepare(): void {
-    this.#become("prepared")
+    this.#setStatus("prepared")
   }
 
   /** Handles messages from now on, queued ones first. During a restart or wake-up, only the epoch is set. */
@@ -180,54 +194,55 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   #beginServing(epoch: number): void {
     if (this.#status === "closed") return
     const process = this.#process
-    const { code, late, owner, snapshots } = process
-    const arrival = this.#status === "starting" ? "started" : this.#status === "prepared" ? "moved" : undefined
+    const { code, late: deferredStart, owner, snapshots } = process
+    const arrivalKind = this.#status === "starting" ? "started" : this.#status === "prepared" ? "moved" : undefined
     process.rise(epoch)
-    process.existing.arrival?.serves(arrival === "moved")
-    if (arrival !== undefined) process.beginProbation(arrival === "moved")
-    if (late !== undefined) {
-      if (arrival !== undefined) owner.arrived?.(process, arrival)
+    process.existing.arrival?.serves(arrivalKind === "moved")
+    if (arrivalKind !== undefined) process.beginProbation(arrivalKind === "moved")
+    if (deferredStart !== undefined) {
+      if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
       // `acquire` may take long, and the source may be gone by then, so the state is stored first.
-      if (late.state !== undefined) snapshots?.serves()
+      if (deferredStart.state !== undefined) snapshots?.serves()
       return this.wake()
     }
     // A process that was frozen while passive stays passive.
-    this.#become(code.isResident ? "running" : "passive")
+    this.#setStatus(code.isResident ? "running" : "passive")
     if (!process.isAtomic || !process.image.isStopping) code.startRun()
     else if (process.spec.restart === "permanent" || !process.ending.staysForSends()) return process.ending.stop()
     process.existing.followers?.publish()
     if (process.image.parts.agenda !== undefined) process.timetable.publish()
     owner.serves(process, true)
-    if (arrival === undefined) process.probation?.serves()
+    if (arrivalKind === undefined) process.probation?.serves()
     snapshots?.serves()
     process.markAsUsed()
-    if (arrival !== undefined) owner.arrived?.(process, arrival)
+    if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
     if (this.#status !== "passive") return process.pump()
-    // `run` may have to act on a state that has come from another copy.
-    const hasNews = process.isAtomic && snapshots!.isChangeDue && process.type.implementation?.run !== undefined
-    if (process.queued.length > 0 || process.timetable.isBusy || hasNews) this.wake()
+    // `run` may have to act on a state that has come from another instance.
+    const hasChangeForRun = process.isAtomic && snapshots!.isChangeDue && process.type.implementation?.run !== undefined
+    if (process.queued.length > 0 || process.timetable.isBusy || hasChangeForRun) this.wake()
   }
 
   // ---- reasons to stop
 
   /**
-   * Stops the process, but keeps its resources. The sequence begins immediately, and returns an exit if it has nothing to wait for.
-   * The caller checks `isStopped` afterwards, since a process that starts can't freeze, and a crash overtakes a freeze.
+   * Stops the process, but keeps its resources. The sequence begins immediately, and returns an exit if it has nothing
+   * to wait for. The caller checks `isStopped` afterwards, since a process that starts can't freeze, and a crash
+   * overtakes a freeze.
    */
   freeze(cause: Status.FreezeCause): Effect.Effect<void> {
     const { isMovable, isServing, isYetToStart } = this.#process
     // Other operations try again after a wake, but a shutdown is the last chance to store the image.
     const mayFreeze = cause === "shutdown" ? isServing : isMovable || isYetToStart
     if (this.#status !== "frozen" && !mayFreeze) return Exit.void
-    if (this.#status === "waking") this.#starting?.interruptUnsafe()
-    return this.#advance(this.#begin(cause, cause === "shutdown" ? "Shutdown" : "Moved"))
+    if (this.#status === "waking") this.#startFiber?.interruptUnsafe()
+    return this.#advance(this.#beginStop(cause, cause === "shutdown" ? "Shutdown" : "Moved"))
   }
 
   /** Whether `freeze` would have nothing to wait for. */
   freezesAtOnce(cause: Status.FreezeCause): boolean {
     const plan = Status.STOP_PLANS[cause]
     return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#awaitsClosing(plan) &&
-      !this.#needsCommit(plan) && this.#lateWrite(plan) === undefined
+      !this.#needsCommit(plan) && this.#awaitPendingWrite(plan) === undefined
   }
 
   /** Whether `freeze` would end `run` or a stream. */
@@ -244,16 +259,19 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
 
   /** Releases the resources of an idle process, and keeps its state. */
   sleep(): void {
-    const stop = this.#begin("sleep", "Idle")
+    const stop = this.#beginStop("sleep", "Idle")
     Effect.runForkWith(this.#process.type.context)(this.#advance(stop))
   }
 
-  /** Ends the process on this node for good. The sequence begins immediately. If its wait is interrupted, the hooks still run. */
+  /**
+   * Ends the process on this node for good. The sequence begins immediately. If its wait is interrupted, the hooks
+   * still run.
+   */
   close(reason: StopReason): Effect.Effect<void> {
     if (this.#status === "closed") return Exit.void
     const process = this.#process
     const finalImage = this.#stop?.finalImage
-    const stop = Object.assign(this.#begin("close", reason), { finalImage })
+    const stop = Object.assign(this.#beginStop("close", reason), { finalImage })
     // The source of a withdrawn offer still has the changes that the offer has brought.
     if (stop.from === "prepared" && reason === "Superseded") process.image.release(0)
     process.image.closed()
@@ -273,68 +291,72 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     const process = this.#process
     process.owner.crashed(process, exit)
     const detail = describe(exit)
-    const counts = envelope?.firing === undefined || process.timetable.timerDied(envelope.firing, detail)
-    this.#restart(this.#begin("crash", "Crashed"), detail, counts)
+    const countsTowardsLimit = envelope?.firing === undefined || process.timetable.timerDied(envelope.firing, detail)
+    this.#restart(this.#beginStop("crash", "Crashed"), detail, countsTowardsLimit)
   }
 
-  /** Restarts the process because a linked process has crashed, unless it can't restart now. */
+  /** Restarts the process because a linked process has crashed, if this process is running or passive. */
   follow(): void {
-    if (this.#process.isMovable) this.#restart(this.#begin("crash", "Followed"), "", false)
+    if (this.#process.isMovable) this.#restart(this.#beginStop("crash", "Followed"), "", false)
   }
 
   /** Starts a `permanent` process from its args, after its code has called `stop`. */
   startOver(): void {
-    this.#restart(this.#begin("startOver", "Ended"), "it ends again and again", true)
+    this.#restart(this.#beginStop("startOver", "Ended"), "it ends again and again", true)
   }
 
   /** Ends the pauses of the process and its timers, for an operator. Returns whether the process was paused. */
   endPause(): boolean {
     this.#process.timetable.retryTimers()
-    return this.#budget?.resume(false) === true
+    return this.#restartBudget?.resume(false) === true
   }
 
   /** Starts the process from its args, for an operator. Returns `false` if that is impossible now. */
   reset(): boolean {
-    if (this.#status === "restarting") return this.#budget?.resume(true) === true
-    // A reset replaces any row, so it would store the end that an outdated copy has decided.
+    if (this.#status === "restarting") return this.#restartBudget?.resume(true) === true
+    // A reset replaces any row, so it would store the end that an outdated instance has decided.
     if (!this.#process.isMovable || this.#process.ending.isUnconfirmed) return false
-    // Timers outlast a reset, so those of the interrupted handlers must go. The rollback would bring dropped sends back, so it is first.
+    // Timers survive a reset, so the timers that the interrupted handlers have set must be rolled back. The rollback
+    // comes first, since it would restore the dropped sends.
     if (this.#process.image.rollBackTurns()) this.#process.timetable.publish()
     this.#process.ending.dropSends()
-    this.#restart(this.#begin("reset", "Ended"), "", false)
+    this.#restart(this.#beginStop("reset", "Ended"), "", false)
     return true
   }
 
   // ---- the stop sequence
 
-  /** Closes admission. Timers and commits leave the mailbox, since they are repeated wherever the process serves next. */
-  #begin(cause: Status.StopCause, reason: StopReason): Stop {
+  /**
+   * Begins a stop, and closes admission. Timers and commits are removed from the mailbox, since they are retried
+   * wherever the process serves next.
+   */
+  #beginStop(cause: Status.StopCause, reason: StopReason): Stop {
     const [process, plan] = [this.#process, Status.STOP_PLANS[cause]]
     const stop: Stop = { plan, from: this.#status, reason, step: "rollback" }
-    const overtaken = this.#stop?.handlersEnded
-    this.#become(plan.status, stop)
-    if (overtaken !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtaken, Exit.void))
+    const overtakenWait = this.#stop?.handlersEnded
+    this.#setStatus(plan.status, stop)
+    if (overtakenWait !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtakenWait, Exit.void))
     if (plan.messages === "wake") return stop
     process.snapshots?.settleAwaited(false)
-    const repeated = process.queued.filter(({ firing, message }) => firing !== undefined || message === OwnTurn)
-    for (const envelope of repeated) {
+    const recalledMessages = process.queued.filter(({ firing, message }) => firing !== undefined || message === OwnTurn)
+    for (const envelope of recalledMessages) {
       if (process.cancel(envelope) && envelope.message === OwnTurn) envelope.answer(Exit.succeed(RECALLED))
     }
     process.owner.serves(process, false)
     process.probation?.ceased()
     if (plan.messages === "queue") return stop
-    // Finalizers that call each other would otherwise wait until their time is over.
+    // Finalizers that call each other would otherwise wait until they time out.
     if (plan.status === "frozen") process.ending.drain(true)
     for (const envelope of process.takeWaiting()) envelope.answer(refusedCall(process, "Stopped", reason))
     return stop
   }
 
   /** Takes the remaining steps, unless the stop is cancelled or overtaken. */
-  #advance(stop: Stop, next = 0): Effect.Effect<void> {
+  #advance(stop: Stop, nextStep = 0): Effect.Effect<void> {
     while (this.#stop === stop && stop.step !== "cancelled" && stop.step !== "done") {
-      stop.step = Status.STOP_STEPS[next++] ?? "done"
-      const waited = this.#takeStep(stop)
-      if (waited !== undefined && !isDone(waited)) return Effect.flatMap(waited, () => this.#advance(stop, next))
+      stop.step = Status.STOP_STEPS[nextStep++] ?? "done"
+      const wait = this.#takeStep(stop)
+      if (wait !== undefined && !isDone(wait)) return Effect.flatMap(wait, () => this.#advance(stop, nextStep))
     }
     return Exit.void
   }
@@ -357,7 +379,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
         if (this.#awaitsClosing(plan)) return code.awaitClosed()
         return plan.run === "end" ? code.stopRun() : undefined
       case "commit":
-        return this.#needsCommit(plan) ? this.#commit(stop) : this.#lateWrite(plan)
+        return this.#needsCommit(plan) ? this.#commit(stop) : this.#awaitPendingWrite(plan)
       case "hooks":
         return plan.status === "frozen" ? undefined : code.closeNow(reason)
       default:
@@ -365,7 +387,10 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     }
   }
 
-  /** Waits for commits that are under way, since the store would otherwise get an image that the restarted process lacks. */
+  /**
+   * Waits for commits that are under way, since the store would otherwise get an image that the restarted process
+   * lacks.
+   */
   #rollBack(stop: Stop): Effect.Effect<void> {
     const process = this.#process
     const { snapshots } = process
@@ -373,9 +398,9 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     if (process.late !== undefined) process.arrival.endLate()
     process.image.setStopDue(false)
     process.handlers.takeCrash()
-    const written = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
-    const waited = written === undefined ? Effect.succeedNone : Effect.timeoutOption(written, COMMIT_MS)
-    return Effect.mapEager(waited, () => {
+    const pendingWrites = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
+    const wait = pendingWrites === undefined ? Effect.succeedNone : Effect.timeoutOption(pendingWrites, COMMIT_MS)
+    return Effect.mapEager(wait, () => {
       if (this.#stop !== stop) return
       if (stop.plan.image === "roll back") stop.restartsFrom = process.image.recover()
       else if (stop.plan.image !== "keep") this.#resetImage()
@@ -385,7 +410,7 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
 
   #resetImage(): void {
     this.#process.snapshots?.forget()
-    // A reset doesn't undo a `stop` that ends the name, since that may have been answered.
+    // A reset preserves a `stop` that deletes the process, since its caller may already have got a response.
     this.#process.image.reset(this.#process.spec.restart !== "permanent")
   }
 
@@ -437,18 +462,23 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       return history.hasUnstored || !isAtomic || snapshots.row.orders.length > 0 || snapshots.current === undefined
     }
     if (image !== "commit if needed") return image === "commit"
-    // Until its first commit, its claim doesn't list its predecessors, and the target would take their row for that of a rival.
+    // Until the instance's first commit, its claim doesn't list its predecessors, so the target would mistake their row
+    // for the row of a conflicting instance.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)) return true
-    // Loose changes travel with the image, but the entries that a stream has written don't.
+    // Changes outside turns are transferred with the image, but the collection entries that a stream has written are
+    // not.
     return history.hasChangeOfWriter
   }
 
-  /** Returns the wait for a write that is under way before a move, since the target would take a late row for that of a rival. */
-  #lateWrite({ image }: Status.StopPlan): Effect.Effect<unknown> | undefined {
+  /**
+   * Waits for a write in progress before a move, since the target would mistake a late row for the row of a conflicting
+   * instance.
+   */
+  #awaitPendingWrite({ image }: Status.StopPlan): Effect.Effect<unknown> | undefined {
     if (image !== "commit if needed" || !this.#process.isAtomic) return undefined
     const { lock, storage } = this.#process.snapshots!
     return storage.hasStore && lock.isBusy
-      ? Effect.timeoutOption(lock.write(() => Exit.void), LATE_WRITE_MS)
+      ? Effect.timeoutOption(lock.write(() => Exit.void), PENDING_WRITE_TIMEOUT_MS)
       : undefined
   }
 
@@ -464,8 +494,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
 
   // ---- later starts
 
-  /** Completes a stop, and starts the process again. `counts` says whether that counts towards the restart limit. */
-  #restart(stop: Stop, why: string, counts: boolean): void {
+  /** Completes a stop, and starts the process again. */
+  #restart(stop: Stop, crashDetail: string, countsTowardsLimit: boolean): void {
     const process = this.#process
     const { code, owner } = process
     this.#fork(Effect.gen({ self: this }, function* () {
@@ -474,13 +504,13 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       const mayEnd = stop.mustNotEnd !== true
       const isTemporary = process.spec.restart === "temporary"
       if (mayEnd && isTemporary && stop.reason === "Crashed" && !process.ending.staysForSends()) {
-        if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", why)
+        if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", crashDetail)
       }
-      for (let isFollowing = stop.reason === "Followed";; counts = true, isFollowing = false) {
-        const budget = this.#budget ??= new RestartBudget()
-        if (counts && !(yield* budget.allow(process.options, process.nowMs()))) {
-          if (mayEnd && process.hosted.names !== "durable") return owner.ended(process, "GivenUp", why)
-          yield* this.#pause(stop, budget, why)
+      for (let isFollowing = stop.reason === "Followed";; countsTowardsLimit = true, isFollowing = false) {
+        const budget = this.#restartBudget ??= new RestartBudget()
+        if (countsTowardsLimit && !(yield* budget.allow(process.options, process.nowMs()))) {
+          if (mayEnd && process.hosted.names !== "durable") return owner.ended(process, "GivenUp", crashDetail)
+          yield* this.#pause(stop, budget, crashDetail)
         }
         const epoch = this.#stop === stop ? owner.renew(process, isFollowing) : undefined
         if (epoch === undefined) return
@@ -491,19 +521,19 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
           process.snapshots?.initialized()
           return this.#beginServing(process.epoch)
         }
-        why = describe(exit)
+        crashDetail = describe(exit)
         owner.crashed(process, exit)
       }
     }))
   }
 
-  /** Refuses messages until the pause is over, or an operator ends it. */
-  #pause(stop: Stop, budget: RestartBudget, why: string): Effect.Effect<void> {
+  /** Rejects messages until the pause is over, or an operator ends it. */
+  #pause(stop: Stop, budget: RestartBudget, crashDetail: string): Effect.Effect<void> {
     const process = this.#process
-    const paused = budget.pause(why, process.nowMs())
-    process.owner.paused?.(process, why, budget.pauseMs)
+    const pause = budget.pause(crashDetail, process.nowMs())
+    process.owner.paused?.(process, crashDetail, budget.pauseMs)
     for (const envelope of process.takeWaiting()) envelope.answer(this.refusal!)
-    return Effect.map(paused, (isReset) => {
+    return Effect.map(pause, (isReset) => {
       if (!isReset) return
       stop.restartsFrom = undefined
       process.ending.dropSends()
@@ -511,22 +541,25 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
     })
   }
 
-  /** Ends a pause for a move, with the image from which the process would restart. If the move fails, it starts here. */
+  /**
+   * Ends a pause for a move, with the image from which the process would restart. If the move fails, the process
+   * restarts on this node.
+   */
   freezePaused(): boolean {
     const process = this.#process
     const epoch = this.refusal === undefined ? undefined : process.owner.renew(process, false)
     if (epoch === undefined) return false
-    this.#starting?.interruptUnsafe()
+    this.#startFiber?.interruptUnsafe()
     process.rise(epoch)
     process.arrival.startLate({ from: process.owner.node.section, state: this.#stop!.restartsFrom, tried: [] })
-    this.#begin("move", "Moved")
+    this.#beginStop("move", "Moved")
     return true
   }
 
   wake(): void {
     const process = this.#process
-    const { code, late, owner } = process
-    this.#become("waking")
+    const { code, late: deferredStart, owner } = process
+    this.#setStatus("waking")
     const interrupted = this.#interruptStart()
     this.#fork(Effect.gen({ self: this }, function* () {
       yield* interrupted
@@ -534,9 +567,13 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       yield* code.awaitClosed()
       // A finalizer may have called `stop`, or changed the state.
       if (process.isStopDue) return process.ending.stop()
-      const image = late !== undefined ? late.state : process.type.hasState ? process.image.capture() : undefined
+      const image = deferredStart !== undefined
+        ? deferredStart.state
+        : process.type.hasState
+        ? process.image.capture()
+        : undefined
       // A snapshot during `init` must not see what an overdue hook writes to the previous `Ref`.
-      if (late === undefined && image !== undefined) process.image.start(image)
+      if (deferredStart === undefined && image !== undefined) process.image.start(image)
       const exit = yield* Effect.exit(code.start(image))
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
       if (exit._tag === "Success") {
@@ -549,8 +586,8 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
       const movesOn = isMoved && owner.moveOn(process, process.late!, describe(exit))
       owner.crashed(process, exit, movesOn)
       if (movesOn) return
-      const stop = Object.assign(this.#begin("failedWake", "Crashed"), { restartsFrom: image })
-      stop.mustNotEnd = late !== undefined
+      const stop = Object.assign(this.#beginStop("failedWake", "Crashed"), { restartsFrom: image })
+      stop.mustNotEnd = deferredStart !== undefined
       this.#restart(stop, describe(exit), true)
     }))
   }
@@ -558,20 +595,21 @@ export class Lifecycle<P extends LivingProcess<P>> implements Status.LifecycleFa
   /** The fiber is recorded before its first step, since that step may begin the next start, or close the process. */
   #fork(start: Effect.Effect<void>): void {
     Effect.runForkWith(this.#process.type.context)(Effect.withFiber((fiber) => {
-      this.#starting = fiber as Fiber.Fiber<void>
+      this.#startFiber = fiber as Fiber.Fiber<void>
       return start
     }))
   }
 
   /** Interrupts a restart or wake-up, and waits for an uninterruptible `acquire`, so that its result is released. */
   #interruptStart(): Effect.Effect<unknown> {
-    this.#starting?.interruptUnsafe()
+    this.#startFiber?.interruptUnsafe()
     const { shutdownTimeoutMs } = this.#process.options
-    return this.#isAcquiring ? Effect.timeoutOption(Fiber.await(this.#starting!), shutdownTimeoutMs) : Exit.void
+    return this.#isAcquiring ? Effect.timeoutOption(Fiber.await(this.#startFiber!), shutdownTimeoutMs) : Exit.void
   }
 
   /** Whether a restart or wake-up is in `acquire` or `init`. */
   get #isAcquiring(): boolean {
-    return this.#process.code.isResident && this.#starting !== undefined && this.#starting.pollUnsafe() === undefined
+    return this.#process.code.isResident && this.#startFiber !== undefined &&
+      this.#startFiber.pollUnsafe() === undefined
   }
 }

@@ -12,14 +12,14 @@ export class LocalProcesses {
   /** Adopted objects that handle messages, by key. */
   readonly #adopted = new Map<string, AdoptedProcess>()
   /** Number of processes whose states are replicated or stored. */
-  #snapshotted = 0
+  #snapshottedCount = 0
 
-  /** Caches the last look-up: a registration asks for the same name six times. */
+  /** The last lookup is cached, since a registration looks up the same name six times. */
   #lastName: string | undefined
   #lastSworm = ""
-  #last: LocalProcess | undefined
-  #swormOfNames: string | undefined
-  #names: LargeMap<LocalProcess> | undefined
+  #lastProcess: LocalProcess | undefined
+  #cachedSworm: string | undefined
+  #cachedProcesses: LargeMap<LocalProcess> | undefined
 
   host(sworm: Hosted): void {
     this.#sworms.set(sworm.id, sworm)
@@ -41,18 +41,20 @@ export class LocalProcesses {
     if (name !== this.#lastName || sworm !== this.#lastSworm) {
       this.#lastName = name
       this.#lastSworm = sworm
-      this.#last = this.#namesOf(sworm)?.get(name)
+      this.#lastProcess = this.#processesOf(sworm)?.get(name)
     }
-    return this.#last
+    return this.#lastProcess
   }
 
-  /** Caches the last sworm: most programs have few, and ask for the same one many times. */
-  #namesOf(sworm: string): LargeMap<LocalProcess> | undefined {
-    if (sworm !== this.#swormOfNames) {
-      this.#swormOfNames = sworm
-      this.#names = this.#processes.get(sworm)
+  /**
+   * Returns the processes of a sworm. The last result is cached, since most programs use one sworm many times in a row.
+   */
+  #processesOf(sworm: string): LargeMap<LocalProcess> | undefined {
+    if (sworm !== this.#cachedSworm) {
+      this.#cachedSworm = sworm
+      this.#cachedProcesses = this.#processes.get(sworm)
     }
-    return this.#names
+    return this.#cachedProcesses
   }
 
   /** Returns the process or adopted object that handles messages to this name. */
@@ -60,7 +62,7 @@ export class LocalProcesses {
     return this.get(sworm, name) ?? (this.#adopted.size === 0 ? undefined : this.adopted(sworm, name))
   }
 
-  /** Whether this node does nothing under the name but run its process. */
+  /** Whether the name has either a running process on this node, or no process at all. */
   isSettled(sworm: string, name: string): boolean {
     const process = this.answering(sworm, name)
     return process === undefined || process.status === "running"
@@ -79,42 +81,46 @@ export class LocalProcesses {
   }
 
   add(process: LocalProcess): void {
-    let names = this.#namesOf(process.sworm)
-    if (names === undefined) this.#processes.set(process.sworm, this.#names = names = new LargeMap(HASH_SEED))
-    names.set(process)
-    if (process.snapshots !== undefined) this.#snapshotted++
+    let swormProcesses = this.#processesOf(process.sworm)
+    if (swormProcesses === undefined) {
+      this.#processes.set(process.sworm, this.#cachedProcesses = swormProcesses = new LargeMap(HASH_SEED))
+    }
+    swormProcesses.set(process)
+    if (process.snapshots !== undefined) this.#snapshottedCount++
     this.#lastName = process.name
     this.#lastSworm = process.sworm
-    this.#last = process
+    this.#lastProcess = process
   }
 
   /** Removes this process, but not a newer one with the same name. */
   remove(process: LocalProcess): void {
-    const names = this.#namesOf(process.sworm)
-    if (names?.get(process.name) === process) {
-      names.delete(process.name)
-      if (process.snapshots !== undefined) this.#snapshotted--
+    const swormProcesses = this.#processesOf(process.sworm)
+    if (swormProcesses?.get(process.name) === process) {
+      swormProcesses.delete(process.name)
+      if (process.snapshots !== undefined) this.#snapshottedCount--
     }
     this.#lastName = undefined
-    this.#last = undefined
+    this.#lastProcess = undefined
   }
 
   /** Whether the state of some process is replicated or stored. */
   get hasSnapshots(): boolean {
-    return this.#snapshotted > 0
+    return this.#snapshottedCount > 0
   }
 
   /** Number of a sworm's processes, including those that are starting. */
   count(sworm: string): number {
-    return this.#namesOf(sworm)?.size ?? 0
+    return this.#processesOf(sworm)?.size ?? 0
   }
 
   *of(sworm: string): Generator<LocalProcess> {
     yield* this.#processes.get(sworm)?.values() ?? []
   }
 
-  /** All processes, except those of the sworms that `skips` accepts. */
-  *all(skips?: (sworm: string) => boolean): Generator<LocalProcess> {
-    for (const [sworm, names] of this.#processes) if (skips?.(sworm) !== true) yield* names.values()
+  /** Iterates over all processes, except those of the sworms for which `shouldSkip` returns `true`. */
+  *all(shouldSkip?: (sworm: string) => boolean): Generator<LocalProcess> {
+    for (const [sworm, swormProcesses] of this.#processes) {
+      if (shouldSkip?.(sworm) !== true) yield* swormProcesses.values()
+    }
   }
 }

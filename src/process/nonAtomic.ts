@@ -1,8 +1,9 @@
 /**
- * The image and the timetable of a process that has periodic snapshots, or none. `atomic.ts` has those of a process that stores each
- * turn.
+ * The image and the timetable of a process that has periodic snapshots, or none. `atomic.ts` has those of a process
+ * that stores each turn.
  *
- * - The claim has the timers, and follows each change of them immediately. A timer is consumed however its handler ends.
+ * - The claim holds the timers, and is updated immediately after each change. A timer is consumed however its handler
+ *   ends.
  * - Only a message with a key has a turn, which can be rolled back only while it runs.
  * - A crash may lose any change since the last snapshot, so no single change is tracked or reported.
  */
@@ -13,7 +14,10 @@ import type { Envelope } from "./envelope.ts"
 import { ProcessImage, type Turn } from "./processImage.ts"
 import { type ImageOrigin, type TimedProcess, Timetable } from "./timers/timetable.ts"
 
-/** Repeated timers of this period or longer can outlast a stay in memory, so the claim follows their ticks. */
+/**
+ * A process can leave memory between two ticks of a timer with at least this period, so the claim records each such
+ * tick.
+ */
 const LONG_PERIOD_MS = 30_000
 
 export class NonAtomicImage extends ProcessImage {
@@ -55,7 +59,7 @@ export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> 
     return this.process.isFree
   }
 
-  /** A timer outlasts its own handler, and its waiting message is handled, too. */
+  /** A replaced timer still fires once if its message is already queued or being handled. */
   protected isOwed(replaced: Timer): boolean {
     return this.hasMessageOf(replaced)
   }
@@ -72,7 +76,7 @@ export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> 
     const { image } = this.process
     const { length } = image.timers
     this.consume(envelope, exit)
-    // The claim needs only the phase of a short period.
+    // For a short period, the claim needs only the phase of the ticks, so it is not updated after each tick.
     const isShortTick = (envelope.firing!.everyMs ?? Infinity) < LONG_PERIOD_MS && image.timers.length === length
     if (!isShortTick) this.publish()
   }

@@ -7,21 +7,21 @@ import { REMEMBER_MS } from "../protocol/rules/keyedAnswers.ts"
 import { always, atLeast, check, interval, type Rules, time } from "../util/numericOptions.ts"
 import { InvalidInput } from "../SwormError.ts"
 
-type Limit = NonNullable<Process.ProcessOptions["restartLimit"]>
+type RestartLimit = NonNullable<Process.ProcessOptions["restartLimit"]>
 
 const rules: Rules<Process.TypeOptions> = {
   startTimeout: time(),
   mailboxCapacity: atLeast(0),
   shutdownTimeout: { ...time(), words: ["brutal", "infinite"] },
   idleTimeout: time(),
-  // with an endless time, a process that is full would refuse new keys for ever
+  // With an infinite time, a process that has no room for more responses would reject new keys for ever.
   rememberKeys: {
     ...interval(),
     allowed: 'a finite time above 0, like "1 hour"',
     accepts: (value) => value > 0 && value < Infinity
   }
 }
-const limitRules: Rules<Limit> = { max: atLeast(0), within: time() }
+const limitRules: Rules<RestartLimit> = { max: atLeast(0), within: time() }
 const snapshotRules: Rules<Process.SnapshotOptions> = {
   every: { ...time(), words: ["call"], fallbackText: "10 ms" },
   replicas: {
@@ -32,34 +32,39 @@ const snapshotRules: Rules<Process.SnapshotOptions> = {
 }
 
 /**
- * Drops invalid options, with a warning for each. `of` names the process type or sworm in the warnings. Throws if
+ * Drops invalid options, with a warning for each. `subject` names the process type or sworm in the warnings. Throws if
  * `snapshot.replicas` is invalid, since a default could lose states.
  */
 export const checkOptions = (
-  of: string,
+  subject: string,
   options: Process.TypeOptions
 ): { readonly options: Process.TypeOptions; readonly warnings: ReadonlyArray<string> } => {
   const { restartLimit, snapshot } = options
   if (snapshot !== undefined && snapshot !== "eachCall" && snapshot?.every === undefined) {
     const detail = `${JSON.stringify(snapshot)} is not allowed: give "eachCall", or { every: "5 seconds" }`
-    throw new InvalidInput({ what: `option snapshot of ${of}`, detail })
+    throw new InvalidInput({ what: `option snapshot of ${subject}`, detail })
   }
-  const own = check(of, options, rules)
-  const limit = check(of, restartLimit ?? {}, limitRules, "restartLimit.")
-  const copies = check(of, typeof snapshot === "object" ? snapshot : {}, snapshotRules, "snapshot.")
-  if (copies.fatalError !== undefined) throw copies.fatalError
-  const unmet = typeof snapshot === "object" && snapshot.groupCommit === true && snapshot.every !== "call"
+  const checkedOptions = check(subject, options, rules)
+  const checkedLimit = check(subject, restartLimit ?? {}, limitRules, "restartLimit.")
+  const checkedSnapshot = check(subject, typeof snapshot === "object" ? snapshot : {}, snapshotRules, "snapshot.")
+  if (checkedSnapshot.fatalError !== undefined) throw checkedSnapshot.fatalError
+  const groupCommitWarnings = typeof snapshot === "object" && snapshot.groupCommit === true && snapshot.every !== "call"
     ? [
-      `Option snapshot.groupCommit of ${of} has no effect, since no call waits for a write. Give every: "call", or leave it out`
+      `Option snapshot.groupCommit of ${subject} has no effect, since no call waits for a write. Give every: "call", or leave it out`
     ]
     : []
   return {
     options: {
-      ...own.options,
-      restartLimit: limit.warnings.length === 0 ? restartLimit : undefined,
-      snapshot: copies.warnings.length === 0 ? snapshot : { ...copies.options, every: 10 }
+      ...checkedOptions.options,
+      restartLimit: checkedLimit.warnings.length === 0 ? restartLimit : undefined,
+      snapshot: checkedSnapshot.warnings.length === 0 ? snapshot : { ...checkedSnapshot.options, every: 10 }
     },
-    warnings: [...own.warnings, ...limit.warnings, ...copies.warnings, ...unmet]
+    warnings: [
+      ...checkedOptions.warnings,
+      ...checkedLimit.warnings,
+      ...checkedSnapshot.warnings,
+      ...groupCommitWarnings
+    ]
   }
 }
 
@@ -67,9 +72,9 @@ export const checkOptions = (
 export const enforcedOptions = (durable: boolean | undefined): Pick<Process.ProcessOptions, "handoff"> =>
   durable === true ? { handoff: true } : {}
 
-/** Merges options and adds the defaults. Where an option is given several times, the first counts. */
-export const resolveOptions = (...given: ReadonlyArray<Process.TypeOptions>): ResolvedProcessOptions => {
-  const layers = given.map((options) => checkOptions("", options).options)
+/** Merges options and adds the defaults. Where an option is given several times, the first value is used. */
+export const resolveOptions = (...optionsByPriority: ReadonlyArray<Process.TypeOptions>): ResolvedProcessOptions => {
+  const layers = optionsByPriority.map((options) => checkOptions("", options).options)
   const pick = <K extends keyof Process.TypeOptions>(key: K): Process.TypeOptions[K] =>
     layers.find((layer) => layer[key] !== undefined)?.[key]
   const limit = pick("restartLimit")
@@ -88,13 +93,18 @@ export const resolveOptions = (...given: ReadonlyArray<Process.TypeOptions>): Re
   }
 }
 
-const snapshotPlan = (wanted: Process.ProcessOptions["snapshot"]): SnapshotPlan | undefined => {
-  if (wanted === undefined) return undefined
-  if (wanted === "eachCall") return { everyMs: 0, replicas: 1 }
-  const { every, replicas = 1 } = wanted
-  // a shorter interval would cost as much as a snapshot for each call, without its guarantee
+const snapshotPlan = (snapshot: Process.ProcessOptions["snapshot"]): SnapshotPlan | undefined => {
+  if (snapshot === undefined) return undefined
+  if (snapshot === "eachCall") return { everyMs: 0, replicas: 1 }
+  const { every, replicas = 1 } = snapshot
+  // A shorter interval would cost as much as a snapshot for each call, without its guarantee.
   const everyMs = every === "call" ? 0 : Math.max(10, Duration.toMillis(Duration.fromInputUnsafe(every)))
-  return { everyMs, replicas, hasOwnReplicas: wanted.replicas !== undefined, groupCommit: wanted.groupCommit === true }
+  return {
+    everyMs,
+    replicas,
+    hasOwnReplicas: snapshot.replicas !== undefined,
+    groupCommit: snapshot.groupCommit === true
+  }
 }
 
 const shutdownMillis = (timeout: NonNullable<Process.ProcessOptions["shutdownTimeout"]>): number =>
@@ -107,7 +117,7 @@ const optionalMillis = (input: Duration.Input | undefined): number | undefined =
 export const specOptions = (options: Process.ProcessOptions): SpecOptions | undefined => {
   if (Object.keys(options).length === 0) return undefined
   const { handoff, idleTimeout, mailboxCapacity, restartLimit, shutdownTimeout, startTimeout } = options
-  const wanted: SpecOptions = {
+  const overrides: SpecOptions = {
     restartLimit: restartLimit === undefined
       ? undefined
       : { max: restartLimit.max, withinMs: Duration.toMillis(Duration.fromInputUnsafe(restartLimit.within)) },
@@ -117,23 +127,23 @@ export const specOptions = (options: Process.ProcessOptions): SpecOptions | unde
     mailboxCapacity,
     handoff
   }
-  return Object.values(wanted).some((value) => value !== undefined) ? wanted : undefined
+  return Object.values(overrides).some((value) => value !== undefined) ? overrides : undefined
 }
 
 /** Applies the options of one registration to those of its type. */
 export const optionsFor = (
   options: ResolvedProcessOptions,
-  wanted: SpecOptions | undefined,
+  overrides: SpecOptions | undefined,
   durable: boolean | undefined
 ): ResolvedProcessOptions => {
-  if (wanted === undefined) return options
+  if (overrides === undefined) return options
   return {
     ...options,
-    restartLimit: wanted.restartLimit ?? options.restartLimit,
-    startTimeoutMs: wanted.startTimeoutMs ?? options.startTimeoutMs,
-    shutdownTimeoutMs: wanted.shutdownTimeoutMs ?? options.shutdownTimeoutMs,
-    idleTimeoutMs: wanted.idleTimeoutMs ?? options.idleTimeoutMs,
-    mailboxCapacity: wanted.mailboxCapacity ?? options.mailboxCapacity,
-    handoff: enforcedOptions(durable).handoff ?? wanted.handoff ?? options.handoff
+    restartLimit: overrides.restartLimit ?? options.restartLimit,
+    startTimeoutMs: overrides.startTimeoutMs ?? options.startTimeoutMs,
+    shutdownTimeoutMs: overrides.shutdownTimeoutMs ?? options.shutdownTimeoutMs,
+    idleTimeoutMs: overrides.idleTimeoutMs ?? options.idleTimeoutMs,
+    mailboxCapacity: overrides.mailboxCapacity ?? options.mailboxCapacity,
+    handoff: enforcedOptions(durable).handoff ?? overrides.handoff ?? options.handoff
   }
 }

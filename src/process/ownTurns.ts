@@ -1,6 +1,6 @@
 /**
- * Turns that a process begins itself, by `Process.commit`. Their code can't travel, so they are never forwarded: a process that
- * ceases to serve takes them out of its mailbox.
+ * Turns that a process begins itself, with `Process.commit`. Their code can't be sent to another node, so they are
+ * never forwarded. A process that stops serving removes them from its mailbox instead.
  */
 import { Context, Effect, Exit, Schema } from "effect"
 import type { Message, PlainCodec } from "../model/hosted/hosted.ts"
@@ -11,7 +11,7 @@ import { callError, type Envelope, NO_CHAIN, refusedCall } from "./envelope.ts"
 import { CurrentWriter } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
-/** How often a commit looks whether it can begin. */
+/** The interval at which waits within a process check their condition, such as whether a commit can begin. */
 export const LOOK_MS = 10
 
 const NOT_ENCODED: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
@@ -28,13 +28,15 @@ export const OwnTurn: Message = {
   untimed: Infinity
 }
 
+/** A process that can run turns of its own. */
 export interface TurnTaker extends ProcessBasics {
   readonly owner: { readonly deadlines?: Alarms | undefined }
 }
 
-/** The answer to a commit that has left the mailbox without a turn. */
+/** The reply to a commit that was removed from the mailbox before its turn began, and has to be retried. */
 export const RECALLED: unique symbol = Symbol("recalled")
 
+/** The `forward` function of messages that never leave their node. */
 export const cannotForward = (): never => {
   throw new Error("a commit or a timer can't be forwarded")
 }
@@ -50,7 +52,7 @@ export const ownEnvelope = (change: () => Effect.Effect<unknown, unknown>, answe
   isAnswered: false
 })
 
-const attempt = (
+const requestTurn = (
   process: TurnTaker,
   change: () => Effect.Effect<unknown, unknown>,
   isOfStream: boolean,
@@ -63,17 +65,17 @@ const attempt = (
     if (status === "closed" || (status === "frozen" && mayBeAwaited)) {
       return refusedCall(process, "Stopped", "it moves or ends")
     }
-    const again = () => Effect.delay(attempt(process, change, isOfStream, deliver), LOOK_MS)
-    if (!isServing) return again()
-    const answered = Effect.callback<unknown, unknown>((answer) => {
+    const retryLater = () => Effect.delay(requestTurn(process, change, isOfStream, deliver), LOOK_MS)
+    if (!isServing) return retryLater()
+    const awaitReply = Effect.callback<unknown, unknown>((answer) => {
       const envelope = ownEnvelope(change, answer)
       deliver(envelope)
       return Effect.sync(() => void process.cancel(envelope))
     })
-    return Effect.flatMap(answered, (value) => value === RECALLED ? again() : Effect.succeed(value))
+    return Effect.flatMap(awaitReply, (value) => value === RECALLED ? retryLater() : Effect.succeed(value))
   })
 
-/** `deliver` replaces the usual admission, for the commit of a stream's changes. */
+/** Runs `change` as a turn, and waits until it is stored. A stream passes `deliver` to replace the usual admission. */
 export const commitOwnTurn = <A, E, R>(
   process: TurnTaker,
   change: Effect.Effect<A, E, R>,
@@ -86,15 +88,15 @@ export const commitOwnTurn = <A, E, R>(
       const detail = `"${process.name}" doesn't store each turn. Declare its type with snapshot: "eachCall"`
       return Effect.die(new InvalidInput({ what: "commit", detail }))
     }
-    const provided = Effect.flatMap(
+    const changeWithContext = Effect.flatMap(
       CurrentWriter,
-      (own) => Effect.provideContext(change, Context.add(context, CurrentWriter, own))
+      (turn) => Effect.provideContext(change, Context.add(context, CurrentWriter, turn))
     )
-    const late = Effect.suspend(() =>
+    const timeoutError = Effect.suspend(() =>
       callError(process, "OutcomeUnknown", `its commit was not stored within ${timeoutMs} ms`)
     )
     const writer = Context.get(context, CurrentWriter)
     const isOfStream = deliver === undefined && writer?.kind === "stream" && writer.isOpen
-    const stored = attempt(process, () => provided, isOfStream, deliver)
-    return within(deadlines, timeoutMs, stored, late) as Effect.Effect<A, E | CallError>
+    const storedTurn = requestTurn(process, () => changeWithContext, isOfStream, deliver)
+    return within(deadlines, timeoutMs, storedTurn, timeoutError) as Effect.Effect<A, E | CallError>
   })

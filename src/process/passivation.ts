@@ -1,14 +1,17 @@
 /**
- * Passivation: processes that are idle for `idleTimeout` release their resources. If a sworm has more than `maxResident`
- * resident processes on this node, the least recently used ones do so earlier.
+ * Passivation: processes that are idle for `idleTimeout` release their resources. If a sworm has more than
+ * `maxResident` resident processes on this node, the least recently used ones do so earlier.
  */
 import { Effect, Iterable, type Scope } from "effect"
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 import { Ticker } from "../util/ticking.ts"
 import type { LocalProcess } from "./localProcess.ts"
 
-const LOOK_EVERY_MS = 100
-/** A sweep of a sworm stops checking overdue processes once this many are still busy. The next sweep continues with the others. */
+const SWEEP_EVERY_MS = 100
+/**
+ * A sweep of a sworm stops checking overdue processes once this many are still busy. The next sweep continues with the
+ * others.
+ */
 const MAX_STILL_BUSY = 256
 
 /** Processes with the time of their last use. */
@@ -16,7 +19,7 @@ type LastUses = OrderedMap<LocalProcess, number>
 
 const timeoutOf = (process: LocalProcess): number => process.options.idleTimeoutMs ?? Infinity
 
-/** A passive process is listed again after it has been frozen. */
+/** An already passive process counts too, since it is listed again after it has been frozen. */
 const maySleep = (process: LocalProcess): boolean => process.isIdle || process.status === "passive"
 
 /** The resident processes of one sworm. Invariant: each process is in exactly one list. */
@@ -38,14 +41,14 @@ class Residents {
     return this.size - (list.oldest?.[0].hosted.maxResident ?? Infinity)
   }
 
-  /** Whether a process may become ready to sleep at any moment, without a report. */
+  /** Whether a process may become ready to sleep at any moment, without notifying the sweeper. */
   get needsSweeps(): boolean {
     const hasNoStream = ([process]: readonly [LocalProcess, number]): boolean => !process.code.hasReadStreams
     return this.overdue.size > 0 ||
       (this.excess > 0 && [...this.byTimeout.values()].some((list) => Iterable.some(list, hasNoStream)))
   }
 
-  /** Returns whether the process is new to the sweeps. */
+  /** Records a use of the process, and returns whether the sweeps have not been tracking the process until now. */
   use(process: LocalProcess, nowMs: number): boolean {
     let list = this.byTimeout.get(timeoutOf(process))
     if (list === undefined) this.byTimeout.set(timeoutOf(process), list = new OrderedMap())
@@ -72,6 +75,7 @@ class Residents {
   }
 }
 
+/** Tracks when this node's processes were last used, and passivates the idle processes. */
 export class Residency {
   readonly #nowMs: () => number
   readonly #onPassive: (process: LocalProcess) => void
@@ -105,7 +109,9 @@ export class Residency {
     if (residents?.byTimeout.size === 0 && residents.size === 0) this.#sworms.delete(process.sworm)
   }
 
-  /** Number of a sworm's resident processes. Processes without `idleTimeout` count only if the sworm has `maxResident`. */
+  /**
+   * Number of a sworm's resident processes. Processes without `idleTimeout` count only if the sworm has `maxResident`.
+   */
   count(sworm: string): number {
     return this.#sworms.get(sworm)?.size ?? 0
   }
@@ -122,9 +128,9 @@ export class Residency {
 
   drive(isAlone: () => boolean): Effect.Effect<void, never, Scope.Scope> {
     return this.#ticker.drive({
-      everyMs: LOOK_EVERY_MS,
+      everyMs: SWEEP_EVERY_MS,
       tick: () => this.sweep(),
-      isIdle: () => isAlone() && this.nextInMs > LOOK_EVERY_MS,
+      isIdle: () => isAlone() && this.nextInMs > SWEEP_EVERY_MS,
       restMs: () => this.nextInMs
     })
   }
@@ -132,33 +138,38 @@ export class Residency {
   sweep(): void {
     const now = this.#nowMs()
     for (const residents of [...this.#sworms.values()]) {
-      this.#expire(residents, residents.overdue, Infinity, MAX_STILL_BUSY)
-      for (const [timeout, list] of [...residents.byTimeout]) this.#expire(residents, list, now - timeout, Infinity)
+      this.#passivateIdle(residents, residents.overdue, Infinity, MAX_STILL_BUSY)
+      for (const [timeout, list] of [...residents.byTimeout]) {
+        this.#passivateIdle(residents, list, now - timeout, Infinity)
+      }
       const { excess } = residents
       if (excess > 0) { for (const process of residents.leastRecent(excess)) this.#passivate(process) }
     }
   }
 
-  /** Passivates the processes of a list that were last used by `untilMs`, and takes the busy ones out of the next sweep's way. */
-  #expire(residents: Residents, list: LastUses, untilMs: number, maxBusy: number): void {
+  /**
+   * Passivates the processes of a list that were last used by `untilMs`. Busy processes are moved to the end of a list,
+   * so that they don't block the next sweep.
+   */
+  #passivateIdle(residents: Residents, list: LastUses, untilMs: number, maxBusy: number): void {
     // The size limits the loop, since a process may return to the end of the list.
-    for (let left = list.size, busy = 0; left > 0 && list.size > 0 && busy < maxBusy; left--) {
+    for (let remaining = list.size, busyCount = 0; remaining > 0 && list.size > 0 && busyCount < maxBusy; remaining--) {
       const [process, usedAtMs] = list.oldest!
       if (usedAtMs > untilMs) return
       if (this.#passivate(process)) continue
-      busy++
+      busyCount++
       if (process.timetable.isBusy) this.used(process)
       else {
-        const next = process.code.hasReadStreams ? residents.streaming : residents.overdue
-        if (list !== next) residents.delete(process)
-        next.set(process, usedAtMs)
+        const targetList = process.code.hasReadStreams ? residents.streaming : residents.overdue
+        if (list !== targetList) residents.delete(process)
+        targetList.set(process, usedAtMs)
       }
     }
   }
 
   #passivate(process: LocalProcess): boolean {
     if (!maySleep(process)) return false
-    // The process is forgotten first, since its `stop` hook may wake it.
+    // The process is removed from the lists first, since its `stop` hook may wake it and list it again.
     this.forget(process)
     if (process.isIdle) process.lifecycle.sleep()
     this.#onPassive(process)

@@ -1,9 +1,11 @@
 /**
- * The collections of one process (`protocol/rules/collections.ts`). A turn reads the store and its pending writes; other code
- * reads the store alone. Each read also returns the id of the row, so a copy never mixes its state with the entries of another.
+ * The collections of one process (`protocol/rules/collections.ts`). A turn reads the store and its pending writes;
+ * other code reads the store alone. Each read also returns the id of the row, so an instance never mixes its state with
+ * the entries of another.
  *
- * An operation that fails interrupts its code, so that no fallback runs, and gives the error to its turn or reader (`readers.ts`).
- * Other code, such as `run`, has no caller to tell: it waits for the store, and dies of any other error.
+ * An operation that fails interrupts the calling code, so that no fallback runs, and passes the error to its turn or
+ * reader (`readers.ts`). Other code, such as `run`, has no caller that could get the error. Such code waits while the
+ * store is unavailable, and dies of any other error.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { collectionsOf, type EntryAccess, type EntryScan } from "../model/hosted/collections.ts"
@@ -32,7 +34,7 @@ import { CurrentReader, type EntryReader } from "./readers.ts"
 import type { ItemAccess } from "./storage.ts"
 import { StreamWriter } from "./streamWriter.ts"
 
-/** The collections as some code sees them. */
+/** The collections as one turn, stream or reader sees them. */
 interface EntryView {
   readonly access: ItemAccess
   readonly turn: Writer | undefined
@@ -41,17 +43,17 @@ interface EntryView {
   readonly generations: Generations
 }
 
-/** `"overtaken"`: the answer is from another commit than the view. */
-type Attempted<A> = Effect.Effect<A, CallError | "overtaken">
+/** A read fails with `"overtaken"` if the store's response comes from another commit than the view does. */
+type ReadAttempt<A> = Effect.Effect<A, CallError | "overtaken">
 
 const OVERTAKEN = Exit.fail("overtaken" as const)
 const isOvertaken = (error: unknown): error is "overtaken" => error === "overtaken"
 
 const RETRY_MS = 1000
-/** A smaller result is returned even by a node that is short of memory. */
+/** Results below this size are returned even if the node is short of memory. */
 const LARGE_BYTES = 1024 * 1024
 const NO_MEMORY = "this node has too little memory for the result of a read: ask for fewer entries at once"
-const UNCHANGED = ". This message has changed nothing"
+const UNCHANGED_NOTE = ". This message has changed nothing"
 const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest instance of the process"
 const NOT_SHARED =
   "its collections can't be changed while a host of its sworm has another store, or has not reached this one"
@@ -67,11 +69,13 @@ const covers = (outer: ItemRange, inner: ItemRange): boolean =>
   compareUtf8(outer.from, inner.from) <= 0 && compareUtf8(inner.to, outer.to) <= 0
 
 /** Returns the rest of a read after an empty part, or `undefined` if the read doesn't begin in that part. */
-const partAfter = (range: ItemRange, empty: ItemRange, isReversed: boolean): ItemRange | undefined => {
+const partAfter = (range: ItemRange, emptyRange: ItemRange, isReversed: boolean): ItemRange | undefined => {
   const { from, to } = range
-  if (covers(empty, range)) return { from, to: from }
-  if (!isReversed) return contains(empty, from) ? { from: empty.to, to } : undefined
-  return compareUtf8(empty.from, to) < 0 && compareUtf8(to, empty.to) <= 0 ? { from, to: empty.from } : undefined
+  if (covers(emptyRange, range)) return { from, to: from }
+  if (!isReversed) return contains(emptyRange, from) ? { from: emptyRange.to, to } : undefined
+  return compareUtf8(emptyRange.from, to) < 0 && compareUtf8(to, emptyRange.to) <= 0
+    ? { from, to: emptyRange.from }
+    : undefined
 }
 
 export class ProcessEntries implements EntryAccess {
@@ -102,15 +106,17 @@ export class ProcessEntries implements EntryAccess {
       return Effect.map(
         this.#get(view, keys.flatMap((key) => prefixes.map((prefix) => prefix + key))),
         (values) =>
-          keys.map((_, at) => values.slice(at * length, (at + 1) * length).filter((value) => value !== undefined))
+          keys.map((_, index) =>
+            values.slice(index * length, (index + 1) * length).filter((value) => value !== undefined)
+          )
       )
     })
   }
 
-  #get(view: EntryView, keys: ReadonlyArray<string>, collection?: string): Attempted<Array<Uint8Array | undefined>> {
-    const wanted = new Set(keys)
-    const values = pendingItems(view.lastWrite, (key) => wanted.has(key))
-    const missing = [...wanted].filter((key) => !values.has(key))
+  #get(view: EntryView, keys: ReadonlyArray<string>, collection?: string): ReadAttempt<Array<Uint8Array | undefined>> {
+    const requestedKeys = new Set(keys)
+    const values = pendingItems(view.lastWrite, (key) => requestedKeys.has(key))
+    const missing = [...requestedKeys].filter((key) => !values.has(key))
     return Effect.map(
       missing.length === 0 ? Exit.succeed([]) : this.#read(view, { keys: missing }, collection),
       (items) => {
@@ -125,12 +131,15 @@ export class ProcessEntries implements EntryAccess {
     range: Parameters<EntryAccess["list"]>[1],
     scan: EntryScan
   ): ReturnType<EntryAccess["list"]> {
-    const { last } = scan
+    const { last: previousPage } = scan
     return this.#withView((view) => {
       const generation = view.generations.get(collection)
       const reader = view.turn ?? view.reader
       const isBesideTurns = view.turn?.kind !== "turn"
-      if (isBesideTurns && last !== undefined && last.reader === reader && last.generation !== generation) {
+      if (
+        isBesideTurns && previousPage !== undefined && previousPage.reader === reader &&
+        previousPage.generation !== generation
+      ) {
         const detail = `"${collection}" was cleared between two of its pages: read it again`
         return Exit.fail(new CallError({ name: this.#process.name, reason: "Stopped", detail }))
       }
@@ -152,27 +161,32 @@ export class ProcessEntries implements EntryAccess {
     range: ItemRange,
     isReversed: boolean,
     limit: number
-  ): Attempted<ReadonlyArray<RangeEntry>> {
+  ): ReadAttempt<ReadonlyArray<RangeEntry>> {
     const { lastWrite } = view
     // A loop that removes page after page must not read and walk all earlier pages again.
-    const earlier = findEmptied(lastWrite, (empty) => partAfter(range, empty, isReversed) !== undefined)
-    const rest = earlier === undefined ? range : partAfter(range, earlier.emptied!, isReversed)!
-    const since = earlier?.summarized !== undefined && covers(earlier.summarized, range) ? earlier : undefined
-    const pending = pendingItems(lastWrite, (key) => contains(range, key), since)
-    const written: Array<RangeEntry> = []
-    let removed = 0
+    const emptyingWrite = findEmptied(lastWrite, (emptyRange) => partAfter(range, emptyRange, isReversed) !== undefined)
+    const remainingRange = emptyingWrite === undefined ? range : partAfter(range, emptyingWrite.emptied!, isReversed)!
+    const summarizingWrite = emptyingWrite?.summarized !== undefined && covers(emptyingWrite.summarized, range)
+      ? emptyingWrite
+      : undefined
+    const pending = pendingItems(lastWrite, (key) => contains(range, key), summarizingWrite)
+    const writtenEntries: Array<RangeEntry> = []
+    let removedCount = 0
     for (const [key, value] of pending) {
-      if (value !== undefined) written.push([key, value])
-      else if (contains(rest, key)) removed++
+      if (value !== undefined) writtenEntries.push([key, value])
+      else if (contains(remainingRange, key)) removedCount++
     }
-    return Effect.map(this.#read(view, { ...rest, isReversed, limit: limit + removed }, collection), (stored) => {
-      if (pending.size === 0) return stored.slice(0, limit)
-      const all = [...stored.filter(([key]) => !pending.has(key)), ...written]
-        .sort(([a], [b]) => isReversed ? compareUtf8(b, a) : compareUtf8(a, b))
-      const emptied = lastWrite!.emptied = partBefore(range, all[0]?.[0], isReversed)
-      lastWrite!.summarized = [...pending.keys()].every((key) => contains(emptied, key)) ? range : undefined
-      return all.slice(0, limit)
-    })
+    return Effect.map(
+      this.#read(view, { ...remainingRange, isReversed, limit: limit + removedCount }, collection),
+      (stored) => {
+        if (pending.size === 0) return stored.slice(0, limit)
+        const mergedEntries = [...stored.filter(([key]) => !pending.has(key)), ...writtenEntries]
+          .sort(([a], [b]) => isReversed ? compareUtf8(b, a) : compareUtf8(a, b))
+        const emptyPrefix = lastWrite!.emptied = partBefore(range, mergedEntries[0]?.[0], isReversed)
+        lastWrite!.summarized = [...pending.keys()].every((key) => contains(emptyPrefix, key)) ? range : undefined
+        return mergedEntries.slice(0, limit)
+      }
+    )
   }
 
   write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void> {
@@ -191,10 +205,13 @@ export class ProcessEntries implements EntryAccess {
     })
   }
 
-  /** The collections with the pending writes; `undefined` until the process has seen its row. */
+  /**
+   * The generation of each collection, including the pending writes. This is `undefined` until the process has read its
+   * row.
+   */
   get generations(): Generations | undefined {
-    const last = this.#process.image.parts.lastWrite
-    return isPending(last) ? last!.generations : this.#process.snapshots!.row.collections
+    const lastWrite = this.#process.image.parts.lastWrite
+    return isPending(lastWrite) ? lastWrite!.generations : this.#process.snapshots!.row.collections
   }
 
   /** Adds a write to the running turn, once `generations` is known. */
@@ -219,32 +236,37 @@ export class ProcessEntries implements EntryAccess {
 
   decode<A, B>(
     found: ReadonlyArray<A>,
-    sizeOf: (one: A) => number,
-    decode: (one: A, at: number) => B
+    sizeOf: (entry: A) => number,
+    decode: (entry: A, index: number) => B
   ): Effect.Effect<Array<B>> {
-    let left = found.reduce((sum, one) => sum + sizeOf(one), 0)
-    if (left < LARGE_BYTES) return Exit.succeed(found.map(decode))
+    let remainingBytes = found.reduce((sum, entry) => sum + sizeOf(entry), 0)
+    if (remainingBytes < LARGE_BYTES) return Exit.succeed(found.map(decode))
     const { memory } = this.#process.snapshots!.items!
-    // a decoded value can take many times its bytes, so the memory is measured along the way
-    return Effect.forEach(found, (one, at) => {
-      if (memory.isFull(left)) return this.reject(NO_MEMORY)
-      left -= sizeOf(one)
-      return Exit.succeed(decode(one, at))
+    // A decoded value can take many times its bytes, so the memory is measured along the way.
+    return Effect.forEach(found, (entry, index) => {
+      if (memory.isFull(remainingBytes)) return this.reject(NO_MEMORY)
+      remainingBytes -= sizeOf(entry)
+      return Exit.succeed(decode(entry, index))
     })
   }
 
   reject(detail: string): Effect.Effect<never> {
     const { name, sworm } = this.#process
-    // a cast or a timer has no caller that would get the error
+    // A cast or a timer has no caller that would get the error.
     this.#process.warn(`"${name}" of "${sworm}" can't use a collection: ${detail}`, `collection ${sworm}`)
-    return this.#fail(new CallError({ name, reason: "Encoding", detail: detail + UNCHANGED }))
+    return this.#fail(new CallError({ name, reason: "Encoding", detail: detail + UNCHANGED_NOTE }))
   }
 
   #unavailable(detail: string): Effect.Effect<never, CallError> {
-    return Exit.fail(new StoreUnavailable({ name: this.#process.name, reason: "Timeout", detail: detail + UNCHANGED }))
+    return Exit.fail(
+      new StoreUnavailable({ name: this.#process.name, reason: "Timeout", detail: detail + UNCHANGED_NOTE })
+    )
   }
 
-  /** Fails the message of the running code. Without one it returns `otherwise`. */
+  /**
+   * Fails the message of the running code with an error. Code that doesn't belong to a message runs `otherwise`
+   * instead.
+   */
   #fail<A = never>(error: CallError, otherwise: Effect.Effect<A> = Effect.die(error)): Effect.Effect<A> {
     return Effect.withFiber((fiber) => {
       const [turn, reader] = [this.#process.image.ifOpen(fiber.getRef(CurrentWriter)), fiber.getRef(CurrentReader)]
@@ -252,24 +274,30 @@ export class ProcessEntries implements EntryAccess {
       if (turn?.kind === "turn") return Effect.interrupt
       if (reader === undefined) return otherwise
       Deferred.doneUnsafe(reader, Exit.fail(error))
-      return Effect.flatMap(Effect.isFailure(Deferred.await(reader)), (isTold) => isTold ? Effect.interrupt : otherwise)
+      return Effect.flatMap(
+        Effect.isFailure(Deferred.await(reader)),
+        (hasReaderFailed) => hasReaderFailed ? Effect.interrupt : otherwise
+      )
     })
   }
 
-  /** Runs an operation. If a commit overtakes it, it is repeated while commits wait; if that was another copy's, after a `confirm`. */
-  #withView<A>(use: (view: EntryView) => Attempted<A>): Effect.Effect<A> {
+  /**
+   * Runs an operation on a consistent view. If a commit overtakes the operation, it is retried while new commits wait.
+   * If another instance has made that commit, the retry follows a `confirm`.
+   */
+  #withView<A>(use: (view: EntryView) => ReadAttempt<A>): Effect.Effect<A> {
     const { snapshots } = this.#process
     const attempt = this.#attempt(use)
-    const locked = () => snapshots!.lock.read(attempt)
-    const unconfirmed = () => this.#unavailable(NOT_CONFIRMED)
+    const attemptUnderLock = () => snapshots!.lock.read(attempt)
+    const failAsUnconfirmed = () => this.#unavailable(NOT_CONFIRMED)
     return attempt.pipe(
-      Effect.catchIf(isOvertaken, locked),
-      // the commit reads the row of a process that has moved, and begins the reload of an outdated one
+      Effect.catchIf(isOvertaken, attemptUnderLock),
+      // The confirming commit reads the row of a process that has moved, and starts the reload of an outdated instance.
       Effect.catchIf(
         isOvertaken,
-        () => Effect.flatMap(snapshots!.confirm, (isLatest) => isLatest ? locked() : unconfirmed())
+        () => Effect.flatMap(snapshots!.confirm, (isLatest) => isLatest ? attemptUnderLock() : failAsUnconfirmed())
       ),
-      Effect.catchIf(isOvertaken, unconfirmed),
+      Effect.catchIf(isOvertaken, failAsUnconfirmed),
       Effect.catch((error) =>
         error instanceof StoreUnavailable && this.#process.isResident
           ? this.#fail(error, Effect.delay(this.#withView(use), RETRY_MS))
@@ -278,7 +306,7 @@ export class ProcessEntries implements EntryAccess {
     )
   }
 
-  #attempt<A>(use: (view: EntryView) => Attempted<A>): Attempted<A> {
+  #attempt<A>(use: (view: EntryView) => ReadAttempt<A>): ReadAttempt<A> {
     return Effect.withFiber((fiber) => {
       const { snapshots } = this.#process
       const access = snapshots?.items
@@ -301,39 +329,41 @@ export class ProcessEntries implements EntryAccess {
     })
   }
 
-  #read(view: EntryView, query: ItemQuery, collection = ""): Attempted<ReadonlyArray<RangeEntry>> {
+  #read(view: EntryView, query: ItemQuery, collection = ""): ReadAttempt<ReadonlyArray<RangeEntry>> {
     const { access, generations, lastWrite } = view
     const cursor = this.#process.snapshots!.row
-    // before its first commit a process has only the entries that are pending
+    // Before its first commit a process has only the entries that are pending.
     if (cursor.isAnew) return Exit.succeed([])
     const head = cursor.base?.head
-    // the sweeper may have deleted entries of a generation that a commit has dropped, even before the answer to that is here
-    const hasSameGeneration = (others: Generations | undefined): boolean =>
-      others?.get(collection) === generations.get(collection)
-    // code beside the turns may have seen a commit in the store whose answer is not here yet, and must not go back behind that
+    // The sweeper may have deleted the entries of a generation that a commit has dropped, even before the response to
+    // that commit has arrived.
+    const hasSameGeneration = (otherGenerations: Generations | undefined): boolean =>
+      otherGenerations?.get(collection) === generations.get(collection)
+    // Code outside the turns may have read a commit whose response has not arrived yet, so it must not get an older
+    // page from the cache.
     const mayBeAhead = "keys" in query && lastWrite === undefined && isPending(this.#process.image.parts.lastWrite)
-    const known = head === undefined || mayBeAhead ? undefined : access.cache.get(head, query)
-    return Effect.flatMap(known ? Exit.succeed(known) : this.#readPages(access, query), ({ id, items }) => {
-      // a store that has lost commits answers with an earlier one of this copy
+    const cachedPage = head === undefined || mayBeAhead ? undefined : access.cache.get(head, query)
+    return Effect.flatMap(cachedPage ? Exit.succeed(cachedPage) : this.#readPages(access, query), ({ id, items }) => {
+      // A store that has lost commits responds with an earlier commit of this instance.
       if (id === undefined || (head !== undefined && isBefore({ id }, head))) return OVERTAKEN
-      const isWhole = (id === head?.id && hasSameGeneration(head.collections)) ||
+      const isConsistent = (id === head?.id && hasSameGeneration(head.collections)) ||
         (isCommitAmong(cursor.included, { id }) && hasSameGeneration(this.generations))
-      return isWhole ? Exit.succeed(items) : OVERTAKEN
+      return isConsistent ? Exit.succeed(items) : OVERTAKEN
     })
   }
 
-  /** Makes all requests of a query, which must find the same commit. */
-  #readPages(access: ItemAccess, query: ItemQuery, before?: FoundItems): Attempted<FoundItems> {
+  /** Reads all pages of a query. The read fails as overtaken unless all pages come from the same commit. */
+  #readPages(access: ItemAccess, query: ItemQuery, earlierPages?: FoundItems): ReadAttempt<FoundItems> {
     return Effect.matchEffect(access.read(query), {
       onFailure: ({ detail }) => this.#unavailable(detail),
       onSuccess: ({ id, items }) => {
         access.cache.put(this.#process.snapshots!.row.base?.head, query, { id, items })
-        if (before !== undefined && before.id !== id) return OVERTAKEN
-        const [found, rest] = [{ id, items: before?.items.concat(items) ?? items }, queryAfter(query, items)]
-        if (rest === undefined) return Exit.succeed(found)
+        if (earlierPages !== undefined && earlierPages.id !== id) return OVERTAKEN
+        const [found, nextQuery] = [{ id, items: earlierPages?.items.concat(items) ?? items }, queryAfter(query, items)]
+        if (nextQuery === undefined) return Exit.succeed(found)
         return access.memory.isFull(bytesIn(found.items))
           ? this.reject(NO_MEMORY)
-          : this.#readPages(access, rest, found)
+          : this.#readPages(access, nextQuery, found)
       }
     })
   }

@@ -2,12 +2,13 @@
  * The data of a process, and the code that writes it. Only `ProcessImage` and its two implementations change an image.
  *
  * - All code of the process shares one _working_ image, so a stream and a handler see each other's changes.
- * - `seal` freezes the working image for a commit. `markStored` makes a sealed image the _stored_ one.
- * - A _writer_ is the turn of a handler with its forks, or a stream. Changes by `run`, hooks and other fibers are _loose_.
+ * - `seal` freezes the working image for a commit. `markStored` makes a sealed image the _stored_ image.
+ * - A _writer_ is the turn of a handler with its forks, or a stream. Changes by `run`, hooks and other fibers are
+ *   _loose_.
  *
- * Each change and each seal gets the next version, and a journal says who has made the changes that are not stored yet. A rollback
- * therefore knows what it removes: it fails the writers that have lost a change, repeats loose changes of timers and loose calls of
- * `stop`, and logs a loose change of the state.
+ * Each change and each seal gets the next version, and a journal records which writer has made the changes that are not
+ * stored yet. A rollback therefore knows what it removes: it fails the writers that have lost a change, repeats loose
+ * changes of timers and loose calls of `stop`, and logs a loose change of the state.
  */
 import { Context, Effect, Exit, Fiber, Ref } from "effect"
 import type { HostedType } from "../model/hosted/hosted.ts"
@@ -23,6 +24,7 @@ import { type Agenda, type Attachments, type GivenState, type Image, NO_AGENDA }
 import { bytesOf, haveSameState, type PackedState } from "./image/packedState.ts"
 import type { LifecycleFacts, ProcessStatus } from "./status.ts"
 
+/** The members of a process that its image needs. */
 export interface ImageOwner {
   readonly sworm: string
   readonly name: string
@@ -34,7 +36,7 @@ export interface ImageOwner {
   readonly hasRun: boolean
   readonly isResident: boolean
   readonly snapshots: { readonly isStoredInEpoch: boolean; scheduleLooseChange(): void } | undefined
-  /** Called when the process has answers, so that they expire without further messages. */
+  /** Called when the process has remembered responses, so that they expire even without further messages. */
   remembers(): void
   /** Called when the working image has gone back to a checkpoint. */
   rolledBack(): void
@@ -46,20 +48,25 @@ export interface ImageOwner {
   warn(text: string, kind: string): void
 }
 
-/** An image to which the process can go back. Its objects may be changed in place, so it also has their bytes. */
+/**
+ * An image to which the process can roll back. A handler may mutate its objects, so the checkpoint also has their
+ * bytes.
+ */
 export interface Checkpoint {
   readonly image: WorkingImage
   readonly packed: PackedState | undefined
   readonly version: number
 }
 
+/** An image that is frozen for a commit. */
 export interface SealedImage extends Savepoint {
   readonly version: number
 }
 
+/** The image from which the process restarts after a crash. */
 export interface StoredImage extends Checkpoint {
   readonly packed: PackedState
-  /** In ms since 1970. */
+  /** The time at which the snapshot was taken, in ms since 1970. */
   readonly takenMs: number
 }
 
@@ -78,7 +85,7 @@ interface UnstoredChanges {
 
 const NO_TURNS: ReadonlyArray<Turn> = []
 
-/** What only processes with turns or snapshots need. */
+/** The versions, journal and running turns of an image. Only processes with turns or snapshots need a history. */
 class ImageHistory {
   version = 0
   /** The version of the last sealed image. */
@@ -90,12 +97,18 @@ class ImageHistory {
   initial: Checkpoint | undefined
   /** The last image before a turn that is safe to commit, as long as no image is stored. */
   beforeTurn: SealedImage | undefined
-  /** The bytes of the working state, unless that has been set since it was encoded. */
+  /** The encoded working state, or `undefined` if the state has been set since it was encoded. */
   packed: PackedState | undefined
-  /** The timers of the stored image or of the claim. Until the process has started, these are the timers of its predecessor. */
+  /**
+   * The timers of the stored image or of the claim. Until the process has started, these are the timers of its
+   * predecessor.
+   */
   committedTimers: TimerList = NO_AGENDA.timers
   journal: Map<Writer | string, UnstoredChanges> | undefined
-  /** Whether a move has brought a loose change that is not stored yet. No rollback removes it, so the journal doesn't have it. */
+  /**
+   * Whether a move has brought a loose change that is not stored yet. No rollback removes that change, so the journal
+   * doesn't list it.
+   */
   hasInheritedChange = false
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = NO_TURNS
@@ -120,7 +133,7 @@ class ImageHistory {
     return [...this.journal ?? []].flatMap(([author, { last }]) => last > version ? [author] : [])
   }
 
-  /** Whether the code has made a change that is not stored. A change in place goes unnoticed. */
+  /** Whether the code has made a change that is not stored. An in-place mutation is not detected. */
   get hasUnstored(): boolean {
     return this.journal !== undefined
   }
@@ -144,7 +157,7 @@ class ImageHistory {
   }
 }
 
-/** The questions that the other parts may ask. Only the image changes its history. */
+/** The read-only view of the history for the other parts of a process. Only the image changes its history. */
 export type HistoryView = Readonly<
   Omit<ImageHistory, "beforeTurn" | "forgetUpTo" | "initial" | "journal" | "packed" | "sealed" | "stored" | "voided">
 >
@@ -154,22 +167,28 @@ const NO_PARTS: Omit<WorkingImage, "state"> = {}
 const WRITTEN_PARTS = ["agenda", "ledger", "lastWrite", "isStopDue"] as const
 
 const NOT_STARTED = Symbol()
-const CHANGED = Symbol()
+const STATE_CHANGED = Symbol()
 
-/** The subject of changes that can't be repeated, since they build on the state that they have read. */
+/**
+ * The journal's subject for loose changes of the state. They can't be repeated after a rollback, since they depend on
+ * the state that they have read.
+ */
 export const STATE = "state"
 
-/** The members are grouped by their users. `atomic.ts` and `nonAtomic.ts` add what depends on whether each turn is stored. */
+/**
+ * The data of one process. The members are grouped by their users. `atomic.ts` and `nonAtomic.ts` add the behaviour
+ * that depends on whether each turn is stored.
+ */
 export abstract class ProcessImage {
   protected readonly process: ImageOwner
   #ref: Ref.Ref<unknown> | undefined
   /** The state until `ref` is first read. Many processes never get a message, and need no `Ref`. */
-  #firstState: unknown
+  #stateBeforeRef: unknown
   /** The state that `init` has returned, as long as a start from the args would lose nothing but a replaced state. */
-  #origin: unknown = NOT_STARTED
-  /** The working image without its state. Each change replaces this object, but answers are added in place. */
+  #initialState: unknown = NOT_STARTED
+  /** The working image without its state. Each change replaces this object, but responses are added in place. */
   #parts = NO_PARTS
-  #past = NO_HISTORY
+  #history = NO_HISTORY
 
   constructor(process: ImageOwner) {
     this.process = process
@@ -181,8 +200,8 @@ export abstract class ProcessImage {
   get ref(): Ref.Ref<unknown> {
     if (this.#ref !== undefined) return this.#ref
     const { isAtomic, type } = this.process
-    const ref = this.#ref = Ref.makeUnsafe(this.#firstState)
-    this.#firstState = undefined
+    const ref = this.#ref = Ref.makeUnsafe(this.#stateBeforeRef)
+    this.#stateBeforeRef = undefined
     if (type.hasState && (isAtomic || type.hasKeys === true)) this.watchState()
     return ref
   }
@@ -202,19 +221,22 @@ export abstract class ProcessImage {
 
   /** Whether the process is about to start from its args, and has no state until then. */
   get awaitsInit(): boolean {
-    return this.#origin === NOT_STARTED
+    return this.#initialState === NOT_STARTED
   }
 
-  /** Returns the working image as a snapshot has it. */
+  /** Returns the parts of the working image that belong in a snapshot. */
   capture(): Image {
     const { answers, form, lastWrite, ledger, memo } = this.#parts
     const state = Ref.getUnsafe(this.ref)
     return { state, form, answers, agenda: this.agendaToStore, ledger, lastWrite, memo }
   }
 
-  /** The image from which the process restarts after a crash: the last stored one, or else the one that it was given. */
+  /**
+   * The image from which the process restarts after a crash: the last stored image, or else the image with which it
+   * started.
+   */
   get stored(): StoredImage | undefined {
-    return this.#past.stored
+    return this.#history.stored
   }
 
   /** The timers that may fire, and that the claim lists. */
@@ -222,10 +244,13 @@ export abstract class ProcessImage {
 
   /** The versions, the unstored changes and the running turns. */
   get history(): HistoryView {
-    return this.#past
+    return this.#history
   }
 
-  /** Returns new objects for the bytes of an image. */
+  /**
+   * Decodes the bytes of an image into new objects. Returns `undefined` if there are no bytes, or they can't be
+   * decoded.
+   */
   decode(packed: PackedState | undefined): Image | undefined {
     const decoded = packed && unpackImage(this.process.type, bytesOf(packed), momentOf(this.process))
     return decoded?._tag === "Success" ? decoded.value : undefined
@@ -233,23 +258,27 @@ export abstract class ProcessImage {
 
   // ---- for the code of the process: its state, timers, keys, sends, collections and memo
 
-  /** Returns the writer if it is one of this process, and still running. */
+  /** Returns the writer if it belongs to this process and is still running, and otherwise `undefined`. */
   ifOpen(writer: Writer | undefined): Writer | undefined {
     return writer?.image === this && writer.isOpen ? writer : undefined
   }
 
-  /** Makes a change for a writer, or else a loose change of the subject. Returns `undefined` if the change is ignored. */
+  /**
+   * Makes a change for a writer, or else a loose change of the subject. Returns `undefined` if the change is ignored.
+   */
   write<A>(writer: Writer | undefined, subject: string, change: () => A): A | undefined {
     const { status } = this.process
     if (writer?.image === this && (writer.isOpen || writer.isVoid)) {
-      return writer.write(() => this.#record(writer, change, undefined))
+      return writer.write(() => this.#recordChange(writer, change, undefined))
     }
     this.beforeLooseChange()
     // The changes of the first `init` belong to the image with which the process starts.
-    return status === "starting" ? change() : this.#record(subject, change, subject === STATE ? undefined : change)
+    return status === "starting"
+      ? change()
+      : this.#recordChange(subject, change, subject === STATE ? undefined : change)
   }
 
-  #record<A>(author: Writer | string, change: () => A, repeat: UnstoredChanges["repeat"]): A {
+  #recordChange<A>(author: Writer | string, change: () => A, repeat: UnstoredChanges["repeat"]): A {
     if (!this.recordsChanges) return change()
     const journal = this.ownHistory.journal ??= new Map()
     const last = ++this.ownHistory.version
@@ -266,7 +295,7 @@ export abstract class ProcessImage {
     const isReplaced = ref !== this.#ref || status === "restarting" || (status === "waking" && isResident)
     const change = (): void => {
       setUnwatched(ref, state)
-      if (!isReplaced) this.#past.packed = undefined
+      if (!isReplaced) this.#history.packed = undefined
       this.process.stateWritten()
     }
     if (!isReplaced || writer?.kind === "stream") return this.write(writer, STATE, change)
@@ -274,28 +303,31 @@ export abstract class ProcessImage {
     if (isAtomic && writer?.isVoid !== true) this.warnOfLoss("its process starts again from an earlier state")
   }
 
-  /** Notices each write to the state until the next start. That slows writes down, so not every process does it. */
+  /**
+   * Intercepts each write to the state until the next start. That slows writes down, so only some processes watch their
+   * state.
+   */
   watchState(): void {
     watchRef(this.ref, this)
   }
 
-  warnOfLoss(why: string): void {
+  warnOfLoss(reason: string): void {
     const { name, sworm } = this.process
     const what = `A change that "${name}" of "${sworm}" has made outside a turn is not stored`
     const advice = "Unless the next start repeats it, like a timer in init, make it in a handler or by Process.commit"
-    this.process.warn(`${what}: ${why}. ${advice}`, `loose change ${sworm}`)
+    this.process.warn(`${what}: ${reason}. ${advice}`, `loose change ${sworm}`)
   }
 
   setAgenda(change: Partial<Agenda>): void {
     this.set({ agenda: { ...this.#parts.agenda ?? NO_AGENDA, ...change } })
   }
 
-  /** Called for timers that are safe in a claim, although this copy has not stored them. */
+  /** Marks timers as committed because a claim has them, although this instance has not stored them. */
   commitTimers(timers: TimerList): void {
-    if (timers !== this.#past.committedTimers) this.ownHistory.committedTimers = timers
+    if (timers !== this.#history.committedTimers) this.ownHistory.committedTimers = timers
   }
 
-  /** Returns the answers to messages with a key, to which a turn adds its own. */
+  /** Returns the remembered responses, to which a turn adds its response. The table is created on first use. */
   openAnswers(): KeyedAnswers {
     if (this.#parts.answers === undefined) this.set({ answers: new KeyedAnswers() })
     return this.#parts.answers!
@@ -318,7 +350,10 @@ export abstract class ProcessImage {
     this.set({ isStopDue })
   }
 
-  /** If turns are stored, makes a call of `stop` part of the next commit, so that the call survives the loss of this node. */
+  /**
+   * If turns are stored, makes a call of `stop` part of the next commit, so that the call survives the loss of this
+   * node.
+   */
   abstract markStopping(): void
 
   // ---- for the handlers: turns and their rollback
@@ -333,17 +368,17 @@ export abstract class ProcessImage {
 
   endTurn(turn: Turn): void {
     turn.close()
-    const { turns } = this.#past
-    this.#past.turns = turns.length === 1 ? NO_TURNS : turns.filter((other) => other !== turn)
+    const { turns } = this.#history
+    this.#history.turns = turns.length === 1 ? NO_TURNS : turns.filter((other) => other !== turn)
   }
 
   /**
-   * Called before the working image is committed for a nested call or a stream. The running turns can't go back beyond that commit,
-   * so those that have changed something, or whose nested calls have, are recorded as half done.
-   * `inner` is the nested turn that has ended.
+   * Called before the working image is committed for a nested call or a stream. The running turns can't roll back
+   * beyond that commit, so the turns that have changed something, or whose nested calls have, are recorded as half
+   * done. `inner` is the nested turn that has ended.
    */
   splitTurns(inner?: Turn): void {
-    const { turns } = this.#past
+    const { turns } = this.#history
     if (turns.length === 0) return
     const innermost = turns.concat(inner ?? []).findLastIndex((turn) => this.#hasChangesOf(turn))
     for (const turn of turns.slice(0, innermost + 1)) turn.markHalfDone()
@@ -351,52 +386,56 @@ export abstract class ProcessImage {
   }
 
   #hasChangesOf(turn: Turn): boolean {
-    const [before, now] = [turn.checkpoint, this.checkpoint()]
+    const [before, current] = [turn.checkpoint, this.checkpoint()]
     const isSame =
-      (before.packed && now.packed
-        ? haveSameState(before.packed, now.packed)
-        : before.image.state === now.image.state) &&
-      WRITTEN_PARTS.every((part) => before.image[part] === now.image[part])
-    return !isSame && (this.#past.authorsSince(before.version).includes(turn) || this.#isChangedInPlace(before))
+      (before.packed && current.packed
+        ? haveSameState(before.packed, current.packed)
+        : before.image.state === current.image.state) &&
+      WRITTEN_PARTS.every((part) => before.image[part] === current.image[part])
+    return !isSame && (this.#history.authorsSince(before.version).includes(turn) || this.#isChangedInPlace(before))
   }
 
   /** Called when a handler has ended. It may have changed the objects of the state in place. */
   noteHandled(): void {
-    if (typeof this.#origin === "object") this.#origin = CHANGED
+    if (typeof this.#initialState === "object") this.#initialState = STATE_CHANGED
   }
 
   checkpoint(): Checkpoint {
-    const { packed, version } = this.#past
+    const { packed, version } = this.#history
     const { agenda, form, isStopDue, lastWrite, ledger, memo } = this.#parts
     const state = Ref.getUnsafe(this.ref)
     return { image: { state, form, agenda, ledger, lastWrite, isStopDue, memo }, packed, version }
   }
 
-  /** Undoes a writer's changes, and whatever has been changed since. Answers stay, since only a handler that has ended adds one. */
+  /**
+   * Rolls back a writer's changes, and all changes since. Remembered responses stay, since only a handler that has
+   * ended adds a response.
+   */
   rollBack(writer: Writer): void {
     const { checkpoint } = writer
-    // `run` may hold the objects of the state, which matters until the process is ending.
+    // The state is not replaced by a decoded copy while `run` may hold its objects, unless the process is ending.
     const mayDecode = writer.kind === "stream" || !this.process.hasRun || this.process.isDraining
     const decoded = mayDecode && this.#isChangedInPlace(checkpoint) ? this.decode(checkpoint.packed) : undefined
-    this.#goBack(checkpoint, { ...decoded ?? checkpoint.image, answers: this.#parts.answers }, writer)
+    this.#restoreCheckpoint(checkpoint, { ...decoded ?? checkpoint.image, answers: this.#parts.answers }, writer)
     if (decoded === undefined) return
     // The waiting handlers may hold the objects that have just been replaced.
-    const why = "a reentrant call was rolled back after it had changed the state in place. Replace the state instead"
-    for (const turn of this.#past.turns) if (turn !== writer) turn.fail(why)
+    const reason = "a reentrant call was rolled back after it had changed the state in place. Replace the state instead"
+    for (const turn of this.#history.turns) if (turn !== writer) turn.fail(reason)
   }
 
-  /** Undoes one step of a turn, with the answer that it may have added. */
+  /** Rolls back one step of a turn, including any response that the step has remembered. */
   rollBackStep(turn: Turn, before: Savepoint): void {
-    this.#goBack(turn.checkpoint, this.decode(packSavepoint(before)) ?? before.image, turn)
+    this.#restoreCheckpoint(turn.checkpoint, this.decode(packSavepoint(before)) ?? before.image, turn)
   }
 
   #isChangedInPlace({ image, packed }: Checkpoint): boolean {
-    const present = packed && savepointOf(this.process.type, image, packed)
-    return present !== undefined && (typeof present === "string" || !haveSameState(present.state, packed!))
+    const currentSavepoint = packed && savepointOf(this.process.type, image, packed)
+    return currentSavepoint !== undefined &&
+      (typeof currentSavepoint === "string" || !haveSameState(currentSavepoint.state, packed!))
   }
 
   /** Installs a checkpoint. The second argument replaces the objects that may have been changed in place. */
-  #goBack({ image, packed, version }: Checkpoint, { answers, form, state }: Image, cause?: Writer): void {
+  #restoreCheckpoint({ image, packed, version }: Checkpoint, { answers, form, state }: Image, cause?: Writer): void {
     const { agenda, isStopDue, lastWrite, ledger, memo } = image
     const { stored } = this
     setUnwatched(this.ref, state)
@@ -412,7 +451,10 @@ export abstract class ProcessImage {
 
   // ---- for the snapshots: commits
 
-  /** Encodes the working image, or returns why that fails. The process keeps only the unknown fields that the result has. */
+  /**
+   * Encodes the working image, or returns why that fails. The process keeps only the unknown fields that the result
+   * has.
+   */
   save(): Savepoint | string {
     const saved = savepointOf(this.process.type, this.capture(), this.stored?.packed)
     this.retainBytes(typeof saved === "string" ? undefined : saved.state)
@@ -433,72 +475,78 @@ export abstract class ProcessImage {
     history.initial = history.beforeTurn = undefined
   }
 
-  /** Makes the working image the one to restart from, although it has yet to be stored. */
+  /** Makes the working image the image to restart from, although it has not been stored yet. */
   rebase(takenMs: number): void {
     const saved = this.save()
     if (typeof saved === "string") this.replaceStored(this.stored)
     else this.replaceStored({ image: saved.image, packed: packSavepoint(saved), takenMs })
   }
 
-  /** Undoes all changes that are not stored, after the store has refused them. */
+  /** Rolls back all changes that are not stored, after the store has rejected them. */
   rollBackUnstored(): void {
-    const checkpoint = this.stored ?? this.#past.initial!
-    for (const turn of this.#past.turns) turn.annul()
+    const checkpoint = this.stored ?? this.#history.initial!
+    for (const turn of this.#history.turns) turn.annul()
     this.replaceStored(this.stored)
-    this.#goBack(checkpoint, this.decode(checkpoint.packed) ?? checkpoint.image)
+    this.#restoreCheckpoint(checkpoint, this.decode(checkpoint.packed) ?? checkpoint.image)
   }
 
   // ---- for the life cycle, moves and merges
 
-  /** Gives a new copy what its predecessor has left besides the state. */
+  /** Gives a new instance the timers, responses and sends of its predecessor. */
   inherit({ agenda, answers, ledger }: Attachments, withState = false): void {
-    if (withState) this.#origin = CHANGED
+    if (withState) this.#initialState = STATE_CHANGED
     if ((agenda ?? answers ?? ledger) !== undefined) this.set({ agenda, answers, ledger })
   }
 
-  /** Called on the target of a move whose source has not stored a loose change. This instance reports the loss of that change. */
+  /**
+   * Called on the target of a move whose source has not stored a loose change. This instance reports the loss of that
+   * change.
+   */
   inheritLooseChange(): void {
     this.ownHistory.hasInheritedChange = true
   }
 
-  /** Sets the state of a start. */
+  /** Sets the state with which an instance starts. */
   start({ form, state }: Image): void {
     this.#ref = undefined
-    this.#firstState = state
+    this.#stateBeforeRef = state
     if (this.#parts.memo !== undefined) this.set({ memo: undefined })
-    if (this.#origin === NOT_STARTED) this.#origin = state
+    if (this.#initialState === NOT_STARTED) this.#initialState = state
     // The previous state may have been encoded since the rollback. No later turn must go back to those bytes.
-    if (this.#past.packed !== this.stored?.packed) this.#past.packed = undefined
+    if (this.#history.packed !== this.stored?.packed) this.#history.packed = undefined
     if (form !== this.#parts.form) this.set({ form })
   }
 
   /** Whether a state is still the one that `init` has returned. */
   isInitial(state: unknown): boolean {
-    return Object.is(this.#origin, state)
+    return Object.is(this.#initialState, state)
   }
 
-  /** Whether the code has made a change since a checkpoint. A change in place goes unnoticed. */
+  /** Whether the code has made a change since a checkpoint. An in-place mutation is not detected. */
   isChangedSince({ image }: Checkpoint): boolean {
     return !Object.is(image.state, Ref.getUnsafe(this.ref)) ||
       WRITTEN_PARTS.some((part) => image[part] !== this.#parts[part])
   }
 
-  /** Undoes the running turns, and ignores their later changes. Returns whether there are any. */
+  /** Rolls back the running turns, and ignores their later changes. Returns whether any turn was rolled back. */
   rollBackTurns(): boolean {
-    const outermost = this.#past.turns.find((turn) => !turn.isVoid)
-    for (const turn of this.#past.turns) turn.annul()
+    const outermost = this.#history.turns.find((turn) => !turn.isVoid)
+    for (const turn of this.#history.turns) turn.annul()
     if (outermost !== undefined) this.rollBack(outermost)
     return outermost !== undefined
   }
 
-  /** Goes back to the stored image after a crash, and returns that. The state stays until the restart, for the `stop` hook. */
+  /**
+   * Rolls back to the stored image after a crash, and returns that image. The state stays until the restart, since the
+   * `stop` hook may read it.
+   */
   recover(): GivenState | undefined {
     const { type } = this.process
     const { stored } = this
     const restored = this.decode(stored?.packed)
-    this.#origin = restored === undefined ? NOT_STARTED : CHANGED
+    this.#initialState = restored === undefined ? NOT_STARTED : STATE_CHANGED
     this.#parts.answers?.running.clear()
-    // Without a state, a crash undoes nothing that an answer reports.
+    // A process without a state retains its responses, since a crash rolls back nothing that they report.
     this.set({
       answers: type.hasState ? restored?.answers : this.#parts.answers,
       ledger: restored?.ledger,
@@ -509,30 +557,36 @@ export abstract class ProcessImage {
     return restored && { ...restored, ageMs: Math.max(0, this.process.wallMs() - stored!.takenMs) }
   }
 
-  /** Drops the state and the answers before a start from the args. Timers and sends stay. */
+  /** Drops the state and the remembered responses before a start from the args. Timers and sends stay. */
   reset(preservesStop: boolean): void {
-    this.#origin = NOT_STARTED
+    this.#initialState = NOT_STARTED
     this.set({ answers: undefined, lastWrite: undefined, memo: undefined })
     if (this.isStopping && !preservesStop) this.setAgenda({ isStopping: false })
     this.release(Infinity)
     this.replaceStored(undefined)
   }
 
-  /** Installs the result of a merge. `dropsOwn` says that it is the other copy's image, which lacks the changes of this one. */
-  replace({ answers, form, lastWrite, ledger, state }: Image, dropsOwn: boolean): void {
+  /**
+   * Installs the result of a merge. `dropsOwnChanges` says that the result is the other instance's image, which lacks
+   * the changes of this instance.
+   */
+  replace({ answers, form, lastWrite, ledger, state }: Image, dropsOwnChanges: boolean): void {
     setUnwatched(this.ref, state)
     this.set({ answers, form, lastWrite, ledger, memo: undefined })
-    if (!dropsOwn) return
-    const why = "it continues with the state of another instance"
-    if (this.#past.hasInheritedChange) this.warnOfLoss(why)
-    this.#past.hasInheritedChange &&= false
-    this.reportRemoved(this.stored?.version ?? 0, why, false)
+    if (!dropsOwnChanges) return
+    const reason = "it continues with the state of another instance"
+    if (this.#history.hasInheritedChange) this.warnOfLoss(reason)
+    this.#history.hasInheritedChange &&= false
+    this.reportRemoved(this.stored?.version ?? 0, reason, false)
   }
 
-  /** Called when the changes up to a version are no concern of this instance: they are stored, dropped, or with another instance. */
+  /**
+   * Removes the changes up to a version from the journal, because they are stored, dropped, or passed to another
+   * instance.
+   */
   release(version: number): void {
-    this.#past.hasInheritedChange &&= false
-    this.#past.forgetUpTo(version)
+    this.#history.hasInheritedChange &&= false
+    this.#history.forgetUpTo(version)
   }
 
   /** Called when the process is closed. */
@@ -540,7 +594,7 @@ export abstract class ProcessImage {
 
   // ---- for the two implementations
 
-  /** The agenda as a snapshot has it. */
+  /** The agenda that belongs in a snapshot. */
   protected abstract get agendaToStore(): Agenda | undefined
 
   /** Whether the journal needs the next change. */
@@ -554,12 +608,12 @@ export abstract class ProcessImage {
   /** Called with the bytes of the working state, which a rollback needs if a turn changes the state in place. */
   protected abstract retainBytes(packed: PackedState | undefined): void
 
-  /** Called when a crash has restored the answers and the sends. `restored` has new objects for the stored image. */
+  /** Called when a crash has restored the responses and the sends. `restored` has new objects for the stored image. */
   protected abstract recovered(restored: Image | undefined): void
 
   /** Allocates the history, which most processes without turns or snapshots never need. */
   protected get ownHistory(): ImageHistory {
-    return this.#past === NO_HISTORY ? this.#past = new ImageHistory() : this.#past
+    return this.#history === NO_HISTORY ? this.#history = new ImageHistory() : this.#history
   }
 
   protected set(parts: Omit<WorkingImage, "state">): void {
@@ -567,7 +621,7 @@ export abstract class ProcessImage {
     if (parts.answers !== undefined && parts.answers.size > 0) this.process.remembers()
   }
 
-  /** Voids the sealed images, and replaces the stored one. */
+  /** Voids the sealed images, and replaces the stored image. */
   protected replaceStored(stored: Omit<StoredImage, "version"> | undefined): void {
     const history = this.ownHistory
     history.voided = history.version
@@ -575,42 +629,45 @@ export abstract class ProcessImage {
     this.retainBytes(stored?.packed)
   }
 
-  /** Tells the authors of the changes after a version that these are gone, except for the writer that has caused that. */
-  protected reportRemoved(version: number, why: string, mayRepeat: boolean, cause?: Writer): void {
-    const { journal } = this.#past
-    for (const author of this.#past.authorsSince(version)) {
+  /**
+   * Notifies the authors of the changes after a version that those changes were removed. The writer that has caused the
+   * removal is not notified.
+   */
+  protected reportRemoved(version: number, reason: string, mayRepeat: boolean, cause?: Writer): void {
+    const { journal } = this.#history
+    for (const author of this.#history.authorsSince(version)) {
       const { first, repeat } = journal!.get(author)!
       journal!.set(author, { first, last: first > version ? 0 : version, repeat })
       if (typeof author !== "string") author === cause || author.undone(version)
-      else if (repeat !== undefined && mayRepeat) this.#record(author, repeat, repeat)
-      else this.warnOfLoss(why)
+      else if (repeat !== undefined && mayRepeat) this.#recordChange(author, repeat, repeat)
+      else this.warnOfLoss(reason)
     }
-    this.#past.forgetUpTo(this.settledVersion)
+    this.#history.forgetUpTo(this.settledVersion)
   }
 }
 
 // ---- the memo
 
-/** Implements `Process.memo`. The value is a field of the image, so it needs no rollback of its own. */
+/** Implements `Process.memo`. The value is a field of the image, so it is rolled back with the image. */
 export class ProcessMemo implements Memo<unknown> {
   readonly #image: ProcessImage
   readonly #process: Pick<ImageOwner, "snapshots">
-  readonly #store: (value: unknown) => void
+  readonly #setValue: (value: unknown) => void
   #listener: ((value: unknown) => void) | undefined
 
   constructor(image: ProcessImage, process: Pick<ImageOwner, "snapshots">, store: (value: unknown) => void) {
-    this.#store = store
+    this.#setValue = store
     this.#image = image
     this.#process = process
   }
 
-  /** The turn of the calling fiber. A stream has none, although it is a writer. */
+  /** The turn of the calling fiber. This is `undefined` for a stream, although a stream is a writer. */
   get #turn(): Writer | undefined {
     const writer = this.#image.ifOpen(Fiber.getCurrent()?.getRef(CurrentWriter))
     return writer?.kind === "turn" ? writer : undefined
   }
 
-  /** The image that an instance has been given counts as stored before the store has confirmed it. */
+  /** Whether the store has confirmed the image. An inherited image counts as `stored` even before that confirmation. */
   get #isConfirmed(): boolean {
     return this.#process.snapshots?.isStoredInEpoch === true
   }
@@ -622,7 +679,7 @@ export class ProcessMemo implements Memo<unknown> {
 
   set(value: unknown): boolean {
     const turn = this.#turn
-    if (turn !== undefined) this.#image.write(turn, "memo", () => this.#store(value))
+    if (turn !== undefined) this.#image.write(turn, "memo", () => this.#setValue(value))
     return turn !== undefined
   }
 
@@ -655,21 +712,21 @@ export abstract class Writer {
     this.#checkpoint = image.checkpoint()
   }
 
-  /** Whether its code is running. Later changes by its forks are loose. */
+  /** Whether the writer's code is still running. Later changes by the fibers that it has forked are loose changes. */
   abstract readonly isOpen: boolean
-  /** Whether its changes are ignored. */
+  /** Whether the writer's changes are ignored. */
   abstract readonly isVoid: boolean
-  /** Makes or ignores a change. */
+  /** Makes a change, or ignores it and returns `undefined` if the writer's changes no longer count. */
   abstract write<A>(change: () => A): A | undefined
-  /** Called when a rollback to a version has removed one of its changes. */
+  /** Called when a rollback to a version has removed a change of this writer. */
   abstract undone(version: number): void
 
-  /** The image before its pending changes. */
+  /** The image before the writer's pending changes. */
   get checkpoint(): Checkpoint {
     return this.#checkpoint
   }
 
-  /** Moves its checkpoint to the working image. */
+  /** Moves the writer's checkpoint to the present working image. */
   advance(): void {
     this.#checkpoint = this.image.checkpoint()
   }
@@ -691,6 +748,7 @@ export abstract class Writer {
   }
 }
 
+/** Whether an exit is an interruption, without any error or defect. */
 export const isInterrupted = (exit: Exit.Exit<unknown, unknown>): boolean =>
   exit._tag === "Failure" && !Exit.hasDies(exit) && !Exit.hasFails(exit)
 
@@ -703,7 +761,7 @@ export const isInterrupted = (exit: Exit.Exit<unknown, unknown>): boolean =>
  * | is interrupted, also by a middleware | is rolled back, and the process continues |
  * | is aborted, as by a full outbox or a failed collection | is rolled back even if it dies, and its caller gets the error |
  * | dies | commits nothing: the process restarts from its stored image |
- * | outlives a restart, or a refusal by the store | is void: its changes are ignored, and its caller gets `OutcomeUnknown` |
+ * | outlives a restart, or a rejection by the store | is void: its changes are ignored, and its caller gets `OutcomeUnknown` |
  */
 export class Turn extends Writer {
   readonly kind = "turn"
@@ -746,28 +804,34 @@ export class Turn extends Writer {
   }
 
   /**
-   * Runs the handler as this turn, and records how it ends. The exit of its fiber doesn't tell: an uninterruptible handler whose
-   * caller has left exits as interrupted, and a middleware may turn an interruption into an error.
+   * Runs the handler as this turn, and records how it ends. The exit of the fiber doesn't show that: an uninterruptible
+   * handler whose caller has left exits as interrupted, and a middleware may turn an interruption into an error.
    */
   watch(handler: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
-    const note = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> => {
+    const recordExit = (exit: Exit.Exit<unknown, unknown>): Effect.Effect<void> => {
       if (this.#phase !== "answered") this.#phase = isInterrupted(exit) ? "interrupted" : "ended"
       return Exit.void
     }
     if (Exit.isExit(handler)) {
-      note(handler)
+      recordExit(handler)
       return handler
     }
     // `Effect.provideService` does the same, but allocates a curried function.
-    return Effect.onExit(Effect.updateContext(handler, (context) => Context.add(context, CurrentWriter, this)), note)
+    return Effect.onExit(
+      Effect.updateContext(handler, (context) => Context.add(context, CurrentWriter, this)),
+      recordExit
+    )
   }
 
-  /** Called when its key has got an answer. An interruption can still follow, and must not undo what that answer reports. */
+  /**
+   * Called when the response is remembered for the turn's idempotency key. A later interruption must not roll back the
+   * changes that this response reports.
+   */
   noteAnswered(): void {
     this.#phase = "answered"
   }
 
-  /** Called at its end, which a middleware may reach without the handler. */
+  /** Called when the turn ends, even if a middleware has ended it without running the handler. */
   close(): void {
     if (this.#phase === "running") this.#phase = "ended"
   }
@@ -778,12 +842,14 @@ export class Turn extends Writer {
     return this.#phase === "running" ? isInterrupted(exit) : this.#phase === "interrupted" && !Exit.hasDies(exit)
   }
 
-  /** Whether a nested call has committed some of its effects, so that its message must not be repeated. */
+  /**
+   * Whether a nested call has committed some of this turn's changes, so that the turn's message must not be retried.
+   */
   get isHalfDone(): boolean {
     return this.#isHalfDone
   }
 
-  /** Sets the function that records its key or its timer as half done in the working image. */
+  /** Sets the function that records the turn's idempotency key or timer as half done in the working image. */
   whenHalfDone(record: () => void): void {
     this.#recordHalfDone = record
   }

@@ -1,11 +1,12 @@
 /**
- * Takes the images of one process to its replicas and its store, in order. `storage/commit/committer.ts` writes a snapshot, and
- * `storage/snapshots/recall.ts` restores it.
+ * Takes the images of one process to its replicas and its store, in order. `storage/commit/committer.ts` writes a
+ * snapshot, and `storage/snapshots/recall.ts` restores it.
  *
- * With `snapshot: "eachCall"`, each turn ends with a snapshot, for which its reply waits (`TurnCommits`). All other snapshots are
- * scheduled, and taken between two messages: periodic ones, those of loose changes, and retries.
+ * With `snapshot: "eachCall"`, each turn ends with a snapshot, for which its reply waits (`TurnCommits`). All other
+ * snapshots are scheduled, and taken between two messages: periodic ones, those of loose changes, and retries.
  *
- * - If a replica does not acknowledge a snapshot, it is tried again after `RETRY_MS`, with another node if there is one.
+ * - If a replica does not acknowledge a snapshot, the write is retried after `RETRY_MS`, with another node if there is
+ *   one.
  * - If the state doesn't match its schema, a turn crashes the process, and a scheduled snapshot logs a warning.
  */
 import { Deferred, Effect, Exit, Fiber } from "effect"
@@ -44,18 +45,25 @@ import type { Workload } from "./workload.ts"
 
 /** Number of a process's first snapshots that are checked for fields which the schema lacks. */
 const CHECKED_SNAPSHOTS = 8
-/** The delay after the store has refused a snapshot. It is long, since an operator has to change something. */
+/** The delay after the store has rejected a snapshot. It is long, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
 /** How soon an `"eachCall"` process stores a loose change. */
 export const LOOSE_CHANGE_MS = 1000
-/** The delay of the first snapshot while the store is overloaded. The commit of the call that woke the process makes it needless. */
+/**
+ * The delay of the first snapshot while the store is overloaded. Usually the call that has woken the process commits
+ * first, which makes that snapshot unnecessary.
+ */
 const OVERLOADED_FIRST_MS = 10_000
 
-/** How long an order waits for its commit. It succeeds all the same, and is committed later. */
+/**
+ * How long an order (a change of metadata, groups, aliases or a lease) waits for its commit. After that time, the order
+ * succeeds anyway, and is committed later.
+ */
 export const ORDER_MS = 2000
 
 const NONE: ReadonlyArray<never> = []
 
+/** The members of a process that its snapshots need. */
 export interface SnapshottedProcess extends ImageOwner {
   readonly node: string
   readonly image: ProcessImage
@@ -74,9 +82,9 @@ export interface SnapshottedProcess extends ImageOwner {
 export const takesLedger = ({ lifecycle, status }: ImageOwner): boolean =>
   status === "running" || lifecycle.step === "handlers"
 
-/** A snapshot whose write has begun, with the facts that count once that write has succeeded. */
+/** A snapshot whose write has begun, with the values to record once that write has succeeded. */
 class PendingSnapshot implements Taken {
-  readonly #source: ProcessImage
+  readonly #processImage: ProcessImage
   readonly next: StoredImage
   readonly seq: number
   readonly answered: ReadonlyArray<MovedCall>
@@ -85,11 +93,11 @@ class PendingSnapshot implements Taken {
   epoch = 0
   /** The number of calls of `expire` when the write began. */
   expired = 0
-  /** Whether it differs from the stored image. */
+  /** Whether this snapshot differs from the stored image. */
   isChanged = false
 
   constructor(source: ProcessImage, next: StoredImage, seq: number, answered: ReadonlyArray<MovedCall>) {
-    this.#source = source
+    this.#processImage = source
     this.next = next
     this.seq = seq
     this.answered = answered
@@ -108,7 +116,7 @@ class PendingSnapshot implements Taken {
   }
 
   isVoid(): boolean {
-    return this.#source.history.isVoid(this.next.version)
+    return this.#processImage.history.isVoid(this.next.version)
   }
 }
 
@@ -119,34 +127,36 @@ export class ProcessSnapshots {
   readonly storage: StorageOwner<SnapshottedProcess>
   /** `undefined` unless replies wait for snapshots. */
   readonly commits: TurnCommits | undefined
-  /** Keeps a later snapshot from overtaking an earlier one. */
+  /** The lock that prevents a later snapshot from overtaking an earlier snapshot. */
   readonly lock: CommitLock = new CommitLock()
   readonly #process: SnapshottedProcess
   #seq = 0
-  /** The snapshot that has the stored image; `undefined` until this copy has written that image. */
-  #lastId: SnapshotId | undefined
-  /** The first snapshot with that image; `undefined` while it is the image with which the process started. */
-  #changedAt: SnapshotId | undefined
-  /** The number of calls of `expire`, and that number when the last successful write began. */
-  #expired = 0
-  #confirmed = -1
+  /** The snapshot that has the stored image; `undefined` until this instance has written that image. */
+  #lastSnapshotId: SnapshotId | undefined
+  /**
+   * The first snapshot that had the stored image. This is `undefined` as long as the process has its starting image.
+   */
+  #lastChangeId: SnapshotId | undefined
+  /** The number of calls of `expire` so far, and the value of that counter when the last successful write began. */
+  #expiryCount = 0
+  #confirmedExpiryCount = -1
   /** Whether the store may have a change that the stored image lacks. */
-  #isInDoubt = false
+  #isStoreInDoubt = false
   #isRefused = false
   /** Whether the stored image is a change that no turn has made, and has yet to be written. */
   #isChangeDue = false
   /** Whether the process restarts from its args while the replicas still have an earlier state. */
   #isReset = false
   /** Whether a periodic snapshot became due while a message was being handled. */
-  #isOverdue = false
+  #isSnapshotOverdue = false
   /** Whether a warning was logged that the state can't be encoded. */
-  #isUnfit = false
+  #hasWarnedOfEncoding = false
   /** The earliest timer of the images that the store may have instead of the stored one. */
-  #unsureDueMs = Infinity
+  #uncertainDueMs = Infinity
   /** Nodes whose calls the process has handled. There are few, and even an empty `Set` takes 150 bytes. */
   #callers: ReadonlyArray<SectionId> = NONE
   /** Callbacks of `onceStored`. */
-  #awaitingStored: Array<(isStored: boolean) => void> | undefined
+  #firstWriteCallbacks: Array<(isStored: boolean) => void> | undefined
 
   constructor(plan: SnapshotPlan, process: SnapshottedProcess, storage: StorageOwner<SnapshottedProcess>) {
     this.storage = storage
@@ -155,7 +165,7 @@ export class ProcessSnapshots {
     this.commits = this.isAtomic ? new TurnCommits(process, this) : undefined
   }
 
-  /** `undefined` unless its turns are committed by transactions. */
+  /** The access to the items in the process's row, or `undefined` unless its turns are committed by transactions. */
   get items(): ItemAccess | undefined {
     return this.storage.itemsOf(this.#process)
   }
@@ -192,43 +202,49 @@ export class ProcessSnapshots {
     return decoded?._tag === "Success" ? decoded.value.state : undefined
   }
 
-  /** Whether the process has started from a replica, without an answer from the store. */
+  /** Whether the process has started from a replica, without a response from the store. */
   get isStoreUnread(): boolean {
     return this.storage.hasStore && !this.row.hasOrigin && !this.row.hasMovedHere
   }
 
-  /** Whether the process has started from a given image, and has not written that yet. */
+  /** Whether the process has started from a given image, and has not written that image yet. */
   get isFirstDue(): boolean {
     return this.packed !== undefined && !this.isStored
   }
 
-  /** Whether the replicas and the store have had the stored image, so that it may be shown. */
+  /**
+   * Whether this instance has written the stored image to the replicas and the store, so that readers may see the
+   * image.
+   */
   get isStored(): boolean {
-    return this.#lastId !== undefined
+    return this.#lastSnapshotId !== undefined
   }
 
-  /** Whether that was under the present epoch. Until then, a copy whose epoch has risen may lack the changes of another. */
+  /**
+   * Whether the stored image was written under the present epoch. Until then, an instance whose epoch has risen may
+   * lack the changes of another instance.
+   */
   get isStoredInEpoch(): boolean {
-    return this.#lastId?.epoch === this.#process.epoch
+    return this.#lastSnapshotId?.epoch === this.#process.epoch
   }
 
   /** Whether the present replicas have the stored image, under the present epoch. */
   get #isCurrent(): boolean {
-    return this.#confirmed === this.#expired
+    return this.#confirmedExpiryCount === this.#expiryCount
   }
 
-  /** Whether the store has the stored image, and no later one is on its way there. */
+  /** Whether the store has the stored image, and no later image is being written. */
   get isSettled(): boolean {
     const { image } = this.#process
     return this.#isCurrent && !image.history.isSealedSince(image.stored!.version)
   }
 
-  /** Whether the process has had a stored image, and is about to restart from its args all the same. */
+  /** Whether the process is about to restart from its args, although it has had a stored image. */
   get isReset(): boolean {
     return this.#isReset
   }
 
-  /** Whether the store has refused a turn, and has not accepted both the row and the record since. */
+  /** Whether the store has rejected a turn, and has not accepted both the row and the record since. */
   get isRefused(): boolean {
     return this.#isRefused
   }
@@ -247,57 +263,70 @@ export class ProcessSnapshots {
   get current(): SnapshotId | undefined {
     // A running turn may yet put back a struct that it has removed, so `image.save` must not forget its unknown fields.
     const saved = this.packed && savepointOf(this.#process.type, this.#process.image.capture(), this.packed)
-    return typeof saved === "object" && equal(packSavepoint(saved), this.packed!) ? this.#lastId : undefined
+    return typeof saved === "object" && equal(packSavepoint(saved), this.packed!) ? this.#lastSnapshotId : undefined
   }
 
-  /** When the earliest timer or `stop` of any image that the store may have is due. */
+  /** The earliest time at which a timer or a `stop` is due, in any image that the store may have. */
   get dueMs(): number {
     const { stored } = this.#process.image
-    return Math.min(this.#unsureDueMs, dueMsOf(stored?.image.agenda, stored?.takenMs ?? 0))
+    return Math.min(this.#uncertainDueMs, dueMsOf(stored?.image.agenda, stored?.takenMs ?? 0))
   }
 
   /** Records that the store may have an image with a timer at this time. */
   mayBeDue(atMs: number): void {
-    this.#unsureDueMs = Math.min(this.#unsureDueMs, atMs)
+    this.#uncertainDueMs = Math.min(this.#uncertainDueMs, atMs)
   }
 
-  /** Whether a state with the list `after` includes every change that this copy has acknowledged. Only `"eachCall"` tracks that. */
+  /**
+   * Whether a state that has merged the claims in `after` includes every change that this instance has acknowledged.
+   * The result is always `false` without `"eachCall"`, since only that mode tracks the changes.
+   */
   isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
     if (!this.isAtomic || !includesAllStates(after, this.ancestry.after)) return false
-    return this.#changedAt === undefined || includesState(after, { ...this.#changedAt, holder })
+    return this.#lastChangeId === undefined || includesState(after, { ...this.#lastChangeId, holder })
   }
 
-  /** Calls back when the first image is written; with `false` if the process stops before. */
+  /**
+   * Registers a callback for the first write of the image. The callback gets `false` if the process stops before that
+   * write.
+   */
   get onceStored(): (settle: (isStored: boolean) => void) => void {
-    return (settle) => this.isAtomic && this.isFirstDue ? void (this.#awaitingStored ??= []).push(settle) : settle(true)
+    return (settle) =>
+      this.isAtomic && this.isFirstDue ? void (this.#firstWriteCallbacks ??= []).push(settle) : settle(true)
   }
 
   settleAwaited(isStored: boolean): void {
-    const awaiting = this.#awaitingStored ?? NONE
-    this.#awaitingStored = undefined
-    for (const settle of awaiting) settle(isStored)
+    const callbacks = this.#firstWriteCallbacks ?? NONE
+    this.#firstWriteCallbacks = undefined
+    for (const settle of callbacks) settle(isStored)
   }
 
   // ---- replaced images
 
   /** Called when the epoch or the replicas change: the image must be written again. */
   expire(): void {
-    this.#expired++
+    this.#expiryCount++
   }
 
-  /** Disowns the commits that are under way: if one of them arrives, its row counts as that of another copy. */
-  #disown(): void {
+  /**
+   * Disowns the commits that are under way: if such a commit reaches the store, its row counts as the row of another
+   * instance.
+   */
+  #disownCommits(): void {
     this.row.voidCommits()
-    this.#isInDoubt = false
+    this.#isStoreInDoubt = false
     this.expire()
   }
 
-  /** Called when the process has got its image from elsewhere. It restarts from that image until it has stored a later one. */
+  /**
+   * Called when the process has got its image from elsewhere. It restarts from that image until it has stored a later
+   * one.
+   */
   begin(ageMs = 0): void {
     this.#process.image.rebase(this.#process.wallMs() - ageMs)
-    this.#lastId = undefined
+    this.#lastSnapshotId = undefined
     this.#isReset = false
-    this.#disown()
+    this.#disownCommits()
   }
 
   /** Called when a merge has changed the image. */
@@ -307,7 +336,7 @@ export class ProcessSnapshots {
     this.countAsChanged()
   }
 
-  /** Makes the image a change of this copy once it is written, although no turn has made it. */
+  /** Makes the image count as a change by this instance once it is written, although no turn has made that change. */
   countAsChanged(): void {
     this.#isChangeDue = true
   }
@@ -316,21 +345,24 @@ export class ProcessSnapshots {
   forget(): void {
     this.row.isAnew = true
     this.#isReset ||= this.packed !== undefined
-    this.#lastId = undefined
-    this.#disown()
+    this.#lastSnapshotId = undefined
+    this.#disownCommits()
   }
 
   /**
-   * Called when `init` has returned. After a reset, the new state replaces the old one at the replicas. A first state is stored if
-   * its type has an index, which has to find a process that has had no message yet.
+   * Called when `init` has returned. After a reset, the new state replaces the old one at the replicas. A first state
+   * is stored if its type has an index, which has to find a process that has had no message yet.
    */
   initialized(): void {
     if (this.#isReset || (this.packed === undefined && indexesOf(this.#process.type).length > 0)) this.begin()
   }
 
-  /** Called when the store has refused the waiting turns. Timers wait for the next successful write, so one is scheduled. */
+  /**
+   * Called when the store has rejected the waiting turns. Timers wait for the next successful write, so one is
+   * scheduled.
+   */
   refused(): void {
-    this.#disown()
+    this.#disownCommits()
     this.#process.image.rollBackUnstored()
     this.#isRefused = true
     if (this.#process.image.timers.length > 0) this.schedule(RETRY_MS)
@@ -338,18 +370,22 @@ export class ProcessSnapshots {
 
   /** Waits for the changes that are on their way to the store; `undefined` if there are none. */
   awaitWrites(): Effect.Effect<unknown> | undefined {
-    return this.commits?.earlier ?? (this.isAtomic && this.#isInDoubt ? this.lock.write(() => Exit.void) : undefined)
+    return this.commits?.earlier ??
+      (this.isAtomic && this.#isStoreInDoubt ? this.lock.write(() => Exit.void) : undefined)
   }
 
   /** Called when the process restarts or ends: the calls that wait for their commit fail with `OutcomeUnknown`. */
   abandonWrites(): void {
-    if (this.isCommitting || (this.isAtomic && this.#isInDoubt)) this.#disown()
+    if (this.isCommitting || (this.isAtomic && this.#isStoreInDoubt)) this.#disownCommits()
     if (this.isCommitting) this.commits!.giveUp()
   }
 
   // ---- commits
 
-  /** Writes the working image, or else the stored one: the working image doesn't count during a turn or a restart, or without a state. */
+  /**
+   * Writes the working image. During a turn, a restart, or before `init`, the stored image is written instead, since
+   * the working image is incomplete then.
+   */
   get commit(): Effect.Effect<CommitOutcome> {
     const process = this.#process
     return Effect.suspend(() =>
@@ -360,12 +396,12 @@ export class ProcessSnapshots {
   }
 
   #commitWorking(): Effect.Effect<CommitOutcome> {
-    this.#isOverdue = false
+    this.#isSnapshotOverdue = false
     const sealed = this.#process.image.seal()
     return typeof sealed === "string" ? Exit.succeed({ _tag: "Unfit", detail: sealed }) : this.commitSealed(sealed, [])
   }
 
-  /** `answered` are the replies that wait for the image. */
+  /** Commits a sealed image. `answered` has the replies that wait for this image, and that are stored with it. */
   commitSealed(sealed: SealedImage, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
     const { image, version } = sealed
     const takenMs = this.#process.wallMs()
@@ -376,36 +412,43 @@ export class ProcessSnapshots {
   #commitStored(): Effect.Effect<CommitOutcome> {
     return this.lock.write(() => {
       const { history: { first }, stored } = this.#process.image
-      // An order that waited for the end of the first turn could override a later order of another copy.
+      // An order that waited for the end of the first turn could override a later order of another instance.
       if (first !== undefined && this.row.orders.length > 0 && !this.isCommitting) {
-        return this.#write(this.#toStore(first), [])
+        return this.#write(this.#toStoredImage(first), [])
       }
       if (stored === undefined || this.#isCurrent) return Exit.succeed(STORED)
-      // The store may have a later turn with its entries, which is being tried again.
-      return this.#isInDoubt && this.isCommitting
+      // The store may already have a later turn with its entries, whose commit is being retried. An older image must
+      // not overwrite that turn.
+      return this.#isStoreInDoubt && this.isCommitting
         ? Exit.succeed(FAILED)
         : this.#write(stored, this.commits?.storedAnswers ?? [])
     })
   }
 
-  #toStore(first: SealedImage): StoredImage {
-    return { image: first.image, packed: packSavepoint(first), version: first.version, takenMs: this.#process.wallMs() }
+  #toStoredImage(sealed: SealedImage): StoredImage {
+    return {
+      image: sealed.image,
+      packed: packSavepoint(sealed),
+      version: sealed.version,
+      takenMs: this.#process.wallMs()
+    }
   }
 
   /**
-   * Stores a change of the ledger without waiting for the running turn, and without the changes of that turn. The working image gets
-   * the change in the same moment, so no later commit undoes it. If a commit is under way, that one may store the change instead.
+   * Stores a change of the ledger without waiting for the running turn, and without the changes of that turn. The
+   * working image gets the change in the same moment, so no later commit undoes it. If a commit is under way, that
+   * commit may store the change instead.
    *
-   * Returns whether the store has the stored image. With `needsProof`, a write that has begun after this moment must show that.
+   * Returns whether the store has the stored image. With `needsProof`, only a write that begins after this call counts.
    */
   commitLedger(change: (ledger: Ledger) => Ledger, needsProof: boolean): Effect.Effect<boolean> {
     const process = this.#process
     const { image } = process
-    const expired = needsProof ? ++this.#expired : this.#expired
-    const earlier = Effect.suspend(() => this.commits!.earlier ?? Effect.void)
+    const requiredExpiryCount = needsProof ? ++this.#expiryCount : this.#expiryCount
+    const awaitEarlierTurns = Effect.suspend(() => this.commits!.earlier ?? Effect.void)
     const write = (): Effect.Effect<unknown> => {
-      const base = image.stored ?? (image.history.first && this.#toStore(image.history.first))
-      // An image that is sealed already may lack the change, and is written after this one.
+      const base = image.stored ?? (image.history.first && this.#toStoredImage(image.history.first))
+      // An image that is already sealed may lack the change, and would be written after this write.
       if (base === undefined || !takesLedger(process) || image.history.isSealedSince(base.version)) return Exit.void
       image.changeLedger(change)
       const ledger = base.image.ledger && change(base.image.ledger)
@@ -414,26 +457,29 @@ export class ProcessSnapshots {
         : { ...base, image: { ...base.image, ledger }, packed: withLedger(base.packed, ledger) }
       return Effect.map(this.#write(next, []), (outcome) => outcome === STORED || this.commitAgain())
     }
-    return earlier.pipe(
+    return awaitEarlierTurns.pipe(
       Effect.andThen(() => this.lock.write(write)),
-      Effect.andThen(earlier),
-      Effect.map(() => this.isStoredInEpoch && this.#confirmed >= expired)
+      Effect.andThen(awaitEarlierTurns),
+      Effect.map(() => this.isStoredInEpoch && this.#confirmedExpiryCount >= requiredExpiryCount)
     )
   }
 
-  /** Stores the image by a write that begins after this moment; `true` proves that no other copy has written. */
+  /** Stores the image by a write that begins after this moment; `true` proves that no other instance has written. */
   get confirm(): Effect.Effect<boolean> {
     return Effect.suspend(() => {
-      const expired = ++this.#expired
+      const requiredExpiryCount = ++this.#expiryCount
       return Effect.map(this.commit, (outcome) => {
-        // The scheduled snapshot tries again, and begins the merge of an outdated copy.
+        // The scheduled snapshot tries again, and begins the merge of an outdated instance.
         if (outcome !== STORED) this.schedule(RETRY_MS)
-        return outcome === STORED && this.#confirmed >= expired
+        return outcome === STORED && this.#confirmedExpiryCount >= requiredExpiryCount
       })
     })
   }
 
-  /** Commits an order that the claim has got. It never waits for a turn, which may have given it. */
+  /**
+   * Commits an order that was applied to the claim. The commit never waits for a turn, since that turn may have made
+   * the order.
+   */
   commitOrder(order: Order): Effect.Effect<void> {
     if (!this.storage.storesOrders(this.#process)) return Effect.void
     this.row.orders = withOrder(this.row.orders, order)
@@ -444,7 +490,10 @@ export class ProcessSnapshots {
     return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_MS))
   }
 
-  /** Called if the store may have an end that this copy lacks. The commit finds it, or makes the store refuse it. */
+  /**
+   * Schedules a commit if the store may have a deletion that this instance doesn't know of. The commit either finds
+   * that deletion, or makes the store reject it.
+   */
   commitAgain(): void {
     this.expire()
     this.schedule(RETRY_MS)
@@ -457,31 +506,31 @@ export class ProcessSnapshots {
     if (image.history.isVoid(version)) return Exit.succeed(FAILED)
     if (stored !== undefined && version < stored.version) return Exit.succeed(STORED)
     const isChanged = stored === undefined || !equal(state, stored.packed) || isPending(next.image.lastWrite)
-    if (!isChanged && this.#isCurrent && !this.#isInDoubt) {
+    if (!isChanged && this.#isCurrent && !this.#isStoreInDoubt) {
       image.markStored({ ...stored, image: next.image, version })
       return Exit.succeed(STORED)
     }
-    this.#isInDoubt ||= isChanged
+    this.#isStoreInDoubt ||= isChanged
     const pending = new PendingSnapshot(image, next, ++this.#seq, answered)
-    pending.before = stored && this.#lastId &&
-      { epoch: this.#lastId.epoch, seq: this.#lastId.seq, state: stored.packed }
+    pending.before = stored && this.#lastSnapshotId &&
+      { epoch: this.#lastSnapshotId.epoch, seq: this.#lastSnapshotId.seq, state: stored.packed }
     pending.epoch = epoch
-    pending.expired = this.#expired
+    pending.expired = this.#expiryCount
     pending.isChanged = isChanged
-    return Plain.andThen(this.storage.commit(this.#process, pending), this, this.#written, pending)
+    return Plain.andThen(this.storage.commit(this.#process, pending), this, this.#onWritten, pending)
   }
 
-  #written(outcome: CommitOutcome, pending: PendingSnapshot): Effect.Effect<CommitOutcome> {
+  #onWritten(outcome: CommitOutcome, pending: PendingSnapshot): Effect.Effect<CommitOutcome> {
     if (outcome !== STORED) return Exit.succeed(outcome)
     if (pending.isVoid()) return Exit.succeed(FAILED)
     const { answered, epoch, expired, isChanged, next, seq } = pending
     this.#process.image.markStored(next)
     this.commits?.noteStored(answered)
-    this.#lastId = { epoch, seq }
-    this.#unsureDueMs = Infinity
-    this.#confirmed = expired
-    if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId
-    this.#isChangeDue = this.#isInDoubt = false
+    this.#lastSnapshotId = { epoch, seq }
+    this.#uncertainDueMs = Infinity
+    this.#confirmedExpiryCount = expired
+    if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId
+    this.#isChangeDue = this.#isStoreInDoubt = false
     if (this.#isRefused) this.schedule(0)
     this.#process.stored()
     this.settleAwaited(true)
@@ -499,7 +548,10 @@ export class ProcessSnapshots {
     if (this.#process.isServing) this.schedule(this.isAtomic ? LOOSE_CHANGE_MS : this.plan.everyMs)
   }
 
-  /** Called when the process begins to serve. The state of `init` needs no snapshot, since the next copy would begin with it, too. */
+  /**
+   * Called when the process begins to serve. The state of `init` needs no snapshot, since the next instance would begin
+   * with the same state.
+   */
   serves(): void {
     const { hasRun, image, type, workload } = this.#process
     const isChanged = image.history.hasUnstored || image.history.hasInheritedChange || image.isStopping ||
@@ -511,7 +563,10 @@ export class ProcessSnapshots {
     } else if (type.implementation?.run !== undefined) this.scheduleLooseChange()
   }
 
-  /** Called when a turn is rolled back. A snapshot may have come due during it, and no reply follows that would take it. */
+  /**
+   * Called when a turn is rolled back. A snapshot may have become due during the turn, and no commit follows that would
+   * take it.
+   */
   undone(): void {
     if (this.isAtomic) this.serves()
     else this.schedule(0)
@@ -520,42 +575,49 @@ export class ProcessSnapshots {
   /** Called after each message of a process with periodic snapshots. */
   handled(): void {
     // An overdue snapshot is taken before the next message begins, since a process with a busy mailbox is never free.
-    if (this.#isOverdue) Effect.runForkWith(this.#process.type.context)(this.#followUp(this.#commitWorking()))
-    else this.schedule(this.plan.everyMs)
+    if (this.#isSnapshotOverdue) {
+      Effect.runForkWith(this.#process.type.context)(this.#commitAndScheduleNext(this.#commitWorking()))
+    } else this.schedule(this.plan.everyMs)
   }
 
   /** Called when the scheduled time has come. */
   takeScheduled(): Effect.Effect<void> {
     const { isFree, isServing } = this.#process
     if (!isServing) return Effect.void
-    this.#isOverdue = !isFree
-    return this.#followUp(this.commit)
+    this.#isSnapshotOverdue = !isFree
+    return this.#commitAndScheduleNext(this.commit)
   }
 
-  /** Schedules the next snapshot, by the outcome of this one. */
-  #followUp(commit: Effect.Effect<CommitOutcome>): Effect.Effect<void> {
+  /** Runs a commit, and schedules the next snapshot according to the outcome. */
+  #commitAndScheduleNext(commit: Effect.Effect<CommitOutcome>): Effect.Effect<void> {
     return Effect.flatMap(commit, (outcome) => {
       const { hasRun, image, name, sworm } = this.#process
-      // Asking the store of names begins the merge with a copy that only the store knows.
+      // Reading the name store starts the merge with an instance that only the store knows of.
       if (outcome === SUPERSEDED) {
         const isOutdated = this.storage.isOutdated(this.#process)
-        return Effect.map(isOutdated, (is) => this.schedule(is ? REFUSED_RETRY_MS : RETRY_MS))
+        return Effect.map(isOutdated, (isOutdated) => this.schedule(isOutdated ? REFUSED_RETRY_MS : RETRY_MS))
       }
-      const unfit = outcome._tag === "Unfit" ? outcome.detail : undefined
-      const isNew = unfit !== undefined && !this.#isUnfit
-      this.#isUnfit = unfit !== undefined
+      const encodingError = outcome._tag === "Unfit" ? outcome.detail : undefined
+      const shouldWarn = encodingError !== undefined && !this.#hasWarnedOfEncoding
+      this.#hasWarnedOfEncoding = encodingError !== undefined
       if (outcome === FAILED) this.schedule(RETRY_MS)
       else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
       else if (image.history.hasLooseChange || hasRun) this.scheduleLooseChange()
-      if (isNew) {
-        return about(this.#process, warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${unfit}`))
+      if (shouldWarn) {
+        return about(
+          this.#process,
+          warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${encodingError}`)
+        )
       }
-      return outcome === STORED && this.#isRefused ? this.#liftRefusal() : Effect.void
+      return outcome === STORED && this.#isRefused ? this.#clearRejection() : Effect.void
     })
   }
 
-  /** A store that accepts the row may still have the record of another copy, and would then refuse the next turn, too. */
-  #liftRefusal(): Effect.Effect<void> {
+  /**
+   * Ends the rejected state once the name's record is written, too. A store that accepts the row may still have the
+   * record of another instance, and would then reject the next turn.
+   */
+  #clearRejection(): Effect.Effect<void> {
     return Effect.map(this.storage.awaitRecord(this.#process), (outcome) => {
       if (outcome !== STORED || !this.#isCurrent) return this.schedule(RETRY_MS)
       this.#isRefused = false
@@ -566,14 +628,17 @@ export class ProcessSnapshots {
 
 // ---- the commits of turns
 //
-// Commits of the turns of a process with `snapshot: "eachCall"`: a handler ends, its image is committed, and only then the
-// caller gets the reply. Turns that end while a commit is under way share the next one; `mailbox.ts` decides whether any begin.
+// Commits of the turns of a process with `snapshot: "eachCall"`: a handler ends, its image is committed, and only then
+// the caller gets the reply. Turns that end while a commit is under way share the next one; `mailbox.ts` decides
+// whether such turns begin.
 //
-// Faults:
+// Failure cases:
 // - A replica or the store does not answer: the replies wait while the commit is tried again.
 // - A handler dies: the turns before it are committed first, and the process restarts from their image.
-// - The process ends or restarts otherwise: the waiting calls fail with `OutcomeUnknown`, since their effects may be lost.
-// - The store refuses the image: all turns since the last commit are undone, and their calls fail with `OutcomeUnknown`.
+// - The process ends or restarts otherwise: the waiting calls fail with `OutcomeUnknown`, since their effects may be
+//   lost.
+// - The store rejects the image: all turns since the last commit are rolled back, and their calls fail with
+//   `OutcomeUnknown`.
 
 type HandlerExit = Exit.Exit<unknown, unknown>
 
@@ -582,45 +647,46 @@ interface EndedTurn {
   readonly exit: HandlerExit
   readonly goOn: (reply: HandlerExit) => void
   readonly hasDied: boolean
-  /** Whether it has written entries, or its image differs from that of the waiting turn before it. */
+  /** Whether the turn has written entries, or its image differs from the image of the previous waiting turn. */
   readonly isChange: boolean
-  /** Its entry in the deduplication table, if its call is from another node. */
+  /** The turn's entry in the deduplication table, if its call came from another node. */
   readonly answered: MovedCall | undefined
-  /** Completes with whether it is stored; allocated when a later handler waits for that. */
+  /** Completes with whether the turn was stored. It is allocated only when a later handler waits for the turn. */
   stored?: Deferred.Deferred<boolean>
 }
 
-/** The number of turns that a commit has stored, or why none of them is. */
+/** The number of turns that a commit has stored, or the reason why the commit has stored no turn. */
 type Settlement = number | { readonly why: string; readonly isUndone: boolean }
 
-const ENDED = { why: "its process ended before its changes were stored", isUndone: false }
+const PROCESS_ENDED = { why: "its process ended before its changes were stored", isUndone: false }
 
-const refusal = (why: string): Effect.Effect<Settlement> =>
+const rejectedSettlement = (why: string): Effect.Effect<Settlement> =>
   Exit.succeed({ why: `its change is not stored: ${why}`, isUndone: true })
 
 /** The commit of the turns that wait. */
 interface RunningCommit {
-  /** The stored image before those turns. */
+  /** The stored image before the waiting turns. */
   readonly before: PackedState | undefined
   /** The number of turns in the present attempt. */
   turns: number
   work: Plain.Interruptible | undefined
 }
 
-/** Nothing is ever added to this array: see `TurnCommits.#queue`. */
+/** Nothing is ever added to this array: see `TurnCommits.#enqueue`. */
 const NO_TURNS: Array<EndedTurn> = []
 
+/** The turns of an `"eachCall"` process whose replies wait for a commit. */
 export class TurnCommits {
   readonly #process: SnapshottedProcess
   readonly #snapshots: ProcessSnapshots
   #turns = NO_TURNS
   /** The image after the turns that wait. */
-  #latest: SealedImage | undefined
+  #latestImage: SealedImage | undefined
   /** The commit that is under way. */
-  #writing: RunningCommit | undefined
+  #runningCommit: RunningCommit | undefined
   #isReplying = false
-  /** The answers that were stored with the last image. */
-  #lastAnswers: ReadonlyArray<MovedCall> | undefined
+  /** The responses that were stored with the last image. */
+  #lastStoredResponses: ReadonlyArray<MovedCall> | undefined
 
   constructor(process: SnapshottedProcess, snapshots: ProcessSnapshots) {
     this.#process = process
@@ -628,7 +694,7 @@ export class TurnCommits {
   }
 
   get isBusy(): boolean {
-    return this.#latest !== undefined
+    return this.#latestImage !== undefined
   }
 
   /** Waits for the turns that have ended so far, and returns whether they are stored; `undefined` if there are none. */
@@ -637,74 +703,84 @@ export class TurnCommits {
     return last && Deferred.await(last.stored ??= Deferred.makeUnsafe())
   }
 
-  /** The waiting answers that belong to the stored image. If it were stored again without them, a failover would repeat their calls. */
+  /**
+   * The waiting responses that belong to the stored image. If that image were written again without them, a failover
+   * would repeat their calls.
+   */
   get storedAnswers(): ReadonlyArray<MovedCall> {
-    return this.#turns.flatMap(({ answered }) => answered ?? []).filter((answer) => this.#lastAnswers?.includes(answer))
+    return this.#turns.flatMap(({ answered }) => answered ?? []).filter((answer) =>
+      this.#lastStoredResponses?.includes(answer)
+    )
   }
 
   noteStored(answers: ReadonlyArray<MovedCall>): void {
-    if (this.#turns.length > 0) this.#lastAnswers = answers
+    if (this.#turns.length > 0) this.#lastStoredResponses = answers
   }
 
-  /** Commits a turn that has ended with `exit`, and calls `goOn` with the reply to send. Returns whether others can follow it. */
-  add(envelope: Envelope, ended: HandlerExit, goOn: (reply: HandlerExit) => void): boolean {
-    const hasDied = Exit.hasDies(ended)
-    const sealed = hasDied || !this.#isOpen ? undefined : this.#process.image.seal()
+  /**
+   * Commits a turn that has ended, and calls `sendReply` with its reply. Returns whether later turns can share the
+   * commit.
+   */
+  add(envelope: Envelope, handlerExit: HandlerExit, sendReply: (reply: HandlerExit) => void): boolean {
+    const hasDied = Exit.hasDies(handlerExit)
+    const sealed = hasDied || !this.#isProcessActive ? undefined : this.#process.image.seal()
     if (typeof sealed !== "object") {
-      const failure = sealed === undefined ? callError(this.#process, "OutcomeUnknown", ENDED.why) : Exit.die(sealed)
-      const exit = hasDied ? ended : failure
-      if (this.#turns.length === 0) goOn(exit)
-      else this.#queue({ envelope, exit, goOn, hasDied: true, isChange: false, answered: undefined })
+      const failure = sealed === undefined
+        ? callError(this.#process, "OutcomeUnknown", PROCESS_ENDED.why)
+        : Exit.die(sealed)
+      const exit = hasDied ? handlerExit : failure
+      if (this.#turns.length === 0) sendReply(exit)
+      else this.#enqueue({ envelope, exit, goOn: sendReply, hasDied: true, isChange: false, answered: undefined })
       return false
     }
-    const answered = envelope.record?.(ended)
+    const answered = envelope.record?.(handlerExit)
     if (answered !== undefined) this.#snapshots.noteCaller(answered.caller)
-    const before = this.#latest
+    const before = this.#latestImage
     const isChange = isPending(sealed.image.lastWrite) && sealed.image.lastWrite !== before?.image.lastWrite ||
       before !== undefined && (before.image.agenda !== sealed.image.agenda || !areSame(before.state, sealed.state))
-    this.#latest = sealed
-    this.#queue({ envelope, exit: ended, goOn, hasDied: false, isChange, answered })
+    this.#latestImage = sealed
+    this.#enqueue({ envelope, exit: handlerExit, goOn: sendReply, hasDied: false, isChange, answered })
     this.#write()
     return true
   }
 
-  /** Most commits have one turn, and `push` would give an empty array room for 17. */
-  #queue(turn: EndedTurn): void {
+  /** Adds a waiting turn. Most commits have one turn, and `push` would make an empty array allocate room for 17. */
+  #enqueue(turn: EndedTurn): void {
     if (this.#turns.length === 0) this.#turns = [turn]
     else this.#turns.push(turn)
   }
 
   /** Fails the waiting calls with `OutcomeUnknown`. */
   giveUp(): void {
-    Effect.runForkWith(this.#process.type.context)(Plain.interrupt(this.#writing?.work))
-    this.#settle(ENDED)
+    Effect.runForkWith(this.#process.type.context)(Plain.interrupt(this.#runningCommit?.work))
+    this.#settle(PROCESS_ENDED)
   }
 
-  get #isOpen(): boolean {
+  get #isProcessActive(): boolean {
     return this.#process.status === "running" || this.#process.status === "frozen"
   }
 
   #write(): void {
-    if (this.#writing !== undefined || this.#isReplying || this.#latest === undefined) return
+    if (this.#runningCommit !== undefined || this.#isReplying || this.#latestImage === undefined) return
     const before = this.#snapshots.isStored ? this.#snapshots.packed : undefined
-    const commit: RunningCommit = this.#writing = { before, turns: 0, work: undefined }
-    commit.work = Plain.start(this.#process.type.context, this.#attempt(commit), this, this.#ended, commit)
+    const commit: RunningCommit = this.#runningCommit = { before, turns: 0, work: undefined }
+    commit.work = Plain.start(this.#process.type.context, this.#attempt(commit), this, this.#onCommitEnded, commit)
   }
 
-  #ended(exit: Exit.Exit<Settlement>, commit: RunningCommit): void {
-    if (this.#writing === commit) this.#settle(exit._tag === "Success" ? exit.value : ENDED)
+  #onCommitEnded(exit: Exit.Exit<Settlement>, commit: RunningCommit): void {
+    if (this.#runningCommit === commit) this.#settle(exit._tag === "Success" ? exit.value : PROCESS_ENDED)
   }
 
-  /** Commits the turns that wait, and tries again until that succeeds or can't. */
+  /** Commits the waiting turns, and retries until the commit succeeds or fails permanently. */
   #attempt(commit: RunningCommit): Effect.Effect<Settlement> {
     commit.turns = this.#turns.length
     const answered: Array<MovedCall> = []
     for (const turn of this.#turns) {
       if (turn.answered !== undefined) answered.push(turn.answered)
-      // changes that cancel each other need a write, too: only the store can tell an outdated copy
+      // Changes that cancel each other out need a write, too, since only the store can detect an outdated instance.
       if (turn.isChange) this.#snapshots.expire()
     }
-    return Plain.andThen(this.#snapshots.commitSealed(this.#latest!, answered), this, this.#awaitRecord, commit)
+    return Plain.andThen(this.#snapshots.commitSealed(this.#latestImage!, answered), this, this.#awaitRecord, commit)
   }
 
   #awaitRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
@@ -719,47 +795,48 @@ export class TurnCommits {
   #afterFailure(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
     const { before } = commit
     const { storage } = this.#snapshots
-    if ("detail" in outcome) return refusal(outcome.detail)
-    if (!this.#isOpen) return Exit.succeed(ENDED)
-    const again = Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#attempt(commit))
-    if (outcome !== SUPERSEDED) return again
-    // conflict resolution waits for the replies of a frozen copy. The turns stay out of the merge, since their callers may have
-    // repeated them at the surviving copy. Without a store, that copy may have started from them, and would go back with this one
-    if (this.#process.status === "frozen") return Exit.succeed({ ...ENDED, isUndone: storage.hasStore })
+    if ("detail" in outcome) return rejectedSettlement(outcome.detail)
+    if (!this.#isProcessActive) return Exit.succeed(PROCESS_ENDED)
+    const retryLater = Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#attempt(commit))
+    if (outcome !== SUPERSEDED) return retryLater
+    // A frozen instance doesn't retry, since conflict resolution waits for its replies. The turns are left out of the
+    // merge, because their callers may have retried them at the surviving instance. Without a store they are not rolled
+    // back, since the survivor may have started from them, and would lose them in the merge.
+    if (this.#process.status === "frozen") return Exit.succeed({ ...PROCESS_ENDED, isUndone: storage.hasStore })
     return Effect.flatMap(storage.isOutdated(this.#process), (isOutdated) => {
-      if (!isOutdated) return again
-      // an outdated copy runs until the partition heals, and answers calls that change nothing
+      if (!isOutdated) return retryLater
+      // An outdated instance runs until the partition heals, and answers calls that change nothing.
       const isUnchanged = before !== undefined && this.#turns.every(({ isChange }) => !isChange) &&
-        equal(packSavepoint(this.#latest!), before)
-      return isUnchanged
-        ? Exit.succeed(this.#turns.length)
-        : refusal("the store rejected the write, because another instance behind a network partition owns this process")
+        equal(packSavepoint(this.#latestImage!), before)
+      return isUnchanged ? Exit.succeed(this.#turns.length) : rejectedSettlement(
+        "the store rejected the write, because another instance behind a network partition owns this process"
+      )
     })
   }
 
   /** Removes and returns the first turns. */
-  #take(count: number): ReadonlyArray<EndedTurn> {
-    const all = this.#turns
-    if (count < all.length) return all.splice(0, count)
+  #takeTurns(count: number): ReadonlyArray<EndedTurn> {
+    const turns = this.#turns
+    if (count < turns.length) return turns.splice(0, count)
     this.#turns = NO_TURNS
-    return all
+    return turns
   }
 
   #settle(settlement: Settlement): void {
     const isStored = typeof settlement === "number"
-    // The turn at hand builds on the refused ones, so it is void with them.
-    const voided = !isStored && settlement.isUndone ? this.#process.atHand : undefined
+    // The current turn builds on the rejected turns, so it is void, too.
+    const voidedMessage = !isStored && settlement.isUndone ? this.#process.atHand : undefined
     if (!isStored && settlement.isUndone) this.#snapshots.refused()
-    const turns = this.#take(isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
-    if (this.#turns.length === 0) this.#latest = this.#lastAnswers = undefined
-    this.#writing = undefined
-    let left = turns.length
+    const turns = this.#takeTurns(isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
+    if (this.#turns.length === 0) this.#latestImage = this.#lastStoredResponses = undefined
+    this.#runningCommit = undefined
+    let remainingReplies = turns.length
     for (const { exit, goOn, hasDied } of turns) {
-      // callers that call again at once share the next commit
-      this.#isReplying = --left > 0
+      // The next commit waits until the last reply, so that callers that call again immediately can share it.
+      this.#isReplying = --remainingReplies > 0
       goOn(isStored || hasDied ? exit : callError(this.#process, "OutcomeUnknown", settlement.why))
     }
-    if (voided !== undefined && this.#process.atHand === voided) this.#process.cancel(voided)
+    if (voidedMessage !== undefined && this.#process.atHand === voidedMessage) this.#process.cancel(voidedMessage)
     for (const { stored } of turns) if (stored !== undefined) Deferred.doneUnsafe(stored, Exit.succeed(isStored))
     this.#write()
   }

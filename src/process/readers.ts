@@ -1,22 +1,25 @@
 /**
- * A reader is a message that uses collections beside the turns: one with `Reads`, or a stream. If an operation fails, the message
- * fails with that error, whatever its code makes of the interruption.
+ * A _reader_ is a read-only message or a stream that uses collections concurrently with the turns. If an operation on a
+ * collection fails, the reader is interrupted, and its message fails with that error even if its code handles the
+ * interruption.
  */
 import { Context, Deferred, Effect, Exit } from "effect"
 import type { CallError } from "../SwormError.ts"
 
-/** How often a handler is repeated whose collection was cleared between two pages. */
+/** How often a handler is retried if its collection is cleared between two pages of a read. */
 const MAX_REPETITIONS = 10
 
-/** Fails with the first error, or succeeds when its message has ended. */
+/** A `Deferred` that fails with the reader's first error, or succeeds when the reader's message has ended. */
 export type EntryReader = Deferred.Deferred<void, CallError>
 
+/** The reader whose code runs on a fiber. */
 export const CurrentReader: Context.Reference<EntryReader | undefined> = Context.Reference("sworm/CurrentReader", {
   defaultValue: (): EntryReader | undefined => undefined
 })
 
 type ReadHandler = Effect.Effect<unknown, unknown>
 
+/** Runs the handler of a read-only message as a reader. */
 export const asReader = (handle: () => ReadHandler, repetitions = 0): ReadHandler => {
   const handled = handle()
   if (Exit.isExit(handled)) return handled

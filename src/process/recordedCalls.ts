@@ -1,6 +1,6 @@
 /**
- * Records the calls of the last hour: by message for each minute, and in all since the last point of the node's record.
- * At most 100 messages are recorded in a minute, which takes up to 4 MB for the hour.
+ * Records the calls of the last hour by message and minute, and the totals since the node's last data point. At most
+ * 100 kinds of message are recorded in a minute, which takes up to 4 MB for the hour.
  */
 import {
   addLatency,
@@ -13,12 +13,13 @@ import {
 import { Signal } from "../util/signal.ts"
 
 const MINUTE_MS = 60_000
+/** The number of minutes for which calls are recorded. */
 export const RECORDED_MINUTES = 60
 const MAX_MESSAGES = 100
 
 /**
- * The parts of a call's time, in ms: waiting for the process and its node, running the handler, copying the state to other
- * nodes, writing it to the snapshot store, and waiting for the blocked event loop during the latter two.
+ * The parts of a call's time, in ms: waiting for the process and its node, running the handler, copying the state to
+ * other nodes, writing it to the snapshot store, and waiting for the blocked event loop during the latter two.
  */
 export interface Parts {
   readonly waiting: number
@@ -28,31 +29,35 @@ export interface Parts {
   readonly busy: number
 }
 
+/** The names of the parts of a call's time, in their order. */
 export const PARTS: ReadonlyArray<keyof Parts> = ["waiting", "handler", "replicas", "store", "busy"]
 
+/** Mutable totals of the parts of calls. */
 export type PartSums = { -readonly [Part in keyof Parts]: number }
 
+/** Returns totals that are all zero. */
 export const noParts = (): PartSums => ({ waiting: 0, handler: 0, replicas: 0, store: 0, busy: 0 })
 
-/** Has no loop over `PARTS`, which would allocate each number. */
-export const addParts = (sums: PartSums, parts: Parts, times: number): void => {
-  sums.waiting += times * parts.waiting
-  sums.handler += times * parts.handler
-  sums.replicas += times * parts.replicas
-  sums.store += times * parts.store
-  sums.busy += times * parts.busy
+/** Adds the parts of a number of equal calls to the totals. A loop over `PARTS` would allocate each number. */
+export const addParts = (sums: PartSums, parts: Parts, calls: number): void => {
+  sums.waiting += calls * parts.waiting
+  sums.handler += calls * parts.handler
+  sums.replicas += calls * parts.replicas
+  sums.store += calls * parts.store
+  sums.busy += calls * parts.busy
 }
 
+/** Identifies a message of a process type in a sworm. */
 export interface MessageKind {
   readonly sworm: string
   readonly type: string
   readonly message: string
 }
 
-/** A kind with its key for maps, which is too slow to build for each call. */
+/** A kind of message with its map key, which is cached because building it for each call is too slow. */
 type KeyedKind = MessageKind & { readonly key: string }
 
-/** A timed call, for which the calls after it count that were not timed. */
+/** A timed call, which also stands for the untimed calls after it. */
 export interface Sample {
   readonly kind: KeyedKind
   /** The messages of timers are not among the node's calls, since nobody waits for them. */
@@ -61,7 +66,7 @@ export interface Sample {
   readonly parts: Parts
 }
 
-/** Calls with one message. */
+/** The statistics of the calls of one kind of message. */
 export interface RecordedMessage extends MessageKind {
   readonly calls: number
   readonly errors: number
@@ -70,113 +75,118 @@ export interface RecordedMessage extends MessageKind {
   readonly latencies: SparseLatencies
 }
 
-interface Counted {
+interface CallCounts {
   calls: number
   errors: number
   readonly latencies: Latencies
 }
 
-interface CountedMessage extends Counted, MessageKind {
+interface MessageCounts extends CallCounts, MessageKind {
   readonly parts: PartSums
 }
 
 interface Minute {
   readonly at: number
-  readonly messages: Map<string, CountedMessage>
+  readonly messages: Map<string, MessageCounts>
 }
 
-const nothing = (): Counted => ({ calls: 0, errors: 0, latencies: makeLatencies() })
+const emptyCounts = (): CallCounts => ({ calls: 0, errors: 0, latencies: makeLatencies() })
 
-const empty = ({ message, sworm, type }: MessageKind): CountedMessage => ({
+const emptyMessageCounts = ({ message, sworm, type }: MessageKind): MessageCounts => ({
   sworm,
   type,
   message,
-  ...nothing(),
+  ...emptyCounts(),
   parts: noParts()
 })
 
-const compact = (counted: CountedMessage): RecordedMessage => ({ ...counted, latencies: toSparse(counted.latencies) })
+const compact = (counts: MessageCounts): RecordedMessage => ({ ...counts, latencies: toSparse(counts.latencies) })
 
 const keyOf = ({ message, sworm, type }: MessageKind): string => `${sworm}\n${type}\n${message}`
 
+/** Adds the map key to a kind of message. */
 export const withKey = (kind: MessageKind): KeyedKind => ({ ...kind, key: keyOf(kind) })
 
 export class RecordedCalls {
-  /** Emitted when calls are added, before they count. */
+  /** This signal is emitted just before calls are added to the totals. */
   readonly worked: Signal = new Signal()
   readonly #nowMs: () => number
   /** The minutes that are over, oldest first. */
-  readonly #past: Array<{ readonly at: number; readonly messages: ReadonlyArray<RecordedMessage> }> = []
-  #minute: Minute = { at: 0, messages: new Map() }
-  #all = nothing()
+  readonly #pastMinutes: Array<{ readonly at: number; readonly messages: ReadonlyArray<RecordedMessage> }> = []
+  #currentMinute: Minute = { at: 0, messages: new Map() }
+  #countsSinceTake = emptyCounts()
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
   }
 
-  /** Adds calls like the sample. */
+  /** Adds a number of calls that have the same latency as the sample. */
   add({ isOfTimer, kind, parts, tookMs }: Sample, calls: number, nowMs: number): void {
     if (!isOfTimer) {
       this.worked.emit()
-      this.#all.calls += calls
-      addLatency(this.#all.latencies, tookMs, calls)
+      this.#countsSinceTake.calls += calls
+      addLatency(this.#countsSinceTake.latencies, tookMs, calls)
     }
-    const counted = this.#find(kind, nowMs)
-    if (counted === undefined) return
-    counted.calls += calls
-    addLatency(counted.latencies, tookMs, calls)
-    addParts(counted.parts, parts, calls)
+    const counts = this.#countsFor(kind, nowMs)
+    if (counts === undefined) return
+    counts.calls += calls
+    addLatency(counts.latencies, tookMs, calls)
+    addParts(counts.parts, parts, calls)
   }
 
   failed(kind: KeyedKind, isOfTimer: boolean): void {
-    if (!isOfTimer) this.#all.errors++
-    const counted = this.#find(kind, this.#nowMs())
-    if (counted !== undefined) counted.errors++
+    if (!isOfTimer) this.#countsSinceTake.errors++
+    const counts = this.#countsFor(kind, this.#nowMs())
+    if (counts !== undefined) counts.errors++
   }
 
-  #find(kind: KeyedKind, nowMs: number): CountedMessage | undefined {
-    const at = Math.floor(nowMs / MINUTE_MS)
-    if (this.#minute.at !== at) {
-      this.#past.push({ at: this.#minute.at, messages: this.#present })
-      while (this.#past.length > 0 && this.#past[0]!.at < at - RECORDED_MINUTES) this.#past.shift()
-      this.#minute = { at, messages: new Map() }
+  #countsFor(kind: KeyedKind, nowMs: number): MessageCounts | undefined {
+    const minuteNumber = Math.floor(nowMs / MINUTE_MS)
+    if (this.#currentMinute.at !== minuteNumber) {
+      this.#pastMinutes.push({ at: this.#currentMinute.at, messages: this.#currentMessages })
+      while (this.#pastMinutes.length > 0 && this.#pastMinutes[0]!.at < minuteNumber - RECORDED_MINUTES) {
+        this.#pastMinutes.shift()
+      }
+      this.#currentMinute = { at: minuteNumber, messages: new Map() }
     }
-    const { messages } = this.#minute
-    const known = messages.get(kind.key)
-    if (known !== undefined || messages.size === MAX_MESSAGES) return known
-    const made = empty(kind)
-    messages.set(kind.key, made)
-    return made
+    const { messages } = this.#currentMinute
+    const existing = messages.get(kind.key)
+    if (existing !== undefined || messages.size === MAX_MESSAGES) return existing
+    const created = emptyMessageCounts(kind)
+    messages.set(kind.key, created)
+    return created
   }
 
-  get #present(): ReadonlyArray<RecordedMessage> {
-    return Array.from(this.#minute.messages.values(), compact)
+  get #currentMessages(): ReadonlyArray<RecordedMessage> {
+    return Array.from(this.#currentMinute.messages.values(), compact)
   }
 
-  /** Returns all calls since it was last asked. */
+  /** Returns the totals of all calls since the last `take`, and resets them. */
   take(): Pick<RecordedMessage, "calls" | "errors" | "latencies"> {
-    const { calls, errors, latencies } = this.#all
-    if (calls > 0 || errors > 0) this.#all = nothing()
+    const { calls, errors, latencies } = this.#countsSinceTake
+    if (calls > 0 || errors > 0) this.#countsSinceTake = emptyCounts()
     return { calls, errors, latencies: toSparse(latencies) }
   }
 
-  /** The calls of the last minutes, and of the one that has begun; the messages that took most time first. */
+  /** Returns the calls of the last `minutes` minutes and of the current minute, sorted by descending total time. */
   lately(minutes: number): ReadonlyArray<RecordedMessage> {
-    const since = Math.floor(this.#nowMs() / MINUTE_MS) - minutes
-    const sums = new Map<string, CountedMessage>()
-    for (const { at, messages } of [...this.#past, { at: this.#minute.at, messages: this.#present }]) {
-      if (at < since) continue
-      for (const one of messages) {
-        const key = keyOf(one)
-        const sum = sums.get(key) ?? empty(one)
+    const firstMinute = Math.floor(this.#nowMs() / MINUTE_MS) - minutes
+    const sums = new Map<string, MessageCounts>()
+    for (
+      const { at, messages } of [...this.#pastMinutes, { at: this.#currentMinute.at, messages: this.#currentMessages }]
+    ) {
+      if (at < firstMinute) continue
+      for (const recorded of messages) {
+        const key = keyOf(recorded)
+        const sum = sums.get(key) ?? emptyMessageCounts(recorded)
         sums.set(key, sum)
-        sum.calls += one.calls
-        sum.errors += one.errors
-        addParts(sum.parts, one.parts, 1)
-        addSparse(sum.latencies, one.latencies)
+        sum.calls += recorded.calls
+        sum.errors += recorded.errors
+        addParts(sum.parts, recorded.parts, 1)
+        addSparse(sum.latencies, recorded.latencies)
       }
     }
-    const total = ({ parts }: CountedMessage): number => PARTS.reduce((ms, part) => ms + parts[part], 0)
-    return [...sums.values()].sort((a, b) => total(b) - total(a)).slice(0, MAX_MESSAGES).map(compact)
+    const totalMs = ({ parts }: MessageCounts): number => PARTS.reduce((ms, part) => ms + parts[part], 0)
+    return [...sums.values()].sort((a, b) => totalMs(b) - totalMs(a)).slice(0, MAX_MESSAGES).map(compact)
   }
 }

@@ -12,9 +12,9 @@ import { LOOK_MS } from "./ownTurns.ts"
 /** How long a reply waits for an end that a move has delayed. */
 const END_AFTER_MOVE_MS = 2000
 
-const FENCED =
+const FENCED_DETAIL =
   "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
-const DRAINING =
+const DRAINING_DETAIL =
   "it is ending, and stays only to settle its sends or to store its last changes. The call was not executed"
 
 type ReplyExit = Exit.Exit<unknown, unknown>
@@ -40,10 +40,14 @@ export const endTiming = (process: RefusingProcess, { message }: Envelope, timin
   owner.timings.end(timing, { sworm, type: message.type, name }, message, snapshots?.row.storeMs ?? 0)
 }
 
-/** Answers a message that the process may not handle. */
+/** Rejects a message because the process is draining, is shutting down, or has lost its quorum or lease. */
 export const refuse = (process: RefusingProcess, envelope: Envelope): void =>
   envelope.answer(
-    refusedCall(process, "Stopped", process.isDraining ? DRAINING : process.awaitsShutdown ? "Shutdown" : FENCED)
+    refusedCall(
+      process,
+      "Stopped",
+      process.isDraining ? DRAINING_DETAIL : process.awaitsShutdown ? "Shutdown" : FENCED_DETAIL
+    )
   )
 
 /** Converts the exit of a handler to the reply for its sender. */
@@ -77,15 +81,18 @@ export const answer = (
   } else if (process.isStopDue && process.status === "running" && process.isFree) {
     process.ending.stop()
     const endStored = process.ending.awaitStored()
-    if (endStored !== undefined) return answerAfter(process, endStored, envelope, reply)
+    if (endStored !== undefined) return replyAfterEnd(process, endStored, envelope, reply)
   } else if (process.isStopDue && process.status === "frozen" && process.isFree && process.isAtomic) {
-    if (!process.isDraining) return answerAfter(process, endAfterMove(process), envelope, reply)
+    if (!process.isDraining) return replyAfterEnd(process, awaitEndAfterMove(process), envelope, reply)
   }
   envelope.answer(reply)
 }
 
-/** A move gives up a process that has called `stop`, which then ends here. The `stop` is stored, so the reply holds in any case. */
-const endAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
+/**
+ * Waits for the end of a process that has called `stop` during a move. The move is then abandoned, and the process ends
+ * on this node. The `stop` is stored, so the reply is valid in any case.
+ */
+const awaitEndAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
   repeatWhile(() => process.isStopDue && process.status !== "closed", () => Effect.sleep(LOOK_MS)).pipe(
     Effect.andThen(() => process.ending.awaitStored() ?? Effect.void),
     Effect.timeoutOption(END_AFTER_MOVE_MS),
@@ -93,8 +100,8 @@ const endAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
     Effect.provideContext(process.type.context)
   )
 
-/** Replies once the end is stored: the caller of a room that closes relies on finding it closed. */
-const answerAfter = (
+/** Replies once the end is stored, since a caller that has ended a process relies on finding it deleted afterwards. */
+const replyAfterEnd = (
   process: ReplyingProcess,
   end: Effect.Effect<boolean>,
   envelope: Envelope,

@@ -26,11 +26,16 @@ export class ProcessSelf implements Self<unknown, never> {
   /** The name is an own property, so that logs and copies of `self` have it. */
   readonly name: string
   readonly #process: OwnProcess
-  /** Set for code that only reads: it has a state of its own, and commits nothing. */
+  /** The separate `Ref` of a read-only handler. Such a handler commits nothing. */
   readonly #stateToRead: Ref.Ref<unknown> | undefined
   #args: unknown
-  /** Set once the process has started again without waiting for the hooks that have this `self`. */
-  #retired: Pick<Self<unknown, never>, "epoch" | "state" | "timers" | "token"> & { readonly held: unknown } | undefined
+  /**
+   * The members of the old instance. They are set if the process has restarted without waiting for the hooks that use
+   * this `self`.
+   */
+  #retiredMembers:
+    | Pick<Self<unknown, never>, "epoch" | "state" | "timers" | "token"> & { readonly held: unknown }
+    | undefined
 
   constructor(process: OwnProcess, stateToRead?: Ref.Ref<unknown>) {
     this.#stateToRead = stateToRead
@@ -38,9 +43,15 @@ export class ProcessSelf implements Self<unknown, never> {
     this.#process = process
   }
 
-  /** Binds a `self` to the instance that is closing, so that its overdue hooks can't reach the next one. */
+  /** Binds a `self` to the instance that is closing, so that its overdue hooks can't affect the next instance. */
   static retire(self: ProcessSelf): void {
-    self.#retired = { epoch: self.epoch, held: self.held, state: self.state, timers: self.timers, token: self.token }
+    self.#retiredMembers = {
+      epoch: self.epoch,
+      held: self.held,
+      state: self.state,
+      timers: self.timers,
+      token: self.token
+    }
   }
 
   get sworm(): string {
@@ -48,7 +59,7 @@ export class ProcessSelf implements Self<unknown, never> {
   }
 
   get held(): unknown {
-    return (this.#retired ?? this.#process.code).held
+    return (this.#retiredMembers ?? this.#process.code).held
   }
 
   get node(): string {
@@ -56,24 +67,24 @@ export class ProcessSelf implements Self<unknown, never> {
   }
 
   get epoch(): number {
-    return (this.#retired ?? this.#process).epoch
+    return (this.#retiredMembers ?? this.#process).epoch
   }
 
   get token(): FencingToken {
-    return (this.#retired ?? this.#process).token
+    return (this.#retiredMembers ?? this.#process).token
   }
 
   get state(): Ref.Ref<unknown> {
-    return this.#stateToRead ?? (this.#retired ?? this.#process).state
+    return this.#stateToRead ?? (this.#retiredMembers ?? this.#process).state
   }
 
   get timers(): Timers<never> {
-    return this.#retired?.timers ?? new ProcessTimers(this.#process, this.#stateToRead !== undefined)
+    return this.#retiredMembers?.timers ?? new ProcessTimers(this.#process, this.#stateToRead !== undefined)
   }
 
   get args(): unknown {
     const { self, spec, type } = this.#process
-    // Code that only reads shares the decoded args.
+    // A read-only handler shares the decoded args of the process's main `self`.
     if (self !== this) return self.args
     if (this.#args === undefined) {
       const decoded = type.args.decode(spec.args)
@@ -85,7 +96,7 @@ export class ProcessSelf implements Self<unknown, never> {
   get stop(): Effect.Effect<void> {
     const process = this.#process
     return Effect.flatMap(CurrentWriter, (writer) => {
-      if (this.#retired !== undefined) return Exit.succeed(process.image.warnOfLoss(OVERDUE_HOOK))
+      if (this.#retiredMembers !== undefined) return Exit.succeed(process.image.warnOfLoss(OVERDUE_HOOK))
       if (writer instanceof StreamWriter && writer.isOpen) return writer.commitStop(this.stop)
       return Exit.succeed(process.image.write(writer, "stop", () => process.ending.stopSoon()))
     })
@@ -103,7 +114,7 @@ export class ProcessSelf implements Self<unknown, never> {
       memo: () => process.image.openMemo(),
       logParts: process.snapshots?.storage.logParts,
       storedParts: this.#stateToRead ? undefined : process.snapshots?.row.base?.parts,
-      commit: this.#stateToRead ? refuseCommit : (change, timeoutMs) => this.#commit(change, timeoutMs)
+      commit: this.#stateToRead ? rejectCommit : (change, timeoutMs) => this.#commit(change, timeoutMs)
     }
   }
 
@@ -111,12 +122,12 @@ export class ProcessSelf implements Self<unknown, never> {
     const process = this.#process
     // A commit that a hook has requested in time waits for the next instance, and is an ordinary turn there.
     const turn = Effect.suspend(() => {
-      const retired = this.#retired
-      this.#retired = undefined
-      return retired === undefined ? change : Effect.ensuring(change, Effect.sync(() => this.#retired = retired))
+      const retired = this.#retiredMembers
+      this.#retiredMembers = undefined
+      return retired === undefined ? change : Effect.ensuring(change, Effect.sync(() => this.#retiredMembers = retired))
     })
     return Effect.flatMap(CurrentWriter, (writer) => {
-      if (this.#retired !== undefined) return refusedCall(process, "Stopped", OVERDUE_HOOK)
+      if (this.#retiredMembers !== undefined) return refusedCall(process, "Stopped", OVERDUE_HOOK)
       if (writer instanceof StreamWriter) writer.noteCommit()
       else if (process.isAtomic && process.image.ifOpen(writer) !== undefined) {
         return refusedCall(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
@@ -126,5 +137,5 @@ export class ProcessSelf implements Self<unknown, never> {
   }
 }
 
-const refuseCommit = (): Effect.Effect<never> =>
+const rejectCommit = (): Effect.Effect<never> =>
   Effect.die(new InvalidInput({ what: "commit", detail: "a message that only reads can't commit. Commit in run" }))

@@ -16,56 +16,59 @@ export const ComparesSettings: Context.Reference<boolean> = Context.Reference<bo
   defaultValue: () => true
 })
 
+/** Returns the settings of a sworm, its process types and their messages. */
 export const settingsOf = (hosted: Hosted): ReadonlyArray<Setting> => {
   const { id, placement, redistribution, schemas, types } = hosted
-  const of = [id]
+  const path = [id]
   return [
-    { option: "placement", of, value: placement.name },
-    // the choices of a sticky placement depend on time and node, and can't be compared
-    ...placement.isSticky === true ? [] : [{ option: "placement's choice", of, value: picksOf(placement) } as const],
-    { option: "redistribution", of, value: redistribution },
-    { option: "names", of, value: shapeOf(schemas?.names ?? Schema.String) },
-    { option: "metadata", of, value: shapeOf(schemas?.metadata ?? Schema.Unknown) },
-    { option: "process types", of, value: [...types.keys()].sort() },
-    ...inOrder([...types.values()], ({ name }) => name).flatMap((type) => settingsOfType([id, type.name], type))
+    { option: "placement", of: path, value: placement.name },
+    // The choices of a sticky placement depend on time and node, and can't be compared.
+    ...placement.isSticky === true
+      ? []
+      : [{ option: "placement's choice", of: path, value: hashOfPicks(placement) } as const],
+    { option: "redistribution", of: path, value: redistribution },
+    { option: "names", of: path, value: shapeOf(schemas?.names ?? Schema.String) },
+    { option: "metadata", of: path, value: shapeOf(schemas?.metadata ?? Schema.Unknown) },
+    { option: "process types", of: path, value: [...types.keys()].sort() },
+    ...sortedByName([...types.values()], ({ name }) => name).flatMap((type) => settingsOfType([id, type.name], type))
   ]
 }
 
-/** Sorts items by name: the order of declaration is no difference. */
-const inOrder = <A>(items: ReadonlyArray<A>, nameOf: (item: A) => string): ReadonlyArray<A> =>
+/** Sorts items by name, so that the order of their declaration doesn't count as a difference. */
+const sortedByName = <A>(items: ReadonlyArray<A>, nameOf: (item: A) => string): ReadonlyArray<A> =>
   [...items].sort((a, b) => compareText(nameOf(a), nameOf(b)))
 
 const settingsOfType = (
-  of: ReadonlyArray<string>,
+  path: ReadonlyArray<string>,
   { declared: { args, protocol, state, versions }, hasKeys, options }: HostedType
 ): ReadonlyArray<Setting> => [
-  ...optionsOf(options).map(([option, value]): Setting => ({ option, of, value })),
-  ...hasKeys === true ? [{ option: "rememberKeys", of, value: millisText(options.rememberKeysMs) } as const] : [],
-  { option: "args", of, value: shapeOf(args) },
-  // the first version is the one that all deployments have in common
+  ...optionsOf(options).map(([option, value]): Setting => ({ option, of: path, value })),
+  ...hasKeys === true ? [{ option: "rememberKeys", of: path, value: millisText(options.rememberKeysMs) } as const] : [],
+  { option: "args", of: path, value: shapeOf(args) },
+  // Only the first state version is compared, since all deployments have that version in common.
   {
     option: "state",
-    of,
+    of: path,
     value: shapeOf(versions !== undefined && versions.steps.length > 1 ? versions.steps[0]!.schema : state)
   },
-  { option: "messages", of, value: protocol.map(({ _tag }) => _tag).sort() },
-  ...inOrder(protocol, ({ _tag }) => _tag).flatMap((rpc) => settingsOfMessage([...of, rpc._tag], rpc))
+  { option: "messages", of: path, value: protocol.map(({ _tag }) => _tag).sort() },
+  ...sortedByName(protocol, ({ _tag }) => _tag).flatMap((rpc) => settingsOfMessage([...path, rpc._tag], rpc))
 ]
 
-const settingsOfMessage = (of: ReadonlyArray<string>, rpc: Rpc.Any): ReadonlyArray<Setting> => {
+const settingsOfMessage = (path: ReadonlyArray<string>, rpc: Rpc.Any): ReadonlyArray<Setting> => {
   const { errorSchema, payloadSchema, successSchema } = rpc as Rpc.AnyWithProps
   const isStream = RpcSchema.isStreamSchema(successSchema)
   const reply: Shape = isStream ? { is: "stream", of: shapeOf(successSchema.success) } : shapeOf(successSchema)
   return [
-    { option: "payload", of, value: shapeOf(payloadSchema) },
-    { option: "reply", of, value: reply },
-    { option: "error", of, value: shapeOf(isStream ? successSchema.error : errorSchema) }
+    { option: "payload", of: path, value: shapeOf(payloadSchema) },
+    { option: "reply", of: path, value: reply },
+    { option: "error", of: path, value: shapeOf(isStream ? successSchema.error : errorSchema) }
   ]
 }
 
-type OptionOf = Extract<Setting, { readonly value: string }>["option"]
+type OptionName = Extract<Setting, { readonly value: string }>["option"]
 
-const optionsOf = (options: ResolvedProcessOptions): ReadonlyArray<readonly [OptionOf, string]> => {
+const optionsOf = (options: ResolvedProcessOptions): ReadonlyArray<readonly [OptionName, string]> => {
   const { restartLimit, snapshot } = options
   return [
     [
@@ -86,7 +89,7 @@ const optionsOf = (options: ResolvedProcessOptions): ReadonlyArray<readonly [Opt
 
 // ---- placements are functions: nodes compare their choices for sample names and nodes
 
-const probed: ReadonlyArray<Candidate> = ["a", "b", "c", "d", "e"].map((id) => ({
+const sampleNodes: ReadonlyArray<Candidate> = ["a", "b", "c", "d", "e"].map((id) => ({
   id,
   labels: {},
   hash: hash32(id),
@@ -94,12 +97,15 @@ const probed: ReadonlyArray<Candidate> = ["a", "b", "c", "d", "e"].map((id) => (
 }))
 
 /** Sample names with common separators, since a placement may use only a part of the name. */
-const names: ReadonlyArray<string> = Array.from({ length: 8 }, (_, at) => [`${at}`, `n-${at}`, `n/${at}`, `n:${at}`])
+const sampleNames: ReadonlyArray<string> = Array.from(
+  { length: 8 },
+  (_, index) => [`${index}`, `n-${index}`, `n/${index}`, `n:${index}`]
+)
   .flat()
 
 /** Hashes the nodes that a placement picks for the sample names. */
-const picksOf = (placement: Placement): string => {
-  // a user's placement may expect names of another form
-  const picks = names.map((name) => orUndefined(() => pickOf(placement)(name, probed)?.id ?? "-") ?? "!")
+const hashOfPicks = (placement: Placement): string => {
+  // A user's placement may throw, if it expects names of another form.
+  const picks = sampleNames.map((name) => orUndefined(() => pickOf(placement)(name, sampleNodes)?.id ?? "-") ?? "!")
   return hash32(picks.join()).toString(36)
 }

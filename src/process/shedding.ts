@@ -1,4 +1,7 @@
-/** Refuses the calls that a process or its store can't answer in time. `Backlog` and `StoreQueue` have the rules. */
+/**
+ * Load shedding: rejects the calls that a process or its store can't complete in time. `Backlog` and `StoreQueue` have
+ * the rules.
+ */
 import { collectionsOf } from "../model/hosted/collections.ts"
 import { Backlog, type Deadline } from "../util/backlog.ts"
 import { type Envelope, isRead } from "./envelope.ts"
@@ -6,7 +9,10 @@ import type { RefusingProcess } from "./replies.ts"
 import { shedCall } from "./untaken.ts"
 import type { ProcessBasics } from "./basics.ts"
 
-/** Timers and casts have no deadline, and a send would only come again. */
+/**
+ * Returns the deadline of a message that may be shed. Timers and casts have no deadline, and a rejected send would only
+ * be retried.
+ */
 const deadlineOf = (envelope: Envelope): Deadline | undefined =>
   envelope.deadlineMs === undefined || envelope.message.isOfSends === true || isRead(envelope)
     ? undefined
@@ -17,29 +23,33 @@ export interface StoringProcess extends RefusingProcess {
   readonly handlers: { readonly hasBegunAny: boolean }
 }
 
-/** Refuses a call that the store would make late; returns whether it has. */
+/** Rejects a call if the overloaded store would make it miss its deadline. Returns whether the call was rejected. */
 export const shedsForStore = (process: StoringProcess, envelope: Envelope): boolean => {
   const { chain, deadlineMs, message, timeoutMs, timing } = envelope
-  const leftMs = deadlineMs === undefined ? timeoutMs : deadlineMs - process.nowMs()
-  if (leftMs === undefined || !process.isAtomic || message.isOfSends === true || message.view !== undefined) {
+  const remainingMs = deadlineMs === undefined ? timeoutMs : deadlineMs - process.nowMs()
+  if (remainingMs === undefined || !process.isAtomic || message.isOfSends === true || message.view !== undefined) {
     return false
   }
   if (isRead(envelope) && collectionsOf(process.type.declared).size === 0) return false
-  const ahead = process.isFree || isRead(envelope) ? 0 : process.options.snapshot?.groupCommit ? 1 : process.waiting + 1
-  // a handler waits for it, or the process may have started for it
+  const commitsAhead = process.isFree || isRead(envelope)
+    ? 0
+    : process.options.snapshot?.groupCommit
+    ? 1
+    : process.waiting + 1
+  // Work has begun for the call if another handler waits for it, or if the process may have started for it.
   const hasBegun = chain.length > 0 || !process.handlers.hasBegunAny
-  const why = process.workload.store.whyRejected(leftMs, ahead + 1, hasBegun)
-  if (why === undefined) return false
-  // its sleep and its wake would cost the store more
+  const reason = process.workload.store.whyRejected(remainingMs, commitsAhead + 1, hasBegun)
+  if (reason === undefined) return false
+  // The process counts as used, since sleeping and waking again would put more load on the store.
   if (process.status === "running") process.touch()
   process.owner.timings.refused(process.sworm, message, timing)
-  envelope.answer(shedCall(process.name, why))
+  envelope.answer(shedCall(process.name, reason))
   return true
 }
 
 const tagOf = ({ message }: Envelope): string => message.tag
 
-/** Exists while messages wait in a mailbox. */
+/** The load shedding of one mailbox. This object exists only while messages are queued. */
 export class Shedding {
   readonly #process: ProcessBasics
   readonly #backlog: Backlog
@@ -50,20 +60,21 @@ export class Shedding {
     this.#backlog = new Backlog(process.nowMs())
   }
 
-  /** Returns whether a message may be queued; otherwise it has been answered. */
+  /** Returns whether a message may be queued. If not, the message has already been rejected. */
   admits(envelope: Envelope): boolean {
     if (envelope.deadlineMs === undefined && envelope.timeoutMs === undefined) return true
     const nowMs = this.#process.nowMs()
-    const leftMs = (envelope.deadlineMs ??= nowMs + envelope.timeoutMs!) - nowMs
-    envelope.timeoutMs ??= leftMs
+    const remainingMs = (envelope.deadlineMs ??= nowMs + envelope.timeoutMs!) - nowMs
+    envelope.timeoutMs ??= remainingMs
     const { length } = this.#process.queued
     if (deadlineOf(envelope) === undefined) return true
     const { admitted, messages } = this.#process.workload.pacer
-    // otherwise the queue of the node would move into the mailboxes, each of which is too short to notice that
-    const isSpilled = envelope.chain.length === 0 && (admitted.size > 0 || (length > 0 && messages.size > 0)) &&
-      messages.isOverloaded(leftMs)
-    if (!isSpilled && !this.#backlog.shouldReject(length, leftMs, false, nowMs)) return true
-    this.#refuse(envelope, length, isSpilled)
+    // The node's overload counts, too. Otherwise the node's queue would spill into the mailboxes, each of which is too
+    // short to detect the overload.
+    const isNodeOverloaded = envelope.chain.length === 0 && (admitted.size > 0 || (length > 0 && messages.size > 0)) &&
+      messages.isOverloaded(remainingMs)
+    if (!isNodeOverloaded && !this.#backlog.shouldReject(length, remainingMs, false, nowMs)) return true
+    this.#reject(envelope, length, isNodeOverloaded)
     return false
   }
 
@@ -80,17 +91,17 @@ export class Shedding {
     const process = this.#process
     const [nowMs, { length }] = [process.nowMs(), process.queued]
     if (!this.#backlog.recordServed(1, length, nowMs)) return
-    const late = [...this.#backlog.findLate(process.queued, deadlineOf, tagOf, nowMs)].filter((one) =>
-      process.cancel(one)
+    const lateCalls = [...this.#backlog.findLate(process.queued, deadlineOf, tagOf, nowMs)].filter((envelope) =>
+      process.cancel(envelope)
     )
-    for (const envelope of late) this.#refuse(envelope, length)
+    for (const envelope of lateCalls) this.#reject(envelope, length)
   }
 
-  #refuse(envelope: Envelope, size: number, isOfNode = false): void {
-    this.#process.workload.refused(isOfNode ? undefined : this.#process)
-    const why = isOfNode
+  #reject(envelope: Envelope, size: number, isNodeOverloaded = false): void {
+    this.#process.workload.refused(isNodeOverloaded ? undefined : this.#process)
+    const reason = isNodeOverloaded
       ? "messages are queued on its node, and in its mailbox"
       : this.#backlog.describe(size, "in its mailbox")
-    envelope.answer(shedCall(this.#process.name, why))
+    envelope.answer(shedCall(this.#process.name, reason))
   }
 }

@@ -7,56 +7,57 @@ import type { ProcessBasics } from "./basics.ts"
 /** Maximum number of scheduled snapshots that are taken concurrently. */
 const CONCURRENCY = 1024
 
-type DueProcess = Pick<ProcessBasics, "snapshots">
+type ScheduledProcess = Pick<ProcessBasics, "snapshots">
 
-interface DueSnapshot extends Alarm {
-  readonly process: DueProcess
+interface ScheduledSnapshot extends Alarm {
+  readonly process: ScheduledProcess
 }
 
 export class SnapshotQueue {
   readonly #alarms: Alarms
   readonly #nowMs: () => number
-  readonly #takeSnapshot: (process: DueProcess) => void
-  readonly #due = new Map<DueProcess, DueSnapshot>()
+  readonly #takeSnapshot: (process: ScheduledProcess) => void
+  readonly #scheduled = new Map<ScheduledProcess, ScheduledSnapshot>()
 
-  constructor(alarms: Alarms, nowMs: () => number, takeSnapshot: (process: DueProcess) => void) {
+  constructor(alarms: Alarms, nowMs: () => number, takeSnapshot: (process: ScheduledProcess) => void) {
     this.#alarms = alarms
     this.#nowMs = nowMs
     this.#takeSnapshot = takeSnapshot
   }
 
-  /** Schedules a snapshot; an earlier time that is already scheduled stays. */
-  add(process: DueProcess, inMs: number): void {
+  /** Schedules a snapshot, unless the process already has a snapshot scheduled for an earlier time. */
+  add(process: ScheduledProcess, inMs: number): void {
     const atMs = this.#nowMs() + inMs
-    const before = this.#due.get(process)
-    if (before !== undefined && before.atMs <= atMs) return
-    if (before !== undefined) this.#alarms.cancel(before)
-    const due: DueSnapshot = { process, atMs, isCancelled: false, ring: this.#ring }
-    this.#due.set(process, due)
-    this.#alarms.set(due)
+    const existing = this.#scheduled.get(process)
+    if (existing !== undefined && existing.atMs <= atMs) return
+    if (existing !== undefined) this.#alarms.cancel(existing)
+    const snapshot: ScheduledSnapshot = { process, atMs, isCancelled: false, ring: this.#onAlarm }
+    this.#scheduled.set(process, snapshot)
+    this.#alarms.set(snapshot)
   }
 
-  forget(process: DueProcess): void {
-    const due = this.#due.get(process)
-    if (due === undefined) return
-    this.#alarms.cancel(due)
-    this.#due.delete(process)
+  forget(process: ScheduledProcess): void {
+    const snapshot = this.#scheduled.get(process)
+    if (snapshot === undefined) return
+    this.#alarms.cancel(snapshot)
+    this.#scheduled.delete(process)
   }
 
-  readonly #ring = ({ process }: DueSnapshot): void => {
-    this.#due.delete(process)
+  readonly #onAlarm = ({ process }: ScheduledSnapshot): void => {
+    this.#scheduled.delete(process)
     this.#takeSnapshot(process)
   }
 }
 
+/** Creates the node's snapshot queue, whose work ends with the scope. */
 export const makeQueue: Effect.Effect<SnapshotQueue, never, Scope.Scope> = Effect.gen(function* () {
   const nowMs = steadyMs(yield* Clock.Clock)
   const scope = yield* Effect.scope
   const context = yield* Effect.context<never>()
-  const turns = Semaphore.makeUnsafe(CONCURRENCY)
+  const permits = Semaphore.makeUnsafe(CONCURRENCY)
   return new SnapshotQueue(new Alarms(nowMs, yield* afterInScope), nowMs, ({ snapshots }) => {
-    // a fiber for each process: replicas that don't answer delay no other snapshots
-    const due = turns.withPermits(1)(Effect.suspend(() => snapshots!.takeScheduled()))
-    Effect.runForkWith(context)(Effect.forkIn(due, scope))
+    // Each process gets its own fiber, so that unresponsive replicas don't delay the snapshots of other processes.
+    const takeSnapshot = permits.withPermits(1)(Effect.suspend(() => snapshots!.takeScheduled()))
+    Effect.runForkWith(context)(Effect.forkIn(takeSnapshot, scope))
   })
 })

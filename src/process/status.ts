@@ -1,5 +1,5 @@
 /**
- * The life of a process on one node, as a state machine: most start, run and are closed.
+ * The life of a process on one node, as a state machine. Most processes only start, run and are closed.
  *
  * | from                                     | to                  | when                                                       |
  * | ---------------------------------------- | ------------------- | ---------------------------------------------------------- |
@@ -20,21 +20,24 @@ import type { Effect, Exit } from "effect"
 import type { StopReason } from "../Process.ts"
 
 export type ProcessStatus =
-  /** `init` runs for the first time; not registered yet. */
+  /** `init` runs for the first time, and the process is not registered yet. */
   | "starting"
-  /** Target copy of a move; serves once the move is committed. */
+  /** The process is the target of a move, and serves once the move is committed. */
   | "prepared"
   | "running"
-  /** Keeps its state and queues messages without handling them. */
+  /** The process retains its state, and queues messages without handling them. */
   | "frozen"
   | "restarting"
-  /** Keeps only its state; the next message wakes it. */
+  /** The process retains only its state, and the next message wakes it. */
   | "passive"
-  /** `init` runs again, with the state that was kept or moved. */
+  /** `init` runs again, with the state that was retained or moved. */
   | "waking"
   | "closed"
 
-/** Whether the status may change so: comparisons instead of a table, since every start of a process asks. */
+/**
+ * Whether a status may follow another. This uses comparisons instead of a table, since it runs for every start of a
+ * process.
+ */
 export const mayBecome = (from: ProcessStatus, to: ProcessStatus): boolean => {
   if (from === to) return true
   switch (from) {
@@ -63,7 +66,10 @@ export const isOpen = ({ status }: { readonly status: ProcessStatus }): boolean 
 
 // ---- the stop sequence
 
-/** The steps that follow the change of the status. The last one ends `run` and all streams, calls `stop`, and closes the scope. */
+/**
+ * The steps that follow the change of the status. The last one ends `run` and all streams, calls `stop`, and closes the
+ * scope.
+ */
 export const STOP_STEPS = ["rollback", "handlers", "streams", "run", "commit", "hooks"] as const
 
 export type StopStep = typeof STOP_STEPS[number] | "done" | "cancelled"
@@ -73,11 +79,15 @@ export interface StopPlan {
   /** A frozen process runs no hooks until it is closed. */
   readonly status: "frozen" | "passive" | "restarting" | "closed"
   readonly messages: "queue" | "wake" | "refuse"
-  /** `cancel` interrupts the handlers that can be undone, and waits for the others and for their commits. */
+  /**
+   * `cancel` interrupts the handlers that can be rolled back, and waits for the other handlers and for their commits.
+   */
   readonly handlers: "continue" | "await" | "cancel" | "interrupt"
   /** Streams and `run` end before the commit if the changes of their finalizers count. */
   readonly streams: "continue" | "end if changed" | "end"
-  /** `end` waits until the caller gives up, `end in time` for `shutdownTimeout`, and `end briefly` for a few seconds. */
+  /**
+   * `end` waits until the caller gives up, `end in time` for `shutdownTimeout`, and `end briefly` for a few seconds.
+   */
   readonly run: "continue" | "end" | "end in time" | "end briefly"
   readonly image: "keep" | "roll back" | "reset" | "reset at once" | "commit" | `commit ${"if needed" | "with retries"}`
 }
@@ -87,7 +97,7 @@ export type StopCause = FreezeCause | "sleep" | "crash" | "failedWake" | "startO
 
 // deno-fmt-ignore
 export const STOP_PLANS: Readonly<Record<StopCause, StopPlan>> = {
-  /** `beginHandoff` is asked first, so that a move that it refuses disturbs nothing. */
+  /** The process is frozen for `beginHandoff` first, so that nothing is ended if that hook rejects the move. */
   consult: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "continue", image: "keep" },
   /** Streams that have changed nothing outlast a move that fails. */
   move: { status: "frozen", messages: "queue", handlers: "await", streams: "end if changed", run: "end", image: "commit if needed" },
@@ -95,9 +105,15 @@ export const STOP_PLANS: Readonly<Record<StopCause, StopPlan>> = {
   eviction: { status: "frozen", messages: "queue", handlers: "await", streams: "end", run: "end", image: "commit if needed" },
   merge: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end briefly", image: "keep" },
   correction: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end", image: "commit" },
-  /** The store decides whether the name ends. The handler at hand may be the one that waits for this decision. */
+  /**
+   * The store decides whether the process is deleted. Handlers continue, since the current handler may be waiting for
+   * that decision.
+   */
   end: { status: "frozen", messages: "queue", handlers: "continue", streams: "continue", run: "continue", image: "keep" },
-  /** No other node takes the process over. The commit precedes the hooks, whose cleanup may empty the state or the timers. */
+  /**
+   * No other node takes the process over. The commit precedes the hooks, whose cleanup may empty the state or the
+   * timers.
+   */
   shutdown: { status: "frozen", messages: "refuse", handlers: "cancel", streams: "end", run: "end in time", image: "commit with retries" },
   sleep: { status: "passive", messages: "wake", handlers: "continue", streams: "continue", run: "continue", image: "keep" },
   crash: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "roll back" },
@@ -116,7 +132,9 @@ export interface LifecycleFacts {
   readonly stopReason: StopReason | undefined
   /** The step that the stop sequence of a frozen process has reached. */
   readonly step: StopStep | undefined
-  /** Whether the image has changed after a move or a shutdown took it. The change counts only if the process resumes. */
+  /**
+   * Whether the image has changed after a move or a shutdown took it. The change counts only if the process resumes.
+   */
   readonly isChangedTooLate: boolean
   /** While `isChangedTooLate` holds, waits until the status changes or a later image is taken. */
   holdStream(): Effect.Effect<void>
@@ -128,4 +146,5 @@ export interface LifecycleFacts {
   wake(): void
 }
 
+/** Whether a reason to stop deletes the process, rather than only closing this instance. */
 export const endsName = (reason: StopReason | undefined): boolean => reason === "Ended" || reason === "Unregistered"

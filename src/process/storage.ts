@@ -9,11 +9,12 @@ import type { PageCache } from "../model/rows/pageCache.ts"
 import type { FoundItems, ItemQuery } from "../model/rows/transactions.ts"
 import { earliestMs } from "../protocol/rules/timers.ts"
 
+/** The result of one attempt to write a snapshot. */
 export type CommitOutcome =
   | { readonly _tag: "Stored" }
   /** A replica or a store has not answered. */
   | { readonly _tag: "Failed" }
-  /** Another copy of the process goes first, or has committed a state that this one lacks. */
+  /** Another instance of the process takes precedence, or has committed a state that this instance lacks. */
   | { readonly _tag: "Superseded" }
   /** `Refused`: another cluster uses the store. `Unfit`: the state can't be encoded. */
   | { readonly _tag: "Refused" | "Unfit"; readonly detail: string }
@@ -31,13 +32,13 @@ export interface Taken {
   /** The bytes of the image. */
   readonly state: PackedState
   readonly seq: number
-  /** In ms since 1970. */
+  /** The time at which the snapshot was taken, in ms since 1970. */
   readonly takenMs: number
   /** Replies that wait for this snapshot. They are stored with it, for the deduplication of retried calls. */
   readonly answered: ReadonlyArray<MovedCall>
-  /** The previous snapshot, which the replicas may have: then only the difference is sent. */
+  /** The previous snapshot. A replica that has it gets only the difference. */
   readonly before: ReplicatedState | undefined
-  /** Whether the process has replaced its image since: then this one must not be written. */
+  /** Whether the process has replaced its image since, in which case this snapshot must not be written. */
   isVoid(): boolean
 }
 
@@ -45,7 +46,7 @@ export interface ReplicatedState extends SnapshotId {
   readonly state: PackedState
 }
 
-/** The items of one row. */
+/** The access to the items, such as collection entries, in the row of one process. */
 export interface ItemAccess {
   /** Whether all hosts of the sworm commit to this store. */
   readonly isShared: boolean
@@ -56,30 +57,33 @@ export interface ItemAccess {
 }
 
 export interface StorageOwner<P> {
-  /** `undefined` without a snapshot store. */
+  /** The node's implementation of logs, or `undefined` without a snapshot store. */
   readonly logParts: LogParts | undefined
   readonly hasStore: boolean
   commit(process: P, taken: Taken): Effect.Effect<CommitOutcome>
   schedule(process: P, inMs: number): void
-  /** Whether its row has its metadata, groups, aliases and renewals. */
+  /** Whether the process's row stores its metadata, groups, aliases and lease renewals. */
   storesOrders(process: P): boolean
-  /** Whether its row is the source of truth. */
+  /** Whether the process's row is the source of truth, so that the instance is only a cache of the row. */
   isCached(process: P): boolean
-  /** Whether it ends by a transaction of its row and its record. */
+  /** Whether the process is deleted by one transaction on its row and its name's record. */
   hasLife(process: P): boolean
-  /** Commits an end that this copy has decided; `undefined` if no other copy can have changes that it lacks. */
+  /**
+   * Commits an end that this instance has decided. Returns `undefined` if no other instance can have changes that this
+   * instance lacks.
+   */
   commitEnd(process: P, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined
-  /** `undefined` unless its turns are committed by transactions. */
+  /** Returns the access to the process's items, or `undefined` unless its turns are committed by transactions. */
   itemsOf(process: P): ItemAccess | undefined
-  /** Waits until the record of a durable name has its claim. */
+  /** Waits until the record of a durable name has the claim of this instance. */
   awaitRecord(process: P): Effect.Effect<CommitOutcome>
-  /** Whether the record of a durable name is that of another copy. */
+  /** Whether the record of a durable name belongs to another instance. */
   isOutdated(process: P): Effect.Effect<boolean>
 }
 
 /** How long after a stored `stop` the name's record wakes the process, unless it has ended by then. */
 export const END_MS = 10_000
 
-/** When a process with this agenda, stored at `atMs`, has to run. */
+/** Returns the time at which a process has to be awake, given an agenda that was stored at `atMs`. */
 export const dueMsOf = (agenda: Agenda | undefined, atMs: number): number =>
   agenda === undefined ? Infinity : Math.min(earliestMs(agenda.timers), agenda.isStopping ? atMs + END_MS : Infinity)

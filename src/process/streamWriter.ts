@@ -1,6 +1,7 @@
 /**
- * The changes of a reply stream. The stream runs beside the handlers, and changes the same image. Before its next element or its end,
- * an empty turn commits its pending changes. If a rollback has removed any of them, the stream fails instead.
+ * The changes of a reply stream. The stream runs beside the handlers, and changes the same image. Before its next
+ * element or its end, an empty turn commits its pending changes. If a rollback has removed any of them, the stream
+ * fails instead.
  */
 import { Effect, Exit, Fiber, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
@@ -15,7 +16,7 @@ import { type ProcessImage, STATE, Writer } from "./processImage.ts"
 /** How long a stream waits for the commit of its changes. */
 export const COMMIT_MS = 30_000
 
-const DISCARDED = "its last changes were discarded"
+const DISCARDED_DETAIL = "its last changes were discarded"
 const ADVICE = ". The rollback of a concurrent turn can cause this. In a finalizer, make changes with Process.commit"
 
 export interface StreamingProcess extends ProcessBasics {
@@ -24,7 +25,10 @@ export interface StreamingProcess extends ProcessBasics {
   readonly mailbox: { addCommit(envelope: Envelope, isFirst: boolean): void }
 }
 
-/** A stream of a process that doesn't store each turn. Its changes count at once, so no rollback can go back beyond them. */
+/**
+ * The writer for a stream of a process that doesn't store each turn. The stream's changes count immediately, so no
+ * rollback can remove them.
+ */
 export class ImmediateWriter extends Writer {
   readonly kind = "stream"
   readonly isOpen = true
@@ -48,13 +52,13 @@ export class ImmediateWriter extends Writer {
 export class StreamWriter extends Writer {
   readonly kind = "stream"
   readonly #process: StreamingProcess
-  /** The state at the stream's start. A restart of the process replaces it. */
-  readonly #state: Ref.Ref<unknown>
+  /** The `Ref` of the state when the stream started. A restart gives the process a new `Ref`. */
+  readonly #stateAtStart: Ref.Ref<unknown>
   /** The message whose handler has called for this stream reentrantly, and may wait for its elements. */
-  readonly #reader: Envelope | undefined
-  /** What has become of its changes since its last commit. Once one is discarded, the following ones are ignored. */
-  #pending: "none" | "state" | "entries" | "discarded" = "none"
-  /** The version of the image before the first of its changes that still counts. */
+  readonly #reentrantCaller: Envelope | undefined
+  /** The stream's changes since its last commit. Once a change is discarded, all following changes are ignored. */
+  #pendingChanges: "none" | "state" | "entries" | "discarded" = "none"
+  /** The version of the image before the stream's first change that has not been rolled back. */
   #versionBeforeChanges = Infinity
   #hasStopped = false
   #isOpen = true
@@ -62,8 +66,8 @@ export class StreamWriter extends Writer {
   constructor(process: StreamingProcess, envelope: Envelope) {
     super(process.image)
     this.#process = process
-    this.#reader = process.atHand === envelope ? undefined : process.atHand
-    this.#state = process.state
+    this.#reentrantCaller = process.atHand === envelope ? undefined : process.atHand
+    this.#stateAtStart = process.state
   }
 
   get isOpen(): boolean {
@@ -74,27 +78,31 @@ export class StreamWriter extends Writer {
     return this.isOpen && (this.#isCutOff || this.#isDiscarded)
   }
 
-  /** Whether it has pending writes to collections. Otherwise it reads only stored entries. */
+  /** Whether the stream has pending writes to collections. Otherwise the stream reads only stored entries. */
   get hasWrittenEntries(): boolean {
-    return this.#pending === "entries"
+    return this.#pendingChanges === "entries"
   }
 
   get hasStopped(): boolean {
     return this.#hasStopped
   }
 
-  /** Whether any of its changes is stored, or is still in the image. */
+  /** Whether any change of the stream is stored, or is still in the image. */
   get hasEffect(): boolean {
     return this.#versionBeforeChanges < Infinity
   }
 
-  /** Whether it has failed, so that its running code is ignored. Finalizers count if there is a change for them to clean up. */
+  /**
+   * Whether the stream has failed, so that its further changes are ignored. The changes of finalizers still count if
+   * the stream has made a change that they may have to clean up.
+   */
   get #isCutOff(): boolean {
     return this.error !== undefined && !(this.hasEffect && isUninterruptible())
   }
 
   get #isDiscarded(): boolean {
-    return this.#pending === "discarded" || this.#process.status === "restarting" || this.#process.state !== this.#state
+    return this.#pendingChanges === "discarded" || this.#process.status === "restarting" ||
+      this.#process.state !== this.#stateAtStart
   }
 
   write<A>(change: () => A): A | undefined {
@@ -102,61 +110,72 @@ export class StreamWriter extends Writer {
     const { isFree, lifecycle, status } = this.#process
     // A move may have taken a part of the image already.
     const isTooLate = status === "frozen" && isFree && lifecycle.step !== "streams"
-    if (isTooLate || this.#isDiscarded) return void (this.#pending = "discarded")
-    if (this.#pending === "none") this.advance()
+    if (isTooLate || this.#isDiscarded) return void (this.#pendingChanges = "discarded")
+    if (this.#pendingChanges === "none") this.advance()
     this.#versionBeforeChanges = Math.min(this.#versionBeforeChanges, this.checkpoint.version)
     const { lastWrite } = this.image.parts
     const result = change()
-    this.#pending = this.hasWrittenEntries || lastWrite !== this.image.parts.lastWrite ? "entries" : "state"
+    this.#pendingChanges = this.hasWrittenEntries || lastWrite !== this.image.parts.lastWrite ? "entries" : "state"
     return result
   }
 
   undone(version: number): void {
-    if (this.#pending !== "none") this.#pending = "discarded"
+    if (this.#pendingChanges !== "none") this.#pendingChanges = "discarded"
     if (this.#versionBeforeChanges >= version) this.#versionBeforeChanges = Infinity
   }
 
-  /** Also rolls the pending changes back, unless other code has built on them, or has sealed some. */
+  /**
+   * Fails the stream, and rolls its pending changes back, unless other code has built on them or has sealed some of
+   * them.
+   */
   override abort(error: CallError): void {
     super.abort(error)
     const { checkpoint: { version }, image } = this
     if (
-      this.#pending === "none" || this.#isDiscarded || !this.#process.isFree || image.history.isSealedSince(version)
+      this.#pendingChanges === "none" || this.#isDiscarded || !this.#process.isFree ||
+      image.history.isSealedSince(version)
     ) return
     if (image.history.authorsSince(version).some((author) => author !== this)) return
     image.rollBack(this)
-    this.#pending = "none"
+    this.#pendingChanges = "none"
     this.undone(version)
   }
 
-  /** Called when it begins a commit, which may be stored even if it fails. */
+  /**
+   * Called when the stream begins a commit. The stream has an effect from then on, since even a failed commit may be
+   * stored.
+   */
   noteCommit(): void {
     this.#versionBeforeChanges = -1
   }
 
-  /** Commits the pending changes and a `stop`. An error fails the stream, and is logged, since the reader may leave before it. */
+  /**
+   * Commits the pending changes and a `stop`. An error fails the stream, and is logged, since the reader may leave
+   * before it.
+   */
   #commit(stop?: Effect.Effect<void>): Effect.Effect<void, CallError> {
     const [process, isStop] = [this.#process, stop !== undefined]
     const turn = Effect.suspend(() => {
       const isDiscarded = this.#isDiscarded
       if (this.hasEffect || isStop) this.noteCommit()
-      this.#pending = "none"
-      return isDiscarded ? callError(process, "OutcomeUnknown", DISCARDED) : stop ?? Effect.void
+      this.#pendingChanges = "none"
+      return isDiscarded ? callError(process, "OutcomeUnknown", DISCARDED_DETAIL) : stop ?? Effect.void
     })
     const committed = commitOwnTurn(process, turn, COMMIT_MS, (envelope) => {
-      if (this.#reader !== undefined && process.atHand === this.#reader) process.handlers.beginNested(envelope)
-      // A `stop` goes first, or it would delete what the waiting calls are told is stored.
+      if (this.#reentrantCaller !== undefined && process.atHand === this.#reentrantCaller) {
+        process.handlers.beginNested(envelope)
+      } // A `stop` goes first, or it would delete changes that the waiting calls have reported as stored.
       else if (process.status === "running") process.mailbox.addCommit(envelope, isStop)
       else process.receive(envelope)
     })
     return Effect.tapError(committed, (error) => {
-      const advice = error.detail === DISCARDED ? ADVICE : ""
+      const advice = error.detail === DISCARDED_DETAIL ? ADVICE : ""
       process.warn(`The last changes of a stream of "${process.name}" may be lost: ${error.detail}${advice}`, "stream")
       return Exit.succeed(super.abort(error))
     })
   }
 
-  /** Commits a `stop` at once, since the stream may never have another element. The commit outlasts the reader. */
+  /** Commits a `stop` immediately, since the stream may never have another element. The commit outlasts the reader. */
   commitStop(stop: Effect.Effect<void>): Effect.Effect<void> {
     if (this.#hasStopped || this.#isCutOff) return Effect.void
     this.#hasStopped = true
@@ -165,25 +184,25 @@ export class StreamWriter extends Writer {
 
   /** Holds back the outcome of a step of the stream until its changes are stored. */
   stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
-    if (this.#pending !== "none") refuseIfUnindexable(this.#process, this)
+    if (this.#pendingChanges !== "none") refuseIfUnindexable(this.#process, this)
     const outcome: Effect.Effect<A, unknown> = this.error === undefined ? exit : Exit.fail(this.error)
-    return this.#pending === "none" ? outcome : Effect.andThen(this.#commit(), outcome)
+    return this.#pendingChanges === "none" ? outcome : Effect.andThen(this.#commit(), outcome)
   }
 
   /** Commits the last changes of a stream whose reader has left, without holding that reader up. */
   end(): void {
     const process = this.#process
     this.#isOpen = false
-    if (this.#pending === "none") return
+    if (this.#pendingChanges === "none") return
     // A frozen process takes no turn, so the changes become loose ones, which the stop sequence commits.
     if (process.lifecycle.step === "streams" && !this.#isDiscarded) return this.image.write(undefined, STATE, () => {})
     Effect.runForkWith(process.type.context)(this.#commit())
   }
 
-  /** Returns the error for the reader. Once the stream has changed something, no error may say that a repetition is safe. */
+  /** Returns the error for the reader. Once the stream has changed something, no error may say that a retry is safe. */
   errorOf(error: unknown): unknown {
     const isMisleading = error instanceof CallError && error.name === this.#process.name && error.reason !== "Crashed"
-    const isChanged = this.hasEffect || this.#pending !== "none"
+    const isChanged = this.hasEffect || this.#pendingChanges !== "none"
     return isMisleading && isChanged ? afterChange(error, "its stream") : error
   }
 }

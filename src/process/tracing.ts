@@ -1,7 +1,8 @@
 /**
- * Distributed tracing: a message to another node that is sent within a span gets a client span at the sender and a server
- * span at its handler. Within a node the handler of a call runs in its caller's span, unless `TracesLocalCalls` is set. Between
- * nodes, the context has the fields of W3C Trace Context: trace id and span id in hex, and whether the trace is sampled.
+ * Distributed tracing: a message to another node that is sent within a span gets a client span at the sender and a
+ * server span at its handler. Within a node the handler of a call runs in its caller's span, unless `TracesLocalCalls`
+ * is set. Between nodes, the context has the fields of W3C Trace Context: trace id and span id in hex, and whether the
+ * trace is sampled.
  */
 import { Effect, Exit, type Fiber, Tracer } from "effect"
 import type { Message } from "../model/hosted/hosted.ts"
@@ -12,15 +13,15 @@ import { spanOf } from "../util/effectInternals.ts"
 import type { Envelope } from "./envelope.ts"
 import { isUntaken } from "./untaken.ts"
 
-type Of = Pick<ProcessRef, "name" | "sworm">
+type ProcessName = Pick<ProcessRef, "name" | "sworm">
 
 const methodOf = ({ tag, type }: Message): string => `${type}/${tag}`
 
 /**
- * Attributes by OpenTelemetry's conventions for RPC. The name of the process is an attribute and not part of the span's name,
- * which should have few values.
+ * Attributes by OpenTelemetry's conventions for RPC. The name of the process is an attribute and not part of the span's
+ * name, which should have few values.
  */
-const attributesOf = ({ name, sworm }: Of, message: Message): Record<string, string> => ({
+const attributesOf = ({ name, sworm }: ProcessName, message: Message): Record<string, string> => ({
   "rpc.system.name": "sworm",
   "rpc.method": methodOf(message),
   "sworm.sworm": sworm,
@@ -28,10 +29,10 @@ const attributesOf = ({ name, sworm }: Of, message: Message): Record<string, str
 })
 
 /**
- * Fails a span, unless its error only says that a name is absent or taken. `ensure` and `whereisOrRegister` go on from these,
- * and collectors sample and alert by failed spans.
+ * Runs an effect, and lets its error fail the span, unless the error only says that a name is absent or taken. `ensure`
+ * and `whereisOrRegister` recover from those errors, and collectors use failed spans for sampling and alerts.
  */
-const judged = <A, E>(span: Tracer.Span, effect: Effect.Effect<A, E>): Effect.Effect<Exit.Exit<A, E>, E> =>
+const recordOutcome = <A, E>(span: Tracer.Span, effect: Effect.Effect<A, E>): Effect.Effect<Exit.Exit<A, E>, E> =>
   Effect.flatMap(Effect.exit(effect), (exit) => {
     const error: unknown = errorOf(exit)
     if (!isUntaken(error) && !(error instanceof NameTaken)) return Effect.as(exit, exit)
@@ -40,20 +41,20 @@ const judged = <A, E>(span: Tracer.Span, effect: Effect.Effect<A, E>): Effect.Ef
   })
 
 /**
- * Runs a call in a client span, or a cast in a producer span. The handler of a cast starts a new trace that links to this span,
- * since no sender waits for it.
+ * Runs a call in a client span, or a cast in a producer span. The handler of a cast starts a new trace that links to
+ * this span, since no sender waits for it.
  */
 export const sending = <A, E>(
   kind: "client" | "producer",
-  of: Of,
+  subject: ProcessName,
   message: Message,
   call: (span: Tracer.AnySpan) => Effect.Effect<A, E>
 ): Effect.Effect<A, E> =>
   Effect.flatten(
     Effect.useSpan(
       methodOf(message),
-      { kind, attributes: attributesOf(of, message) },
-      (span) => judged(span, call(span))
+      { kind, attributes: attributesOf(subject, message) },
+      (span) => recordOutcome(span, call(span))
     )
   )
 
@@ -61,42 +62,47 @@ export const sending = <A, E>(
 export const isTraced = (fiber: Fiber.Fiber<unknown, unknown> | undefined): boolean =>
   fiber !== undefined && spanOf(fiber) !== undefined
 
-const borrowed = new WeakSet<Tracer.AnySpan>()
+const borrowedSpans = new WeakSet<Tracer.AnySpan>()
 
 /** Returns a fiber's span for a local call, whose handler then runs within it. */
 export const borrowSpan = (fiber: Fiber.Fiber<unknown, unknown>): Tracer.AnySpan | undefined => {
   const span = spanOf(fiber)
-  if (span !== undefined) borrowed.add(span)
+  if (span !== undefined) borrowedSpans.add(span)
   return span
 }
 
 /** Runs a request to the cluster, such as a registration, in a client span if its caller is traced. */
 export const asking = <A, E>(
   operation: string,
-  of: Of | { readonly sworm: string; readonly names: number },
+  subject: ProcessName | { readonly sworm: string; readonly names: number },
   effect: Effect.Effect<A, E>
 ): Effect.Effect<A, E> =>
   Effect.withFiber((fiber) => {
     if (!isTraced(fiber)) return effect
-    const subject = "name" in of ? { "sworm.process.name": of.name } : { "sworm.names": of.names }
-    const options = { kind: "client", attributes: { "sworm.sworm": of.sworm, ...subject } } as const
-    const ask = (span: Tracer.Span) => judged(span, Effect.withParentSpan(effect, span))
-    return Effect.flatten(Effect.useSpan(`sworm.${operation}`, options, ask))
+    const subjectAttributes = "name" in subject
+      ? { "sworm.process.name": subject.name }
+      : { "sworm.names": subject.names }
+    const options = { kind: "client", attributes: { "sworm.sworm": subject.sworm, ...subjectAttributes } } as const
+    const runInSpan = (span: Tracer.Span) => recordOutcome(span, Effect.withParentSpan(effect, span))
+    return Effect.flatten(Effect.useSpan(`sworm.${operation}`, options, runInSpan))
   })
 
-/** Runs an operation of the node, such as a failover. If `isTraced`, it starts a trace, unless it runs within a span. */
+/**
+ * Runs an operation of the node, such as a failover. If `isTraced`, it starts a trace, unless it runs within a span.
+ */
 export const doing = <A, E>(
   isTraced: boolean,
   operation: string,
-  of: Of | { readonly names: number },
+  subject: ProcessName | { readonly names: number },
   begin: () => Effect.Effect<A, E>
 ): Effect.Effect<A, E> => {
   if (!isTraced) return begin()
   const effect = Effect.suspend(begin)
-  const attributes: Record<string, string | number> = "names" in of
-    ? { "sworm.names": of.names }
-    : { "sworm.sworm": of.sworm, "sworm.process.name": of.name }
-  // a user's request may have started the operation within a span; without a tracer nothing would be recorded
+  const attributes: Record<string, string | number> = "names" in subject
+    ? { "sworm.names": subject.names }
+    : { "sworm.sworm": subject.sworm, "sworm.process.name": subject.name }
+  // The operation starts no new trace if a user's request has started it within a span, or if no tracer would record
+  // it.
   return Effect.withFiber(({ cache: { span, tracer } }) =>
     span !== undefined || tracer === undefined
       ? effect
@@ -104,24 +110,33 @@ export const doing = <A, E>(
   )
 }
 
-type Handled = Effect.Effect<unknown, unknown>
+type HandlerEffect = Effect.Effect<unknown, unknown>
 
-/** Runs a handler in a span of its own, by default that of a consumer. */
-export const inOwnSpan = (of: Of, message: Message, options: Tracer.SpanOptions, handle: () => Handled): Handled =>
+/** Runs a handler in a span of its own, whose kind is "consumer" by default. */
+export const inOwnSpan = (
+  subject: ProcessName,
+  message: Message,
+  options: Tracer.SpanOptions,
+  handle: () => HandlerEffect
+): HandlerEffect =>
   Effect.withSpan(Effect.suspend(handle), methodOf(message), {
     kind: "consumer",
-    attributes: attributesOf(of, message),
+    attributes: attributesOf(subject, message),
     sampled: options.parent?.sampled,
     ...options
   })
 
-/** Runs the handler of a call in its caller's trace. A cast and a timer begin their own. */
-export const handling = (of: Of, { isAnswered, message, span }: Envelope, handle: () => Handled): Handled => {
-  if (span === undefined) return inOwnSpan(of, message, { root: true }, handle)
+/** Runs the handler of a call in its caller's trace. A cast and a timer each begin a new trace. */
+export const handling = (
+  subject: ProcessName,
+  { isAnswered, message, span }: Envelope,
+  handle: () => HandlerEffect
+): HandlerEffect => {
+  if (span === undefined) return inOwnSpan(subject, message, { root: true }, handle)
   if (isAnswered === false) {
-    return inOwnSpan(of, message, { root: true, sampled: span.sampled, links: [{ span, attributes: {} }] }, handle)
+    return inOwnSpan(subject, message, { root: true, sampled: span.sampled, links: [{ span, attributes: {} }] }, handle)
   }
-  if (!borrowed.has(span)) return inOwnSpan(of, message, { kind: "server", parent: span }, handle)
+  if (!borrowedSpans.has(span)) return inOwnSpan(subject, message, { kind: "server", parent: span }, handle)
   const handled = handle()
   return isOver(handled) ? handled : Effect.provideService(handled, Tracer.ParentSpan, span)
 }
@@ -133,14 +148,16 @@ export const encodeSpan = ({ sampled, spanId, traceId }: SpanId): ReadonlyArray<
   sampled
 ]
 
-const isId = (u: unknown, length: number): u is string =>
-  typeof u === "string" && u.length === length && /^[0-9a-f]+$/.test(u) && /[^0]/.test(u)
+const isHexId = (value: unknown, length: number): value is string =>
+  typeof value === "string" && value.length === length && /^[0-9a-f]+$/.test(value) && /[^0]/.test(value)
 
-/** Decodes the trace context of a frame; `undefined` if it is invalid. The message is handled all the same, untraced. */
-export const decodeSpan = (u: unknown): Tracer.AnySpan | undefined => {
-  if (!Array.isArray(u)) return undefined
-  const [traceId, spanId, sampled] = u as ReadonlyArray<unknown>
-  return isId(traceId, 32) && isId(spanId, 16)
+/**
+ * Decodes the trace context of a frame; `undefined` if it is invalid. The message is handled nevertheless, untraced.
+ */
+export const decodeSpan = (value: unknown): Tracer.AnySpan | undefined => {
+  if (!Array.isArray(value)) return undefined
+  const [traceId, spanId, sampled] = value as ReadonlyArray<unknown>
+  return isHexId(traceId, 32) && isHexId(spanId, 16)
     ? Tracer.externalSpan({ traceId, spanId, sampled: sampled === true })
     : undefined
 }

@@ -1,6 +1,6 @@
 /**
- * The errors of calls that no handler has begun, which have `mayHaveRun: false`. The error of a handler never has that value, even
- * if the handler got the error from a call of its own.
+ * The errors of calls that no handler has begun, which have `mayHaveRun: false`. The error of a handler never has that
+ * value, even if the handler got the error from a call of its own.
  */
 import { Exit } from "effect"
 import { CallError, type CallFailure, Overloaded, Repeatable, StoreUnavailable } from "../SwormError.ts"
@@ -9,14 +9,15 @@ import { asMayHaveRun } from "../util/mayHaveRun.ts"
 
 type CallOutcome = Exit.Exit<unknown, unknown>
 
-/** Creates the error of a call that is refused before a handler has begun. */
+/** Creates the error of a call that is rejected before a handler has begun. */
 export const notRun = (name: string, reason: CallFailure, detail: string): CallError =>
   new CallError({ name, reason, detail, mayHaveRun: false })
 
-/** Creates the reply to a call that would be too late. */
+/** Creates the reply to a call that is rejected because it would miss its deadline. */
 export const shedCall = (name: string, detail: string): Exit.Exit<never, CallError> =>
   Exit.fail(new Overloaded({ name, reason: "MailboxFull", detail, mayHaveRun: false }))
 
+/** Whether a call was rejected for overload, before its handler began. */
 export const wasShed = (exit: CallOutcome): boolean => {
   const error = errorOf(exit)
   return error instanceof Overloaded && !error.mayHaveRun
@@ -26,9 +27,13 @@ export const wasShed = (exit: CallOutcome): boolean => {
 export const isUntaken = (error: unknown): error is CallError =>
   error instanceof CallError && !error.mayHaveRun && (error.reason === "Stopped" || error.reason === "NotRegistered")
 
+/** Whether a call has failed because no process has taken it. */
 export const wasUntaken = (exit: CallOutcome): boolean => isUntaken(errorOf(exit))
 
-/** Converts an error that a program's code passes on. A nested call may be safe to retry while the outer call is not. */
+/**
+ * Converts an error that the user's code passes on to its own caller. A nested call may be safe to retry while the
+ * outer call is not.
+ */
 export const passedOn = (error: unknown): unknown => {
   if (!(error instanceof Repeatable)) return asMayHaveRun(error)
   const { code, detail, name, reason } = error
@@ -36,7 +41,10 @@ export const passedOn = (error: unknown): unknown => {
   return error instanceof StoreUnavailable ? new StoreUnavailable({ name, reason, detail }) : asMayHaveRun(error)
 }
 
-/** Returns the exit of a handler for its caller, without the interruptions that its error has caused. See `Envelope.refusal`. */
+/**
+ * Returns the exit of a handler for its caller, without the interruptions that its error has caused. See
+ * `Envelope.refusal`.
+ */
 export const exitForCaller = (exit: CallOutcome, refusal: CallError | undefined): CallOutcome => {
   if (exit._tag === "Success") return exit
   const { reasons } = exit.cause

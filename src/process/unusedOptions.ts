@@ -2,34 +2,39 @@
 import type { HostedType } from "../model/hosted/hosted.ts"
 import type * as Process from "../Process.ts"
 
-/** Whether the option `snapshot` has anything to keep: a state, or answers to messages with a key. */
+/**
+ * Whether the option `snapshot` has anything to save: a state, or the responses to messages with an idempotency key.
+ */
 export const hasImage = ({ hasKeys, hasState }: HostedType): boolean => hasState || hasKeys === true
 
 const DECLARE_STATE = "Declare its state, or leave the option out"
 
-const unusedOfType = (type: HostedType): ReadonlyArray<string> => {
+const warningsForType = (type: HostedType): ReadonlyArray<string> => {
   const { declared: { options }, hasKeys, hasState, implementation, name } = type
-  const of = `of process type "${name}" has no effect`
+  const suffix = `of process type "${name}" has no effect`
   return [
     ...options.snapshot !== undefined && !hasImage(type)
-      ? [`Option snapshot ${of}: the type has no state and no message with a key. ${DECLARE_STATE}`]
+      ? [`Option snapshot ${suffix}: the type has no state and no message with a key. ${DECLARE_STATE}`]
       : [],
     ...options.rememberKeys !== undefined && hasKeys !== true
-      ? [`Option rememberKeys ${of}: no message has a key. Give one a primaryKey, or leave the option out`]
+      ? [`Option rememberKeys ${suffix}: no message has a key. Give one a primaryKey, or leave the option out`]
       : [],
     ...implementation?.resolveConflict !== undefined && !hasState
-      ? [`The resolveConflict ${of}: the type has no state. Declare its state, or leave the function out`]
+      ? [`The resolveConflict ${suffix}: the type has no state. Declare its state, or leave the function out`]
       : []
   ]
 }
 
-/** Returns a warning for each. A default of the sworm is unused only if it applies to none of its types. */
+/**
+ * Returns a warning for each option that has no effect. A default of the sworm counts only if it applies to none of its
+ * types.
+ */
 export const unusedOptions = (
   sworm: string,
   defaults: Process.ProcessOptions & { readonly durable?: boolean | undefined },
   types: ReadonlyArray<HostedType>
 ): ReadonlyArray<string> => [
-  ...types.flatMap(unusedOfType),
+  ...types.flatMap(warningsForType),
   ...defaults.durable === true && types.some(({ declared }) => (declared.options.handoff ?? defaults.handoff) === false)
     ? [
       `Option handoff: false has no effect in sworm "${sworm}": a durable process keeps its state. Leave the option out`

@@ -1,14 +1,18 @@
-/** Reports what the program's code does to its node: stalls of the event loop, and calls that are refused for overload. */
+/**
+ * Reports what the program's code does to its node: stalls of the event loop, and calls that are rejected for overload.
+ */
 import { Effect, Metric } from "effect"
 import type { Pacer } from "../util/pacer.ts"
 import { STORE_OVERLOADED, StoreQueue } from "../util/storeQueue.ts"
 import { Overloaded, type ProcessRef } from "../SwormError.ts"
 
-/** The shortest stall that is reported: from about this length on, other nodes suspect this one. */
+/** The shortest stall that is reported. From about this length on, other nodes suspect that this node has died. */
 export const STALL_MS = 2000
+/** The interval at which the node checks for stalls of its event loop. */
 export const LOOK_MS = 500
-const REFUSALS_MS = 250
+const REJECTION_REPORT_MS = 250
 
+/** The metric of the calls that were rejected for overload. */
 export const overloaded: Metric.Counter<number> = Metric.counter("sworm_calls_refused", {
   description: "Calls that were refused, because too many were waiting"
 })
@@ -27,17 +31,17 @@ export interface WorkloadParts {
   readonly warn: (kind: string, text: string) => void
 }
 
-const codeOf = ({ name, sworm }: BlamedProcess, tag: string | undefined): string =>
+const describeCode = ({ name, sworm }: BlamedProcess, tag: string | undefined): string =>
   `${tag === undefined ? "the start" : `the handler "${tag}"`} of "${name}" of "${sworm}"`
 
 export class Workload {
   readonly pacer: Pacer
   readonly store: StoreQueue
   readonly #parts: WorkloadParts
-  /** When `look` is due; `Infinity` while the node rests. */
-  #dueMs = Infinity
+  /** The time at which the next periodic check is due, or `Infinity` while the node is idle. */
+  #nextCheckMs = Infinity
   #stallEndedMs = -Infinity
-  #refusals = 0
+  #unreportedRejections = 0
 
   constructor(parts: WorkloadParts) {
     this.#parts = parts
@@ -47,39 +51,48 @@ export class Workload {
 
   /** When this node was last blocked, by the steady clock; `-Infinity` if it never was. */
   get stallEndedMs(): number {
-    this.#check()
+    this.#checkForStall()
     return this.#stallEndedMs
   }
 
-  /** Ends a measurement of the pacer. `tag`: that of the message, or `undefined` for `init`. */
+  /**
+   * Ends a measurement of the pacer, and reports a stall. `tag` is the tag of the message, or `undefined` for `init`.
+   */
   ran(beganMs: number, process: BlamedProcess, tag?: string): void {
     const tookMs = this.pacer.end(beganMs)
-    // a handler that has called the culprit has taken as long
+    // A stall that has been reported already is skipped, since the handler that has called the slow handler took just
+    // as long.
     if (tookMs < STALL_MS || this.#stallEndedMs > beganMs) return
-    this.#stalled(tookMs, `, in ${codeOf(process, tag)}`)
+    this.#reportStall(tookMs, `, in ${describeCode(process, tag)}`)
   }
 
-  /** Called when code has ended that has waited for something. */
+  /** Called when an asynchronous handler or `init` has ended, so that a stall just before can be attributed to it. */
   resumed(process: BlamedProcess, tag?: string): void {
-    if (this.#dueMs !== Infinity) this.#check(process, tag)
+    if (this.#nextCheckMs !== Infinity) this.#checkForStall(process, tag)
   }
 
-  /** Called every `LOOK_MS`. `goesOn`: whether the next call is sure to follow in time. */
-  look(goesOn: boolean): void {
-    this.#check()
-    this.#dueMs = goesOn ? this.#parts.nowMs() + LOOK_MS : Infinity
+  /**
+   * Checks for a stall, and is called every `LOOK_MS`. `willCheckAgain` says that the next call is certain to follow on
+   * time.
+   */
+  look(willCheckAgain: boolean): void {
+    this.#checkForStall()
+    this.#nextCheckMs = willCheckAgain ? this.#parts.nowMs() + LOOK_MS : Infinity
   }
 
-  #check(process?: BlamedProcess, tag?: string): void {
-    const lateMs = this.#parts.nowMs() - this.#dueMs
+  #checkForStall(process?: BlamedProcess, tag?: string): void {
+    const lateMs = this.#parts.nowMs() - this.#nextCheckMs
     if (lateMs < STALL_MS) return
-    this.#stalled(lateMs + LOOK_MS / 2, process === undefined ? "" : `, and then ${codeOf(process, tag)} ended`)
+    this.#reportStall(
+      lateMs + LOOK_MS / 2,
+      process === undefined ? "" : `, and then ${describeCode(process, tag)} ended`
+    )
   }
 
-  #stalled(forMs: number, where: string): void {
+  #reportStall(forMs: number, location: string): void {
     const endedMs = this.#parts.nowMs()
-    if (this.#dueMs !== Infinity) this.#dueMs = endedMs
-    const text = `blocked for ${Math.round(forMs / 1000)} s${where}`
+    if (this.#nextCheckMs !== Infinity) this.#nextCheckMs = endedMs
+    const text = `blocked for ${Math.round(forMs / 1000)} s${location}`
     this.#stallEndedMs = endedMs
     this.#parts.warn(
       "blocked",
@@ -95,20 +108,23 @@ export class Workload {
     return new Overloaded({ name, reason: "MailboxFull", detail: SHORT_OF_MEMORY, mayHaveRun: false })
   }
 
-  /** Counts a call that is refused: by the mailbox of a process, for the store, for lack of memory, or else by the node. */
-  refused(by?: BlamedProcess | "store" | "memory"): void {
-    if (this.#refusals++ > 0) return
-    const why = by === "store"
+  /**
+   * Counts a rejected call. `source` is the process whose mailbox is overloaded, the store, or the memory. Without a
+   * source, the node itself is overloaded.
+   */
+  refused(source?: BlamedProcess | "store" | "memory"): void {
+    if (this.#unreportedRejections++ > 0) return
+    const reason = source === "store"
       ? STORE_OVERLOADED
-      : by === "memory"
+      : source === "memory"
       ? `${SHORT_OF_MEMORY}. Add a node, or give it more memory`
-      : by === undefined
+      : source === undefined
       ? "this node is overloaded. Find out which handlers are slow, or add nodes to the cluster"
-      : `"${by.name}" of "${by.sworm}" is overloaded. Make its handlers quicker, or spread its work over more names`
-    this.#parts.after(REFUSALS_MS, () => {
-      Effect.runFork(Metric.update(overloaded, this.#refusals))
-      this.#parts.warn("overloaded", `${this.#refusals} calls were refused: ${why}`)
-      this.#refusals = 0
+      : `"${source.name}" of "${source.sworm}" is overloaded. Make its handlers quicker, or spread its work over more names`
+    this.#parts.after(REJECTION_REPORT_MS, () => {
+      Effect.runFork(Metric.update(overloaded, this.#unreportedRejections))
+      this.#parts.warn("overloaded", `${this.#unreportedRejections} calls were refused: ${reason}`)
+      this.#unreportedRejections = 0
     })
   }
 }

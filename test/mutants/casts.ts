@@ -72,8 +72,8 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       "src/process/image/handled.ts",
-      "movedCasts(casts)",
-      "movedCasts([])"
+      "encodeCasts(casts)",
+      "encodeCasts([])"
     ),
     test: [tests, "[H22] the new node doesn't wait for casts that were handled before the move"]
   },
@@ -104,8 +104,8 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       "src/process/arrival.ts",
-      `status === "prepared" || this.#untilMs`,
-      `status === "prepared" && this.#untilMs`
+      'status === "prepared" || this.#nextPartDeadlineMs',
+      'status === "prepared" && this.#nextPartDeadlineMs'
     ),
     test: [tests, "[H22] a direct cast waits for all parts of the forwarded mailbox while they arrive"]
   },

@@ -10,7 +10,7 @@ export const keyMutants: ReadonlyArray<Mutant> = [
     id: "callers-share-keys",
     what: "two callers with one key share an answer, though the message names callers",
     rule: "H21",
-    edits: edit(calls, "id, named.value, handle)", "id, undefined, handle)"),
+    edits: edit(calls, "id, callerExit.value, handle)", "id, undefined, handle)"),
     test: [tests, "is executed once for each, also after a move and a takeover"]
   },
   {

@@ -18,7 +18,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "half-done-key-repeated",
     what: "the key of a half-done call gets no answer",
     rule,
-    edits: edit("src/process/keyedCalls.ts", "remember(process, known, id, [CALL_ERROR, HALF_DONE], origin)", ""),
+    edits: edit("src/process/keyedCalls.ts", "remember(process, remembered, id, [CALL_ERROR, HALF_DONE], origin)", ""),
     test: [halfDone, "refuses a retry"]
   },
   {

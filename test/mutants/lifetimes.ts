@@ -32,7 +32,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "run-scope-stays-open",
     what: "the scope of an execution stays open when the next execution begins",
     rule: "one run at a time",
-    edits: edit("src/process/runSequence.ts", "this.#fork(this.#asLast(Scope.close(scope, Exit.void)))", ""),
+    edits: edit("src/process/runSequence.ts", "this.#fork(this.#trackAsLast(Scope.close(scope, Exit.void)))", ""),
     test: [oneRun, "closes before the execution that follows a merge"]
   },
   {
@@ -99,7 +99,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "move-costs-name",
     what: "a process that starts nowhere after a move loses its name",
     rule: "order of a move",
-    edits: edit("src/process/lifecycle.ts", "stop.mustNotEnd = late !== undefined", ""),
+    edits: edit("src/process/lifecycle.ts", "stop.mustNotEnd = deferredStart !== undefined", ""),
     test: [stopBeforeInit, "keeps its name, pauses and retries"]
   },
   {

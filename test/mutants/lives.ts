@@ -262,7 +262,11 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "order-drops-answer",
     what: "an order stores the image again without the answer that waits for it",
     rule: "lives",
-    edits: edit("src/process/processSnapshots.ts", "this.#lastAnswers?.includes(answer)", "answer === undefined"),
+    edits: edit(
+      "src/process/processSnapshots.ts",
+      "this.#lastStoredResponses?.includes(answer)",
+      "answer === undefined"
+    ),
     test: ["test/engine/storage/lives/waitingAnswers.test.ts", "while a join was stored"]
   },
   {
@@ -287,7 +291,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "view-follows-alias",
     what: "a follower sees the next process that gets its alias",
     rule: "lives",
-    edits: edit("src/process/views/followedViews.ts", "this.#registered ??= current", "current"),
+    edits: edit("src/process/views/followedViews.ts", "this.#registeredName ??= currentName", "currentName"),
     test: ["test/engine/registry/removedAliases.test.ts", "ends its followers"]
   },
   {

@@ -327,7 +327,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7",
     edits: edit(
       "src/process/processSnapshots.ts",
-      "if (isChanged || this.#isChangeDue) this.#changedAt = this.#lastId",
+      "if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId",
       ""
     ),
     test: ["test/engine/storage/snapshots/fastForward.long.test.ts", "has the changes of the other side"]

@@ -56,7 +56,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "commits-starve-read",
     what: "commits overtake a repeated read again",
     rule,
-    edits: edit("src/process/commitLock.ts", "this.#gate!.whenOpen(alone)", "alone"),
+    edits: edit("src/process/commitLock.ts", "this.#gate!.whenOpen(exclusiveCommit)", "exclusiveCommit"),
     test: [TESTS, "is whole"]
   },
   {
@@ -91,7 +91,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "page-mixes-commits",
     what: "the requests of one page read different commits",
     rule,
-    edits: edit("src/process/processEntries.ts", "before.id !== id", "false"),
+    edits: edit("src/process/processEntries.ts", "earlierPages.id !== id", "false"),
     test: [LARGE, "shows one commit"]
   }
 ]

@@ -15,7 +15,11 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-misses-undo",
     what: "a stream goes on after its change was undone with a turn",
     rule: "changes of a stream",
-    edits: edit("src/process/streamWriter.ts", 'if (this.#pending !== "none") this.#pending = "discarded"', ""),
+    edits: edit(
+      "src/process/streamWriter.ts",
+      'if (this.#pendingChanges !== "none") this.#pendingChanges = "discarded"',
+      ""
+    ),
     test: [streams, "discards its changes"]
   },
   {
@@ -36,7 +40,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     id: "stream-commit-waits",
     what: "the commit of a stream waits behind calls that wait for the stream",
     rule: "changes of a stream",
-    edits: edit("src/process/mailbox.ts", "ahead-- === 0", "ahead-- === Infinity"),
+    edits: edit("src/process/mailbox.ts", "messagesToSkip-- === 0", "messagesToSkip-- === Infinity"),
     test: [streams, "through bounded queues"]
   },
   {

@@ -44,8 +44,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 4",
     edits: edit(
       "src/process/timers/timetable.ts",
-      "List.onePerId(isOfRead ?",
-      'List.onePerId(this.process.status === "starting" ? [] : isOfRead ?'
+      "List.onePerId(isReadOnly ?",
+      'List.onePerId(this.process.status === "starting" ? [] : isReadOnly ?'
     ),
     test: ["test/engine/process/turns/cron.long.test.ts", "is known to init"]
   },
@@ -53,7 +53,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "read-shows-unstored-timer",
     what: "`dueAt` in a read shows the changes of a running turn",
     rule: "rule 3",
-    edits: edit("src/process/timers/timetable.ts", "isOfRead ?", "false ?"),
+    edits: edit("src/process/timers/timetable.ts", "isReadOnly ?", "false ?"),
     test: ["test/engine/process/turns/readTimers.test.ts", "sees the stored timers"]
   },
   {
@@ -67,7 +67,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "cron-pauses-past-run",
     what: "the pause after a failed run delays the next one",
     rule: "rule 4",
-    edits: edit("src/process/timers/retries.ts", "one.untilMs, nextRunMs(timer, wallMs)", "one.untilMs"),
+    edits: edit("src/process/timers/retries.ts", "record.untilMs, nextRunMs(timer, wallMs)", "record.untilMs"),
     test: ["test/engine/process/turns/cron.long.test.ts", "skips no run"]
   },
   {
@@ -127,21 +127,21 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "reentrant-beside-finalizer",
     what: "a reentrant call commits half of an interrupted one",
     rule: "rule 2",
-    edits: edit("src/process/waitGraph.ts", ".length > this.#outgoing", ".length < 0"),
+    edits: edit("src/process/waitGraph.ts", ".length > this.#outgoingCalls", ".length < 0"),
     test: [undone, "is not committed by its repetition"]
   },
   {
     id: "orphan-holds-caller",
     what: "a handler waits for a reentrant call whose caller has died",
     rule: "rule 2",
-    edits: edit("src/process/waitGraph.ts", "this.#cancelAfter(link)", "link"),
+    edits: edit("src/process/waitGraph.ts", "this.#cancelCallsAfter(link)", "link"),
     test: [undone, "the node between has died"]
   },
   {
     id: "awaited-reentrant-cancelled",
     what: "a reentrant call is cancelled although its caller still waits",
     rule: "rule 2",
-    edits: edit("src/process/waitGraph.ts", " || one.endsWith(UNINTERRUPTIBLE)", ""),
+    edits: edit("src/process/waitGraph.ts", " || other.endsWith(UNINTERRUPTIBLE)", ""),
     test: [undone, "goes on for a handler"]
   },
   {
@@ -289,9 +289,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 4",
     edits: edit(
       "src/process/timers/timetable.ts",
-      "return includes(this.process.image.timers, envelope.firing!)",
-      "if (!includes(this.process.image.timers, envelope.firing!)) return false\n" +
-        "    this.handlerEnded(envelope, Exit.void, true)\n    return true"
+      "return includesFiring(this.process.image.timers, envelope.firing!)",
+      "if (!includesFiring(this.process.image.timers, envelope.firing!)) return false\n    this.handlerEnded(envelope, Exit.void, true)\n    return true"
     ),
     test: [timers, "fires again if its node is lost"]
   },
@@ -419,7 +418,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the target of a move lists the timers of an unstored turn in its claim",
     rule: "rule 2",
     edits: [
-      ...edit("src/process/timers/timetable.ts", 'origin === "move" ? List.withoutWake(claimed) : ', ""),
+      ...edit("src/process/timers/timetable.ts", 'origin === "move" ? List.withoutWake(claimedTimers) : ', ""),
       ...edit("src/process/processSnapshots.ts", "isUndone: storage.hasStore", "isUndone: false")
     ],
     test: [outdated, "if it moves first"]

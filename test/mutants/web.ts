@@ -67,7 +67,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     rule: "access",
     edits: edit(
       "src/process/middleware.ts",
-      "Stream.unwrap(Effect.as(admit, ",
+      "Stream.unwrap(Effect.as(checkAccess, ",
       "Stream.unwrap(Effect.as(Effect.void, "
     ),
     test: [guarded, "admits each follower"]
@@ -76,7 +76,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "view-guarded-once",
     what: "a view goes on after its middleware has withdrawn the right",
     rule: "access",
-    edits: edit("src/process/middleware.ts", "Stream.interruptWhen(frames, withdrawn)", "frames"),
+    edits: edit("src/process/middleware.ts", "Stream.interruptWhen(frames, recheckForever)", "frames"),
     test: [guarded, "whose right is withdrawn"]
   }
 ]

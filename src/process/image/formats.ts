@@ -1,9 +1,10 @@
 /**
- * The encoded forms of an image. A move and a conflict send the state as plain data, and the attachments as bytes beside it; a
- * snapshot packs both into bytes (`packedState.ts`).
+ * The encoded forms of an image. A move and a conflict send the state as plain data, and the attachments as bytes
+ * beside it; a snapshot packs both into bytes (`packedState.ts`).
  *
- * Releases that know no agenda read the attachments as a list of answers. So the agenda and the ledger are the first entries of
- * that list, in the form of answers that expired long ago: they drop both, and use the timers of the claim.
+ * Older releases have no agenda, and read the attachments as a list of remembered responses. The agenda and the ledger
+ * are therefore the first entries of that list, disguised as responses that expired long ago. Older releases drop both
+ * entries, and use the timers of the claim.
  */
 import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../../model/hosted/hosted.ts"
@@ -48,14 +49,16 @@ export const encodeState = (type: HostedType, { form, state }: Image): Exit.Exit
   return Exit.succeed(tagVersion(version, withUnknownFields(encodedType(codec), value, form.unknownFields)))
 }
 
+/** Returns the version and the unknown fields of an encoded state, or `undefined` if it is encoded like a new state. */
 export const formOf = (codec: PlainCodec, data: unknown): Image["form"] => {
   const [version, value] = untagVersion(data)
-  const writer = codecAfterReading(codec, version)
-  // a step decides all fields of the next version
-  const unknownFields = version === (writer.versions?.written ?? 1)
-    ? collectUnknownFields(encodedType(writer), value)
+  const writingCodec = codecAfterReading(codec, version)
+  // A state that still needs a migration has no unknown fields, since the migration decides all fields of the next
+  // version.
+  const unknownFields = version === (writingCodec.versions?.written ?? 1)
+    ? collectUnknownFields(encodedType(writingCodec), value)
     : undefined
-  return writer === codec && unknownFields === undefined ? undefined : { version, unknownFields }
+  return writingCodec === codec && unknownFields === undefined ? undefined : { version, unknownFields }
 }
 
 /** Decodes an image from its state, and its attachments if there are any. */
@@ -71,19 +74,24 @@ export const decodeImage = (
 
 // ---- the attachments
 
-/** The ids of the entries that are no answers. That of an answer has a line break in it. */
+/**
+ * The ids of the agenda's and the ledger's entries. They can't clash with the id of a response, which has a line break.
+ */
 const AGENDA_ID = "agenda"
 const LEDGER_ID = "sends"
 
-const entries = new WeakMap<object, Uint8Array>()
+const encodedParts = new WeakMap<object, Uint8Array>()
 
-/** A smaller part is encoded again in less time than it takes to keep it. */
+/** Smaller parts are not cached, since encoding them again is faster than caching them. */
 const MIN_CACHED_BYTES = 1024
 
-/** Encodes a large part once: a turn that changes it replaces it. */
-const entryOf = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
-  const bytes = entries.get(part) ?? msgpack.encode([id, 0, 0, encode(part)])
-  if (bytes.length >= MIN_CACHED_BYTES && !entries.has(part)) entries.set(part, bytes.slice())
+/**
+ * Encodes the agenda or the ledger as a list entry. Large parts are cached by identity, since a change replaces the
+ * object.
+ */
+const encodeEntry = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
+  const bytes = encodedParts.get(part) ?? msgpack.encode([id, 0, 0, encode(part)])
+  if (bytes.length >= MIN_CACHED_BYTES && !encodedParts.has(part)) encodedParts.set(part, bytes.slice())
   return bytes
 }
 
@@ -94,27 +102,30 @@ const decodeAgenda = (u: unknown): Agenda => {
   return { timers: ownTimers(asArray(timers).map(decodeTimer)), ended: asTexts(ended), isStopping: asFlag(isStopping) }
 }
 
+/** Encodes the attachments as separate parts, or returns `undefined` if there are no attachments. */
 export const attachedBytes = (
-  { agenda, answers: own, ledger }: Attachments,
-  answers: KeyedAnswers["frozen"] | undefined = own
+  { agenda, answers: ownAnswers, ledger }: Attachments,
+  answers: KeyedAnswers["frozen"] | undefined = ownAnswers
 ): AttachedBytes | undefined => {
-  const known = answers?.size === 0 ? undefined : answers
-  if (agenda === undefined && ledger === undefined && known === undefined) return undefined
+  const remembered = answers?.size === 0 ? undefined : answers
+  if (agenda === undefined && ledger === undefined && remembered === undefined) return undefined
   const recent: Array<Uint8Array> = []
-  if (agenda !== undefined) recent.push(entryOf(AGENDA_ID, agenda, encodeAgenda))
-  if (ledger !== undefined) recent.push(entryOf(LEDGER_ID, ledger, ledgerFormat.encode))
-  const bytes = recent.reduce((sum, { byteLength }) => sum + byteLength, known?.bytes ?? 0)
-  if (known !== undefined) recent.push(known.recent)
-  return { recent, blocks: known?.blocks ?? [], bytes }
+  if (agenda !== undefined) recent.push(encodeEntry(AGENDA_ID, agenda, encodeAgenda))
+  if (ledger !== undefined) recent.push(encodeEntry(LEDGER_ID, ledger, ledgerFormat.encode))
+  const bytes = recent.reduce((sum, { byteLength }) => sum + byteLength, remembered?.bytes ?? 0)
+  if (remembered !== undefined) recent.push(remembered.recent)
+  return { recent, blocks: remembered?.blocks ?? [], bytes }
 }
 
-/** `undefined` if there are none. */
+/** Encodes the attachments as one byte array, or returns `undefined` if there are no attachments. */
 export const encodeAttachments = (attachments: Attachments): Uint8Array | undefined => {
   const parts = attachedBytes(attachments)
   return parts && joined([...parts.recent, ...parts.blocks.map(({ bytes }) => bytes)], parts.bytes)
 }
 
-/** Decodes attachments. `type` says how long answers are remembered; it is `undefined` where this node doesn't know it. */
+/**
+ * Decodes attachments. `type` says how long responses are remembered, and is `undefined` if this node lacks the type.
+ */
 export const decodeAttachments = (
   type: HostedType | undefined,
   bytes: Uint8Array | undefined,
@@ -122,24 +133,24 @@ export const decodeAttachments = (
 ): Attachments => {
   if (bytes === undefined || bytes.byteLength === 0) return {}
   let rest = bytes
-  const take = <Part>(id: string, decode: (u: unknown) => Part): Part | undefined => {
+  const takeEntry = <Part>(id: string, decode: (u: unknown) => Part): Part | undefined => {
     if (rest.byteLength === 0) return undefined
     const [entry, end] = msgpack.decodePart(rest, 0)
-    const [found, , , value] = asArray(entry, 4)
-    if (found !== id) return undefined
+    const [entryId, , , value] = asArray(entry, 4)
+    if (entryId !== id) return undefined
     rest = rest.subarray(end)
     return decode(value)
   }
-  const agenda = take(AGENDA_ID, decodeAgenda)
-  const ledger = take(LEDGER_ID, ledgerFormat.decode)
+  const agenda = takeEntry(AGENDA_ID, decodeAgenda)
+  const ledger = takeEntry(LEDGER_ID, ledgerFormat.decode)
   return { agenda, ledger, answers: KeyedAnswers.decode(rest, now, type?.options.rememberKeysMs) }
 }
 
 // ---- snapshots
 
 /**
- * An image that later turns can't change. Only the state is encoded at once, since a handler may change it in place. The attachments
- * are encoded if the savepoint is written.
+ * An image that later turns can't change. Only the state is encoded immediately, since a handler may change it in
+ * place. The attachments are encoded if the savepoint is written.
  */
 export interface Savepoint {
   readonly image: Image
@@ -149,52 +160,63 @@ export interface Savepoint {
 
 const NO_ANSWERS = new KeyedAnswers().frozen
 
-/** Returns a text if the state can't be encoded. `like` is the previous snapshot, by which the size is estimated. */
-export const savepointOf = (type: HostedType, image: Image, like: PackedState | undefined): Savepoint | string => {
+/**
+ * Creates a savepoint, or returns an error message if the state can't be encoded. `previousSnapshot` is used to
+ * estimate the size.
+ */
+export const savepointOf = (
+  type: HostedType,
+  image: Image,
+  previousSnapshot: PackedState | undefined
+): Savepoint | string => {
   const encoded = encodeState(type, image)
   if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
-  // the unknown fields of a removed struct must not pass to the next struct in its place
+  // The unknown fields of a removed struct must not pass to the next struct in its place.
   if (image.form?.unknownFields !== undefined) image = { ...image, form: formOf(type.state, encoded.value) }
   try {
-    return { image, state: pack(encoded.value, like), answers: image.answers?.frozen ?? NO_ANSWERS }
+    return { image, state: pack(encoded.value, previousSnapshot), answers: image.answers?.frozen ?? NO_ANSWERS }
   } catch (error) {
     return `its state does not encode: ${textOf(error)}`
   }
 }
 
+/** Encodes the attachments of a savepoint, and packs them with its state. */
 export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState =>
   withAttachments(state, attachedBytes(image, answers))
 
 /**
- * Replaces the ledger of a packed savepoint that has one. All other bytes stay, since a running turn may have changed the objects of
- * the state and the answers in place.
+ * Replaces the ledger of a packed savepoint that has one. All other bytes stay, since a running turn may have changed
+ * the objects of the state and the responses in place.
  */
 export const withLedger = (packed: PackedState, ledger: Ledger): PackedState =>
   withRecent(packed as StateWithAnswers, (recent) => {
     const [first, firstEnd] = msgpack.decodePart(recent, 0)
     const from = asArray(first)[0] === AGENDA_ID ? firstEnd : 0
     const to = from === 0 ? firstEnd : msgpack.decodePart(recent, from)[1]
-    return [recent.subarray(0, from), entryOf(LEDGER_ID, ledger, ledgerFormat.encode), recent.subarray(to)]
+    return [recent.subarray(0, from), encodeEntry(LEDGER_ID, ledger, ledgerFormat.encode), recent.subarray(to)]
   })
 
 /** Packs an encoded state with its attachments. */
 export const packImage = (encoded: unknown, attachments: Attachments): PackedState =>
   withAttachments(pack(encoded), attachedBytes(attachments))
 
+/** Decodes the bytes of a snapshot. */
 export const unpackImage = (type: HostedType, packed: Uint8Array, now: Moment): Exit.Exit<Image, unknown> =>
   catchAsFailure(() => {
     const { answers, state } = unpack(packed)
     return decodeImage(type, state, decodeAttachments(type, answers, now))
   })
 
-/** Keeps the state, the agenda and the ledger of a snapshot. It uses no schema, since that may run the user's code. */
+/** Removes the remembered responses from a snapshot. No schema is used, since a schema may run the user's code. */
 export const withoutAnswers = (packed: Uint8Array): Uint8Array => {
   const { answers, state } = unpack(packed)
   const { agenda, ledger } = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: Infinity })
   return bytesOf(packImage(state, { agenda, ledger }))
 }
 
-/** The agenda of a snapshot, whose state may be one that this node can't decode. An empty or damaged snapshot has none. */
+/**
+ * Returns the agenda of a snapshot without decoding its state. Returns `undefined` for an empty or damaged snapshot.
+ */
 export const agendaIn = (packed: Uint8Array): Agenda | undefined =>
   orUndefined(() => {
     const { answers } = unpack(packed)
@@ -206,7 +228,7 @@ export const agendaIn = (packed: Uint8Array): Agenda | undefined =>
 export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean =>
   agendaIn(packed)?.isStopping === true && spec?.restart !== "permanent"
 
-/** Decodes answers that were stored one by one; `undefined` if there are none. */
+/** Decodes responses that were stored as separate entries, or returns `undefined` if there are none. */
 export const decodeSpilled = (
   stored: ReadonlyArray<Uint8Array>,
   now: Moment,

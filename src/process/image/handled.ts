@@ -1,7 +1,8 @@
 /**
- * The deduplication table of an image: responses to calls, progress with casts, and the lowest number that each caller still
- * waits for. Without it the next holder would execute late copies of old calls again. The node keeps it, and not the process,
- * since it must outlive the process; so it is captured when an image is sent, and installed once the copy has started.
+ * The deduplication table of an image: the responses to calls, the progress of casts, and each caller's _floor_, which
+ * is the lowest sequence number that the caller still waits for. Without the table, the next instance would execute
+ * late retries of old calls again. The node holds the table, since it must outlive the process. The table is captured
+ * when an image is sent, and installed once the new instance has started.
  */
 import type { CallTable, MovedCall } from "../../protocol/rules/calls.ts"
 import type { CastProgress } from "../../protocol/rules/casts.ts"
@@ -10,15 +11,15 @@ import { asArray, asCount, asSection, asText } from "../../protocol/wire/reading
 import { CALL_ERROR, STREAM } from "../../protocol/wire/callFrames.ts"
 import { keyOf } from "../../util/keyOf.ts"
 
-/** A process, as its table sees it. */
-interface Handling {
+/** The members of a process that are needed to install its deduplication table. */
+interface ProcessWithSnapshots {
   readonly snapshots: {
     noteCaller(caller: SectionId): void
     readonly onceStored: (settle: (isStored: boolean) => void) => void
   } | undefined
 }
 
-/** The parts of a node that keep the tables of its processes. */
+/** The parts of a node that hold the deduplication tables of its processes. */
 export interface HandledTables<P> {
   readonly dispatch: {
     readonly calls: Pick<CallTable, "movingWith" | "hasCallers" | "settleBelow">
@@ -35,6 +36,7 @@ export interface HandledTables<P> {
   readonly nowMs: () => number
 }
 
+/** The lowest sequence number for whose response each caller still waits. */
 export type Floors = ReadonlyArray<readonly [caller: SectionId, floor: number]>
 
 export interface HandledTableOptions {
@@ -42,8 +44,8 @@ export interface HandledTableOptions {
   readonly answered?: ReadonlyArray<MovedCall>
   readonly floors: Floors
   /**
-   * Set for snapshots: their reader continues without this node, whose streams have ended then. In a move, streams go
-   * along.
+   * Whether the table is for a snapshot, which is read after this node is lost. Open streams then count as failed,
+   * whereas after a move their calls are retried.
    */
   readonly isForLoss?: boolean
 }
@@ -65,15 +67,20 @@ export const encodeHandled = <P>(
     : NONE
   const casts = process === undefined ? NONE : dispatch.casts.progress(process)
   if (calls.length + answered.length + casts.length + floors.length === 0) return EMPTY_TABLE
-  return [(isForLoss ? callsForLoss : movedCalls)(calls.concat(answered), nowMs()), movedCasts(casts), floors]
+  return [
+    (isForLoss ? encodeCallsForSnapshot : encodeCallsForMove)(calls.concat(answered), nowMs()),
+    encodeCasts(casts),
+    floors
+  ]
 }
 
+/** The options for installing a deduplication table. */
 export interface Absorbing {
   /** Whether the process continues from the state that the table belongs to, which makes the table complete. */
   readonly isAll: boolean
-  /** Whether the state contains the answered calls. Default `true`. */
+  /** Whether the state includes the effects of the answered calls. The default is `true`. */
   readonly withAnswers?: boolean
-  /** Whether the snapshot store may lack the state: then the responses wait until it is stored. */
+  /** Whether the snapshot store may lack the state. The responses are then withheld until the state is stored. */
   readonly isUnstored?: boolean
 }
 
@@ -85,8 +92,8 @@ export interface HandledTable {
 }
 
 /** Decodes the whole table before any of it is applied. */
-export const decodeHandled = (u: unknown, nowMs: number): HandledTable => {
-  const [calls, casts, floors] = asArray(u, 3)
+export const decodeHandled = (encoded: unknown, nowMs: number): HandledTable => {
+  const [calls, casts, floors] = asArray(encoded, 3)
   return {
     calls: asArray(calls).map((call) => decodeMovedCall(call, nowMs)),
     casts: decodeCasts(casts),
@@ -94,18 +101,19 @@ export const decodeHandled = (u: unknown, nowMs: number): HandledTable => {
   }
 }
 
-const readFloors = (u: unknown): Floors =>
-  asArray(u).map((item) => {
+const readFloors = (encoded: unknown): Floors =>
+  asArray(encoded).map((item) => {
     const [caller, floor] = asArray(item, 2)
     return [asSection(caller), asCount(floor)]
   })
 
+/** Records on this node that the calls below each caller's floor are settled. */
 export const applyFloors = <P>({ dispatch }: Pick<HandledTables<P>, "dispatch">, floors: Floors): void => {
   for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)
 }
 
-/** Installs a table, or merges it into the node's. */
-export const applyHandled = <P extends Handling>(
+/** Installs a deduplication table, or merges it into the table that this node already has. */
+export const applyHandled = <P extends ProcessWithSnapshots>(
   { dispatch }: Pick<HandledTables<P>, "dispatch">,
   sworm: string,
   name: string,
@@ -113,7 +121,7 @@ export const applyHandled = <P extends Handling>(
   { calls, casts, floors }: HandledTable,
   { isAll, isUnstored = false, withAnswers = true }: Absorbing
 ): void => {
-  // repeated calls get the same response here
+  // Retries of the answered calls must get the same responses on this node.
   if (withAnswers) dispatch.absorb(keyOf(sworm, name), calls, isUnstored ? process?.snapshots?.onceStored : undefined)
   applyFloors({ dispatch }, floors)
   if (process === undefined) return
@@ -123,20 +131,22 @@ export const applyHandled = <P extends Handling>(
 
 // ---- encoding
 
-/** Drops from an encoded table of this age the responses whose deadlines have passed. */
+/** Removes the responses whose deadlines have passed from a table that was encoded `ageMs` ago. */
 export const withoutLapsedCalls = (table: unknown, ageMs: number): unknown => {
   const [calls, ...rest] = asArray(table)
   return [asArray(calls).filter((call) => Number(asArray(call)[2]) > ageMs), ...rest]
 }
 
-/** Encodes responses, without streams: those end with the old copy, and a repeated call begins a new one. */
-const movedCalls = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
+/**
+ * Encodes responses, except for streams. A stream ends with the old instance, and the retried call opens a new stream.
+ */
+const encodeCallsForMove = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
   calls.filter((call) => !isStream(call)).map((call) => encodeMovedCall(call, nowMs))
 
 const LOST_STREAM = [CALL_ERROR, ["OutcomeUnknown", "the stream's node was lost"]]
 
-/** Encodes responses for a reader that continues without this node: streams count as ended. */
-const callsForLoss = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
+/** Encodes responses for an instance that starts after this node is lost, for which open streams have failed. */
+const encodeCallsForSnapshot = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
   calls.map((call) => encodeMovedCall(isStream(call) ? { ...call, reply: LOST_STREAM } : call, nowMs))
 
 const isStream = ({ reply }: MovedCall): boolean => (reply as readonly [number])[0] === STREAM
@@ -148,17 +158,16 @@ const encodeMovedCall = (call: MovedCall, nowMs: number): ReadonlyArray<unknown>
   call.reply
 ]
 
-const decodeMovedCall = (u: unknown, nowMs: number): MovedCall => {
-  const [caller, seq, remainingMs, reply] = asArray(u, 4)
+const decodeMovedCall = (encoded: unknown, nowMs: number): MovedCall => {
+  const [caller, seq, remainingMs, reply] = asArray(encoded, 4)
   return { caller: asText(caller), seq: asCount(seq), deadlineMs: nowMs + asCount(remainingMs), reply }
 }
 
-/** Encodes the progress with casts. */
-const movedCasts = (progress: ReadonlyArray<CastProgress>): ReadonlyArray<unknown> =>
+const encodeCasts = (progress: ReadonlyArray<CastProgress>): ReadonlyArray<unknown> =>
   progress.map(({ last, sender, series }) => [sender, series, last])
 
-const decodeCasts = (u: unknown): ReadonlyArray<CastProgress> =>
-  asArray(u).map((item) => {
+const decodeCasts = (encoded: unknown): ReadonlyArray<CastProgress> =>
+  asArray(encoded).map((item) => {
     const [sender, series, last] = asArray(item, 3)
     return { sender: asText(sender), series: asCount(series), last: asCount(last) }
   })

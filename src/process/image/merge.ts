@@ -1,4 +1,7 @@
-/** Merges two images of one process: after a network partition, or when a snapshot is all that is left of a lost copy. */
+/**
+ * Merges two images of one process: after a network partition, or when a snapshot is all that is left of a lost
+ * instance.
+ */
 import { textOf } from "../../protocol/wire/failures.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { stampMillis } from "../../protocol/rules/stamp.ts"
@@ -9,14 +12,14 @@ import { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
 import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image, StateForm } from "./image.ts"
 
-/** The image of one copy. */
+/** The image of one of the two instances that are merged. */
 export interface Side extends Image {
   readonly section: SectionId
   readonly epoch: number
   readonly continuity: number
 }
 
-/** The process whose copies are merged. */
+/** The process whose instances are merged. */
 export interface Merged {
   readonly type: HostedType
   readonly sworm: string
@@ -32,8 +35,8 @@ const sideOf = ({ continuity, epoch, section }: Side): ConflictSide => ({
 type Lineage = Pick<Side, "continuity">
 
 /**
- * The default conflict resolution: whether `theirs` replaces `mine`. The older lineage wins. Within one lineage it
- * fast-forwards if `mine` is behind, which means that `theirs` includes all of its acknowledged changes.
+ * The default conflict resolution: returns whether `theirs` replaces `mine`. The older lineage wins. Within one
+ * lineage, `theirs` wins if `mine` is behind, which means that `theirs` includes all acknowledged changes of `mine`.
  */
 export const replaces = (theirs: Lineage, mine: Lineage, isBehind: boolean): boolean =>
   theirs.continuity === mine.continuity ? isBehind : theirs.continuity < mine.continuity
@@ -52,14 +55,14 @@ const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined)
 const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({
   answers: KeyedAnswers.merge(mine.answers, theirs.answers),
   agenda: joinedAgendas(mine.agenda, theirs.agenda),
-  // from a deployment in which the type could send
+  // A ledger can only remain from an earlier deployment, in which this process type could make sends.
   ledger: mine.ledger ?? theirs.ledger
 })
 
 /**
- * Merges `theirs` into `mine` by the process type's `resolveConflict`. Without one, or if it throws, returns `mine` or
- * `theirs` itself, as `replaces` decides. Attachments stay with the changes that they belong to; without a state, those of
- * both copies stay.
+ * Merges `theirs` into `mine` with the process type's `resolveConflict`. If the type has no such function, or the
+ * function throws, returns `mine` or `theirs` unchanged, as `replaces` decides. The result has the attachments of each
+ * side whose state it includes. For a type without a state, the attachments of both sides are merged.
  */
 export const mergeImages = (
   { name, sworm, type }: Merged,
@@ -74,8 +77,8 @@ export const mergeImages = (
     try {
       const sides = { sworm, name, mine: sideOf(mine), theirs: sideOf(theirs) }
       const state = type.inLayer(() => resolve(mine.state, theirs.state, sides))
-      const isMerged = (state === mine.state) === (state === theirs.state)
-      const { agenda, answers, form, ledger } = isMerged
+      const includesBothStates = (state === mine.state) === (state === theirs.state)
+      const { agenda, answers, form, ledger } = includesBothStates
         ? { ...joinedAttachments(mine, theirs), form: joinedForms(mine.form, theirs.form) }
         : state === mine.state
         ? mine

@@ -1,76 +1,84 @@
-/** Encoded states as bytes (MessagePack), as snapshots store them, with the answers that belong to them. */
+/** Packs encoded states into the MessagePack bytes of a snapshot, together with their remembered responses. */
 import { msgpack } from "../../protocol/wire/codec.ts"
 import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { areSame, diff, type Patch, type SplitPatch } from "../../protocol/wire/patches.ts"
 import { asArray, asBytes, optional } from "../../protocol/wire/reading.ts"
 import { joined } from "../../protocol/wire/joined.ts"
 
-/** Maximum unused part of a buffer, as a share of the state in it. Otherwise the state is copied. */
+/**
+ * The maximum unused space in a buffer, as a fraction of the state's size. Beyond it, the state is copied to a smaller
+ * buffer.
+ */
 const MAX_SLACK = 0.25
 
 /** Larger states are written to a buffer of their own, which saves a copy. */
-const MIN_ALONE_BYTES = 64 * 1024
+const MIN_OWN_BUFFER_BYTES = 64 * 1024
 
-/** The first bytes of arrays of two and three, and of bytes whose length follows in four. */
-const PAIR = 0x92
-const TRIPLE = 0x93
+/**
+ * The MessagePack headers of an array of two items, an array of three items, and a byte string with a 32-bit length.
+ */
+const ARRAY_OF_TWO = 0x92
+const ARRAY_OF_THREE = 0x93
 const EMPTY_BYTES = Uint8Array.of(0xc6, 0, 0, 0, 0)
-const BYTES_HEADER = 5
+const BYTES_HEADER_LENGTH = 5
 
 /** The encoded attachments of a state: `recent`, followed by `blocks`. */
 export interface AttachedBytes {
   readonly recent: ReadonlyArray<Uint8Array>
   readonly blocks: ReadonlyArray<ResponseBlock>
-  /** The size of all. */
+  /** The total size of `recent` and `blocks`. */
   readonly bytes: number
 }
 
-/** A packed state. Only that of a process with attachments has several parts. */
+/** The bytes of a snapshot. They are split into several parts only if the process has attachments. */
 export type PackedState = Uint8Array | StateWithAnswers
 
-/** An array of a state and its answers, in parts. Earlier releases read the state only. */
+/** The MessagePack array `[state, responses]`, split into parts. Older releases read only the state. */
 export class StateWithAnswers {
-  /** The first part. */
+  /** The array's header, followed by the encoded state. */
   readonly state: Uint8Array
-  /** The latest answers. */
+  /** The most recent responses. */
   readonly recent: Uint8Array
-  /** The last parts, which are the same objects in each state until they are dropped. */
+  /** The older responses. Successive snapshots share these block objects until the blocks expire. */
   readonly blocks: ReadonlyArray<ResponseBlock>
   readonly byteLength: number
 
-  /** `state`: as `pack` returns it, in an array of one. */
+  /** `state` is the result of `pack`: a MessagePack array with one item. */
   constructor(state: Uint8Array, { blocks, bytes, recent }: AttachedBytes) {
     this.state = state.slice()
-    this.state[0] = PAIR
+    this.state[0] = ARRAY_OF_TWO
     this.recent = joined([EMPTY_BYTES, ...recent])
     setLength(this.recent, 0, bytes)
     this.blocks = blocks
-    this.byteLength = this.state.byteLength + BYTES_HEADER + bytes
+    this.byteLength = this.state.byteLength + BYTES_HEADER_LENGTH + bytes
   }
 
-  /** All bytes. */
+  /** Returns all parts as one byte array. */
   join(): Uint8Array {
     return joined([this.state, this.recent, ...this.blocks.map(({ bytes }) => bytes)], this.byteLength)
   }
 
-  /** The answers without the last blocks. */
-  answersBefore(skipped: number): Uint8Array {
-    if (skipped === this.blocks.length) return this.recent
-    const parts = [this.recent, ...this.blocks.slice(0, this.blocks.length - skipped).map(({ bytes }) => bytes)]
+  /** Returns the encoded responses without the last `skippedBlocks` blocks. */
+  answersBefore(skippedBlocks: number): Uint8Array {
+    if (skippedBlocks === this.blocks.length) return this.recent
+    const parts = [this.recent, ...this.blocks.slice(0, this.blocks.length - skippedBlocks).map(({ bytes }) => bytes)]
     return joined(parts)
   }
 }
 
+/** Returns a packed state as one byte array. */
 export const bytesOf = (packed: PackedState): Uint8Array => packed instanceof Uint8Array ? packed : packed.join()
 
 /**
- * Packs a state into a buffer that can be kept: `encode` returns a view of a shared one. `before` is the previous state, by
- * which the size is estimated.
+ * Packs a state into a buffer of its own, since `encode` returns a view of a shared buffer. `before` is the previous
+ * state, which is used to estimate the size.
  */
 export const pack = (plain: unknown, before?: PackedState): Uint8Array => {
-  const like = before instanceof StateWithAnswers ? before.state : before
-  if (like === undefined || like.byteLength < MIN_ALONE_BYTES) return new Uint8Array(msgpack.encode([plain]))
-  const packed = msgpack.encodeAlone([plain], Math.ceil(like.byteLength * (1 + MAX_SLACK / 2)))
+  const previousState = before instanceof StateWithAnswers ? before.state : before
+  if (previousState === undefined || previousState.byteLength < MIN_OWN_BUFFER_BYTES) {
+    return new Uint8Array(msgpack.encode([plain]))
+  }
+  const packed = msgpack.encodeAlone([plain], Math.ceil(previousState.byteLength * (1 + MAX_SLACK / 2)))
   const { byteLength } = packed
   return packed.buffer.byteLength > byteLength * (1 + MAX_SLACK) ? new Uint8Array(packed) : packed
 }
@@ -79,21 +87,24 @@ export const pack = (plain: unknown, before?: PackedState): Uint8Array => {
 export const withAttachments = (state: Uint8Array, attached: AttachedBytes | undefined): PackedState =>
   attached === undefined ? state : new StateWithAnswers(state, attached)
 
+/** A snapshot after MessagePack decoding, before any schema is applied. */
 export interface Unpacked {
   readonly state: unknown
-  /** Encoded answers. */
+  /** The remembered responses, which are still encoded. */
   readonly answers: Uint8Array | undefined
 }
 
+/** Splits the bytes of a snapshot into its state and its responses. */
 export const unpack = (packed: Uint8Array): Unpacked => {
   const [state, answers] = asArray(msgpack.decode(packed))
   return { state, answers: optional(answers, asBytes) }
 }
 
-/** Decodes the state alone, however many answers belong to it. */
+/** Decodes only the state, so that the cost doesn't depend on the number of remembered responses. */
 export const unpackState = (packed: PackedState): unknown =>
   packed instanceof Uint8Array ? unpack(packed).state : msgpack.decode(packed.state.subarray(1))
 
+/** Whether two packed states have the same state and the same attachments. */
 export const equal = (a: PackedState, b: PackedState): boolean => {
   if (a instanceof Uint8Array || b instanceof Uint8Array) {
     return a instanceof Uint8Array && b instanceof Uint8Array && areSame(a, b)
@@ -108,23 +119,23 @@ const stateBytesOf = (packed: PackedState): Uint8Array =>
 /** Compares the states alone, whatever is attached to them. */
 export const haveSameState = (a: PackedState, b: PackedState): boolean => areSame(stateBytesOf(a), stateBytesOf(b))
 
-/** Returns how to make `after` of `before`; `undefined` if that takes more than `maxBytes`. */
+/** Returns the patch that turns `before` into `after`, or `undefined` if the patch would exceed `maxBytes`. */
 export const diffOf = (before: PackedState, after: PackedState, maxBytes: number): Patch | SplitPatch | undefined => {
   if (before instanceof Uint8Array && after instanceof Uint8Array) return diff(before, after, maxBytes)
   if (before instanceof Uint8Array || after instanceof Uint8Array) return undefined
   const state = diff(before.state, after.state, maxBytes)
   if (state === undefined) return undefined
   const common = commonBlocks(before.blocks, after.blocks)
-  const [old, now] = [before.answersBefore(common), after.answersBefore(common)]
-  const answers = diff(old, now, maxBytes)
+  const [oldAnswers, newAnswers] = [before.answersBefore(common), after.answersBefore(common)]
+  const answers = diff(oldAnswers, newAnswers, maxBytes)
   if (answers === undefined) return undefined
-  const skipped = after.byteLength - after.state.byteLength - now.byteLength
+  const skippedBytes = after.byteLength - after.state.byteLength - newAnswers.byteLength
   const { length, tail } = answers
-  const whole = { ...answers, length: length + skipped, tail: tail + skipped }
-  return { at: before.state.byteLength, first: state, second: whole }
+  const answersPatch = { ...answers, length: length + skippedBytes, tail: tail + skippedBytes }
+  return { at: before.state.byteLength, first: state, second: answersPatch }
 }
 
-/** Number of blocks at the end that both have. */
+/** Returns the number of blocks that the two lists share at their ends. */
 const commonBlocks = (a: ReadonlyArray<ResponseBlock>, b: ReadonlyArray<ResponseBlock>): number => {
   if (a === b) return a.length
   let common = 0
@@ -132,38 +143,40 @@ const commonBlocks = (a: ReadonlyArray<ResponseBlock>, b: ReadonlyArray<Response
   return common
 }
 
-// ---- states whose older answers are stored elsewhere
+// ---- states whose older responses are stored elsewhere
 
-/** Packs a state and its latest answers, followed by references to the others. */
+/** Packs a state and its most recent responses, followed by references to the older responses. */
 export const packReferring = ({ recent, state }: StateWithAnswers, refs: unknown): Uint8Array => {
-  const rest = msgpack.encode(refs)
-  const latest = recent.byteLength
-  const packed = joined([state, recent, rest], state.byteLength + latest + rest.byteLength)
-  packed[0] = TRIPLE
-  setLength(packed, state.byteLength, latest - BYTES_HEADER)
+  const encodedRefs = msgpack.encode(refs)
+  const recentLength = recent.byteLength
+  const packed = joined([state, recent, encodedRefs], state.byteLength + recentLength + encodedRefs.byteLength)
+  packed[0] = ARRAY_OF_THREE
+  setLength(packed, state.byteLength, recentLength - BYTES_HEADER_LENGTH)
   return packed
 }
 
-/** Returns the references; `undefined` if the state has all its answers. */
+/**
+ * Returns the references to a snapshot's older responses, or `undefined` if the snapshot contains all its responses.
+ */
 export const refersTo = (packed: Uint8Array): unknown =>
-  packed[0] === TRIPLE ? asArray(msgpack.decode(packed), 3)[2] : undefined
+  packed[0] === ARRAY_OF_THREE ? asArray(msgpack.decode(packed), 3)[2] : undefined
 
-/** Replaces the references by the answers. */
+/** Replaces the references in a snapshot with the blocks of responses to which they refer. */
 export const completed = (packed: Uint8Array, blocks: ReadonlyArray<Uint8Array>): Uint8Array => {
   const [, from] = msgpack.decodePart(packed, 1)
   const [, to] = msgpack.decodePart(packed, from)
   const bytes = blocks.reduce((sum, { byteLength }) => sum + byteLength, 0)
-  const whole = joined([packed.subarray(0, to), ...blocks], to + bytes)
-  whole[0] = PAIR
-  setLength(whole, from, to - from - BYTES_HEADER + bytes)
-  return whole
+  const snapshot = joined([packed.subarray(0, to), ...blocks], to + bytes)
+  snapshot[0] = ARRAY_OF_TWO
+  setLength(snapshot, from, to - from - BYTES_HEADER_LENGTH + bytes)
+  return snapshot
 }
 
 /** Replaces the state, and keeps what is attached to it. */
 export const withOtherState = (packed: Uint8Array, plain: unknown): Uint8Array => {
-  const rest = packed.subarray(msgpack.decodePart(packed, 1)[1])
+  const attachments = packed.subarray(msgpack.decodePart(packed, 1)[1])
   const state = msgpack.encode(plain)
-  return joined([packed.subarray(0, 1), state, rest], 1 + state.byteLength + rest.byteLength)
+  return joined([packed.subarray(0, 1), state, attachments], 1 + state.byteLength + attachments.byteLength)
 }
 
 /** Replaces the recent attachments of a state, and shares its blocks. */
@@ -171,11 +184,11 @@ export const withRecent = (
   { blocks, recent, state }: StateWithAnswers,
   replace: (recent: Uint8Array) => ReadonlyArray<Uint8Array>
 ): StateWithAnswers => {
-  const parts = replace(recent.subarray(BYTES_HEADER))
+  const parts = replace(recent.subarray(BYTES_HEADER_LENGTH))
   const bytes = [...parts, ...blocks.map(({ bytes }) => bytes)].reduce((sum, { byteLength }) => sum + byteLength, 0)
   return new StateWithAnswers(state, { recent: parts, blocks, bytes })
 }
 
-/** Writes the length of bytes whose header begins at `at`. */
+/** Writes the length into the header of a MessagePack byte string that begins at the offset `at`. */
 const setLength = (packed: Uint8Array, at: number, length: number): void =>
   new DataView(packed.buffer, packed.byteOffset).setUint32(at + 1, length)

@@ -17,11 +17,12 @@ import { CurrentWriter, type Writer } from "../processImage.ts"
 import { decodeSchedule, encodeSchedule, nextInSchedule } from "./cron.ts"
 import type { Timetable } from "./timetable.ts"
 
-// Limits for each process: its claim contains the timers, and every node stores every claim.
+// These limits apply to each process, since its claim contains the timers, and every node stores every claim.
 const MAX_TIMERS = 64
 const MAX_TIMER_BYTES = 32 * 1024
 const MAX_ID_BYTES = 1024
 
+/** The reason why a change by the hook of an earlier instance is ignored. */
 export const OVERDUE_HOOK = "its stop hook has outlived shutdownTimeout, and its process has started again"
 
 /** The process to which the timers belong. */
@@ -30,30 +31,30 @@ export interface TimerOwner extends ProcessBasics {
   readonly timetable: Pick<Timetable<never>, "cancel" | "set" | "setBusy" | "timersBeside" | "visible">
 }
 
-type When = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
+type ComputeSchedule = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
 
 /** Each process gets this object, but few use it: the methods are getters, so that closures are created only on use. */
 export class ProcessTimers implements Timers<never>, BusyTimers {
   readonly #process: TimerOwner
-  readonly #isOfRead: boolean
+  readonly #isReadOnly: boolean
   /** Identifies the instance of the process that has got this object. */
   readonly #instance: number
 
-  constructor(process: TimerOwner, isOfRead = false) {
+  constructor(process: TimerOwner, isReadOnly = false) {
     this.#process = process
-    this.#isOfRead = isOfRead
+    this.#isReadOnly = isReadOnly
     this.#instance = process.existing.retired
   }
 
   get after(): Timers<never>["after"] {
     return (tag, delay, payload, options) =>
-      this.#set(tag, payload, options, (wallMs) => ({ atMs: wallMs + millis("delay", delay), everyMs: undefined }))
+      this.#set(tag, payload, options, (wallMs) => ({ atMs: wallMs + toMillis("delay", delay), everyMs: undefined }))
   }
 
   get every(): Timers<never>["every"] {
     return (tag, period, payload, options) =>
       this.#set(tag, payload, options, (wallMs) => {
-        const everyMs = millis("period", period)
+        const everyMs = toMillis("period", period)
         if (everyMs < SHORTEST_PERIOD_MS || everyMs === Infinity) {
           throw new InvalidInput({
             what: "period",
@@ -72,7 +73,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   get cron(): Required<Timers<never>>["cron"] {
     return (tag, cron, payload, options) =>
       this.#set(tag, payload, options, (sinceMs) => {
-        if (!Cron.isCron(cron)) throw invalid("cron", cron, 'a Cron, such as Cron.parseUnsafe("0 9 * * *")')
+        if (!Cron.isCron(cron)) throw invalidInput("cron", cron, 'a Cron, such as Cron.parseUnsafe("0 9 * * *")')
         const schedule = encodeSchedule(cron)
         const atMs = nextInSchedule(schedule, sinceMs)
         if (atMs === Infinity) throw new InvalidInput({ what: "cron", detail: `no date matches ${schedule}` })
@@ -82,16 +83,19 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
 
   get dueAt(): Required<Timers<never>>["dueAt"] {
     return (id) =>
-      Effect.map(this.#visible, (timers) => DateTime.make(timers.find((timer) => timer.id === id)?.atMs ?? Infinity))
+      Effect.map(
+        this.#visibleTimers,
+        (timers) => DateTime.make(timers.find((timer) => timer.id === id)?.atMs ?? Infinity)
+      )
   }
 
   get list(): Required<Timers<never>>["list"] {
-    return Effect.map(this.#visible, (timers) => timers.map((timer) => describeTimer(this.#process, timer)))
+    return Effect.map(this.#visibleTimers, (timers) => timers.map((timer) => describeTimer(this.#process, timer)))
   }
 
-  get #visible(): Effect.Effect<ReadonlyArray<Timer>> {
-    // a read has a turn only if a timer has sent it
-    return Effect.map(CurrentWriter, (turn) => this.#process.timetable.visible(this.#isOfRead && !turn))
+  get #visibleTimers(): Effect.Effect<ReadonlyArray<Timer>> {
+    // A read-only handler has a turn only if a timer has sent its message.
+    return Effect.map(CurrentWriter, (turn) => this.#process.timetable.visible(this.#isReadOnly && !turn))
   }
 
   get cancel(): Timers<never>["cancel"] {
@@ -105,13 +109,18 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   #change(change: (writer: Writer | undefined) => void): Effect.Effect<void> {
     return Effect.map(CurrentWriter, (writer) => {
       const { existing, image } = this.#process
-      const counts = this.#instance === existing.retired || image.ifOpen(writer) !== undefined
-      return counts ? change(writer) : image.warnOfLoss(OVERDUE_HOOK)
+      const isCurrentInstance = this.#instance === existing.retired || image.ifOpen(writer) !== undefined
+      return isCurrentInstance ? change(writer) : image.warnOfLoss(OVERDUE_HOOK)
     })
   }
 
-  /** Sets a timer. Dies with `InvalidInput` if that is impossible, since it is a bug in the program. */
-  #set(tag: string, input: unknown, options: TimerOptions | undefined, when: When): Effect.Effect<void> {
+  /** Sets a timer. Dies with `InvalidInput` if the timer is invalid, since that is a bug in the program. */
+  #set(
+    tag: string,
+    input: unknown,
+    options: TimerOptions | undefined,
+    computeSchedule: ComputeSchedule
+  ): Effect.Effect<void> {
     return this.#change((writer) => {
       const process = this.#process
       const message = process.type.messages.get(tag)
@@ -120,10 +129,10 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       }
       const encoded = message.payload.encode(payloadOf(message, input))
       if (encoded._tag === "Failure") throw new InvalidInput({ what: "timer", detail: describe(encoded) })
-      const due = when(process.wallMs())
-      if (!Number.isFinite(due.atMs)) throw new InvalidInput({ what: "time", detail: String(due.atMs) })
+      const schedule = computeSchedule(process.wallMs())
+      if (!Number.isFinite(schedule.atMs)) throw new InvalidInput({ what: "time", detail: String(schedule.atMs) })
       reportOptions("a timer", Known.timer, options)
-      const timer: Timer = { id: checkedId(options?.id ?? tag), ...due, tag, payload: encoded.value }
+      const timer: Timer = { id: checkedId(options?.id ?? tag), ...schedule, tag, payload: encoded.value }
       checkRoom(process, timer)
       process.timetable.set(writer, timer)
     })
@@ -158,11 +167,11 @@ const payloadOf = (message: Message, input: unknown): unknown => {
 }
 
 const checkRoom = (process: TimerOwner, timer: Timer): void => {
-  const others = process.timetable.timersBeside(timer.id)
-  if (others.length >= MAX_TIMERS) {
+  const otherTimers = process.timetable.timersBeside(timer.id)
+  if (otherTimers.length >= MAX_TIMERS) {
     throw new InvalidInput({ what: "timer", detail: `"${process.name}" already has ${MAX_TIMERS} timers` })
   }
-  const bytes = others.reduce((sum, { payload }) => sum + weigh(payload), weigh(timer.payload))
+  const bytes = otherTimers.reduce((sum, { payload }) => sum + weigh(payload), weigh(timer.payload))
   if (bytes > MAX_TIMER_BYTES) {
     const detail =
       `the payloads of "${process.name}" take ${bytes} bytes; ${MAX_TIMER_BYTES} are allowed for all together`
@@ -170,19 +179,19 @@ const checkRoom = (process: TimerOwner, timer: Timer): void => {
   }
 }
 
-const invalid = (what: string, given: unknown, expected: string): InvalidInput =>
-  new InvalidInput({ what, detail: `${firstBytes(Formatter.format(given), 100)} is not allowed: give ${expected}` })
+const invalidInput = (what: string, value: unknown, expected: string): InvalidInput =>
+  new InvalidInput({ what, detail: `${firstBytes(Formatter.format(value), 100)} is not allowed: give ${expected}` })
 
 const checkedId = (id: string): string => {
   if (typeof id === "string" && firstBytes(id, MAX_ID_BYTES) === id) return id
-  throw invalid("id of a timer", id, `a string of at most ${MAX_ID_BYTES} bytes`)
+  throw invalidInput("id of a timer", id, `a string of at most ${MAX_ID_BYTES} bytes`)
 }
 
 /** Effect turns `NaN` into a duration of zero, with which the timer would fire immediately. */
-const millis = (what: "delay" | "period", input: Duration.Input): number => {
+const toMillis = (what: "delay" | "period", input: Duration.Input): number => {
   const hasNaN = (typeof input === "object" ? Object.values(input ?? {}) : [input]).some(Number.isNaN)
   const duration = hasNaN ? Option.none() : Duration.fromInput(input)
-  if (Option.isNone(duration)) throw invalid(what, input, 'a duration, such as "5 seconds" or a number of ms')
+  if (Option.isNone(duration)) throw invalidInput(what, input, 'a duration, such as "5 seconds" or a number of ms')
   return Math.max(0, Duration.toMillis(duration.value))
 }
 
@@ -190,5 +199,5 @@ const epochMillis = (when: number | Date | DateTime.DateTime): number => {
   if (typeof when === "number") return when
   if (when instanceof Date) return when.getTime()
   if (DateTime.isDateTime(when)) return DateTime.toEpochMillis(when)
-  throw invalid("time", when, "a Date, a DateTime, or the ms since 1970")
+  throw invalidInput("time", when, "a Date, a DateTime, or the ms since 1970")
 }

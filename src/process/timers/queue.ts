@@ -6,35 +6,45 @@ import { type Pacer, unpaced } from "../../util/pacer.ts"
 import type { LocalProcess } from "../localProcess.ts"
 import { MAX_SKEW_MS, whySkipping } from "./cron.ts"
 
-interface Armed extends Alarm {
+interface TimerAlarm extends Alarm {
   readonly process: LocalProcess
   readonly id: string
-  /** The time of the timer. The alarm rings later if the process could not take the message then. */
+  /**
+   * The due time of the timer. The alarm rings later than this if the process could not take the message at that time.
+   */
   readonly dueMs: number
 }
 
 /** Delay before a timer is tried again if its process can't take the message. */
 const RETRY_MS = 100
 
-/** The processes that have had a timer ahead of its schedule. Computing that for all processes would slow each inspection. */
-const suspects = new WeakSet<LocalProcess>()
+/**
+ * The processes that have had a timer ahead of its schedule. Computing that for all processes would slow each
+ * inspection.
+ */
+const processesWithTimerAhead = new WeakSet<LocalProcess>()
 
 /** Describes a timer of the process that waits because a clock was set back. */
 export const skippingTimerOf = (process: LocalProcess): string | undefined =>
-  suspects.has(process) ? whySkipping(process.sworm, process.name, process.image.timers, process.wallMs()) : undefined
+  processesWithTimerAhead.has(process)
+    ? whySkipping(process.sworm, process.name, process.image.timers, process.wallMs())
+    : undefined
 
+/** Warns if a timer of the process is ahead of its schedule, because a clock was set back. */
 export const checkTimers = (process: LocalProcess): void => {
-  suspects.add(process)
+  processesWithTimerAhead.add(process)
   const text = skippingTimerOf(process)
-  if (text === undefined) suspects.delete(process)
+  if (text === undefined) processesWithTimerAhead.delete(process)
   else process.warn(text, "timer ahead")
 }
 
 export class TimerQueue {
   readonly #alarms: Alarms
   readonly #nowMs: () => number
-  /** A process stays a key while it serves, since deleting and adding one key for each timer is slow in a large `Map`. */
-  readonly #of = new Map<LocalProcess, Map<string, Armed> | undefined>()
+  /**
+   * A process stays a key while it serves, since deleting and adding one key for each timer is slow in a large `Map`.
+   */
+  readonly #alarmsByProcess = new Map<LocalProcess, Map<string, TimerAlarm> | undefined>()
   readonly #pacer: Pacer
 
   constructor(alarms: Alarms, nowMs: () => number, pacer: Pacer = unpaced()) {
@@ -45,63 +55,68 @@ export class TimerQueue {
 
   /** Replaces the alarms of a process. Without `times`, it cancels them. */
   replace(process: LocalProcess, times?: ReadonlyMap<string, number>): void {
-    for (const armed of this.#of.get(process)?.values() ?? []) {
+    for (const alarm of this.#alarmsByProcess.get(process)?.values() ?? []) {
       // A postponed alarm belongs to an earlier time, even if a new timer happens to be due when that alarm rings.
-      if (times?.get(armed.id) === armed.atMs && armed.dueMs === armed.atMs) continue
-      this.#alarms.cancel(armed)
-      this.#forget(armed)
+      if (times?.get(alarm.id) === alarm.atMs && alarm.dueMs === alarm.atMs) continue
+      this.#alarms.cancel(alarm)
+      this.#removeAlarm(alarm)
     }
-    if (times === undefined) this.#of.delete(process)
-    for (const [id, atMs] of times ?? []) if (this.#of.get(process)?.has(id) !== true) this.#set(process, id, atMs)
+    if (times === undefined) this.#alarmsByProcess.delete(process)
+    for (const [id, atMs] of times ?? []) {
+      if (this.#alarmsByProcess.get(process)?.has(id) !== true) this.#setAlarm(process, id, atMs)
+    }
   }
 
   /** Called when the wall clock has been set back. */
   checkAll(): void {
-    for (const process of this.#of.keys()) this.#pacer.background.add({ run: () => checkTimers(process) })
+    for (const process of this.#alarmsByProcess.keys()) this.#pacer.background.add({ run: () => checkTimers(process) })
   }
 
-  #set(process: LocalProcess, id: string, atMs: number, dueMs = atMs): void {
-    const armed: Armed = { process, id, dueMs, atMs, isCancelled: false, ring: this.#ring }
-    this.#of.set(process, (this.#of.get(process) ?? new Map()).set(id, armed))
-    this.#alarms.set(armed)
+  #setAlarm(process: LocalProcess, id: string, atMs: number, dueMs = atMs): void {
+    const alarm: TimerAlarm = { process, id, dueMs, atMs, isCancelled: false, ring: this.#onAlarm }
+    this.#alarmsByProcess.set(process, (this.#alarmsByProcess.get(process) ?? new Map()).set(id, alarm))
+    this.#alarms.set(alarm)
   }
 
-  readonly #ring = (armed: Armed): void => {
+  readonly #onAlarm = (alarm: TimerAlarm): void => {
     const { background } = this.#pacer
-    if (!this.#pacer.mustQueue(background)) return this.#fire(armed)
-    background.add({ run: () => this.#of.get(armed.process)?.get(armed.id) === armed && this.#fire(armed) })
+    if (!this.#pacer.mustQueue(background)) return this.#fire(alarm)
+    background.add({
+      run: () => this.#alarmsByProcess.get(alarm.process)?.get(alarm.id) === alarm && this.#fire(alarm)
+    })
   }
 
-  #fire(armed: Armed): void {
-    const { dueMs, id, process } = armed
-    if (!process.timetable.takesTimer()) return this.#set(process, id, this.#nowMs() + RETRY_MS, dueMs)
-    // A timer must not overtake an earlier one that has had to wait, so all return to their times.
-    const all = [...this.#of.get(process)?.values() ?? []]
-    if (all.some((other) => other.atMs !== other.dueMs && other.dueMs < dueMs)) {
-      this.#forget(armed)
-      return this.replace(process, new Map(all.map((other) => [other.id, other.dueMs])))
+  #fire(alarm: TimerAlarm): void {
+    const { dueMs, id, process } = alarm
+    if (!process.timetable.takesTimer()) return this.#setAlarm(process, id, this.#nowMs() + RETRY_MS, dueMs)
+    // A timer must not overtake an earlier timer that was postponed, so all alarms are reset to their due times.
+    const processAlarms = [...this.#alarmsByProcess.get(process)?.values() ?? []]
+    if (processAlarms.some((other) => other.atMs !== other.dueMs && other.dueMs < dueMs)) {
+      this.#removeAlarm(alarm)
+      return this.replace(process, new Map(processAlarms.map((other) => [other.id, other.dueMs])))
     }
-    this.#forget(armed)
+    this.#removeAlarm(alarm)
     process.timetable.fire(id)
   }
 
-  #forget({ id, process }: Armed): void {
-    const alarms = this.#of.get(process)
+  #removeAlarm({ id, process }: TimerAlarm): void {
+    const alarms = this.#alarmsByProcess.get(process)
     alarms?.delete(id)
     if (alarms?.size !== 0) return
-    if (process.isServing) this.#of.set(process, undefined)
-    else this.#of.delete(process)
+    if (process.isServing) this.#alarmsByProcess.set(process, undefined)
+    else this.#alarmsByProcess.delete(process)
   }
 }
 
+/** Creates the node's timer queue, whose alarms end with the scope. */
 export const make = Effect.fnUntraced(function* (pacer?: Pacer): Effect.fn.Return<TimerQueue, never, Scope.Scope> {
   const clock = yield* Clock.Clock
-  const read = wallMs(clock)
-  let lastMs = read()
-  // The alarms read the clock regularly, since it may be set.
+  const readWallClock = wallMs(clock)
+  let lastMs = readWallClock()
+  // The alarms read the clock regularly, since the clock may be adjusted.
   const nowMs = (): number => {
     const beforeMs = lastMs
-    if ((lastMs = read()) < beforeMs - MAX_SKEW_MS) queue.checkAll()
+    if ((lastMs = readWallClock()) < beforeMs - MAX_SKEW_MS) queue.checkAll()
     return lastMs
   }
   const alarms = new Alarms(nowMs, yield* afterInScope, isTestClock(clock) ? Infinity : undefined)

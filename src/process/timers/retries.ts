@@ -1,18 +1,22 @@
 /**
- * Pauses of timers whose messages were not handled. They are not stored: a timer stays due until it is consumed, which keeps its
- * process in memory, and the next node tries it at once, since its program may be corrected.
+ * The retry delays of timers whose messages were not handled. The delays are not stored. A timer stays due until it is
+ * consumed, which keeps its process in memory, and the next node retries the timer immediately, since that node may run
+ * a fixed program.
  */
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { isRepeated, isSameMessage, isSameSetting, ownId } from "../../protocol/rules/timers.ts"
 import { nextRunMs } from "./cron.ts"
 
-/** How often a timer whose turn fails is tried before it is reported. The pauses double from `FIRST_RETRY_MS`, to a minute in all. */
+/**
+ * How often a timer whose turn fails is tried before it is reported. The pauses double from `FIRST_RETRY_MS`, to a
+ * minute in all.
+ */
 export const QUICK_TRIES = 7
 export const FIRST_RETRY_MS = 1000
 /** The later pauses of a single timer double from a minute to a day. */
 const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
-/** Pauses of a timer whose turn has to wait, for the store or for room. */
+/** The range of the retry delay for a timer whose turn has to wait for the store, or for room. */
 const MIN_PAUSE_MS = 100
 const MAX_PAUSE_MS = 10_000
 
@@ -23,93 +27,120 @@ interface TimerAttempts {
   run?: { failures: number; readonly untilMs: number }
   refusals: number
   isUnreadable?: true
-  /** In ms since 1970. */
+  /** The end of the timer's pause, in ms since 1970. */
   untilMs: number
 }
 
-/** By process. A map outside the processes, since few have any. */
-const attempts = new WeakMap<object, Array<TimerAttempts>>()
+/** The attempts are stored outside the processes, since few processes have failing timers. */
+const attemptsByProcess = new WeakMap<object, Array<TimerAttempts>>()
 
 /**
- * Attempts of single timers count by id: `init` sets them anew after each crash, with a later time. But the overdue message of an
- * earlier program must not hold up the timer that has replaced it.
+ * Whether a record of attempts belongs to a timer. One-off timers are matched by id, since `init` sets them again after
+ * each crash, with a later time. An unreadable timer is matched exactly, so that it doesn't delay the timer that has
+ * replaced it.
  */
-const areOf = ({ isUnreadable, timer: tried }: TimerAttempts, timer: Timer): boolean => {
-  if (isUnreadable) return isSameSetting(tried, timer)
-  return isRepeated(tried) || isRepeated(timer) ? isSameMessage(tried, timer) : ownId(tried) === ownId(timer)
+const belongsTo = ({ isUnreadable, timer: triedTimer }: TimerAttempts, timer: Timer): boolean => {
+  if (isUnreadable) return isSameSetting(triedTimer, timer)
+  return isRepeated(triedTimer) || isRepeated(timer)
+    ? isSameMessage(triedTimer, timer)
+    : ownId(triedTimer) === ownId(timer)
 }
 
-const find = (process: object, timer: Timer): TimerAttempts | undefined =>
-  attempts.get(process)?.find((one) => areOf(one, timer))
+const findAttempts = (process: object, timer: Timer): TimerAttempts | undefined =>
+  attemptsByProcess.get(process)?.find((record) => belongsTo(record, timer))
 
-const open = (process: object, timer: Timer): TimerAttempts => {
-  const known = find(process, timer)
-  if (known !== undefined) return known
-  const first = { timer, failures: 0, refusals: 0, untilMs: 0 }
-  attempts.set(process, [...attempts.get(process) ?? [], first])
-  return first
+const findOrCreateAttempts = (process: object, timer: Timer): TimerAttempts => {
+  const existing = findAttempts(process, timer)
+  if (existing !== undefined) return existing
+  const created = { timer, failures: 0, refusals: 0, untilMs: 0 }
+  attemptsByProcess.set(process, [...attemptsByProcess.get(process) ?? [], created])
+  return created
 }
 
-/** When a timer may fire: at its time, or after its pause. */
-export const dueMs = (process: object, timer: Timer): number => Math.max(timer.atMs, find(process, timer)?.untilMs ?? 0)
+/** Returns the time at which a timer may fire: its due time, or the end of its pause. */
+export const dueMs = (process: object, timer: Timer): number =>
+  Math.max(timer.atMs, findAttempts(process, timer)?.untilMs ?? 0)
 
+/** Pauses a timer whose message was not handled. The pause doubles each time. */
 export const pause = (process: object, timer: Timer, wallMs: number): void => {
-  const one = open(process, timer)
-  const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** one.refusals++)
-  one.untilMs = Math.max(one.untilMs, Math.min(wallMs + pauseMs, nextRunMs(timer, wallMs)))
+  const record = findOrCreateAttempts(process, timer)
+  const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** record.refusals++)
+  record.untilMs = Math.max(record.untilMs, Math.min(wallMs + pauseMs, nextRunMs(timer, wallMs)))
 }
 
-/** Pauses a timer until its process is moved, reset or restarted by hand, or a repeated one until its next tick. */
+/**
+ * Pauses an unreadable timer until its process is moved, reset or restarted by hand. A repeated timer pauses only until
+ * its next tick.
+ */
 export const suspend = (process: object, timer: Timer, wallMs: number): void =>
-  void Object.assign(open(process, timer), { timer, isUnreadable: true, untilMs: wallMs + (timer.everyMs ?? Infinity) })
+  void Object.assign(findOrCreateAttempts(process, timer), {
+    timer,
+    isUnreadable: true,
+    untilMs: wallMs + (timer.everyMs ?? Infinity)
+  })
 
 /** A timer that needs an operator. */
 export interface StuckTimer {
   readonly id: string
-  /** Whether its turn has failed too often. Otherwise its message can't be read. */
+  /**
+   * Whether the timer's turn has failed too often. Otherwise the timer is stuck because its message can't be decoded.
+   */
   readonly hasFailed: boolean
 }
 
 const NO_STUCK_TIMERS: ReadonlyArray<StuckTimer> = []
 
+/** Returns the timers of a process that need an operator. */
 export const stuckTimersOf = (process: object): ReadonlyArray<StuckTimer> =>
-  attempts.get(process)?.flatMap(({ failures, isUnreadable, timer }) => {
+  attemptsByProcess.get(process)?.flatMap(({ failures, isUnreadable, timer }) => {
     const hasFailed = failures >= QUICK_TRIES
     return hasFailed || isUnreadable ? [{ id: ownId(timer), hasFailed }] : []
   }) ?? NO_STUCK_TIMERS
 
-/** Counts a failed turn, and pauses its timer. `persists`: whether a single timer goes on after its quick tries. */
+/**
+ * Counts a failed turn, and pauses its timer. With `retriesForever`, a one-off timer is still retried after
+ * `QUICK_TRIES` failures.
+ */
 export const countFailure = (
   process: object,
   timer: Timer,
   wallMs: number,
-  persists: boolean
+  retriesForever: boolean
 ): Readonly<TimerAttempts> => {
-  const one = open(process, timer)
-  one.failures++
-  one.refusals = 0
-  if (one.run === undefined || wallMs >= one.run.untilMs) one.run = { failures: 0, untilMs: nextRunMs(timer, wallMs) }
-  const failures = ++one.run.failures
-  const slowMs = persists ? Math.min(MINUTE_MS * 2 ** (failures - QUICK_TRIES), DAY_MS) : Infinity
-  one.untilMs = wallMs + (failures < QUICK_TRIES ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowMs)
-  one.untilMs = Math.min(one.untilMs, nextRunMs(timer, wallMs))
-  return one
+  const record = findOrCreateAttempts(process, timer)
+  record.failures++
+  record.refusals = 0
+  if (record.run === undefined || wallMs >= record.run.untilMs) {
+    record.run = { failures: 0, untilMs: nextRunMs(timer, wallMs) }
+  }
+  const failures = ++record.run.failures
+  const slowPauseMs = retriesForever ? Math.min(MINUTE_MS * 2 ** (failures - QUICK_TRIES), DAY_MS) : Infinity
+  record.untilMs = wallMs +
+    (failures < QUICK_TRIES ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowPauseMs)
+  record.untilMs = Math.min(record.untilMs, nextRunMs(timer, wallMs))
+  return record
 }
 
-/** Forgets the attempts of a timer, unless an overdue message in `listed` shares them; returns whether it did. */
-export const forget = (process: object, timer: Timer, listed: ReadonlyArray<Timer> = []): boolean => {
-  const known = find(process, timer)
-  if (known === undefined || listed.some((other) => other.id !== ownId(other) && areOf(known, other))) return false
-  attempts.set(process, attempts.get(process)!.filter((one) => one !== known))
+/**
+ * Deletes the attempts of a timer, unless an overdue message in `listedTimers` shares them. Returns whether they were
+ * deleted.
+ */
+export const forget = (process: object, timer: Timer, listedTimers: ReadonlyArray<Timer> = []): boolean => {
+  const existing = findAttempts(process, timer)
+  if (existing === undefined || listedTimers.some((other) => other.id !== ownId(other) && belongsTo(existing, other))) {
+    return false
+  }
+  attemptsByProcess.set(process, attemptsByProcess.get(process)!.filter((record) => record !== existing))
   return true
 }
 
-export const forgetAll = (process: object): boolean => attempts.delete(process)
+/** Ends the pauses of all timers of a process, and returns whether the process had a record of attempts. */
+export const forgetAll = (process: object): boolean => attemptsByProcess.delete(process)
 
 /** Forgets the attempts of timers that are consumed or cancelled. */
 export const pruneAttemptsOf = (process: object, timers: ReadonlyArray<Timer>): void => {
-  const left = attempts.get(process)?.filter((one) => timers.some((timer) => areOf(one, timer)))
-  if (left === undefined) return
-  if (left.length === 0) attempts.delete(process)
-  else attempts.set(process, left)
+  const remaining = attemptsByProcess.get(process)?.filter((record) => timers.some((timer) => belongsTo(record, timer)))
+  if (remaining === undefined) return
+  if (remaining.length === 0) attemptsByProcess.delete(process)
+  else attemptsByProcess.set(process, remaining)
 }

@@ -1,9 +1,10 @@
 /**
- * Sets, fires and consumes the timers of a process. They are a field of its image, so this part has no state of its own. The claim
- * and the alarms follow the committed timers; a claim is read only once, when the process starts.
+ * Sets, fires and consumes the timers of a process. They are a field of its image, so this class has no state of its
+ * own. The claim and the alarms are updated from the committed timers, and a claim is read only once, when the process
+ * starts.
  *
- * A timer that fires stays in the image until its handler has ended. Its message is therefore not forwarded by a move, and not kept
- * over a restart: the timer fires again.
+ * A timer that fires stays in the image until its handler has ended. Its message is therefore not forwarded by a move,
+ * and doesn't survive a restart. The timer fires again instead.
  */
 import { Cause, Duration, Exit } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
@@ -22,20 +23,24 @@ import type { Writer } from "../processImage.ts"
 import { nextRunMs, withSharedRun } from "./cron.ts"
 import * as Retries from "./retries.ts"
 
-/** Whether a handler or a middleware has failed with an error, which no caller gets. */
-const isRefusal = (exit: Exit.Exit<unknown, unknown> | undefined): exit is Exit.Failure<unknown, unknown> =>
+/** Whether a timer's handler or middleware has failed with a typed error, which no caller receives. */
+const isTypedFailure = (exit: Exit.Exit<unknown, unknown> | undefined): exit is Exit.Failure<unknown, unknown> =>
   exit?._tag === "Failure" && !Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)
 
-/** Whether a turn was undone by its own fault, which no waiting mends: it has exceeded a limit, or was interrupted. */
-const isOwnFault = (exit: Exit.Failure<unknown, unknown>): boolean => {
+/**
+ * Whether a turn was rolled back for a reason that waiting won't fix: the turn has exceeded a limit, or was
+ * interrupted.
+ */
+const isCausedByTurn = (exit: Exit.Failure<unknown, unknown>): boolean => {
   const error = Cause.squash(exit.cause)
   if (!(error instanceof CallError)) return true
   return error.reason === "Encoding" || (error.reason === "Timeout" && !(error instanceof StoreUnavailable))
 }
 
-const includes = (timers: List.TimerList, firing: Timer): boolean =>
-  timers.some((one) => List.isSameFiring(one, firing))
+const includesFiring = (timers: List.TimerList, firing: Timer): boolean =>
+  timers.some((candidate) => List.isSameFiring(candidate, firing))
 
+/** Whether a message was sent by this firing of the timer. */
 export const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
   envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
 
@@ -59,17 +64,18 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   // ---- the claim and the alarms
 
-  /** Gives a new copy the timers of the earlier claim, unless its image has its own. */
-  inherit(claimed: List.TimerList, origin: ImageOrigin): void {
+  /** Gives a new instance the timers of the earlier claim, unless its image has its own. */
+  inherit(claimedTimers: List.TimerList, origin: ImageOrigin): void {
     const { image } = this.process
     if (image.parts.agenda === undefined) {
-      if (List.withoutWake(claimed).length === 0) return
+      if (List.withoutWake(claimedTimers).length === 0) return
       const wallMs = this.process.wallMs()
       const isExact = (timer: Timer): boolean => this.claimHasNextTick(timer, origin)
-      image.setAgenda(agendaOfClaim(List.withMissedTicks(claimed, 0, wallMs, isExact), wallMs))
+      image.setAgenda(agendaOfClaim(List.withMissedTicks(claimedTimers, 0, wallMs, isExact), wallMs))
     }
-    // The image of a move may have a turn that was never stored. Its source has listed the timers that were.
-    image.commitTimers(origin === "move" ? List.withoutWake(claimed) : image.timers)
+    // The image of a move may include a turn that was never stored, so the committed timers come from the source's
+    // claim.
+    image.commitTimers(origin === "move" ? List.withoutWake(claimedTimers) : image.timers)
     this.process.owner.checkTimers?.(this.process)
   }
 
@@ -78,15 +84,15 @@ export abstract class Timetable<P extends TimedProcess<P>> {
     return this.process.image.committedTimers
   }
 
-  /** Makes the claim, the record of the name and the alarms follow the committed timers. */
+  /** Updates the claim, the name's record and the alarms from the committed timers. */
   publish(): void {
     const process = this.process
     if (process.status === "starting" || process.status === "closed") return
     process.owner.listTimers(process, process.image.committedTimers, process.isAtomic)
-    this.#arm()
+    this.#setAlarms()
   }
 
-  #arm(): void {
+  #setAlarms(): void {
     const process = this.process
     if (!process.isServing) return
     const timers = List.withoutBusy(process.image.committedTimers)
@@ -100,22 +106,25 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   /** The timers as they will be after the message that is being handled. */
   protected get upcoming(): List.TimerList {
     const { atHand, image } = this.process
-    return (atHand && this.#consumedBy(atHand)) ?? image.timers
+    return (atHand && this.#timersAfter(atHand)) ?? image.timers
   }
 
-  /** The timers that count towards the limits when this id is set. A start must not fail because of those that it has inherited. */
+  /**
+   * Returns the other timers that count towards the limits when the timer `id` is set. Inherited timers don't count
+   * during a start, so that they can't make it fail.
+   */
   timersBeside(id: string): List.TimerList {
     const { image, status } = this.process
     const inherited = status === "starting" ? image.history.committedTimers.map(List.ownId) : []
     return this.upcoming.filter((timer) => timer.tag !== "" && ![id, ...inherited].includes(List.ownId(timer)))
   }
 
-  /** The timers as the process's code sees them. Code that only reads sees no unstored change. */
-  visible(isOfRead: boolean): List.TimerList {
-    return List.onePerId(isOfRead ? this.process.image.committedTimers : this.upcoming)
+  /** The timers as the process's code sees them. A read-only handler sees only the committed timers. */
+  visible(isReadOnly: boolean): List.TimerList {
+    return List.onePerId(isReadOnly ? this.process.image.committedTimers : this.upcoming)
   }
 
-  /** Whether its code has marked it as busy. */
+  /** Whether the process's code has marked the process as busy, which prevents its passivation. */
   get isBusy(): boolean {
     return List.isBusy(this.process.image.timers)
   }
@@ -129,15 +138,16 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   set(writer: Writer | undefined, timer: Timer): void {
     const process = this.process
     const { atHand, image, status } = process
-    const isOfInit = status === "starting" || status === "restarting" || status === "waking"
+    const isSetByInit = status === "starting" || status === "restarting" || status === "waking"
     const wallMs = process.wallMs()
-    // A timer keeps its pauses if its own handler sets it, which may yet die, or if it is set again, as by `run` after each crash.
-    const isSetAgain = (tried: Timer): boolean => (writer ? List.isSameSetting : List.isSameMessage)(tried, timer)
-    if (!isOfInit && atHand?.timer !== timer.id && !image.timers.some(isSetAgain)) Retries.forget(process, timer)
-    // `run` starts before the timer that has woken its process, and must not postpone it each time.
+    // The retry delay is not reset if the timer's own handler sets the timer, since that handler may still die. Nor is
+    // it reset if the same timer is set again, as `run` does after each crash.
+    const isSetAgain = (existing: Timer): boolean => (writer ? List.isSameSetting : List.isSameMessage)(existing, timer)
+    if (!isSetByInit && atHand?.timer !== timer.id && !image.timers.some(isSetAgain)) Retries.forget(process, timer)
+    // `run` starts before the timer that has woken the process fires, and must not postpone that timer on each wake.
     const isAboutToFire = (other: Timer): boolean =>
       List.ownId(other) === timer.id && other.atMs <= wallMs && this.isYetToFire(other)
-    const preservesOverdue = isOfInit || (writer === undefined && image.timers.some(isAboutToFire))
+    const preservesOverdue = isSetByInit || (writer === undefined && image.timers.some(isAboutToFire))
     const isOwed = (replaced: Timer): boolean => this.isOwed(replaced, writer)
     this.#write(writer, timer.id, (timers) => {
       // An unchanged cron timer stays, since its replacement would skip a run that is due.
@@ -155,7 +165,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   #write(writer: Writer | undefined, id: string, change: (timers: List.TimerList) => List.TimerList): void {
     const process = this.process
     const { image } = process
-    // During a turn, a change without an effect is recorded all the same, since it may have one after a rollback.
+    // During a turn, a change without an effect is recorded nevertheless, since it may have one after a rollback.
     if (process.isFree && List.areSameTimers(change(image.timers), image.timers)) return
     image.write(writer, `timer ${id}`, () => this.setTimers(change(image.timers)))
     this.changed()
@@ -175,28 +185,31 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   /** Whether a timer may fire now; a full mailbox, a restart, a shutdown or a pending deletion delays it. */
   takesTimer(): boolean {
     const { awaitsShutdown, existing: { arrival }, isDraining, isServing, queued } = this.process
-    // overdue timers wait for the messages that were queued at the source of a move: one of these may cancel them
+    // Overdue timers wait for the messages that were queued at the source of a move, since those messages may cancel
+    // them.
     return isServing && !isDraining && !awaitsShutdown && queued.length < mailboxLimit(this.process) &&
       arrival?.awaitsCommit(this.process.nowMs()) !== true
   }
 
   protected hasMessageOf(timer: Timer): boolean {
-    return isMessageOf(this.process.atHand, timer) || this.process.queued.some((one) => isMessageOf(one, timer))
+    return isMessageOf(this.process.atHand, timer) ||
+      this.process.queued.some((candidate) => isMessageOf(candidate, timer))
   }
 
   fire(id: string): void {
     const { image, probation, snapshots } = this.process
-    const timer = image.committedTimers.find((one) => one.id === id)
-    // A copy that can't commit would repeat the handler's side effects in vain. Its next commit sets the alarm again.
+    const timer = image.committedTimers.find((candidate) => candidate.id === id)
+    // An instance that can't commit would repeat the handler's side effects in vain. Its next commit sets the alarm
+    // again.
     if (timer === undefined || snapshots?.isRefused === true || this.hasMessageOf(timer)) return
     if (List.halfDoneId(timer) !== undefined) return this.#reportHalfDone(timer)
-    if (probation === undefined) return this.#send(timer)
+    if (probation === undefined) return this.#sendMessage(timer)
     probation.attempt({
       label: `its ${timer.id === List.ownId(timer) ? "" : "overdue "}timer "${List.ownId(timer)}"`,
-      begin: (ended) => {
-        if (this.#isCommitted(timer) && !this.hasMessageOf(timer)) return this.#send(timer, ended)
-        ended()
-        this.#arm()
+      begin: (onEnded) => {
+        if (this.#isCommitted(timer) && !this.hasMessageOf(timer)) return this.#sendMessage(timer, onEnded)
+        onEnded()
+        this.#setAlarms()
       }
     })
   }
@@ -204,30 +217,31 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   /** Reports a timer whose handler has not reached its end, although some of its changes are stored. */
   #reportHalfDone(mark: Timer): void {
     const [{ atHand, image }, id] = [this.process, List.halfDoneId(mark)!]
-    if (atHand?.timer === id || !includes(image.timers, mark)) return
+    if (atHand?.timer === id || !includesFiring(image.timers, mark)) return
     this.report({ ...mark, id }, `is not tried again: ${HALF_DONE}`, true)
     this.cancel(undefined, mark.id)
   }
 
-  #send(timer: Timer, ended?: () => void): void {
+  #sendMessage(timer: Timer, onEnded?: () => void): void {
     const process = this.process
     const { payload: encoded, tag } = timer
     const message = process.type.messages.get(tag)
-    // The timer belongs to a module that the program has removed, such as `Room.from`, and must not keep the process awake.
+    // The timer belongs to a module that the program has removed, such as `Room.from`, and must not keep the process
+    // awake.
     if (message === undefined && tag.startsWith("~")) {
       Retries.pause(process, timer, process.wallMs())
       this.cancel(undefined, timer.id)
-      ended?.()
-      return this.#arm()
+      onEnded?.()
+      return this.#setAlarms()
     }
     const lacksZone = List.scheduleOf(timer) !== undefined && nextRunMs(timer, timer.atMs) === Infinity
     const payload = lacksZone ? Exit.fail("this runtime lacks its time zone") : message?.payload.decode(encoded)
     if (message === undefined || payload?._tag !== "Success") {
       Retries.suspend(process, timer, process.wallMs())
-      const why = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
-      this.report(timer, `can't be read here: ${why}. It is kept for a program that can`)
-      ended?.()
-      return this.#arm()
+      const reason = payload === undefined ? `"${process.type.name}" has no message "${tag}"` : describe(payload)
+      this.report(timer, `can't be read here: ${reason}. It is kept for a program that can`)
+      onEnded?.()
+      return this.#setAlarms()
     }
     process.owner.timerFired?.(process, timer)
     const envelope: Envelope = {
@@ -236,8 +250,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
       from: undefined,
       chain: NO_CHAIN,
       answer: (exit) => {
-        this.#answered(envelope, exit)
-        ended?.()
+        this.#onReply(envelope, exit)
+        onEnded?.()
       },
       forward: cannotForward,
       timer: List.ownId(timer),
@@ -248,69 +262,79 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   }
 
   #isCommitted(firing: Timer): boolean {
-    return includes(this.process.image.committedTimers, firing)
+    return includesFiring(this.process.image.committedTimers, firing)
   }
 
-  /** Pauses a timer whose message was refused, interrupted or not stored, and sets the alarms again. */
-  #answered({ firing, firingExit, turn }: Envelope, exit: Exit.Exit<unknown, unknown>): void {
+  /** Pauses a timer whose message was rejected, interrupted or not stored, and sets the alarms again. */
+  #onReply({ firing, firingExit, turn }: Envelope, exit: Exit.Exit<unknown, unknown>): void {
     const [process, timer] = [this.process, firing!]
     if (this.#isCommitted(timer)) {
-      const hasFailed = exit._tag === "Failure" && (isOwnFault(exit) || turn?.error?.reason === "OutcomeUnknown")
+      const hasFailed = exit._tag === "Failure" && (isCausedByTurn(exit) || turn?.error?.reason === "OutcomeUnknown")
       if (hasFailed) this.failed(timer, "has had its turn undone", describe(exit), true)
       Retries.pause(process, timer, process.wallMs())
     } else {
-      if (isRefusal(firingExit)) {
+      if (isTypedFailure(firingExit)) {
         this.report(timer, `was answered with an error, and is not tried again: ${describe(firingExit)}`, true)
       }
       Retries.forget(process, timer, process.image.committedTimers)
     }
-    this.#arm()
+    this.#setAlarms()
   }
 
   /** Ends the pauses of timers whose turns have failed, when an operator has removed the cause. */
   retryTimers(): void {
-    if (Retries.forgetAll(this.process)) this.#arm()
+    if (Retries.forgetAll(this.process)) this.#setAlarms()
     this.process.probation?.release()
   }
 
   /** Called before the handler of a timer. Returns `false` if the timer has been cancelled or replaced meanwhile. */
   beginsFiring(envelope: Envelope): boolean {
-    return includes(this.process.image.timers, envelope.firing!)
+    return includesFiring(this.process.image.timers, envelope.firing!)
   }
 
-  /** Called when the handler of a timer has ended. `commits` is `false` if the handler has died, or its turn is rolled back. */
+  /**
+   * Called when the handler of a timer has ended. `commits` is `false` if the handler has died, or its turn is rolled
+   * back.
+   */
   abstract handlerEnded(envelope: Envelope, exit: Exit.Exit<unknown, unknown>, commits: boolean): void
 
   /** Removes the timer of a message whose handler has ended, or moves it to its next tick. */
   protected consume(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
     envelope.firingExit = exit
-    const timers = this.#consumedBy(envelope) ?? this.process.image.timers
+    const timers = this.#timersAfter(envelope) ?? this.process.image.timers
     const mark = envelope.turn?.isHalfDone === true ? List.halfDoneMark(envelope.firing!) : undefined
     this.setTimers(mark === undefined ? timers : timers.filter((timer) => !List.isSameFiring(timer, mark)))
   }
 
-  #consumedBy({ firing, firingSinceMs }: Envelope): List.TimerList | undefined {
+  #timersAfter({ firing, firingSinceMs }: Envelope): List.TimerList | undefined {
     return firing &&
       List.consumeTimer(this.process.image.timers, firing, firingSinceMs ?? this.process.wallMs(), nextRunMs)
   }
 
-  /** Called when the handler of a timer has crashed the process; returns whether that counts towards its restart limit. */
+  /**
+   * Called when the handler of a timer has crashed the process; returns whether that counts towards its restart limit.
+   */
   abstract timerDied(firing: Timer, detail: string): boolean
 
-  protected failed(firing: Timer, what: string, detail: string, persists: boolean): void {
+  protected failed(firing: Timer, what: string, detail: string, retriesForever: boolean): void {
     const nowMs = this.process.wallMs()
-    // An overdue tick is listed as a single timer, but pauses like its repeated one.
-    const repeated = this.process.image.committedTimers.find((timer) =>
+    // An overdue tick is listed as a one-off timer, but shares the pauses of its repeated timer.
+    const repeatedTimer = this.process.image.committedTimers.find((timer) =>
       List.isRepeated(timer) && List.isSameMessage(timer, firing)
     )
-    const { failures, run, untilMs } = Retries.countFailure(this.process, repeated ?? firing, nowMs, persists)
+    const { failures, run, untilMs } = Retries.countFailure(
+      this.process,
+      repeatedTimer ?? firing,
+      nowMs,
+      retriesForever
+    )
     if (failures < Retries.QUICK_TRIES) return
     // A later run of a cron timer is reported once it has used up its own quick attempts.
     if (run!.failures < Retries.QUICK_TRIES && untilMs < run!.untilMs) return
-    const next = untilMs === Infinity
+    const nextAttempt = untilMs === Infinity
       ? "a move, or a restart of its node"
       : Duration.format(Duration.millis(untilMs - nowMs))
-    this.report(firing, `${what} ${failures} times. It is kept, and fires again after ${next}. ${detail}`)
+    this.report(firing, `${what} ${failures} times. It is kept, and fires again after ${nextAttempt}. ${detail}`)
   }
 
   protected report(timer: Timer, detail: string, isSpent = false): void {
@@ -319,7 +343,10 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   // ---- for the two implementations
 
-  /** Whether the claim that a new instance inherits has the time of a repeated timer's next tick, rather than only its phase. */
+  /**
+   * Whether the claim that a new instance inherits has the time of a repeated timer's next tick, rather than only its
+   * phase.
+   */
   protected abstract claimHasNextTick(timer: Timer, origin: ImageOrigin): boolean
 
   /** Whether an overdue timer has yet to fire, so that setting it again outside a handler must not postpone it. */

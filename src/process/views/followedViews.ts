@@ -6,9 +6,10 @@
  *   publishedViews.ts --- frames --->  followedViews.ts --- values ---> each follower, at its own pace
  * ```
  *
- * The stream is opened again for each new follower, which has to see what was changed before it began, and when it ends
- * because the process has moved or was lost. Its first frame is the whole value. Followers fail if the process has ended,
- * or can't be followed; and each that has no value in time.
+ * The stream is reopened for each new follower, which has to see all changes that were made before it began. The stream
+ * is also reopened when it ends because the process has moved or was lost. Its first frame is the whole value. All
+ * followers fail if the process has ended or can't be followed, and a single follower fails if it gets no value in
+ * time.
  *
  * A view with middleware has a stream for each follower, which carries that follower's headers.
  */
@@ -33,8 +34,8 @@ const MAX_FOLLOWERS = 65_536
 /** Delay before a stream is opened again; it doubles with each failure. */
 const RETRY_MS = 50
 const RETRY_MS_MAX = 1000
-/** A process counts as unreachable if its stream isn't open again after this long. A move takes less. */
-const GAP_MS = 2000
+/** A process counts as unreachable if its stream isn't open again after this long. A move takes less time. */
+const UNREACHABLE_AFTER_MS = 2000
 
 export interface FollowingParts {
   readonly nowMs: () => number
@@ -55,8 +56,8 @@ export class FollowedViews {
   readonly #parts: FollowingParts
   readonly #views = new Map<AnyView, Map<string, FollowedView>>()
   /** Streams of views with middleware. */
-  readonly #unshared = new Set<FollowedView>()
-  #followers = 0
+  readonly #unsharedViews = new Set<FollowedView>()
+  #followerCount = 0
   #isClosed = false
 
   constructor(parts: FollowingParts) {
@@ -64,7 +65,7 @@ export class FollowedViews {
   }
 
   follow(callee: Callee, view: AnyView, everyMs: number): Following {
-    const pace = Math.max(MIN_EVERY_MS, everyMs)
+    const intervalMs = Math.max(MIN_EVERY_MS, everyMs)
     // A follower keeps every operator of its stream in memory, so the stream is a single channel.
     const read = <A>(addReader: AddReader<A>): Stream.Stream<A, CallError> =>
       Stream.fromChannel(
@@ -72,24 +73,24 @@ export class FollowedViews {
           Effect.uninterruptible(Effect.suspend(() => {
             const rejection = this.#rejectionOf(callee.name)
             if (rejection !== undefined) return Effect.fail(rejection)
-            const followed = this.#find(callee, view)
-            this.#followers++
+            const followed = this.#findOrCreate(callee, view)
+            this.#followerCount++
             const leave = (): Effect.Effect<void> => Effect.sync(() => this.#leave(followed))
-            const pull = followed.join(callee, pace, addReader)
+            const pull = followed.join(callee, intervalMs, addReader)
             return Effect.as(Scope.addFinalizerExit(scope, leave), pull)
           }))
         )
       )
     return {
-      values: read((followed) => followed.values(pace)),
-      frames: read((followed) => followed.latest.frames(pace)),
-      framesWhileReachable: read((followed) => followed.latest.frames(pace, true))
+      values: read((followed) => followed.values(intervalMs)),
+      frames: read((followed) => followed.latest.frames(intervalMs)),
+      framesWhileReachable: read((followed) => followed.latest.frames(intervalMs, true))
     }
   }
 
   #rejectionOf(name: string): CallError | undefined {
-    if (this.#isClosed) return leaving(name)
-    if (this.#followers < MAX_FOLLOWERS) return this.#parts.rejectsStream(name)
+    if (this.#isClosed) return nodeLeftError(name)
+    if (this.#followerCount < MAX_FOLLOWERS) return this.#parts.rejectsStream(name)
     return new CallError({
       name,
       reason: "MailboxFull",
@@ -98,12 +99,12 @@ export class FollowedViews {
     })
   }
 
-  #find(callee: Callee, view: AnyView): FollowedView {
+  #findOrCreate(callee: Callee, view: AnyView): FollowedView {
     if (view.middleware !== undefined) {
       const headers = Fiber.getCurrent()!.getRef(RpcClient.CurrentHeaders)
-      const own = new FollowedView(this.#parts, { ...callee, headers }, view)
-      this.#unshared.add(own)
-      return own
+      const unsharedView = new FollowedView(this.#parts, { ...callee, headers }, view)
+      this.#unsharedViews.add(unsharedView)
+      return unsharedView
     }
     const key = keyOf(callee.sworm, callee.name)
     this.#views.get(view)?.get(key)?.endIfAliasRemoved()
@@ -117,8 +118,8 @@ export class FollowedViews {
   }
 
   #leave(followed: FollowedView): void {
-    this.#followers--
-    if (!followed.leave() || this.#unshared.delete(followed)) return
+    this.#followerCount--
+    if (!followed.leave() || this.#unsharedViews.delete(followed)) return
     const { callee, view } = followed
     const processes = this.#views.get(view)
     const key = keyOf(callee.sworm, callee.name)
@@ -126,24 +127,27 @@ export class FollowedViews {
     if (processes?.size === 0) this.#views.delete(view)
   }
 
-  *#all(): Generator<FollowedView> {
-    yield* this.#unshared
+  *#allViews(): Generator<FollowedView> {
+    yield* this.#unsharedViews
     for (const processes of this.#views.values()) yield* processes.values()
   }
 
-  /** Called when the connection to a node has ended. It may have been silent for many seconds before. */
+  /**
+   * Called when the connection to a node has ended. That node may have been silent for many seconds already, so the gap
+   * is reported immediately.
+   */
   disconnected(node: string): void {
-    for (const followed of this.#all()) if (followed.holder === node) followed.noteGap()
+    for (const followed of this.#allViews()) if (followed.holder === node) followed.noteGap()
   }
 
   /** Called when the node leaves. */
   close(): void {
     this.#isClosed = true
-    for (const followed of this.#all()) followed.end(leaving(followed.callee.name))
+    for (const followed of this.#allViews()) followed.end(nodeLeftError(followed.callee.name))
   }
 }
 
-const leaving = (name: string): CallError =>
+const nodeLeftError = (name: string): CallError =>
   new CallError({ name, reason: "Stopped", detail: "this node has left the cluster" })
 
 /** One view of one process. */
@@ -154,23 +158,23 @@ class FollowedView {
   readonly latest: LatestValue
   /** The node from which the open stream comes. */
   holder: string | undefined
-  /** Runs from the end of a stream to the first frame of the next. */
+  /** The timer that reports a gap. It runs from the end of a stream until the first frame of the next stream. */
   #gapTimer: Fiber.Fiber<void> | undefined
-  #followers = 0
-  /** The pace of the fastest follower. */
+  #followerCount = 0
+  /** The shortest interval between values that any follower has requested. */
   #everyMs = Infinity
   #fiber: Fiber.Fiber<void> | undefined
   /** Completes with the first frame of the stream that is being opened, if one is. */
   #opening: Deferred.Deferred<void, CallError> | undefined
-  /** The same for the stream after that. */
-  #next: Deferred.Deferred<void, CallError> | undefined
+  /** Completes with the first frame of the stream that is opened after `#opening`. */
+  #nextOpening: Deferred.Deferred<void, CallError> | undefined
   #hasEnded = false
   /** The registered name of the process that is followed; the callee may be an alias. */
-  #registered: string | undefined
+  #registeredName: string | undefined
   /** Why the last stream ended. */
   #lastError: CallError | undefined
   /** The latest value that was decoded, for all followers. */
-  #decoded: { readonly from: Schema.Json; readonly exit: Exit.Exit<unknown, CallError> } | undefined
+  #lastDecoded: { readonly from: Schema.Json; readonly exit: Exit.Exit<unknown, CallError> } | undefined
 
   constructor(parts: FollowingParts, callee: Callee, view: AnyView) {
     this.callee = callee
@@ -183,24 +187,26 @@ class FollowedView {
     return this.#hasEnded
   }
 
-  /** Adds a follower. It gets values from a stream that is opened now, or fails if there is none in time. */
+  /**
+   * Adds a follower. The follower gets its values from a newly opened stream, and fails if no value arrives in time.
+   */
   join<A>({ name, timeoutMs }: Callee, everyMs: number, addReader: AddReader<A>): ViewPull<A> {
-    this.#followers++
+    this.#followerCount++
     this.#everyMs = Math.min(this.#everyMs, everyMs)
     const orElse = (): Effect.Effect<never, CallError> => {
-      const why = this.#lastError === undefined ? "" : `: ${this.#lastError.detail}`
-      return Effect.fail(new CallError({ name, reason: "Timeout", detail: `no value within ${timeoutMs} ms${why}` }))
+      const suffix = this.#lastError === undefined ? "" : `: ${this.#lastError.detail}`
+      return Effect.fail(new CallError({ name, reason: "Timeout", detail: `no value within ${timeoutMs} ms${suffix}` }))
     }
-    const first = Effect.timeoutOrElse(Deferred.await(this.#open()), { duration: timeoutMs, orElse })
-    let pull: ViewPull<A> = Effect.flatMap(first, () => pull = addReader(this))
+    const firstFrame = Effect.timeoutOrElse(Deferred.await(this.#open()), { duration: timeoutMs, orElse })
+    let pull: ViewPull<A> = Effect.flatMap(firstFrame, () => pull = addReader(this))
     return Effect.suspend(() => pull)
   }
 
   /** Opens the stream again. Followers that join while it is being opened share the next one. */
   #open(): Deferred.Deferred<void, CallError> {
-    if (this.#opening !== undefined) return this.#next ??= Deferred.makeUnsafe()
+    if (this.#opening !== undefined) return this.#nextOpening ??= Deferred.makeUnsafe()
     const opening = this.#opening = Deferred.makeUnsafe<void, CallError>()
-    this.#begin()
+    this.#restartStream()
     return opening
   }
 
@@ -213,26 +219,28 @@ class FollowedView {
   /** Called when the open stream ends, or is replaced. */
   #expectStream(): void {
     this.holder = undefined
-    if (this.latest.value !== undefined) this.#gapTimer ??= this.#parts.fork(later(GAP_MS, () => this.noteGap()))
+    if (this.latest.value !== undefined) {
+      this.#gapTimer ??= this.#parts.fork(later(UNREACHABLE_AFTER_MS, () => this.noteGap()))
+    }
   }
 
-  #begin(): void {
+  #restartStream(): void {
     this.#expectStream()
     this.#fiber?.interruptUnsafe()
-    this.#fiber = this.#parts.fork(this.#run)
+    this.#fiber = this.#parts.fork(this.#readFrames)
   }
 
   /** Called with the first frame of a stream. */
-  #opened(opening: Deferred.Deferred<void, CallError>): void {
-    this.#opening = this.#next
-    this.#next = undefined
+  #onFirstFrame(opening: Deferred.Deferred<void, CallError>): void {
+    this.#opening = this.#nextOpening
+    this.#nextOpening = undefined
     Deferred.doneUnsafe(opening, Exit.void)
-    if (this.#opening !== undefined) this.#begin()
+    if (this.#opening !== undefined) this.#restartStream()
   }
 
-  /** `true` if it was the last follower. */
+  /** Removes a follower, and returns `true` if it was the last follower. */
   leave(): boolean {
-    if (--this.#followers > 0) return false
+    if (--this.#followerCount > 0) return false
     this.#hasEnded = true
     this.#fiber?.interruptUnsafe()
     return true
@@ -241,20 +249,23 @@ class FollowedView {
   end(error: CallError): void {
     this.#hasEnded = true
     this.latest.end(Exit.fail(error))
-    for (const opening of [this.#opening, this.#next]) {
+    for (const opening of [this.#opening, this.#nextOpening]) {
       if (opening !== undefined) Deferred.doneUnsafe(opening, Exit.fail(error))
     }
     this.#fiber?.interruptUnsafe()
   }
 
-  /** Keeps an alias from showing a process that has lost it, and its followers from seeing the next one that gets it. */
+  /**
+   * Ends the view if its alias no longer belongs to the followed process, so that followers see neither that process
+   * nor the alias's next owner.
+   */
   endIfAliasRemoved(): void {
     const { name, sworm } = this.callee
-    const current = this.#parts.resolve(sworm, name)
-    const first = this.#registered ??= current
-    if (first === undefined || first === current) return
-    // neither name is found while the process fails over, or after its end
-    if (current === undefined && this.#parts.resolve(sworm, first) === undefined) return
+    const currentName = this.#parts.resolve(sworm, name)
+    const originalName = this.#registeredName ??= currentName
+    if (originalName === undefined || originalName === currentName) return
+    // Neither name resolves during a failover or after the process's end, so that doesn't prove the alias's removal.
+    if (currentName === undefined && this.#parts.resolve(sworm, originalName) === undefined) return
     this.end(new CallError({ name, reason: "NotRegistered", detail: "the alias was removed from its process" }))
   }
 
@@ -263,25 +274,25 @@ class FollowedView {
   }
 
   #decode(value: Schema.Json): Exit.Exit<unknown, CallError> {
-    if (this.#decoded?.from === value) return this.#decoded.exit
+    if (this.#lastDecoded?.from === value) return this.#lastDecoded.exit
     const decoded = codecOf(this.view).decode(value)
-    const before = this.#decoded?.exit
+    const before = this.#lastDecoded?.exit
     const exit = decoded._tag === "Success"
       ? Exit.succeed(shareUnchanged(before?._tag === "Success" ? before.value : undefined, decoded.value))
       : Exit.fail(new CallError({ name: this.callee.name, reason: "Encoding", detail: describe(decoded) }))
-    this.#decoded = { from: value, exit }
+    this.#lastDecoded = { from: value, exit }
     return exit
   }
 
-  readonly #run: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
+  readonly #readFrames: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
     const { callee, view } = this
     const message = viewMessage(view.type.name, view)
     let failures = 0
     while (true) {
-      const opened = this.#parts.open(callee, message, this.#everyMs) as Effect.Effect<
+      const openStream = this.#parts.open(callee, message, this.#everyMs) as Effect.Effect<
         Stream.Stream<ViewFrame, unknown>
       >
-      const take = (frame: ViewFrame): Effect.Effect<void> =>
+      const onFrame = (frame: ViewFrame): Effect.Effect<void> =>
         Effect.sync(() => {
           this.endIfAliasRemoved()
           if (this.#hasEnded) return
@@ -290,15 +301,15 @@ class FollowedView {
           this.#gapTimer?.interruptUnsafe()
           this.#gapTimer = undefined
           this.holder ??= this.#parts.holderOf(callee.sworm, callee.name)
-          this.#take(frame)
-          if (this.#opening !== undefined) this.#opened(this.#opening)
+          this.#applyToLatest(frame)
+          if (this.#opening !== undefined) this.#onFirstFrame(this.#opening)
         })
-      const exit = yield* Effect.exit(Stream.runForEach(Stream.unwrap(opened), take))
-      const refusal = this.#refusalOf(exit)
-      if (refusal !== undefined) return this.end(refusal.error as CallError)
+      const exit = yield* Effect.exit(Stream.runForEach(Stream.unwrap(openStream), onFrame))
+      const middlewareError = this.#middlewareErrorOf(exit)
+      if (middlewareError !== undefined) return this.end(middlewareError.error as CallError)
       const error = this.#errorOf(exit)
-      if (this.#endsAll(error)) {
-        // the process has ended: followers get the reason, as readers of its other streams do
+      if (this.#isPermanentError(error)) {
+        // If the process has ended, followers get the reason for its stop, like the readers of its other streams.
         const isGone = error.reason === "NotRegistered" && this.#lastError?.reason === "Stopped"
         return this.end(isGone ? this.#lastError! : error)
       }
@@ -309,15 +320,15 @@ class FollowedView {
     }
   })
 
-  #take(frame: ViewFrame): void {
+  #applyToLatest(frame: ViewFrame): void {
     const latest = this.latest
-    // a stream that was opened again begins with the whole value, which may be the same
+    // A stream that was opened again begins with the whole value, which may be the same.
     if ("all" in frame) latest.set(frame.all)
     else if (frame.patch.length > 0) latest.advance(applyFrame(latest.value, frame), frame)
   }
 
   /** The error of the view's middleware, if that has ended the stream. */
-  #refusalOf(exit: Exit.Exit<unknown, unknown>): { readonly error: unknown } | undefined {
+  #middlewareErrorOf(exit: Exit.Exit<unknown, unknown>): { readonly error: unknown } | undefined {
     const reason = exit._tag === "Failure" && this.view.middleware !== undefined ? exit.cause.reasons[0] : undefined
     return reason?._tag === "Fail" && !(reason.error instanceof CallError) ? reason : undefined
   }
@@ -328,8 +339,8 @@ class FollowedView {
     return error instanceof CallError ? error : new CallError({ name, reason: "Crashed", detail: describe(exit) })
   }
 
-  /** Whether the error is no matter of time. */
-  #endsAll({ reason }: CallError): boolean {
+  /** Whether a retry can't fix the error, so that all followers must fail. */
+  #isPermanentError({ reason }: CallError): boolean {
     return reason === "NotRegistered" || reason === "UnknownMessage" || reason === "Encoding" ||
       (reason === "MailboxFull" && this.latest.value === undefined)
   }

@@ -1,6 +1,6 @@
 /**
- * The latest encoded value of a view, for readers at their own pace: a slow one misses values in between, and gets the
- * latest one next. What leads from one value to the latest is found out once for all readers.
+ * The latest encoded value of a view, which each reader reads at its own pace. A slow reader skips intermediate values,
+ * and gets the latest value next. The patch from an earlier value to the latest value is computed once for all readers.
  */
 import { Effect, Exit, type Schema } from "effect"
 import type { CallError } from "../../SwormError.ts"
@@ -8,15 +8,18 @@ import type { ViewFrame } from "../../model/schemas/viewFrame.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
 import { patchBetween } from "./patches.ts"
 
-/** Interval at which a reader that is not due yet looks whether there is an end. */
+/** The interval at which a reader that waits for its next value checks whether the view has ended. */
 export const LOOK_MS = 1000
 /** Shortest time between two calls of `refresh`, however many readers there are. */
-const REST_MS = 20
-/** The same as a multiple of the time that the last one took: so a large view takes a tenth of a core at most. */
-const REST_FACTOR = 10
+const MIN_REFRESH_GAP_MS = 20
+/**
+ * The pause after a `refresh` is at least this multiple of its duration, so a large view takes at most a tenth of a
+ * core.
+ */
+const REFRESH_GAP_FACTOR = 10
 const UNCHANGED: ViewFrame = { patch: [] }
 
-/** Converts the next value for a reader that has had `before`. */
+/** Converts the next value for a reader whose previous value was `before`. */
 type Convert<A> = (value: Schema.Json, before: Schema.Json | undefined) => Exit.Exit<A, CallError>
 
 /** Waits for the next element of one reader. The element comes as a chunk, for `Stream.fromPull`. */
@@ -35,24 +38,24 @@ interface ViewReader<A> {
 
 export interface LatestValueParts {
   readonly nowMs: () => number
-  /** Whether all values are JSON, and what has changed can be found out. */
+  /** Whether all values are JSON, so that patches between them can be computed. */
   readonly isJson: boolean
   /** Called after `expire`, when a reader is due. It may call `set` or `end`. */
   readonly refresh?: () => void
 }
 
 export class LatestValue {
-  /** `undefined` until there is one. */
+  /** The latest value, or `undefined` until the first value is set. */
   #value: Schema.Json | undefined
-  /** Frames that lead to the value, by what their readers have. */
-  readonly #frames = new Map<Schema.Json | undefined, ViewFrame>()
-  #end: Exit.Exit<never, CallError> | undefined
+  /** The cached frames that lead to the latest value, keyed by the value that a reader had before. */
+  readonly #framesByPreviousValue = new Map<Schema.Json | undefined, ViewFrame>()
+  #endError: Exit.Exit<never, CallError> | undefined
   #lastGap: Exit.Exit<never, CallError> | undefined
   #isOutdated = false
   /** When `refresh` may be called again. */
-  #restsUntilMs = 0
-  #isWaking = false
-  #waiting = new Set<(woken: Effect.Effect<void>) => void>()
+  #nextRefreshMs = 0
+  #isWakeScheduled = false
+  #waitingReaders = new Set<(woken: Effect.Effect<void>) => void>()
   readonly #parts: LatestValueParts
 
   constructor(parts: LatestValueParts) {
@@ -69,47 +72,47 @@ export class LatestValue {
     if (frame !== undefined) this.advance(value, frame)
   }
 
-  /** Sets the value to which a frame leads from the value before. */
+  /** Sets a new value, together with the frame that turns the previous value into it. */
   advance(value: Schema.Json, frame: ViewFrame): void {
     const before = this.#value
     this.#value = value
-    this.#frames.clear()
-    this.#frames.set(before, frame)
-    this.#wake()
+    this.#framesByPreviousValue.clear()
+    this.#framesByPreviousValue.set(before, frame)
+    this.#wakeReaders()
   }
 
   /** Drops the value: readers wait for the next one. */
   clear(): void {
     this.#value = undefined
-    this.#frames.clear()
+    this.#framesByPreviousValue.clear()
   }
 
   /** Called when there may be a new value. */
   expire(): void {
     this.#isOutdated = true
-    this.#wake()
+    this.#wakeReaders()
   }
 
-  /** Readers get the latest value, if they don't have it, and then this error. */
+  /** Ends the view. Each reader gets the latest value, unless it has that value already, and then this error. */
   end(error: Exit.Exit<never, CallError>): void {
-    this.#end ??= error
-    this.#wake()
+    this.#endError ??= error
+    this.#wakeReaders()
   }
 
-  /** Called when changes may be missing for a while. The present readers that end at a gap get this error. */
+  /** Called when changes may be missing for a while. The present readers with `endsAtGap` fail with this error. */
   noteGap(error: CallError): void {
     this.#lastGap = Exit.fail(error)
-    this.#wake()
+    this.#wakeReaders()
   }
 
-  /** Later, since readers must not run within the message that has changed the state. */
-  #wake(): void {
-    if (this.#isWaking) return
-    this.#isWaking = true
+  /** Wakes the readers in a microtask, since they must not run within the message that has changed the state. */
+  #wakeReaders(): void {
+    if (this.#isWakeScheduled) return
+    this.#isWakeScheduled = true
     queueMicrotask(() => {
-      this.#isWaking = false
-      const waiting = this.#waiting
-      this.#waiting = new Set()
+      this.#isWakeScheduled = false
+      const waiting = this.#waitingReaders
+      this.#waitingReaders = new Set()
       for (const resume of waiting) resume(Effect.void)
     })
   }
@@ -120,16 +123,16 @@ export class LatestValue {
 
   #hasChangeFor(reader: ViewReader<unknown>): boolean {
     return this.#isAtGap(reader) ||
-      this.#isOutdated || (this.#value !== undefined && this.#value !== reader.had) || this.#end !== undefined
+      this.#isOutdated || (this.#value !== undefined && this.#value !== reader.had) || this.#endError !== undefined
   }
 
   /** Completes once there may be a change for the reader. */
-  #change(reader: ViewReader<unknown>): Effect.Effect<void> {
+  #awaitChange(reader: ViewReader<unknown>): Effect.Effect<void> {
     return Effect.callback((resume) => {
-      // a fiber may yield between its look and its wait
+      // The check is repeated, since the fiber may have yielded between its first check and this wait.
       if (this.#hasChangeFor(reader)) return resume(Effect.void)
-      this.#waiting.add(resume)
-      return Effect.sync(() => void this.#waiting.delete(resume))
+      this.#waitingReaders.add(resume)
+      return Effect.sync(() => void this.#waitingReaders.delete(resume))
     })
   }
 
@@ -139,34 +142,36 @@ export class LatestValue {
   }
 
   readonly #toFrame: Convert<ViewFrame> = (value, before) => {
-    const known = this.#frames.get(before)
-    const frame = known ?? this.#frameBetween(before, value) ?? UNCHANGED
-    if (known === undefined) this.#frames.set(before, frame)
+    const cachedFrame = this.#framesByPreviousValue.get(before)
+    const frame = cachedFrame ?? this.#frameBetween(before, value) ?? UNCHANGED
+    if (cachedFrame === undefined) this.#framesByPreviousValue.set(before, frame)
     return Exit.succeed(frame)
   }
 
-  /** Adds a reader that gets the latest value, and then the latest one whenever it has changed and the reader is due. */
+  /**
+   * Adds a reader that gets the latest value, and then the latest one whenever it has changed and the reader is due.
+   */
   read<A>(everyMs: number, convert: Convert<A>, endsAtGap = false): ViewPull<A> {
     const reader = { everyMs, convert, endsAtGap, earlierGap: this.#lastGap, had: undefined, dueMs: -Infinity }
-    return Effect.suspend(() => this.#next(reader))
+    return Effect.suspend(() => this.#pullNext(reader))
   }
 
-  #next<A>(reader: ViewReader<A>): ViewPull<A> {
-    const after = (wait: Effect.Effect<void>): ViewPull<A> => Effect.flatMap(wait, () => this.#next(reader))
-    if (!this.#hasChangeFor(reader)) return after(this.#change(reader))
+  #pullNext<A>(reader: ViewReader<A>): ViewPull<A> {
+    const retryAfter = (wait: Effect.Effect<void>): ViewPull<A> => Effect.flatMap(wait, () => this.#pullNext(reader))
+    if (!this.#hasChangeFor(reader)) return retryAfter(this.#awaitChange(reader))
     if (this.#isAtGap(reader)) return this.#lastGap!
-    const { dueMs, had } = reader
+    const { dueMs, had: lastValue } = reader
     const nowMs = this.#parts.nowMs()
-    const isLast = this.#end !== undefined
-    if (dueMs > nowMs && !isLast) return after(Effect.sleep(Math.min(dueMs - nowMs, LOOK_MS)))
-    if (this.#isOutdated && (had === undefined || isLast || nowMs >= this.#restsUntilMs)) this.#refresh()
+    const hasEnded = this.#endError !== undefined
+    if (dueMs > nowMs && !hasEnded) return retryAfter(Effect.sleep(Math.min(dueMs - nowMs, LOOK_MS)))
+    if (this.#isOutdated && (lastValue === undefined || hasEnded || nowMs >= this.#nextRefreshMs)) this.#refresh()
     const value = this.#value
-    if (value === undefined || value === had) {
-      return this.#end ?? after(this.#isOutdated ? Effect.sleep(this.#restsUntilMs - nowMs) : Effect.void)
+    if (value === undefined || value === lastValue) {
+      return this.#endError ?? retryAfter(this.#isOutdated ? Effect.sleep(this.#nextRefreshMs - nowMs) : Effect.void)
     }
     reader.had = value
     reader.dueMs = this.#parts.nowMs() + reader.everyMs
-    return Exit.map(reader.convert(value, had), (element) => [element] as const)
+    return Exit.map(reader.convert(value, lastValue), (element) => [element] as const)
   }
 
   #refresh(): void {
@@ -175,10 +180,13 @@ export class LatestValue {
     const beganMs = nowMs()
     refresh?.()
     const endMs = nowMs()
-    this.#restsUntilMs = endMs + Math.max(REST_MS, REST_FACTOR * (endMs - beganMs))
+    this.#nextRefreshMs = endMs + Math.max(MIN_REFRESH_GAP_MS, REFRESH_GAP_FACTOR * (endMs - beganMs))
   }
 
-  /** The shorter one of the whole value and what has changed; `undefined` if nothing has. */
+  /**
+   * Returns a frame with the whole value or with a patch, whichever is smaller. Returns `undefined` if nothing has
+   * changed.
+   */
   #frameBetween(before: Schema.Json | undefined, after: Schema.Json): ViewFrame | undefined {
     if (before === undefined || !this.#parts.isJson) return { all: after }
     const patch = patchBetween(before, after)

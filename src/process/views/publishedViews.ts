@@ -1,6 +1,6 @@
 /**
- * The views of one process that are followed, at the process's node. The state is encoded when a reader is due, and once
- * for all of them. Readers are the nodes that follow; each has one stream for all of its own followers.
+ * The followed views of one process, on the process's node. The state is encoded only when a reader is due, and once
+ * for all readers. The readers are the following nodes, each of which has one stream for all of its followers.
  */
 import { Effect, Exit, type Schema, Stream } from "effect"
 import type { StateView, StopReason } from "../../Process.ts"
@@ -13,7 +13,7 @@ import { codecOf, encodeView } from "./viewCodecs.ts"
 
 /** How many nodes and visitors may follow one view of a process. */
 const MAX_READERS = 1024
-/** The same for a view with middleware, whose readers are single followers. */
+/** How many readers a view with middleware may have. Each follower of such a view is a separate reader. */
 const MAX_GUARDED_READERS = 65_536
 
 /** Returns a state that followers may see. */
@@ -24,9 +24,11 @@ interface PublishedView {
   readers: number
 }
 
-/** The delay with which a change that no message has made is shown. It doubles while the process has no state to show. */
-const LOOK_MS = 50
-const LOOK_MS_MAX = 1000
+/**
+ * The delay before a change outside a handler is published. The delay doubles while the process has no state to show.
+ */
+const PUBLISH_DELAY_MS = 50
+const MAX_PUBLISH_DELAY_MS = 1000
 
 /** The process whose state is shown. */
 interface ShownProcess {
@@ -40,11 +42,11 @@ export class PublishedViews {
   readonly #process: ShownProcess
   readonly #views = new Map<StateView, PublishedView>()
   readonly #fork: (run: Effect.Effect<void>) => void
-  /** `undefined` until the process has a state to show. */
-  #read: ReadState | undefined
+  /** Reads the state to show. This is `undefined` until the process has such a state. */
+  #readState: ReadState | undefined
   /** Whether the state has been written since it was last shown. */
-  #isBehind = false
-  #isLooking = false
+  #hasUnpublishedChange = false
+  #isPublishScheduled = false
 
   constructor(process: ShownProcess, fork: (run: Effect.Effect<void>) => void) {
     this.#process = process
@@ -57,41 +59,49 @@ export class PublishedViews {
 
   /** Called when the state may have changed. */
   publish(): void {
-    const read = this.#process.shownState()
-    if (read === undefined) return
-    this.#read = read
-    this.#isBehind = false
+    const readState = this.#process.shownState()
+    if (readState === undefined) return
+    this.#readState = readState
+    this.#hasUnpublishedChange = false
     for (const { latest } of this.#views.values()) latest.expire()
   }
 
   /** Publishes after a short delay, so that frequent changes are shown together. */
   publishSoon(): void {
-    this.#isBehind = true
-    if (this.#isLooking || this.isUnused) return
-    this.#isLooking = true
-    this.#fork(this.#look)
+    this.#hasUnpublishedChange = true
+    if (this.#isPublishScheduled || this.isUnused) return
+    this.#isPublishScheduled = true
+    this.#fork(this.#publishAfterDelay)
   }
 
   /** Shows nothing until the next `publish` finds a state. */
   withdraw(): void {
-    this.#read = undefined
+    this.#readState = undefined
     for (const { latest } of this.#views.values()) latest.clear()
   }
 
-  readonly #look = Effect.gen({ self: this }, function* () {
-    for (let waitMs = LOOK_MS; this.#isBehind && !this.isUnused; waitMs = Math.min(LOOK_MS_MAX, waitMs * 2)) {
+  readonly #publishAfterDelay = Effect.gen({ self: this }, function* () {
+    for (
+      let waitMs = PUBLISH_DELAY_MS;
+      this.#hasUnpublishedChange && !this.isUnused;
+      waitMs = Math.min(MAX_PUBLISH_DELAY_MS, waitMs * 2)
+    ) {
       yield* Effect.sleep(waitMs)
-      if (this.#isBehind) this.publish()
+      if (this.#hasUnpublishedChange) this.publish()
     }
-    this.#isLooking = false
+    this.#isPublishScheduled = false
   })
 
-  /** Reads a view until the process ends here, or the reader does: `onEnd` takes what is due then. */
+  /**
+   * Streams a view until the process closes on this node, or the reader leaves. `onEnd` registers the reader's cleanup.
+   */
   open(view: StateView, everyMs: number, onEnd: OnEnd): Stream.Stream<ViewFrame, CallError> {
-    const published = this.#views.get(view) ?? this.#make(view)
-    const [max, who] = view.middleware === undefined ? [MAX_READERS, "nodes"] : [MAX_GUARDED_READERS, "readers"]
-    if (published.readers >= max) {
-      return Stream.fail(this.#error("MailboxFull", `${max} ${who} follow "${view.name}" already`))
+    const published = this.#views.get(view) ?? this.#createView(view)
+    const [maxReaders, readerKind] = view.middleware === undefined
+      ? [MAX_READERS, "nodes"]
+      : [MAX_GUARDED_READERS, "readers"]
+    if (published.readers >= maxReaders) {
+      return Stream.fail(this.#error("MailboxFull", `${maxReaders} ${readerKind} follow "${view.name}" already`))
     }
     published.readers++
     onEnd(() => {
@@ -111,10 +121,10 @@ export class PublishedViews {
     return new CallError({ name: this.#process.name, reason, detail })
   }
 
-  #make(view: StateView): PublishedView {
+  #createView(view: StateView): PublishedView {
     const refresh = (): void => {
-      if (this.#read === undefined) return
-      const encoded = encodeView(view, this.#read())
+      if (this.#readState === undefined) return
+      const encoded = encodeView(view, this.#readState())
       if (encoded._tag === "Success") return latest.set(encoded.value as Schema.Json)
       latest.end(Exit.fail(this.#error("Encoding", describe(encoded))))
       this.#views.delete(view)

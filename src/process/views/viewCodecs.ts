@@ -11,8 +11,9 @@ export interface ViewCodec extends PlainCodec {
   readonly isJson: boolean
 }
 
+/** Returns the cached codec of a view. */
 export const codecOf: (view: StateView) => ViewCodec = Function.memoize((view) => {
-  const codec = plainCodec(view.schema, prefix(view))
+  const codec = plainCodec(view.schema, errorPrefix(view))
   return { ...codec, isJson: !containsAny(SchemaAST.toEncoded(codec.schema)) }
 })
 
@@ -21,8 +22,8 @@ export const encodeView = (view: StateView, state: unknown): Exit.Exit<unknown, 
   try {
     return codecOf(view).encode(view.show(state as never))
   } catch (error) {
-    return Exit.fail(prefix(view) + textOf(error))
+    return Exit.fail(errorPrefix(view) + textOf(error))
   }
 }
 
-const prefix = ({ name }: StateView): string => `view "${name}": `
+const errorPrefix = ({ name }: StateView): string => `view "${name}": `

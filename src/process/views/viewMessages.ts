@@ -7,19 +7,21 @@ import { plainCodec } from "../../model/schemas/plainCodec.ts"
 
 /** Shortest time between two values, in ms. */
 export const MIN_EVERY_MS = 20
-/** Tags of messages can't be mistaken for views: they are names of methods. */
-const PREFIX = "~view/"
+/**
+ * The prefix of a view's tag. The tag of an ordinary message can't have this prefix, since it is the name of a method.
+ */
+const VIEW_TAG_PREFIX = "~view/"
 
-const plain: PlainCodec = { encode: Exit.succeed, decode: Exit.succeed, schema: Schema.Unknown.ast }
+const identityCodec: PlainCodec = { encode: Exit.succeed, decode: Exit.succeed, schema: Schema.Unknown.ast }
 
-/** The payload: the shortest time between two frames. */
-const pace: PlainCodec = {
-  ...plain,
+/** The codec of the payload, which is the shortest time between two frames. */
+const intervalCodec: PlainCodec = {
+  ...identityCodec,
   decode: (everyMs) => Exit.succeed(typeof everyMs === "number" && everyMs > MIN_EVERY_MS ? everyMs : MIN_EVERY_MS)
 }
 
 /** The fields of a message that make the process run the view's middleware, and carry its errors. */
-const guardOf = ({ middleware, name, schema }: StateView): Partial<Message> =>
+const middlewareFieldsOf = ({ middleware, name, schema }: StateView): Partial<Message> =>
   middleware === undefined ? {} : {
     middleware,
     error: plainCodec(Schema.Union(middleware.map(({ error }) => error)), `error of the view "${name}": `),
@@ -30,26 +32,27 @@ const guardOf = ({ middleware, name, schema }: StateView): Partial<Message> =>
     }) as unknown as Rpc.AnyWithProps
   }
 
-const messages = new WeakMap<StateView, Message>()
+const messagesByView = new WeakMap<StateView, Message>()
 
+/** Returns the message with which a node follows this view. */
 export const viewMessage = (type: string, view: StateView): Message => {
-  const known = messages.get(view)
-  if (known !== undefined) return known
+  const cached = messagesByView.get(view)
+  if (cached !== undefined) return cached
   const message: Message = {
     type,
-    tag: PREFIX + view.name,
+    tag: VIEW_TAG_PREFIX + view.name,
     make: (input) => input,
-    payload: pace,
-    success: plain,
-    error: plain,
+    payload: intervalCodec,
+    success: identityCodec,
+    error: identityCodec,
     isStream: true,
     isRead: true,
     view,
-    // its stream takes no time of the process
+    // Following a view is not timed, since the stream doesn't occupy the process.
     untimed: Infinity,
-    ...guardOf(view)
+    ...middlewareFieldsOf(view)
   }
-  messages.set(view, message)
+  messagesByView.set(view, message)
   return message
 }
 
@@ -58,13 +61,13 @@ export const findViewMessage = (
   type: { readonly name: string; readonly views: ReadonlyMap<string, StateView> },
   tag: string
 ): Message | undefined => {
-  const view = tag.startsWith(PREFIX) ? type.views.get(tag.slice(PREFIX.length)) : undefined
+  const view = tag.startsWith(VIEW_TAG_PREFIX) ? type.views.get(tag.slice(VIEW_TAG_PREFIX.length)) : undefined
   return view === undefined ? undefined : viewMessage(type.name, view)
 }
 
-/** Explains the refusal of an unknown tag, if it is that of a view. */
+/** Explains why an unknown tag is rejected, if the tag belongs to a view. */
 export const whyUnknownView = (type: string, tag: string): string | undefined => {
-  if (!tag.startsWith(PREFIX)) return undefined
+  if (!tag.startsWith(VIEW_TAG_PREFIX)) return undefined
   const advice = "update that node, or declare the view in the module of its process type"
-  return `its node doesn't know the view "${tag.slice(PREFIX.length)}" of "${type}": ${advice}`
+  return `its node doesn't know the view "${tag.slice(VIEW_TAG_PREFIX.length)}" of "${type}": ${advice}`
 }
