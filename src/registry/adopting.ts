@@ -1,10 +1,11 @@
 /**
- * Adopted names: names for things that run already, and that no supervisor has started. An adopted thing may answer
- * messages. Its name ends with its scope; if other nodes end it earlier, because this node seemed dead, it is registered
- * again.
+ * Adopted names are names for objects that already run, and that no supervisor has started. An adopted object may
+ * handle messages. Its name is unregistered when its scope closes. If other nodes end the name earlier, because this
+ * node seemed dead, the name is registered again.
  *
- * A node has one adoption of a name at a time, and an adopted claim only while it has that adoption. So an adoption accepts
- * only the registration that it waits for, and ends by a local write, which needs neither a store nor another node.
+ * A node has one adoption of a name at a time, and an adopted claim only while it has that adoption. So an adoption
+ * accepts only the registration that it waits for, and ends by a local write, which needs neither a store nor another
+ * node.
  */
 import { Duration, Effect, Exit, Fiber, Latch, Scope } from "effect"
 import type { AdoptOptions, ReplaceOptions } from "../Registry.ts"
@@ -25,6 +26,7 @@ import { endEarlierAdoption } from "./replacing.ts"
 import type { Ends } from "./ends.ts"
 import { withClosingClock } from "../util/closingClock.ts"
 
+/** The parts of the engine that `adopt` uses. */
 export interface AdoptingParts {
   readonly core: Core
   readonly ends: Ends
@@ -34,11 +36,17 @@ export interface AdoptingParts {
 /** Retry interval for a lost name that could not be registered again. */
 const RETRY_MS = 1000
 
-/** The default `shutdownTimeout`, for an adoption without a type. */
-const ON_LOST_MS = 5000
+/**
+ * How long `onLost` may continue after its scope has closed, for an adoption without a type. This equals the default
+ * `shutdownTimeout`.
+ */
+const ON_LOST_TIMEOUT_MS = 5000
 
-/** Runs `onLost` outside the scope of its adoption, which it may close itself. Once that scope closes, it has a limited time left. */
-const outlasting = (ref: LogSubject, onLost: Effect.Effect<unknown>, limitMs: number): Effect.Effect<unknown> =>
+/**
+ * Runs `onLost` outside the scope of its adoption, since `onLost` may close that scope itself. Once the scope closes,
+ * `onLost` is interrupted after `limitMs`.
+ */
+const runOnLost = (ref: LogSubject, onLost: Effect.Effect<unknown>, limitMs: number): Effect.Effect<unknown> =>
   Effect.acquireUseRelease(
     Effect.forkDetach(
       Effect.catchDefect(onLost, (defect) => about(ref, warn(`The onLost of an adopted name died: ${String(defect)}`)))
@@ -48,27 +56,28 @@ const outlasting = (ref: LogSubject, onLost: Effect.Effect<unknown>, limitMs: nu
       Effect.forkDetach(Effect.andThen(Effect.timeoutOption(Fiber.await(fiber), limitMs), Fiber.interrupt(fiber)))
   )
 
+/** Registers a name for an object of this program, until the current scope closes. */
 export const adopt = (
   parts: AdoptingParts,
   sworm: string,
   name: string,
   { lease, metadata, ...options }: AdoptOptions & ReplaceOptions,
-  answering: AdoptedHandlers | undefined
+  handlers: AdoptedHandlers | undefined
 ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
     const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
     const registration = { sworm, name, spec: undefined, metadata, leaseMs }
     // An invalid adoption must not end the one that it would replace.
     yield* checkData(registration, parts.core.parts.options.deltaBytes) ?? Effect.void
-    const adoption = new Adoption(parts, registration, options, answering)
-    // a child scope, so that a failed adoption leaves no finalizer in the caller's
+    const adoption = new Adoption(parts, registration, options, handlers)
+    // The adoption gets a child scope, so that a failed adoption leaves no finalizer in the caller's scope.
     const scope = yield* Scope.fork(yield* Effect.scope)
     yield* Scope.addFinalizer(scope, withClosingClock(Effect.suspend(() => adoption.end())))
     const ref = yield* Effect.onError(interruptible(adoption.begin()), () => Scope.close(scope, Exit.void))
-    // a scope that closes interrupts this before it ends the adoption
-    const limitMs = answering?.type.options.shutdownTimeoutMs ?? ON_LOST_MS
+    // A closing scope interrupts the fiber below before it ends the adoption, so a normal close doesn't run `onLost`.
+    const limitMs = handlers?.type.options.shutdownTimeoutMs ?? ON_LOST_TIMEOUT_MS
     if (options.onLost) {
-      yield* Effect.forkIn(Effect.andThen(adoption.over.await, outlasting(ref, options.onLost, limitMs)), scope)
+      yield* Effect.forkIn(Effect.andThen(adoption.over.await, runOnLost(ref, options.onLost, limitMs)), scope)
     }
     return ref
   }))
@@ -83,23 +92,25 @@ class Adoption implements Adopted {
   readonly over = Latch.makeUnsafe(false)
   readonly settled = Latch.makeUnsafe(false)
   #status: "beginning" | "holding" | "restoring" | "over" = "beginning"
-  /** The latest registration that it has asked for. */
-  #wanted: RegistrationId | undefined
-  /** Whether this node's claim of the name is its own. Otherwise an end or a loss is that of another holder. */
+  /** The id of the latest registration that this adoption has requested. */
+  #requestedId: RegistrationId | undefined
+  /**
+   * Whether this node's claim of the name belongs to this adoption. Otherwise an end or a loss concerns another holder.
+   */
   #isClaimed = false
   #epoch = 0
-  /** The claim that it had when it lost its name. */
-  #before: Claim | undefined
+  /** The claim that this adoption had when it lost its name. */
+  #lostClaim: Claim | undefined
 
-  constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, answering?: AdoptedHandlers) {
+  constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, handlers?: AdoptedHandlers) {
     const { name, sworm } = this.#registration = registration
     const { directory, stamps, wallMs } = parts.core.parts
-    // later than the known holder, even if that one's clock is ahead
+    // The adoption must be later than the known holder, even if the holder's clock is ahead.
     this.since = Math.max(stamps.next(wallMs()), (directory.view(sworm, name).claims[0]?.claim.continuity ?? 0) + 1)
     this.options = options
     this.#parts = parts
     this.#key = keyOf(sworm, name)
-    this.#process = answering && new AdoptedProcess(parts.core.parts.owner.part, sworm, name, answering)
+    this.#process = handlers && new AdoptedProcess(parts.core.parts.owner.part, sworm, name, handlers)
   }
 
   get ref(): ProcessRef {
@@ -122,12 +133,12 @@ class Adoption implements Adopted {
       if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.code.start(undefined))
       for (const untilMs = nowMs() + registerMillis(undefined); nowMs() < untilMs;) {
         if (this.#status === "over") return yield* new Unregistered({ sworm, name })
-        const first = adopted.get(this.#key) ?? this
-        adopted.set(this.#key, first)
-        if (first !== this && this.options.replace) fork(first.end(true))
-        else if (first !== this) {
-          yield* first.settled.await
-          if (adopted.get(this.#key) === first) return yield* new NameTaken({ ref: first.ref })
+        const earliestAdoption = adopted.get(this.#key) ?? this
+        adopted.set(this.#key, earliestAdoption)
+        if (earliestAdoption !== this && this.options.replace) fork(earliestAdoption.end(true))
+        else if (earliestAdoption !== this) {
+          yield* earliestAdoption.settled.await
+          if (adopted.get(this.#key) === earliestAdoption) return yield* new NameTaken({ ref: earliestAdoption.ref })
         } else if (yield* this.options.replace ? this.#replace(untilMs) : this.#register()) return this.ref
         else if (adopted.get(this.#key) === this) yield* Effect.sleep(RETRY_MS)
       }
@@ -140,50 +151,55 @@ class Adoption implements Adopted {
   #replace(untilMs: number): Effect.Effect<boolean, RegisterError> {
     const { core } = this.#parts
     const { name, sworm } = this.#registration
-    const refused = (refusal: NameTaken): Effect.Effect<boolean | typeof AGAIN, NameTaken> =>
-      this.#status === "over" ? Effect.succeed(false) : endEarlierAdoption(core, name, this.since, refusal)
-    // after a registrar has not answered, a refusal comes as `Unavailable`
-    const unsure = (error: Unavailable): Effect.Effect<typeof AGAIN, Unavailable> =>
+    const onNameTaken = (nameTaken: NameTaken): Effect.Effect<boolean | typeof AGAIN, NameTaken> =>
+      this.#status === "over" ? Effect.succeed(false) : endEarlierAdoption(core, name, this.since, nameTaken)
+    // If an earlier request to a registrar has timed out, a taken name is reported as `Unavailable`.
+    const onUnavailable = (error: Unavailable): Effect.Effect<typeof AGAIN, Unavailable> =>
       core.parts.directory.isClaimed(sworm, name) ? again : Effect.fail(error)
-    const register = () => Effect.catchTags(this.#register(), { NameTaken: refused, Unavailable: unsure })
+    const register = () => Effect.catchTags(this.#register(), { NameTaken: onNameTaken, Unavailable: onUnavailable })
     const attempt = () => this.#status === "over" ? Effect.succeed(false) : register()
-    const why = () => "the node of its earlier adoption, or the store, does not answer. Try again"
+    const describeTimeout = () => "the node of its earlier adoption, or the store, does not answer. Try again"
     return retrying<boolean, RegisterError>(
       core,
       `adopt "${name}"`,
       untilMs - core.parts.nowMs(),
       attempt,
       undefined,
-      why
+      describeTimeout
     )
   }
 
-  /** Registers the name, or confirms the claim of an earlier attempt. Returns `false` if the claim was lost meanwhile. */
+  /**
+   * Registers the name, or confirms the claim of an earlier attempt. Returns `false` if the claim was lost meanwhile.
+   */
   #register(): Effect.Effect<boolean, RegisterError> {
     const { registering } = this.#parts
-    const { metadata } = this.#before ?? this.#registration
-    this.#wanted = this.#claim?.registrations[0] ?? registering.nextId()
+    const { metadata } = this.#lostClaim ?? this.#registration
+    this.#requestedId = this.#claim?.registrations[0] ?? registering.nextId()
     return Effect.catchIf(
-      Effect.map(registering.registerNow({ ...this.#registration, metadata }, this.#wanted), () => this.#hold()),
-      // the registration was ended with this node, or has got another id when the node rejoined (R11)
+      Effect.map(
+        registering.registerNow({ ...this.#registration, metadata }, this.#requestedId),
+        () => this.#beginHolding()
+      ),
+      // The registration was ended with this node, or has got another id when the node rejoined (R11).
       ({ _tag }: RegisterError) => _tag === "Unregistered" || (_tag === "NameTaken" && this.#claim !== undefined),
       () => Effect.succeed(false)
     )
   }
 
   accept(reg: RegistrationId): boolean {
-    if (reg !== this.#wanted) return false
+    if (reg !== this.#requestedId) return false
     this.#isClaimed = true
     if (this.#process !== undefined) this.#parts.core.parts.processes.welcome(this.#process)
     return true
   }
 
-  #hold(): boolean {
-    const [before, claim] = [this.#before, this.#claim]
+  #beginHolding(): boolean {
+    const [lostClaim, claim] = [this.#lostClaim, this.#claim]
     if (claim === undefined) return false
     this.#status = "holding"
     this.#epoch = claim.epoch
-    if (before !== undefined) this.#restoreDetails(before, claim)
+    if (lostClaim !== undefined) this.#restoreDetails(lostClaim, claim)
     this.#process?.serve(claim.epoch)
     this.settled.openUnsafe()
     return true
@@ -191,7 +207,7 @@ class Adoption implements Adopted {
 
   // ---- ending
 
-  /** Ends its own claim, and no other: the name may have another holder by now. */
+  /** Ends the claim of this adoption, and no other claim, since the name may have another holder by now. */
   end(isReplaced = false): Effect.Effect<void> {
     if (this.#status === "over") return Effect.void
     const { core: { adopted, parts: { processes } }, ends } = this.#parts
@@ -204,9 +220,9 @@ class Adoption implements Adopted {
     const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false, isReplaced })
     this.settled.openUnsafe()
     this.over.openUnsafe()
-    // Callers repeat the waiting calls of a superseded process at its successor.
+    // Callers retry the waiting calls of a superseded process at its successor.
     const closed = this.#process?.close(isReplaced ? "Superseded" : "Unregistered") ?? Effect.void
-    // an `adopt` that has timed out must not wait for the store once more
+    // An `adopt` that has timed out must not wait for the store once more.
     return version !== undefined && hasBegun ? Effect.ensuring(ends.published(name, version), closed) : closed
   }
 
@@ -217,32 +233,35 @@ class Adoption implements Adopted {
   // ---- losing the name
 
   leaseLost(): void {
-    if (this.#status === "holding") this.#before = this.#claim
+    if (this.#status === "holding") this.#lostClaim = this.#claim
   }
 
-  lost(before?: Claim): void {
+  lost(lostClaim?: Claim): void {
     if (this.#claim !== undefined) return
     this.#isClaimed = false
     if (this.#status !== "holding") return
     this.#status = "restoring"
-    this.#before = before ?? this.#before
+    this.#lostClaim = lostClaim ?? this.#lostClaim
     this.#parts.core.parts.fork(this.#restore())
   }
 
-  /** No other node could start an adopted name, so its owner registers it again, unless somebody has it by now. */
+  /**
+   * Registers a lost name again, unless it has another holder by now. Its owner must do so, since no other node can
+   * start an adopted name.
+   */
   #restore(): Effect.Effect<void> {
     const { parts: { directory, members }, reports, restorePermits } = this.#parts.core
     const { endedEpoch, endReason } = directory.view(this.ref.sworm, this.ref.name)
-    // a later holder has come and gone, so this connection is outdated. Without `onLost` its owner would never know
-    const wasReplaced = endReason !== "OwnerGone" && endedEpoch > (this.#before?.epoch ?? Infinity)
+    // If a later holder has come and gone, this adoption is outdated. It ends only if `onLost` can notify its owner.
+    const wasReplaced = endReason !== "OwnerGone" && endedEpoch > (this.#lostClaim?.epoch ?? Infinity)
     if (wasReplaced && this.options.onLost !== undefined) return this.end()
-    const isDue = (): boolean => this.#status === "restoring" && members.self().status === "alive"
+    const shouldRestore = (): boolean => this.#status === "restoring" && members.self().status === "alive"
     const retry = () => Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#restore())
-    const attempt = Effect.suspend(() => isDue() ? this.#register() : Effect.succeed(true))
+    const attempt = Effect.suspend(() => shouldRestore() ? this.#register() : Effect.succeed(true))
     return Effect.matchEffect(restorePermits.withPermits(1)(attempt), {
       onSuccess: (isDone) => isDone ? Effect.void : retry(),
       onFailure: (error) => {
-        if (error._tag === "Unavailable" || !isDue()) return retry()
+        if (error._tag === "Unavailable" || !shouldRestore()) return retry()
         reports.emit({ _tag: "Stopped", ref: this.ref, detail: error.message })
         return this.end()
       }

@@ -29,7 +29,7 @@ import type { DurableNames } from "../storage/names/durableNames.ts"
 import { endsName } from "../process/status.ts"
 import { WaitingStarts } from "./waitingStarts.ts"
 
-/** The output gate for a change of the registry; `undefined` if the code on that fiber need not wait. */
+/** Returns the output gate for a change of the registry, or `undefined` if the code on this fiber needn't wait. */
 export const gateOf = (
   fiber: Fiber.Fiber<unknown, unknown> | undefined,
   operation: string
@@ -37,10 +37,11 @@ export const gateOf = (
   fiber &&
   outputGate(fiber, fiber.getRef(CurrentProcess), CHANGE_TIMEOUT_MS, (detail) => new Unavailable({ operation, detail }))
 
+/** Waits at the output gate, if the calling handler has seen changes that are not stored yet. */
 export const gated = (operation: string): Effect.Effect<void, Unavailable> =>
   Effect.withFiber((fiber) => gateOf(fiber, operation) ?? Exit.void)
 
-/** Runs a batch behind the output gate. If that stays shut, each of its items fails. */
+/** Runs a batch after the output gate has opened. If the gate times out, each item of the batch fails. */
 export const gatedAll = <A, E>(
   operation: string,
   items: ReadonlyArray<unknown>,
@@ -67,14 +68,18 @@ export class Changes {
     core.parts.requests.answer(
       Method.change,
       ({ change, maxLife, name, sworm }) =>
-        Effect.map(this.#change(sworm, name, change, maxLife), (version) => version === AGAIN ? undefined : version)
+        Effect.map(
+          this.#applyChange(sworm, name, change, maxLife),
+          (version) => version === AGAIN ? undefined : version
+        )
     )
   }
 
   change(sworm: string, name: string, change: Change): Effect.Effect<void, NotRegistered | Unavailable> {
     return Effect.withFiber((fiber) => {
       const process = this.#core.parts.processes.get(sworm, name)
-      // `init` can't wait for the claim, which then contains its changes. Other callers must, since the start may fail
+      // `init` can't wait for its own claim, so its changes are added to that claim. Other callers must wait, since the
+      // start may fail.
       const isInit = process?.status === "starting" && fiber.getRef(CurrentProcess) === process
       if (isInit) return Effect.sync(() => process.changeEarly(change))
       return this.starts.unlessCycle(sworm, name, Effect.asVoid(this.changed(sworm, name, change)))
@@ -82,49 +87,55 @@ export class Changes {
   }
 
   /**
-   * Refuses a process's change of its own name if the start, move or end that has locked the name waits for the calling code.
-   * `isEnd`: a finalizer of `run` may change the name, but not end it.
+   * Rejects a process's change of its own name if the start, move or end that has locked the name waits for the calling
+   * code. `isEnd` marks an `unregister`, which is also rejected in a finalizer of `run`.
    */
   refuseOwn(sworm: string, name: string, operation: string, isEnd = false): Exit.Exit<never, Unavailable> | undefined {
-    const own = this.#core.operations.isUnderWay(sworm, name) ? this.#core.parts.processes.get(sworm, name) : undefined
-    if (own === undefined || Fiber.getCurrent()?.getRef(CurrentProcess) !== own) return undefined
-    const isAwaited = own.code.isOnMainFiber && (own.status === "starting" || (isEnd && !own.hasRun))
+    const ownProcess = this.#core.operations.isUnderWay(sworm, name)
+      ? this.#core.parts.processes.get(sworm, name)
+      : undefined
+    if (ownProcess === undefined || Fiber.getCurrent()?.getRef(CurrentProcess) !== ownProcess) return undefined
+    const isAwaited = ownProcess.code.isOnMainFiber &&
+      (ownProcess.status === "starting" || (isEnd && !ownProcess.hasRun))
     const detail = "a process can't do that to its own name in init, stop or a finalizer. Do it in a handler or in run"
-    // the `stop` of a process that has ended finds its name free
-    const isStopping = own.status === "closed" && !endsName(own.lifecycle.stopReason)
+    // The `stop` hook of a deleted process is allowed, since its name is free already.
+    const isStopping = ownProcess.status === "closed" && !endsName(ownProcess.lifecycle.stopReason)
     return isAwaited || isStopping ? Exit.fail(new Unavailable({ operation, detail })) : undefined
   }
 
-  /** Like `change`, and returns the position of the changed claim. A life above `limit` counts as not registered. */
+  /** Like `change`, and returns the position of the changed claim. A life above `maxLife` counts as not registered. */
   changed(
     sworm: string,
     name: string,
     change: Change,
-    limit = Infinity
+    maxLife = Infinity
   ): Effect.Effect<WritePosition, NotRegistered | Unavailable> {
     const { node } = this.#core.parts
     const operation = `change "${name}" (${change._tag})`
     const attempt = Effect.gen({ self: this }, function* () {
-      const at = yield* this.#holderOf(sworm, name)
-      if (at === AGAIN) return AGAIN
-      if (this.#lifeOf(sworm, at.name) > limit) return yield* new NotRegistered({ sworm, name })
-      if (at.section === node.section) {
-        const version = yield* this.#change(sworm, at.name, change)
+      const location = yield* this.#holderOf(sworm, name)
+      if (location === AGAIN) return AGAIN
+      if (this.#lifeOf(sworm, location.name) > maxLife) return yield* new NotRegistered({ sworm, name })
+      if (location.section === node.section) {
+        const version = yield* this.#applyChange(sworm, location.name, change)
         return version === AGAIN ? AGAIN : { section: node.section, version }
       }
-      // the request has no alias, so the holder can't tell that it was one of an earlier life
-      if (at.name !== name && (yield* this.#lookups.epochAt(sworm, at)) !== at.epoch) return AGAIN
-      const body = { sworm, name: at.name, change, maxLife: Math.min(limit, at.epoch) }
-      const version = yield* tryAsk(this.#core, nodeOf(at.section), Method.change, body)
-      return version === undefined ? AGAIN : { section: at.section, version }
+      // The request carries no alias, so the holder couldn't detect that the alias belonged to an earlier life.
+      if (location.name !== name && (yield* this.#lookups.epochAt(sworm, location)) !== location.epoch) return AGAIN
+      const body = { sworm, name: location.name, change, maxLife: Math.min(maxLife, location.epoch) }
+      const version = yield* tryAsk(this.#core, nodeOf(location.section), Method.change, body)
+      return version === undefined ? AGAIN : { section: location.section, version }
     })
-    const why = () => this.#lookups.whyNoHolder(sworm, name)
-    const replicated = () =>
-      retryingUntilReplicated(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
-    return Effect.andThen(this.#admitted(sworm, name, operation), replicated)
+    const describeTimeout = () => this.#lookups.whyNoHolder(sworm, name)
+    const changeUntilReplicated = () =>
+      retryingUntilReplicated(this.#core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, describeTimeout)
+    return Effect.andThen(this.#checkCaller(sworm, name, operation), changeUntilReplicated)
   }
 
-  /** Computes new metadata from the current one. Only the holder can do so atomically: others fail with `NotOwner`. */
+  /**
+   * Computes new metadata from the current metadata. Only the holder can do that atomically, so other nodes fail with
+   * `NotOwner`.
+   */
   updateMetadata(
     sworm: string,
     name: string,
@@ -134,71 +145,75 @@ export class Changes {
     const { node, options } = core.parts
     const operation = `update the metadata of "${name}"`
     const attempt = Effect.gen({ self: this }, function* () {
-      const at = yield* this.#holderOf(sworm, name)
-      if (at === AGAIN) return AGAIN
-      if (at.section !== node.section) {
-        const ref = { sworm, name: at.name, node: nodeOf(at.section), epoch: at.epoch }
+      const location = yield* this.#holderOf(sworm, name)
+      if (location === AGAIN) return AGAIN
+      if (location.section !== node.section) {
+        const ref = { sworm, name: location.name, node: nodeOf(location.section), epoch: location.epoch }
         return yield* Effect.fail(new NotOwner({ ref }))
       }
-      const claim = core.names.entry(sworm, at.name)?.claim
-      if (claim === undefined || this.#isBusy(sworm, at.name)) return AGAIN
+      const claim = core.names.entry(sworm, location.name)?.claim
+      if (claim === undefined || this.#isBusy(sworm, location.name)) return AGAIN
       const metadata = update(claim.metadata)
-      const invalid = checkMetadata(at.name, metadata, options.deltaBytes)
-      if (invalid !== undefined) return yield* Effect.fail(invalid)
+      const validationError = checkMetadata(location.name, metadata, options.deltaBytes)
+      if (validationError !== undefined) return yield* Effect.fail(validationError)
       const change = { _tag: "Metadata", metadata } as const
-      const version = core.names.attempt(sworm, at.name, { _tag: "Change", change })
+      const version = core.names.attempt(sworm, location.name, { _tag: "Change", change })
       if (version === undefined) return AGAIN
       // A retry would apply the update twice if the change has been stored after all.
-      if (!(yield* this.#commit(sworm, at.name, change))) {
+      if (!(yield* this.#awaitStored(sworm, location.name, change))) {
         return yield* new Unavailable({ operation, detail: "its process has closed before the change was stored" })
       }
       return { section: node.section, version, metadata }
     })
-    const why = () => this.#lookups.whyNoHolder(sworm, name)
-    const replicated = () => retryingUntilReplicated(core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, why)
+    const describeTimeout = () => this.#lookups.whyNoHolder(sworm, name)
+    const changeUntilReplicated = () =>
+      retryingUntilReplicated(core, operation, CHANGE_TIMEOUT_MS, () => attempt, undefined, describeTimeout)
     const updated = this.starts.unlessCycle(
       sworm,
       name,
-      Effect.andThen(this.#admitted(sworm, name, operation), replicated)
+      Effect.andThen(this.#checkCaller(sworm, name, operation), changeUntilReplicated)
     )
     return Effect.map(updated, ({ metadata }) => metadata)
   }
 
-  #admitted(sworm: string, name: string, operation: string): Effect.Effect<void, Unavailable> {
+  #checkCaller(sworm: string, name: string, operation: string): Effect.Effect<void, Unavailable> {
     return Effect.withFiber((fiber) => this.refuseOwn(sworm, name, operation) ?? gateOf(fiber, operation) ?? Exit.void)
   }
 
   /**
-   * Waits for a limited time until the store has the change: in the row, and in the name's record, from which `stored` lists.
-   * Returns `false` if the process has closed without storing the change.
+   * Waits for a limited time until the store has the change, both in the row and in the name's record, which `stored`
+   * lists. Returns `false` if the process has closed without storing the change.
    */
-  #commit(sworm: string, name: string, order: Order): Effect.Effect<boolean> {
+  #awaitStored(sworm: string, name: string, order: Order): Effect.Effect<boolean> {
     const { nowMs, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    const inRow = process?.snapshots?.commitOrder(order) ?? Exit.void
+    const storedInRow = process?.snapshots?.commitOrder(order) ?? Exit.void
     // The next instance takes its groups, aliases and metadata from the row, which a closed instance no longer writes.
     const mayBeStored = (): boolean =>
       process?.status !== "closed" || endsName(process.lifecycle.stopReason) ||
       process.snapshots?.row.orders.includes(order) !== true
-    if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(inRow, mayBeStored)
+    if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(storedInRow, mayBeStored)
     const untilMs = nowMs() + ORDER_MS
-    const inRecord = this.#durable.settled(sworm, name, "store")
+    const storedInRecord = this.#durable.settled(sworm, name, "store")
     return Effect.map(
-      Effect.andThen(inRow, () => Effect.ignore(Effect.timeout(inRecord, untilMs - nowMs()))),
+      Effect.andThen(storedInRow, () => Effect.ignore(Effect.timeout(storedInRecord, untilMs - nowMs()))),
       mayBeStored
     )
   }
 
-  /** Locates the holder; `AGAIN` while the name moves. */
+  /** Locates the holder of a name, or returns `AGAIN` while the name is moving. */
   #holderOf(sworm: string, name: string): Effect.Effect<Location | typeof AGAIN, NotRegistered> {
     return Effect.gen({ self: this }, function* () {
-      const at = yield* this.#lookups.holderOf(sworm, name)
-      if (at === "moving" || (at === undefined && this.#core.names.isReturning(sworm, name))) return AGAIN
-      return at ?? (yield* Effect.fail(new NotRegistered({ sworm, name })))
+      const location = yield* this.#lookups.holderOf(sworm, name)
+      if (location === "moving" || (location === undefined && this.#core.names.isReturning(sworm, name))) return AGAIN
+      return location ?? (yield* Effect.fail(new NotRegistered({ sworm, name })))
     })
   }
 
-  /** Whether the name is locked, or arriving by a move. A move may still be undone, and a change made here would be lost with it. */
+  /**
+   * Whether the name is locked, or arriving by a move. A move may still be rolled back, and a change made here would be
+   * lost with it.
+   */
   #isBusy(sworm: string, name: string): boolean {
     const { names, operations, parts: { processes } } = this.#core
     if (processes.get(sworm, name)?.lifecycle.acceptsOwnChanges === true) return false
@@ -209,24 +224,30 @@ export class Changes {
     return lifeIn(this.#core.parts.directory.view(sworm, name).claims[0]?.claim.registrations ?? [])
   }
 
-  /** `maxLife` keeps a late request, whose caller may have returned, from changing the name's next life. */
-  #change(sworm: string, name: string, change: Change, maxLife = Infinity): Effect.Effect<number | typeof AGAIN> {
+  /**
+   * Applies a change on the holder. `maxLife` prevents a late request, whose caller may have returned, from changing
+   * the name's next life.
+   */
+  #applyChange(sworm: string, name: string, change: Change, maxLife = Infinity): Effect.Effect<number | typeof AGAIN> {
     return Effect.suspend((): Effect.Effect<number | typeof AGAIN> => {
-      // a renewal that has to wait is in time: the move or the end that it waits for may fail
+      // A renewal counts even if it has to wait, since the move or the end that it waits for may fail.
       if (change._tag === "Renew") this.#leases.prolong(sworm, name)
       if (this.#isBusy(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return again
-      // an expiry that is on its way to the store would end a lease that was renewed
+      // The change waits while an expiry may be on its way to the store, since that expiry would end a renewed lease.
       if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
-      // the name has left this node since it was located
+      // The name has left this node since it was located.
       if (version === undefined) return again
       if (change._tag === "Renew") this.#leases.renew(sworm, name)
       const committed = isOrder(change) && change._tag !== "Renew"
-        ? this.#commit(sworm, name, change)
+        ? this.#awaitStored(sworm, name, change)
         : Exit.succeed(true)
       return Effect.map(
-        Effect.flatMapEager(committed, (is) => is ? this.#core.accepted(version) : Exit.succeed(false)),
-        (is) => is ? version : AGAIN
+        Effect.flatMapEager(
+          committed,
+          (isCommitted) => isCommitted ? this.#core.accepted(version) : Exit.succeed(false)
+        ),
+        (isAccepted) => isAccepted ? version : AGAIN
       )
     })
   }

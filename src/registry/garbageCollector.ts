@@ -1,7 +1,7 @@
 /**
- * Garbage collection of the replicated state: drops sections of dead nodes (PROTOCOL R9) and tombstones (R10). Age alone
- * is never enough: a tombstone is dropped once every node has it, and nothing is left that it could apply to. If a dead
- * node keeps too many tombstones alive, it is evicted early (R11).
+ * Garbage collection of the replicated state: drops sections of dead nodes (PROTOCOL R9) and tombstones (R10). Age
+ * alone is never enough: a tombstone is dropped once every node has it, and nothing is left that it could apply to. If
+ * a dead node keeps too many tombstones alive, it is evicted early (R11).
  */
 import { Effect } from "effect"
 import { covers, type DeadSections, isStillFailed, isTombstoneUnneeded, leftoverOf } from "../protocol/rules/garbage.ts"
@@ -17,87 +17,95 @@ import { inSlices, SLICE_SIZE, withBreaks } from "../util/slices.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 
-/** Timeout of one round, after which it starts again with the current state. */
-const ROUND_MS = 60_000
+/** The timeout of a collection round, after which a new round begins with the current state. */
+const ROUND_TIMEOUT_MS = 60_000
 /**
- * Number of comparisons with each member that a round has time for, even if they take longer than `ROUND_MS`: a node
- * compares itself with one member every `syncInterval`.
+ * The number of syncs with each member for which a round has time, even if they take longer than `ROUND_TIMEOUT_MS`. A
+ * node syncs with one member every `syncInterval`.
  */
-const ROUND_TURNS = 2
+const SYNCS_PER_ROUND = 2
 
 /**
- * A dead node that keeps too many tombstones alive is evicted after this many times `tombAge`; sooner, the more tombstones
- * there are, but never within one `tombAge`.
+ * A dead node that blocks too many tombstones is evicted after this many times `tombAge`. More tombstones shorten that
+ * time, but never below one `tombAge`.
  */
-const DEAD_TOMB_AGES = 2
+const EVICT_AFTER_TOMB_AGES = 2
 
-/** The age at which the tombstone of a name that has a new life is dropped. It would keep that life from leaving memory. */
+/**
+ * The age at which the tombstone of a name that has a new life is dropped. The tombstone would prevent the new process
+ * from leaving memory.
+ */
 const OUTLIVED_AGE_MS = 60_000
 
 /** Tombstones to drop once every node has what this node had at the start of the round. */
 interface Round {
   readonly sinceMs: number
   readonly versions: VersionVector
-  /** Slots, with the number of their changes until then. */
+  /** The slots of the tombstones, each with its number of changes at the start of the round. */
   readonly tombs: ReadonlyArray<readonly [Slot, changes: number]>
 }
 
-/** A look at all keys of a dead section, for those that only it has. */
+/** A scan of all keys of a dead section, for data that no living section has. */
 interface SectionSearch {
-  /** Keys up to this version have been looked at. */
+  /** The keys up to this version have been scanned. */
   after: number
   /** The highest epoch in the section. */
   epoch: number
-  /** Whether another node has yet to copy something. */
+  /** Whether the section is still needed, for example because another node has yet to copy one of its keys. */
   isNeeded: boolean
   /** Keys of names that have changed since the search began. */
   readonly changed: Set<string>
 }
 
-/** Reasons to keep a dead section: failover, a copy that another node has to make, or `tombAge`. */
-type Need = "takeover" | "copy" | "time"
+/** The reason to retain a dead section: a pending failover, a key that another node has to copy, or `tombAge`. */
+type RetentionReason = "takeover" | "copy" | "time"
 
 export class GarbageCollector {
   readonly #core: Core
-  /** By dead section, the key that last waited for failover. It is checked first. */
-  readonly #waiting = new Map<SectionId, string>()
-  /** Since when each section has been dead. */
+  /** The key of each dead section that was last found waiting for failover. That key is checked first. */
+  readonly #keysAwaitingFailover = new Map<SectionId, string>()
+  /** The time since which each section has been dead. */
   readonly #deadSinceMs = new Map<SectionId, number>()
   #round: Round | undefined
-  /** The keys of tombstones whose names have a new life. The store remembers these ends, so they need not wait for `tombAge`. */
-  readonly #outlived = new Set<string>()
-  /** Whether many tombstones are being looked at or dropped, in the background. */
+  /**
+   * The keys of tombstones whose names have a new life. The store remembers these ends, so they need not wait for
+   * `tombAge`.
+   */
+  readonly #outlivedKeys = new Set<string>()
+  /** Whether tombstones are being scanned or dropped in the background. */
   #isCollecting = false
-  readonly #orphaned = new WeakSet<object>()
-  /** Searches of large sections, which are under way. */
+  readonly #reportedOrphans = new WeakSet<object>()
+  /** The searches of large sections that are in progress. */
   readonly #searches = new Map<SectionId, SectionSearch>()
-  /** Whether a search makes the changes itself. */
-  #isLooking = false
+  /** Whether a search is running now, so that the changes of names come from the search itself. */
+  #isSearching = false
 
   constructor(core: Core) {
     this.#core = core
   }
 
-  /** Starts the searches anew: what they have found may no longer hold. */
+  /** Discards the searches in progress, since their findings may no longer hold. */
   clusterChanged(): void {
     this.#searches.clear()
   }
 
-  /** Runs one step; called periodically. */
+  /** Runs one step of the collection. The engine calls this periodically. */
   collect(): void {
     const { nowMs, sections } = this.#core.parts
     if (!sections.synced) return
-    this.#forgetMarks()
-    const dead = [...sections.replica.sections()].filter((one) =>
-      one !== sections.replica.own && this.#deadSections.isGone(one)
+    this.#dropBurialMarks()
+    const deadSections = [...sections.replica.sections()].filter((section) =>
+      section !== sections.replica.own && this.#deadSections.isGone(section)
     )
-    for (const section of this.#deadSinceMs.keys()) if (!dead.includes(section)) this.#deadSinceMs.delete(section)
-    for (const section of dead) {
+    for (const section of this.#deadSinceMs.keys()) {
+      if (!deadSections.includes(section)) this.#deadSinceMs.delete(section)
+    }
+    for (const section of deadSections) {
       if (!this.#deadSinceMs.has(section)) this.#deadSinceMs.set(section, nowMs())
-      this.#bury(section)
+      this.#buryIfUnneeded(section)
     }
     this.#collectTombs()
-    this.#makeRoom()
+    this.#evictForTombstones()
   }
 
   readonly #deadSections: DeadSections = {
@@ -107,28 +115,31 @@ export class GarbageCollector {
 
   // ---- dead sections
 
-  #bury(section: SectionId): void {
+  #buryIfUnneeded(section: SectionId): void {
     const { replica } = this.#core.parts.sections
-    const known = this.#waiting.get(section)
-    // a name that waited for failover is most often still waiting
-    if (known !== undefined && this.#needs(section, known) === "takeover") return
-    this.#waiting.delete(section)
+    const waitingKey = this.#keysAwaitingFailover.get(section)
+    // A name that was waiting for failover is usually still waiting, which saves a scan of the section.
+    if (waitingKey !== undefined && this.#retentionReasonOf(section, waitingKey) === "takeover") return
+    this.#keysAwaitingFailover.delete(section)
     const search: SectionSearch = { after: 0, epoch: 0, isNeeded: false, changed: new Set() }
     if (replica.sizeOf(section).keys > SLICE_SIZE) return this.#searchInSlices(section, search)
-    if (this.#arePreserved(section, replica.keysOf(section), search)) this.#end(section, search)
+    if (this.#preserveKeys(section, replica.keysOf(section), search)) this.#finishSearch(section, search)
   }
 
-  /** Looks at keys of a dead section. Returns `false` if one waits for failover: then the others wait, too. */
-  #arePreserved(section: SectionId, keys: Iterable<string>, search: SectionSearch): boolean {
+  /**
+   * Copies the keys of a dead section for which this node is responsible. Returns `false` as soon as a key waits for
+   * failover, in which case the other keys wait, too.
+   */
+  #preserveKeys(section: SectionId, keys: Iterable<string>, search: SectionSearch): boolean {
     const { replica } = this.#core.parts.sections
     for (const key of keys) {
-      // waits for copies of other nodes only after this node has made all of its own
-      const need = this.#needs(section, key)
-      if (need === "takeover") {
-        this.#waiting.set(section, key)
+      // The loop continues past keys that other nodes have to copy, so that this node makes all of its own copies.
+      const reason = this.#retentionReasonOf(section, key)
+      if (reason === "takeover") {
+        this.#keysAwaitingFailover.set(section, key)
         return false
       }
-      if (need !== undefined) search.isNeeded = true
+      if (reason !== undefined) search.isNeeded = true
       if (parseKey(key)?._tag !== "Name") continue
       const { claim, tombstone } = replica.get(section, key) as NameEntry
       search.epoch = Math.max(search.epoch, claim?.epoch ?? 0, tombstone?.epoch ?? 0)
@@ -136,62 +147,68 @@ export class GarbageCollector {
     return true
   }
 
-  #end(section: SectionId, { epoch, isNeeded }: SectionSearch): void {
+  #finishSearch(section: SectionId, { epoch, isNeeded }: SectionSearch): void {
     if (isNeeded) return
     this.#core.parts.convergence?.raiseFloor(epoch)
     this.#core.parts.sections.bury(section)
   }
 
-  /** The same for a large section, with breaks. Names that change meanwhile are looked at again before it goes. */
+  /**
+   * Searches a large section in slices, yielding in between. Names that change meanwhile are checked again before the
+   * section is dropped.
+   */
   #searchInSlices(section: SectionId, search: SectionSearch): void {
     const { fork, sections: { replica } } = this.#core.parts
     if (this.#searches.has(section)) return
     this.#searches.set(section, search)
     const version = replica.version(section)
-    /** Returns whether keys are left to look at. */
-    const goOn = (): boolean => {
-      // a change of members may change the answer for any name: the next step of the collector begins anew
+    /** Searches the next slice, and returns whether any keys remain. */
+    const searchNextSlice = (): boolean => {
+      // A membership change may change the result for any name, so the collector's next step starts a new search.
       if (this.#searches.get(section) !== search || replica.version(section) !== version) return false
-      const written = replica.keysAfter(section, search.after, SLICE_SIZE)
-      search.after = written.at(-1)?.version ?? search.after
-      if (!this.#arePreserved(section, written.map(({ key }) => key), search)) return false
-      if (written.length === SLICE_SIZE) return true
-      if (this.#arePreserved(section, [...search.changed], search)) this.#end(section, search)
+      const writtenKeys = replica.keysAfter(section, search.after, SLICE_SIZE)
+      search.after = writtenKeys.at(-1)?.version ?? search.after
+      if (!this.#preserveKeys(section, writtenKeys.map(({ key }) => key), search)) return false
+      if (writtenKeys.length === SLICE_SIZE) return true
+      if (this.#preserveKeys(section, [...search.changed], search)) this.#finishSearch(section, search)
       return false
     }
-    const look = (): boolean => {
-      this.#isLooking = true
+    const runSlice = (): boolean => {
+      this.#isSearching = true
       try {
-        return goOn()
+        return searchNextSlice()
       } finally {
-        this.#isLooking = false
+        this.#isSearching = false
       }
     }
-    const end = Effect.sync(() => {
+    const removeSearch = Effect.sync(() => {
       if (this.#searches.get(section) === search) this.#searches.delete(section)
     })
-    fork(Effect.ensuring(withBreaks(look), end))
+    fork(Effect.ensuring(withBreaks(runSlice), removeSearch))
   }
 
-  /** Whether a tombstone keeps the next life of its name from sleeping. */
+  /** Whether a tombstone prevents the next life of its name from sleeping. */
   get hasOutlived(): boolean {
-    return this.#outlived.size > 0
+    return this.#outlivedKeys.size > 0
   }
 
-  /** Notes a change of a name that has a tombstone, or that a search may have passed. */
+  /** Records the change of a name that has a tombstone, or that a search may have scanned already. */
   nameChanged(slot: Slot): void {
     const hasTombstone = this.#core.names.tombs.size > 0 &&
       slot.entryOf(this.#core.parts.node.section)?.tombstone !== undefined
-    if (hasTombstone && hasLife(slot.top?.claim)) this.#outlived.add(keyOf(slot.sworm, slot.name))
-    else if (this.#outlived.size > 0) this.#outlived.delete(keyOf(slot.sworm, slot.name))
-    if (this.#searches.size === 0 || this.#isLooking) return
+    if (hasTombstone && hasLife(slot.top?.claim)) this.#outlivedKeys.add(keyOf(slot.sworm, slot.name))
+    else if (this.#outlivedKeys.size > 0) this.#outlivedKeys.delete(keyOf(slot.sworm, slot.name))
+    if (this.#searches.size === 0 || this.#isSearching) return
     for (const [section, { changed }] of this.#searches) {
       if (slot.entryOf(section) !== undefined) changed.add(nameKey(slot.sworm, slot.name))
     }
   }
 
-  /** Returns why a key's section can't be dropped yet; copies what this node is responsible for. */
-  #needs(section: SectionId, key: string): Need | undefined {
+  /**
+   * Returns why a key prevents its section from being dropped. If this node is responsible for the key, it copies the
+   * key instead.
+   */
+  #retentionReasonOf(section: SectionId, key: string): RetentionReason | undefined {
     const { sections } = this.#core.parts
     const value = sections.replica.get(section, key)
     const parsed = parseKey(key)
@@ -201,7 +218,7 @@ export class GarbageCollector {
       case "Closing":
         return undefined
       case "Name":
-        return this.#nameNeeds(section, parsed.sworm, parsed.name, value as NameEntry)
+        return this.#retentionReasonOfName(section, parsed.sworm, parsed.name, value as NameEntry)
       case "Meta":
       case "GivenUp": {
         const { directory } = this.#core.parts
@@ -210,70 +227,78 @@ export class GarbageCollector {
         if (isOutdated) return undefined
         const records = parsed._tag === "Meta" ? directory.metas : directory.givenUp
         const { stamp } = value as MetaEntry | GivenUpEntry
-        for (const [other, entry] of records.of(parsed.sworm, parsed.name)) {
-          if (other !== section && entry.stamp >= stamp && !this.#deadSections.isGone(other)) return undefined
+        for (const [otherSection, entry] of records.of(parsed.sworm, parsed.name)) {
+          if (otherSection !== section && entry.stamp >= stamp && !this.#deadSections.isGone(otherSection)) {
+            return undefined
+          }
         }
-        if (!this.#isMine(parsed.name)) return "copy"
+        if (!this.#isRegistrarOf(parsed.name)) return "copy"
         sections.write(key, value)
         return undefined
       }
     }
   }
 
-  #nameNeeds(section: SectionId, sworm: string, name: string, entry: NameEntry): Need | undefined {
+  #retentionReasonOfName(
+    section: SectionId,
+    sworm: string,
+    name: string,
+    entry: NameEntry
+  ): RetentionReason | undefined {
     const slot = this.#core.parts.directory.slot(sworm, name)
     if (slot === undefined) return undefined
     const { tombstone } = entry
-    if (tombstone !== undefined && !this.#orphaned.has(tombstone)) {
-      this.#orphaned.add(tombstone)
-      this.#core.parts.listener.part.onOrphanedTombstone(sworm, name, tombstone, this.#isMine(name))
+    if (tombstone !== undefined && !this.#reportedOrphans.has(tombstone)) {
+      this.#reportedOrphans.add(tombstone)
+      this.#core.parts.listener.part.onOrphanedTombstone(sworm, name, tombstone, this.#isRegistrarOf(name))
     }
-    const left = leftoverOf(slot.entries, slot.view, section, entry, this.#deadSections)
-    if (left._tag === "Claim") {
+    const leftover = leftoverOf(slot.entries, slot.view, section, entry, this.#deadSections)
+    if (leftover._tag === "Claim") {
       const { convergence, directory } = this.#core.parts
-      // the superseding claim was erased when its durable name left memory: only the store knows the name now
+      // The superseding claim was erased when its durable name left memory, so only the store knows the name now.
       if (directory.isStored(sworm) && convergence?.isSuperseded(section) === true) return undefined
       return this.#preserveClaim(slot, section, entry.claim!)
-        ? this.#nameNeeds(section, sworm, name, entry)
+        ? this.#retentionReasonOfName(section, sworm, name, entry)
         : "takeover"
     }
-    if (left._tag === "Nothing") return undefined
-    // an external store keeps the tombstones of a dead section itself, for as long as they count
-    if (this.#core.parts.authority !== undefined && !covers(slot.entries, slot.view, left.tombstone, section)) {
-      return this.#isOld(section) ? undefined : "time"
+    if (leftover._tag === "Nothing") return undefined
+    // An external store retains the tombstones of a dead section itself for as long as they are needed, so they aren't
+    // copied.
+    if (this.#core.parts.authority !== undefined && !covers(slot.entries, slot.view, leftover.tombstone, section)) {
+      return this.#isDeadForTombAge(section) ? undefined : "time"
     }
-    if (!this.#isMine(name)) return "copy"
-    this.#core.names.apply(sworm, name, { _tag: "Inherit", tombstone: left.tombstone })
+    if (!this.#isRegistrarOf(name)) return "copy"
+    this.#core.names.apply(sworm, name, { _tag: "Inherit", tombstone: leftover.tombstone })
     return undefined
   }
 
   /**
-   * Preserves a name that no node can start now: copies its claim to a living section, for the return of its last holder
-   * (R11).
+   * Preserves a name that no node can start now: copies its claim to a living section, for the return of its last
+   * holder (R11).
    */
   #preserveClaim({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
     const core = this.#core
     if (!core.parts.convergence?.isForgotten(section)) return false
-    if (!this.#isMine(name) || core.operations.isUnderWay(sworm, name)) return false
+    if (!this.#isRegistrarOf(name) || core.operations.isUnderWay(sworm, name)) return false
     if (claim.spec === undefined || core.names.entry(sworm, name)?.claim !== undefined) return false
     const registrations = registrationsOf(view.claims)
     const epoch = core.names.nextEpoch(sworm, name)
-    // the evicted holder is named as successor: if it returns without the process, it declines (R8)
+    // The evicted holder is named as the successor. If that node returns without the process, it declines (R8).
     core.names.apply(sworm, name, { _tag: "Decline", from: claim, epoch, registrations, successor: section })
     return true
   }
 
-  #isOld(section: SectionId): boolean {
+  #isDeadForTombAge(section: SectionId): boolean {
     const { nowMs, options } = this.#core.parts
     return nowMs() - (this.#deadSinceMs.get(section) ?? Infinity) >= options.tombAgeMs
   }
 
-  #isMine(name: string): boolean {
+  #isRegistrarOf(name: string): boolean {
     return registrarOf(this.#core.parts.members, name) === this.#core.parts.node.id
   }
 
-  /** Drops marks of buried sections once no member can have those sections. */
-  #forgetMarks(): void {
+  /** Drops the marks of buried sections once no member can still have those sections. */
+  #dropBurialMarks(): void {
     const { convergence, members, sections } = this.#core.parts
     for (const section of [...sections.replica.buried.keys()]) {
       const isNeeded = members.isGone(section) && convergence?.isBuriedByAll(section) === false
@@ -291,21 +316,27 @@ export class GarbageCollector {
     const isLiving = (section: SectionId): boolean => !members.isGone(section)
     if (convergence?.haveAll(round.versions, round.sinceMs, isLiving) ?? true) {
       this.#round = undefined
-      this.#collectInSlices(inSlices(round.tombs, ([slot, changes]) => this.#drop(slot, changes)))
-    } else if (nowMs() - round.sinceMs > Math.max(ROUND_MS, this.#turnsMs())) this.#round = undefined
+      this.#collectInSlices(inSlices(round.tombs, ([slot, changes]) => this.#dropTombstone(slot, changes)))
+    } else if (nowMs() - round.sinceMs > Math.max(ROUND_TIMEOUT_MS, this.#roundSyncMs())) this.#round = undefined
   }
 
-  /** Finds the tombstones that are old and spent. The round begins after that, so it covers all of them. */
+  /**
+   * Finds the tombstones that are old and obsolete. The round begins after that search, so that its versions include
+   * all of them.
+   */
   #beginRound(): void {
     const { names, parts: { directory, nowMs, options, sections } } = this.#core
     if (names.tombs.size === 0) return
     const tombs: Array<readonly [Slot, number]> = []
-    const search = inSlices(this.#aged(nowMs() - options.tombAgeMs, nowMs() - OUTLIVED_AGE_MS), ({ name, sworm }) => {
-      const slot = directory.slot(sworm, name)
-      // a strict backend has undone the tombstone
-      if (names.entry(sworm, name)?.tombstone === undefined) names.tombs.delete(keyOf(sworm, name))
-      if (slot !== undefined && this.#isSpent(slot)) tombs.push([slot, slot.changes])
-    })
+    const search = inSlices(
+      this.#agedTombstones(nowMs() - options.tombAgeMs, nowMs() - OUTLIVED_AGE_MS),
+      ({ name, sworm }) => {
+        const slot = directory.slot(sworm, name)
+        // A strict backend may have rolled the tombstone back.
+        if (names.entry(sworm, name)?.tombstone === undefined) names.tombs.delete(keyOf(sworm, name))
+        if (slot !== undefined && this.#isTombstoneObsolete(slot)) tombs.push([slot, slot.changes])
+      }
+    )
     this.#collectInSlices(Effect.map(search, () => {
       if (tombs.length > 0) this.#round = { sinceMs: nowMs(), versions: sections.replica.versions(), tombs }
     }))
@@ -316,34 +347,37 @@ export class GarbageCollector {
     this.#core.parts.fork(Effect.ensuring(slices, Effect.sync(() => void (this.#isCollecting = false))))
   }
 
-  *#aged(untilMs: number, outlivedUntilMs: number): Generator<TombstoneAge> {
-    yield* this.#writtenUntil(untilMs)
-    for (const key of this.#outlived) {
+  *#agedTombstones(untilMs: number, outlivedUntilMs: number): Generator<TombstoneAge> {
+    yield* this.#tombstonesWrittenUntil(untilMs)
+    for (const key of this.#outlivedKeys) {
       const tomb = this.#core.names.tombs.get(key)
       if (tomb !== undefined && tomb.sinceMs > untilMs && tomb.sinceMs <= outlivedUntilMs) yield tomb
     }
   }
 
-  /** Tombstones of this node that were written until a time, oldest first. */
-  *#writtenUntil(untilMs: number): Generator<TombstoneAge> {
+  /** Yields the tombstones of this node that were written up to a time, oldest first. */
+  *#tombstonesWrittenUntil(untilMs: number): Generator<TombstoneAge> {
     for (const tomb of this.#core.names.tombs.values()) {
       if (tomb.sinceMs > untilMs) return
       yield tomb
     }
   }
 
-  #turnsMs(): number {
+  #roundSyncMs(): number {
     const { members, options } = this.#core.parts
-    return ROUND_TURNS * members.view().present.length * options.syncIntervalMs
+    return SYNCS_PER_ROUND * members.view().present.length * options.syncIntervalMs
   }
 
-  #isSpent(slot: Slot): boolean {
+  #isTombstoneObsolete(slot: Slot): boolean {
     const tombstone = slot.entryOf(this.#core.parts.node.section)?.tombstone
     return tombstone !== undefined && isTombstoneUnneeded(slot.entries, slot.view, tombstone, this.#deadSections) &&
       !this.#hidesFailure(slot)
   }
 
-  /** Whether a dead node has an outdated record of a failure, which would count again without the tombstones of its name. */
+  /**
+   * Whether a dead node has an outdated record of a failure, which would count again without the tombstones of its
+   * name.
+   */
   #hidesFailure({ name, sworm, view }: Slot): boolean {
     for (const [section, { epoch }] of this.#core.parts.directory.givenUp.of(sworm, name)) {
       if (this.#deadSections.isGone(section) && !isStillFailed(view, epoch)) return true
@@ -351,20 +385,20 @@ export class GarbageCollector {
     return false
   }
 
-  #drop(slot: Slot, changes: number): void {
+  #dropTombstone(slot: Slot, changes: number): void {
     const { name, sworm } = slot
     const { convergence, node } = this.#core.parts
     const tombstone = slot.entryOf(node.section)?.tombstone
     if (tombstone === undefined) return
     const { registrations } = tombstone
-    const aged = 1 + registrations.lastIndexOf(this.#core.names.tombs.get(keyOf(sworm, name))?.last ?? "")
-    if (aged < registrations.length) {
-      // the name was registered and ended again since: drops only the registrations that have aged
-      if (this.#isNeeded(slot, registrations.slice(0, aged))) return
-      this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(aged) })
+    const agedCount = 1 + registrations.lastIndexOf(this.#core.names.tombs.get(keyOf(sworm, name))?.last ?? "")
+    if (agedCount < registrations.length) {
+      // The name was registered and ended again since, so only the registrations that are old enough are dropped.
+      if (this.#isNeeded(slot, registrations.slice(0, agedCount))) return
+      this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(agedCount) })
       return
     }
-    if (slot.changes !== changes || !this.#isSpent(slot)) return
+    if (slot.changes !== changes || !this.#isTombstoneObsolete(slot)) return
     convergence?.raiseFloor(tombstone.epoch)
     this.#core.names.apply(sworm, name, { _tag: "Drop", but: [] })
   }
@@ -377,31 +411,35 @@ export class GarbageCollector {
   }
 
   /**
-   * Evicts the member that has been dead the longest if too many tombstones wait for it; the more there are, the sooner
-   * (R11).
+   * Evicts the member that has been dead the longest if it blocks too many tombstones (R11). The more tombstones there
+   * are, the sooner that happens.
    */
-  #makeRoom(): void {
+  #evictForTombstones(): void {
     const { convergence, members, options: { maxTombs, tombAgeMs } } = this.#core.parts
-    const share = maxTombs / members.view().present.length
-    if (this.#core.names.tombs.size <= share || !members.everyone().some(({ status }) => status === "dead")) return
-    const blockedTombs = this.#countBlockedTombs(DEAD_TOMB_AGES * share)
-    if (blockedTombs <= share) return
-    const forgotten = convergence?.forgetLongestDead(
-      tombAgeMs * Math.max(1, DEAD_TOMB_AGES * share / blockedTombs)
+    const limitPerNode = maxTombs / members.view().present.length
+    if (this.#core.names.tombs.size <= limitPerNode || !members.everyone().some(({ status }) => status === "dead")) {
+      return
+    }
+    const blockedTombs = this.#countBlockedTombs(EVICT_AFTER_TOMB_AGES * limitPerNode)
+    if (blockedTombs <= limitPerNode) return
+    const evictedNode = convergence?.forgetLongestDead(
+      tombAgeMs * Math.max(1, EVICT_AFTER_TOMB_AGES * limitPerNode / blockedTombs)
     )
-    if (forgotten === undefined) return
+    if (evictedNode === undefined) return
     this.#core.reports.warn(
-      `Node "${forgotten}" was evicted before forgetAfter was over: because of dead nodes, this node keeps the ` +
+      `Node "${evictedNode}" was evicted before forgetAfter was over: because of dead nodes, this node keeps the ` +
         `tombstones of ${this.#countBlockedTombs(Infinity)} names (maxTombs: ${maxTombs})`
     )
   }
 
-  /** Counts the tombstones of this node that could be dropped if no member were dead, until there are more than `enough`. */
-  #countBlockedTombs(enough: number): number {
+  /**
+   * Counts the tombstones of this node that could be dropped if no member were dead, and stops counting above `limit`.
+   */
+  #countBlockedTombs(limit: number): number {
     const { nowMs, options } = this.#core.parts
     let blockedTombs = 0
-    for (const _ of this.#writtenUntil(nowMs() - options.tombAgeMs - this.#turnsMs())) {
-      if (++blockedTombs > enough) break
+    for (const _ of this.#tombstonesWrittenUntil(nowMs() - options.tombAgeMs - this.#roundSyncMs())) {
+      if (++blockedTombs > limit) break
     }
     return blockedTombs
   }

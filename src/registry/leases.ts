@@ -1,7 +1,7 @@
 /**
- * Leases: registrations that end unless they are renewed. A lease begins anew after failover, and after the merge of two
- * copies, since either may have been renewed. Time in which this node was suspended does not count: nobody could reach
- * it, and another node may have taken over.
+ * A lease ends a registration unless it is renewed in time. A lease starts over after a failover, and after the merge
+ * of two instances, since either instance may have been renewed. Time during which this node was suspended doesn't
+ * count, since no renewal could reach the node, and another node may have taken over.
  */
 import { Effect, type Scope } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
@@ -13,26 +13,30 @@ import type { SharedLease, SharedRenewals } from "./sharedRenewals.ts"
 import { areSameItems } from "../util/areSameItems.ts"
 import { type Alarm, Alarms } from "../util/alarms.ts"
 
-const LOOK_EVERY_MS = 100
+const CHECK_EVERY_MS = 100
 /** A check that is this late shows that the node was suspended. */
-const HELD_UP_MS = 1000
-/** Grace period after a suspension: by then this node has heard of any takeover. */
-const HEARS_WITHIN_MS = 2000
+const SUSPENSION_THRESHOLD_MS = 1000
+/** The grace period after a suspension, within which this node learns of any takeover. */
+const GRACE_AFTER_SUSPENSION_MS = 2000
 
-/** A renewal does not move the alarm of a lease: the alarm is set again when it rings too early. */
+/**
+ * The lease of one name. A renewal doesn't move the lease's alarm. Instead, the alarm is set again if it rings too
+ * early.
+ */
 interface RegistrationLease extends SharedLease, Alarm {
-  /** Whether the store is being asked for other renewals, or has had none. */
+  /** Whether the store is being checked for the renewals of other instances, or the check has found no renewal. */
   asked?: "now" | "in vain" | undefined
-  /** Whether the store had none the time before. */
+  /** Whether the previous check of the store has found no renewal. */
   hasWaited?: boolean | undefined
-  /** Copies that were merged into this one. */
+  /** The instances that were merged into this instance. */
   readonly merged: Claim["merged"]
   endsAtMs: number
 }
 
+/** An expired lease, as the code that ends its registration sees it. */
 export interface ExpiredLease {
   readonly leaseMs: number
-  /** Whether it has not been renewed since. */
+  /** Whether the lease is still expired, which it isn't if it has been renewed since. */
   readonly isExpired: () => boolean
   readonly startOver: () => void
 }
@@ -43,37 +47,37 @@ const leaseMsOf = (claim: Claim | undefined): number | undefined =>
 export class Leases {
   readonly #nowMs: () => number
   readonly #leases = new Map<string, RegistrationLease>()
-  /** Invariant: each lease either has its alarm set, at or before its end, or is in `#due`. */
+  /** Invariant: each lease either has its alarm set, at or before its end, or is in `#dueLeases`. */
   readonly #alarms: Alarms
-  readonly #due = new Set<RegistrationLease>()
-  readonly #ring = (lease: RegistrationLease): void => void this.#due.add(lease)
-  readonly #shared: SharedRenewals | undefined
-  #lookedAtMs: number
+  readonly #dueLeases = new Set<RegistrationLease>()
+  readonly #onAlarm = (lease: RegistrationLease): void => void this.#dueLeases.add(lease)
+  readonly #sharedRenewals: SharedRenewals | undefined
+  #lastCheckMs: number
   readonly #ticker = new Ticker()
 
-  constructor(nowMs: () => number, shared?: SharedRenewals) {
-    this.#shared = shared
+  constructor(nowMs: () => number, sharedRenewals?: SharedRenewals) {
+    this.#sharedRenewals = sharedRenewals
     this.#nowMs = nowMs
     // `expired` rings the alarms, so they need no timer.
     this.#alarms = new Alarms(nowMs, () => {})
-    this.#lookedAtMs = nowMs()
+    this.#lastCheckMs = nowMs()
   }
 
   /** Called before each change of a claim of this node, but not when its backend or a rejoin takes the claim away. */
-  note(sworm: string, name: string, claim: Claim | undefined, former?: Claim): void {
+  note(sworm: string, name: string, claim: Claim | undefined, previousClaim?: Claim): void {
     const leaseMs = leaseMsOf(claim)
     if (leaseMs === undefined && this.#leases.size === 0) return
     const key = keyOf(sworm, name)
     if (leaseMs === undefined) return this.#delete(key)
-    const before = this.#leases.get(key)
+    const existingLease = this.#leases.get(key)
     const { merged, registrations } = claim!
-    if (leaseMsOf(former) === undefined || areDifferentLives(former!.registrations, registrations)) {
+    if (leaseMsOf(previousClaim) === undefined || areDifferentLives(previousClaim!.registrations, registrations)) {
       this.prolong(sworm, name)
     }
-    // by value: a claim that is decoded again has a new array
-    if (before?.leaseMs === leaseMs && areSameItems(before.merged, merged)) return
+    // The lists are compared by value, since a claim that is decoded again has a new array.
+    if (existingLease?.leaseMs === leaseMs && areSameItems(existingLease.merged, merged)) return
     const endsAtMs = this.#nowMs() + leaseMs
-    const lease = { sworm, name, leaseMs, merged, endsAtMs, atMs: endsAtMs, isCancelled: false, ring: this.#ring }
+    const lease = { sworm, name, leaseMs, merged, endsAtMs, atMs: endsAtMs, isCancelled: false, ring: this.#onAlarm }
     this.#delete(key)
     this.#leases.set(key, lease)
     this.#alarms.set(lease)
@@ -84,7 +88,7 @@ export class Leases {
     const lease = this.#leases.get(key)
     if (lease === undefined) return
     this.#leases.delete(key)
-    this.#due.delete(lease)
+    this.#dueLeases.delete(lease)
     this.#alarms.cancel(lease)
   }
 
@@ -97,12 +101,12 @@ export class Leases {
     return lease !== undefined && lease.endsAtMs > this.#nowMs()
   }
 
-  /** The epoch up to which the store was searched for the renewals of other copies. */
+  /** The epoch up to which the store was searched for the renewals of other instances. */
   storedEpoch(sworm: string, name: string): number {
     return this.#leases.get(keyOf(sworm, name))?.storedEpoch ?? 0
   }
 
-  /** Starts a lease over on this node alone. */
+  /** Restarts a lease on this node only, without storing the renewal. */
   prolong(sworm: string, name: string): void {
     const lease = this.#leases.get(keyOf(sworm, name))
     if (lease !== undefined) this.#extend(lease)
@@ -113,7 +117,7 @@ export class Leases {
     if (lease === undefined) return
     this.#extend(lease)
     lease.hasWaited = false
-    this.#shared?.store(lease)
+    this.#sharedRenewals?.store(lease)
   }
 
   #extend(lease: RegistrationLease): void {
@@ -121,32 +125,33 @@ export class Leases {
     lease.asked = undefined
   }
 
-  #askStore(lease: RegistrationLease, shared: SharedRenewals): Effect.Effect<void> {
+  #checkStoredRenewals(lease: RegistrationLease, sharedRenewals: SharedRenewals): Effect.Effect<void> {
     lease.asked = "now"
-    return Effect.map(shared.isRenewedElsewhere(lease), (isRenewed) => {
+    return Effect.map(sharedRenewals.isRenewedElsewhere(lease), (isRenewed) => {
       if (lease.asked !== "now") return
-      // the first renewal of the other side may follow its failover by a whole lease, and not each is stored
+      // The lease gets a second period, since the other side's first renewal may come a whole lease after its failover,
+      // and not every renewal is stored.
       if (isRenewed || lease.hasWaited !== true) this.#extend(lease)
       else lease.asked = "in vain"
       lease.hasWaited = !isRenewed
     })
   }
 
-  /** Returns expired leases. Must be called periodically. */
+  /** Yields the expired leases. This must be called periodically, since a long gap counts as a suspension. */
   *expired(): Generator<RegistrationLease> {
     const now = this.#nowMs()
-    const sinceMs = now - this.#lookedAtMs
-    this.#lookedAtMs = now
-    if (sinceMs > HELD_UP_MS) {
+    const elapsedMs = now - this.#lastCheckMs
+    this.#lastCheckMs = now
+    if (elapsedMs > SUSPENSION_THRESHOLD_MS) {
       for (const lease of this.#leases.values()) {
-        lease.endsAtMs = Math.max(lease.endsAtMs + sinceMs, now + Math.min(lease.leaseMs, HEARS_WITHIN_MS))
+        lease.endsAtMs = Math.max(lease.endsAtMs + elapsedMs, now + Math.min(lease.leaseMs, GRACE_AFTER_SUSPENSION_MS))
       }
     }
     this.#alarms.ringDue()
-    for (const lease of this.#due) {
+    for (const lease of this.#dueLeases) {
       if (lease.endsAtMs <= now) yield lease
       else {
-        this.#due.delete(lease)
+        this.#dueLeases.delete(lease)
         // After a suspension, the next renewal can make the end earlier.
         lease.atMs = Math.min(lease.endsAtMs, now + lease.leaseMs)
         this.#alarms.set(lease)
@@ -160,12 +165,12 @@ export class Leases {
     expire: (sworm: string, name: string, lease: ExpiredLease) => Effect.Effect<void>
   ): Effect.Effect<void, never, Scope.Scope> {
     return this.#ticker.drive({
-      everyMs: LOOK_EVERY_MS,
+      everyMs: CHECK_EVERY_MS,
       tick: () => {
         for (const lease of [...this.expired()]) {
           const { asked, leaseMs, name, sworm } = lease
-          if (asked !== "in vain" && this.#shared?.mayRunTwice(lease) === true) {
-            if (asked === undefined) parts.fork(this.#askStore(lease, this.#shared))
+          if (asked !== "in vain" && this.#sharedRenewals?.mayRunTwice(lease) === true) {
+            if (asked === undefined) parts.fork(this.#checkStoredRenewals(lease, this.#sharedRenewals))
             continue
           }
           const key = keyOf(sworm, name)
@@ -176,8 +181,8 @@ export class Leases {
         }
       },
       isIdle: () => this.size === 0 && parts.members.everyone().length <= 1,
-      // a time without leases, in which nothing was checked, was no suspension
-      onResume: () => void (this.#lookedAtMs = this.#nowMs())
+      // Nothing is checked while there are no leases, and that time must not count as a suspension.
+      onResume: () => void (this.#lastCheckMs = this.#nowMs())
     })
   }
 }

@@ -9,20 +9,25 @@ import { checkMetadata, checkName } from "../node/attempts.ts"
 const START_TIMEOUT_MS = 30_000
 const MARGIN_MS = 5000
 
+/** Returns how long a registrar waits for the host to start a process. */
 export const startMillis = (spec: Spec | undefined): number =>
   Math.min(MAX_WAIT_MS, Math.max(START_TIMEOUT_MS, spec?.options?.startTimeoutMs ?? 0) + MARGIN_MS)
 
+/** Returns how long a caller waits for a registration. */
 export const registerMillis = (spec: Spec | undefined): number => startMillis(spec) + MARGIN_MS
 
 /** Longest delay that timers support. */
 const MAX_WAIT_MS = 0x7fff0000
 
-/** Args and metadata are replicated to every node, so they must be plain data of limited size. */
+/**
+ * Validates a registration. Args and metadata are replicated to every node, so they must be plain data of limited size.
+ */
 export const checkData = (registration: Registration, maxBytes: number): InvalidInput | undefined => {
   const { aliasOf, leaseMs, metadata, name, spec } = registration
-  const invalid = checkOptions(spec?.options) ?? checkLease(leaseMs) ?? checkMetadata(name, metadata, maxBytes) ??
+  const validationError = checkOptions(spec?.options) ?? checkLease(leaseMs) ??
+    checkMetadata(name, metadata, maxBytes) ??
     (aliasOf === undefined ? undefined : checkName("name", aliasOf))
-  if (invalid !== undefined || weigh(spec?.args) + weigh(metadata) <= maxBytes) return invalid
+  if (validationError !== undefined || weigh(spec?.args) + weigh(metadata) <= maxBytes) return validationError
   const detail = `args and metadata of "${name}" take more than ${maxBytes} bytes: keep large data elsewhere`
   return new InvalidInput({ what: "registration", detail })
 }
@@ -30,12 +35,15 @@ export const checkData = (registration: Registration, maxBytes: number): Invalid
 /** Rejects numbers that other nodes would reject. */
 const checkOptions = (options: SpecOptions | undefined): InvalidInput | undefined => {
   if (options === undefined) return undefined
-  const { mailboxCapacity, restartLimit, ...rest } = options
-  const isLimit = (n = 0): boolean => n === Infinity || (Number.isSafeInteger(n) && n >= 0)
-  const refuse = (what: string): InvalidInput => new InvalidInput({ what, detail: "it must be a number of at least 0" })
-  if (!isLimit(mailboxCapacity)) return refuse("mailboxCapacity")
-  if (!isLimit(restartLimit?.max) || !((restartLimit?.withinMs ?? 0) >= 0)) return refuse("restartLimit")
-  for (const [what, value] of Object.entries(rest)) if (typeof value === "number" && !(value >= 0)) return refuse(what)
+  const { mailboxCapacity, restartLimit, ...otherOptions } = options
+  const isValidLimit = (value = 0): boolean => value === Infinity || (Number.isSafeInteger(value) && value >= 0)
+  const invalidOption = (what: string): InvalidInput =>
+    new InvalidInput({ what, detail: "it must be a number of at least 0" })
+  if (!isValidLimit(mailboxCapacity)) return invalidOption("mailboxCapacity")
+  if (!isValidLimit(restartLimit?.max) || !((restartLimit?.withinMs ?? 0) >= 0)) return invalidOption("restartLimit")
+  for (const [what, value] of Object.entries(otherOptions)) {
+    if (typeof value === "number" && !(value >= 0)) return invalidOption(what)
+  }
   return undefined
 }
 

@@ -1,7 +1,8 @@
 /**
- * Confirms the processes that `whereisOrRegister` and `ensureAll` have found. A claim outlasts the answer to a `stop`: until its
- * tombstone has arrived, or for as long as the process waits for its sends. So the holder is asked, and a name that is ending is
- * looked for again, until it is free for the next registration.
+ * Confirms that the processes which `whereisOrRegister` and `ensureAll` have found are not ending. A claim can outlast
+ * the response to a `stop`, until its tombstone has arrived or while the process waits for its sends. The holder
+ * therefore has to confirm the process, and the lookup of an ending name is retried until the name is free for the next
+ * registration.
  */
 import { Effect, Exit, Option } from "effect"
 import { tryAsk } from "../node/attempts.ts"
@@ -24,25 +25,29 @@ import type { Waking } from "../storage/names/waking.ts"
 import { isDeliveryFrom } from "../messaging/calls/sendMessages.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
-/** How long the names of one call may wait while none of them is settled. It outlasts a failover. */
-const WAIT_MS = 30_000
-const PAUSE_MS = 10
-const PAUSE_MAX_MS = 500
-/** Names in one request. */
+/** How long one call waits while none of its names makes progress. This is longer than a failover. */
+const MAX_WAIT_MS = 30_000
+const MIN_PAUSE_MS = 10
+const MAX_PAUSE_MS = 500
+/** The maximum number of names in one request. */
 const MAX_NAMES = 500
 
-const NOT_LIVING = `its process has neither run nor ended within ${WAIT_MS} ms: it may wait for its sends, its node ` +
+const NOT_LIVING_DETAIL =
+  `its process has neither run nor ended within ${MAX_WAIT_MS} ms: it may wait for its sends, its node ` +
   `or the store. "sworm explain" says why`
 
 const notLiving = (name: string): EnsureOutcome =>
-  Exit.fail(new Unavailable({ operation: `register "${name}"`, detail: NOT_LIVING }))
+  Exit.fail(new Unavailable({ operation: `register "${name}"`, detail: NOT_LIVING_DETAIL }))
 
-/** Whether the end of a process waits for the caller: that is its own code, or handles one of its sends. */
+/**
+ * Whether the end of a process waits for the caller, which is so if the caller is that process, or is handling one of
+ * its sends.
+ */
 const isAwaitedBy = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
   (caller?.name === ref.name && caller.sworm === ref.sworm) || isDeliveryFrom(caller?.atHand, ref)
 
-/** Whether the registration of a process has ended or is about to, so that a caller may have been told. */
-const isAtEnd = (process: LocalProcess): boolean => {
+/** Whether the registration of a process has ended or is about to, so that a caller may already know of the end. */
+const isEndingOrEnded = (process: LocalProcess): boolean => {
   const { existing, image: { isStopping }, snapshots, spec: { restart }, status } = process
   if (status === "closed" || existing.ending?.isCommitting === true || snapshots?.row.mayHaveEnded === true) return true
   return restart !== "permanent" && (isStopping || (restart === "temporary" && status === "restarting"))
@@ -64,20 +69,26 @@ export class LivingNames {
     Effect.gen({ self: this }, function* () {
       const { directory, nowMs } = this.#core.parts
       const outcomes: Array<EnsureOutcome | undefined> = requests.map(() => undefined)
-      let open = [...requests.keys()]
-      for (let untilMs = Infinity, pauseMs = PAUSE_MS;; pauseMs = Math.min(PAUSE_MAX_MS, 2 * pauseMs)) {
-        const found = yield* find(open.map((at) => requests[at]!))
-        const living = yield* this.#livingAmong(sworm, found.flatMap((one) => Exit.isExit(one) ? [] : [one]))
-        for (const [n, one] of found.entries()) {
-          if (!Exit.isExit(one)) outcomes[open[n]!] = living.has(one) ? Exit.succeed(one) : undefined
-          else if (Option.getOrUndefined(Exit.findErrorOption(one))?._tag !== "Unregistered") outcomes[open[n]!] = one
+      let pendingIndexes = [...requests.keys()]
+      for (let untilMs = Infinity, pauseMs = MIN_PAUSE_MS;; pauseMs = Math.min(MAX_PAUSE_MS, 2 * pauseMs)) {
+        const found = yield* find(pendingIndexes.map((index) => requests[index]!))
+        const livingRefs = yield* this.#livingAmong(
+          sworm,
+          found.flatMap((result) => Exit.isExit(result) ? [] : [result])
+        )
+        for (const [position, result] of found.entries()) {
+          if (!Exit.isExit(result)) {
+            outcomes[pendingIndexes[position]!] = livingRefs.has(result) ? Exit.succeed(result) : undefined
+          } else if (Option.getOrUndefined(Exit.findErrorOption(result))?._tag !== "Unregistered") {
+            outcomes[pendingIndexes[position]!] = result
+          }
         }
-        open = open.filter((at) => outcomes[at] === undefined)
-        if (open.length < found.length || untilMs === Infinity) untilMs = nowMs() + WAIT_MS
-        if (open.length === 0 || nowMs() >= untilMs) break
-        yield* Effect.raceFirst(directory.changed(sworm, requests[open.at(-1)!]!.name), Effect.sleep(pauseMs))
+        pendingIndexes = pendingIndexes.filter((index) => outcomes[index] === undefined)
+        if (pendingIndexes.length < found.length || untilMs === Infinity) untilMs = nowMs() + MAX_WAIT_MS
+        if (pendingIndexes.length === 0 || nowMs() >= untilMs) break
+        yield* Effect.raceFirst(directory.changed(sworm, requests[pendingIndexes.at(-1)!]!.name), Effect.sleep(pauseMs))
       }
-      return outcomes.map((outcome, at) => outcome ?? notLiving(requests[at]!.name))
+      return outcomes.map((outcome, index) => outcome ?? notLiving(requests[index]!.name))
     })
 
   readonly #livingAmong = Effect.fnUntraced({ self: this }, function* (
@@ -86,44 +97,51 @@ export class LivingNames {
     refs: ReadonlyArray<ProcessRef>
   ): Effect.fn.Return<ReadonlySet<ProcessRef>> {
     const caller = yield* CurrentProcess
-    const living = new Set<ProcessRef>()
+    const livingRefs = new Set<ProcessRef>()
     const byNode = new Map<string, Array<ProcessRef>>()
     for (const ref of refs) {
-      const node = isAwaitedBy(caller, ref) ? undefined : this.#witnessOf(ref)
-      if (node === undefined) living.add(ref)
+      const node = isAwaitedBy(caller, ref) ? undefined : this.#nodeToConfirm(ref)
+      if (node === undefined) livingRefs.add(ref)
       else getOrInsert(byNode, node, () => []).push(ref)
     }
     const confirm = Effect.fnUntraced(
       { self: this },
-      function* (this: LivingNames, node: string, all: Array<ProcessRef>) {
-        for (const some of inGroups(all, MAX_NAMES)) {
-          const answers = yield* this.#ask(node, sworm, some.map(({ name }) => name))
-          if (answers === undefined) return
-          for (const [at, ref] of some.entries()) if (answers[at] === true) living.add(ref)
+      function* (this: LivingNames, node: string, nodeRefs: Array<ProcessRef>) {
+        for (const batch of inGroups(nodeRefs, MAX_NAMES)) {
+          const responses = yield* this.#requestConfirmation(node, sworm, batch.map(({ name }) => name))
+          if (responses === undefined) return
+          for (const [index, ref] of batch.entries()) if (responses[index] === true) livingRefs.add(ref)
         }
       }
     )
-    yield* Effect.forEach(byNode, ([node, all]) => confirm(node, all), { concurrency: Math.max(1, byNode.size) })
-    return living
+    yield* Effect.forEach(byNode, ([node, nodeRefs]) => confirm(node, nodeRefs), {
+      concurrency: Math.max(1, byNode.size)
+    })
+    return livingRefs
   })
 
   /**
-   * The node that can tell whether a process is ending: its holder, or while it waits for its start, a host that has its row.
-   * Without either the claim counts, unless a `stop` may be waiting for its sends.
+   * Returns the node that knows whether a process is ending: its holder or, if the process has not started, a host that
+   * has its row. Returns `undefined` if the claim can be trusted, which needs the absence of such a host, and of sends
+   * that could delay a `stop`.
    */
-  #witnessOf({ name, node, sworm }: ProcessRef): string | undefined {
-    const waiting = this.#waitingClaim(sworm, name)
-    if (waiting === undefined) return node
-    return this.#waking.wakerOf(sworm, name)?.id ?? (waiting.extras?.hasSends === true ? node : undefined)
+  #nodeToConfirm({ name, node, sworm }: ProcessRef): string | undefined {
+    const unstartedClaim = this.#unstartedClaimOf(sworm, name)
+    if (unstartedClaim === undefined) return node
+    return this.#waking.wakerOf(sworm, name)?.id ?? (unstartedClaim.extras?.hasSends === true ? node : undefined)
   }
 
-  #waitingClaim(sworm: string, name: string): Claim | undefined {
+  #unstartedClaimOf(sworm: string, name: string): Claim | undefined {
     const { directory } = this.#core.parts
     return directory.ref(sworm, name) === undefined ? directory.view(sworm, name).claims[0]?.claim : undefined
   }
 
-  /** Returns `undefined` if the node doesn't answer. */
-  #ask(id: string, sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean> | undefined> {
+  /** Asks a node which of the names are not ending. Returns `undefined` if the node doesn't respond. */
+  #requestConfirmation(
+    id: string,
+    sworm: string,
+    names: ReadonlyArray<string>
+  ): Effect.Effect<ReadonlyArray<boolean> | undefined> {
     return id === this.#core.parts.node.id
       ? this.#areLivingHere(sworm, names)
       : tryAsk(this.#core, id, Method.living, { sworm, names })
@@ -136,17 +154,24 @@ export class LivingNames {
   #isLivingHere(sworm: string, name: string): Effect.Effect<boolean> {
     const { names, parts: { authority, members, processes } } = this.#core
     if (authority?.holds() === false) return Exit.succeed(false)
-    const waiting = this.#waitingClaim(sworm, name)
-    if (waiting !== undefined) return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, waiting), () => false)
-    const own = names.entry(sworm, name)?.claim
+    const unstartedClaim = this.#unstartedClaimOf(sworm, name)
+    if (unstartedClaim !== undefined) {
+      return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, unstartedClaim), () => false)
+    }
+    const ownClaim = names.entry(sworm, name)?.claim
     const process = processes.get(sworm, name)
-    const isLiving = own?.mode === "adopted" || (own?.mode === "live" && process !== undefined && !isAtEnd(process))
-    if (!isLiving || authority !== undefined || !hasLife(own)) return Exit.succeed(isLiving)
-    // gossip can't rule out a split, since nodes that start during one never hear of the other side
-    return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, own), () => isClusterWhole(members))
+    const isLiving = ownClaim?.mode === "adopted" ||
+      (ownClaim?.mode === "live" && process !== undefined && !isEndingOrEnded(process))
+    if (!isLiving || authority !== undefined || !hasLife(ownClaim)) return Exit.succeed(isLiving)
+    // The store is checked because gossip can't rule out a network partition: nodes that start during a partition never
+    // learn of the other side.
+    return Effect.orElseSucceed(this.#isLivingInStore(sworm, name, ownClaim), () => isClusterWhole(members))
   }
 
-  /** A lost node, or the other side of a split, may have stored an end or a `stop`. A copy here learns that by a commit. */
+  /**
+   * Checks the store, where a lost node or the other side of a network partition may have stored an end or a `stop`. A
+   * local instance learns of that end through a commit.
+   */
   #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, Unstored> {
     if (this.#rows === undefined || !mayHaveRow(this.#core, sworm, claim)) return Exit.succeed(true)
     return Effect.map(orMissing(this.#rows.read({ sworm, name })), (row) => {

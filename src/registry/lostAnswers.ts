@@ -1,8 +1,8 @@
 /**
- * Checks refusals of a registration after an earlier request for it has timed out. That request may have succeeded, and
- * then the caller itself has the name that another registrar refuses (H12). So a refusal counts only if the registrars
- * that did not respond confirm that they have not made the registration, or if the process that has the name is older
- * than the first request. With an external store, the store decides who has the name.
+ * Checks a `NameTaken` error after an earlier request for the same registration has timed out. That request may have
+ * succeeded, in which case the name is taken by the caller's own registration (H12). The error therefore counts only if
+ * the unresponsive registrars confirm that they have not made the registration, or if the process that has the name is
+ * older than the first request. With an external store, the store decides who has the name.
  */
 import { Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
@@ -17,62 +17,77 @@ import { withHolder } from "../util/holderOf.ts"
 
 export class LostAnswers {
   readonly #core: Core
-  readonly #reg: RegistrationId
+  readonly #registrationId: RegistrationId
   readonly #registration: Registration
-  /** Registrars that did not answer. */
-  #silent: Set<SectionId> | undefined
+  /** The registrars whose responses have timed out. */
+  #silentRegistrars: Set<SectionId> | undefined
   /** State lineage of the process that had the name before the first request. */
   readonly #continuity: number | undefined
-  readonly #sinceMs: number
-  #refusedMs: number | undefined
+  readonly #startedMs: number
+  #firstRejectionMs: number | undefined
 
   constructor(core: Core, reg: RegistrationId, registration: Registration) {
     this.#core = core
-    this.#reg = reg
+    this.#registrationId = reg
     this.#registration = registration
     const { directory } = core.parts
     const { name, sworm } = registration
     this.#continuity = directory.isUnknown(sworm, name) ? undefined : directory.slot(sworm, name)?.top?.claim.continuity
-    this.#sinceMs = core.parts.nowMs()
+    this.#startedMs = core.parts.nowMs()
   }
 
   /** Called when a request to a registrar has timed out. */
   noAnswer(registrar: string): void {
     const member = this.#core.parts.members.member(registrar)
-    if (member !== undefined) (this.#silent ??= new Set()).add(sectionOf(member))
+    if (member !== undefined) (this.#silentRegistrars ??= new Set()).add(sectionOf(member))
   }
 
-  /** Checks a refusal: returns it, or the registration if that was made, or retries. */
-  refused(refusal: NameTaken): Effect.Effect<Registered | typeof AGAIN, NameTaken | Unavailable> {
-    return this.#checkRegistrars(refusal).pipe(
+  /**
+   * Checks a `NameTaken` error. Returns the registration if it has succeeded after all, or `AGAIN` for a retry, or else
+   * fails.
+   */
+  refused(nameTaken: NameTaken): Effect.Effect<Registered | typeof AGAIN, NameTaken | Unavailable> {
+    return this.#checkRegistrars(nameTaken).pipe(
       Effect.catchTag("NameTaken", (error) => this.#checkStore(error)),
       Effect.catchTag("NameTaken", (error) => this.#checkAdopter(error))
     )
   }
 
-  /** Checks a refusal with the holder of an adopted name: its scope may have closed, and the tombstone be on its way. */
-  #checkAdopter(refusal: NameTaken): Effect.Effect<typeof AGAIN, NameTaken> {
+  /**
+   * Checks a `NameTaken` error with the holder of an adopted name, whose scope may have closed before its tombstone has
+   * arrived here.
+   */
+  #checkAdopter(nameTaken: NameTaken): Effect.Effect<typeof AGAIN, NameTaken> {
     const { names, parts: { directory, node, requests } } = this.#core
-    const { epoch, name, node: holder, sworm } = refusal.ref
+    const { epoch, name, node: holder, sworm } = nameTaken.ref
     const { aliasOf, spec } = this.#registration
     const mode = directory.view(sworm, name).claims[0]?.claim.mode
     const mayBeAdopted = mode === undefined ? spec === undefined && aliasOf === undefined : mode === "adopted"
-    if (!mayBeAdopted) return Effect.fail(refusal)
-    // a holder that does not answer may still have the name
-    const heldAt = holder === node.id
+    if (!mayBeAdopted) return Effect.fail(nameTaken)
+    // A holder that doesn't respond may still have the name.
+    const heldEpoch = holder === node.id
       ? Effect.succeed(names.entry(sworm, name)?.claim?.epoch)
       : Effect.orElseSucceed(requests.ask(holder, Method.confirm, { sworm, name }, ASK_TIMEOUT_MS), () => epoch)
-    return Effect.flatMap(heldAt, (held) => held === undefined || held > epoch ? again : Effect.fail(refusal))
+    return Effect.flatMap(
+      heldEpoch,
+      (currentEpoch) => currentEpoch === undefined || currentEpoch > epoch ? again : Effect.fail(nameTaken)
+    )
   }
 
-  /** Checks a refusal with the external store, since this node's view may be outdated. */
-  #checkStore(refusal: NameTaken): Effect.Effect<Registered | typeof AGAIN, NameTaken> {
+  /** Checks a `NameTaken` error with the external store, since this node's view may be outdated. */
+  #checkStore(nameTaken: NameTaken): Effect.Effect<Registered | typeof AGAIN, NameTaken> {
     const { authority, directory, nowMs } = this.#core.parts
-    const { ref: { epoch, name, sworm } } = refusal
-    if (authority === undefined) return Effect.fail(refusal)
-    const unlessMade = (by: NameTaken): Exit.Exit<Registered, NameTaken> => {
-      const made = known(this.#core, sworm, this.#registration.name, this.#reg, this.#registration.aliasOf)
-      return made?._tag === "Success" ? Exit.succeed(made.value) : Exit.fail(by)
+    const { ref: { epoch, name, sworm } } = nameTaken
+    if (authority === undefined) return Effect.fail(nameTaken)
+    const failUnlessRegistered = (error: NameTaken): Exit.Exit<Registered, NameTaken> => {
+      const registered = known(
+        this.#core,
+        sworm,
+        this.#registration.name,
+        this.#registrationId,
+        this.#registration.aliasOf
+      )
+      return registered?._tag === "Success" ? Exit.succeed(registered.value) : Exit.fail(error)
     }
     return Effect.matchEffect(authority.registered(sworm, name), {
       onFailure: () => again,
@@ -80,66 +95,75 @@ export class LostAnswers {
         if (found === undefined) return again
         if (!("waitsAt" in found)) {
           // The claim never arrives if the process has been deleted meanwhile, but then its tombstone does.
-          const isHere = (): boolean =>
+          const hasArrived = (): boolean =>
             Math.max(directory.slot(sworm, name)?.top?.claim.epoch ?? -1, directory.view(sworm, name).endedEpoch) >=
               found.epoch
-          return Effect.andThen(pollUntil(isHere), Effect.suspend(() => unlessMade(new NameTaken({ ref: found }))))
+          return Effect.andThen(
+            pollUntil(hasArrived),
+            Effect.suspend(() => failUnlessRegistered(new NameTaken({ ref: found })))
+          )
         }
-        // nobody has held the name since the copy that is known here, or nobody can run it for a while
-        const isLast = epoch >= found.waitsAt || nowMs() - this.#sinceMs > ASK_TIMEOUT_MS
-        return isLast ? unlessMade(refusal) : again
+        // The error is final if the name has had no holder since the instance that this node knows, or if no node has
+        // started it for a while.
+        const isFinal = epoch >= found.waitsAt || nowMs() - this.#startedMs > ASK_TIMEOUT_MS
+        return isFinal ? failUnlessRegistered(nameTaken) : again
       }
     })
   }
 
-  #checkRegistrars(refusal: NameTaken): Effect.Effect<Registered | typeof AGAIN, NameTaken | Unavailable> {
-    const asked = this.#silent
-    if (asked === undefined) return Effect.fail(refusal)
+  #checkRegistrars(nameTaken: NameTaken): Effect.Effect<Registered | typeof AGAIN, NameTaken | Unavailable> {
+    const silentRegistrars = this.#silentRegistrars
+    if (silentRegistrars === undefined) return Effect.fail(nameTaken)
     return Effect.gen({ self: this }, function* () {
-      for (const section of asked) {
-        const made = yield* this.#madeAt(section)
-        if (made !== undefined) return made
+      for (const section of silentRegistrars) {
+        const registered = yield* this.#findRegistrationAt(section)
+        if (registered !== undefined) return registered
       }
-      if (asked.size === 0 || (yield* this.#stoodBefore(refusal.ref))) return yield* Effect.fail(refusal)
+      if (silentRegistrars.size === 0 || (yield* this.#predatesRequest(nameTaken.ref))) {
+        return yield* Effect.fail(nameTaken)
+      }
       const { nowMs } = this.#core.parts
-      this.#refusedMs ??= nowMs()
-      if (nowMs() - this.#refusedMs < ASK_TIMEOUT_MS) return AGAIN
-      const { epoch, node } = refusal.ref
+      this.#firstRejectionMs ??= nowMs()
+      if (nowMs() - this.#firstRejectionMs < ASK_TIMEOUT_MS) return AGAIN
+      const { epoch, node } = nameTaken.ref
       const { name } = this.#registration
-      const silent = [...asked].map((section) => `"${nodeOf(section)}"`).join(", ")
+      const silentNodes = [...silentRegistrars].map((section) => `"${nodeOf(section)}"`).join(", ")
       const detail =
-        `${silent} may have registered it, but does not answer; meanwhile it runs on "${node}" at epoch ${epoch}`
-      return yield* Effect.fail(withHolder(new Unavailable({ operation: `register "${name}"`, detail }), refusal.ref))
+        `${silentNodes} may have registered it, but does not answer; meanwhile it runs on "${node}" at epoch ${epoch}`
+      return yield* Effect.fail(withHolder(new Unavailable({ operation: `register "${name}"`, detail }), nameTaken.ref))
     })
   }
 
   /**
-   * Asks a registrar that did not respond whether it has made the registration. After this request, it ignores late
-   * copies of the first one.
+   * Asks an unresponsive registrar whether it has made the registration. After this request, the registrar ignores late
+   * duplicates of the first request.
    */
-  #madeAt(section: SectionId): Effect.Effect<Registered | undefined> {
+  #findRegistrationAt(section: SectionId): Effect.Effect<Registered | undefined> {
     const { name, sworm } = this.#registration
     if (this.#core.parts.members.isGone(section)) return Effect.undefined
-    const asked = tryAsk(this.#core, nodeOf(section), Method.reserved, { sworm, name, reg: this.#reg })
-    return Effect.map(asked, (reply) => {
+    const response = tryAsk(this.#core, nodeOf(section), Method.reserved, { sworm, name, reg: this.#registrationId })
+    return Effect.map(response, (reply) => {
       if (reply === undefined || reply === false) return undefined
-      this.#silent?.delete(section)
+      this.#silentRegistrars?.delete(section)
       if (reply === null) return undefined
-      const { isSame, ...made } = reply
-      return isSame ? made : undefined
+      const { isSame, ...registered } = reply
+      return isSame ? registered : undefined
     })
   }
 
-  /** Whether the process that had the name before the first request still runs: then no other was started. */
-  #stoodBefore({ epoch, node: at }: ProcessRef): Effect.Effect<boolean> {
+  /**
+   * Whether the process that had the name before the first request still runs, which proves that no other process was
+   * started.
+   */
+  #predatesRequest({ epoch, node: holder }: ProcessRef): Effect.Effect<boolean> {
     const { directory, members, node } = this.#core.parts
     const { name, sworm } = this.#registration
-    const top = directory.slot(sworm, name)?.top
-    if (top === undefined || top.claim.continuity !== this.#continuity || top.claim.epoch !== epoch) {
+    const topClaim = directory.slot(sworm, name)?.top
+    if (topClaim === undefined || topClaim.claim.continuity !== this.#continuity || topClaim.claim.epoch !== epoch) {
       return Effect.succeed(false)
     }
-    if (nodeOf(top.section) !== at || members.isGone(top.section)) return Effect.succeed(false)
-    if (top.section === node.section) return Effect.succeed(true)
-    return Effect.map(tryAsk(this.#core, at, Method.confirm, { sworm, name }), (reply) => reply === epoch)
+    if (nodeOf(topClaim.section) !== holder || members.isGone(topClaim.section)) return Effect.succeed(false)
+    if (topClaim.section === node.section) return Effect.succeed(true)
+    return Effect.map(tryAsk(this.#core, holder, Method.confirm, { sworm, name }), (reply) => reply === epoch)
   }
 }

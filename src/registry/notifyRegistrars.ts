@@ -1,4 +1,4 @@
-/** Tells registrars of ends, so that their names are free for all nodes. */
+/** Notifies registrars of unregistered names, so that all nodes can register those names again. */
 import { Effect, Exit } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { again, ASK_TIMEOUT_MS, retrying, type WritePosition } from "../node/attempts.ts"
@@ -10,24 +10,30 @@ type WrittenEnd = readonly [name: string, WritePosition]
 type EndNotice = readonly [registrar: string, ...WrittenEnd]
 
 /**
- * Waits until the registrars have the tombstones, if they can be reached, so that everybody can register the names
- * again. A registrar gets one request per holder, about its last tombstone: sections are replicated in order.
+ * Waits until the reachable registrars have the tombstones. A registrar gets only one request per holder, about the
+ * holder's last tombstone, since sections are replicated in order.
  */
-export const notifyRegistrars = (core: Core, ended: ReadonlyArray<WrittenEnd>): Effect.Effect<void> => {
+export const notifyRegistrars = (core: Core, ends: ReadonlyArray<WrittenEnd>): Effect.Effect<void> => {
   const { members, node } = core.parts
-  const last = new Map<string, EndNotice>()
-  for (const [name, written] of ended) {
-    const { section, version } = written
+  const lastNotices = new Map<string, EndNotice>()
+  for (const [name, position] of ends) {
+    const { section, version } = position
     const registrar = registrarOf(members, name)
     if (registrar === undefined || registrar === node.id || registrar === nodeOf(section)) continue
     const key = `${section} ${registrar}`
-    if (version > (last.get(key)?.[2].version ?? 0)) last.set(key, [registrar, name, written])
+    if (version > (lastNotices.get(key)?.[2].version ?? 0)) lastNotices.set(key, [registrar, name, position])
   }
-  if (last.size === 0) return Exit.void
-  return Effect.forEach(last.values(), (notice) => notify(core, notice), { concurrency: "unbounded", discard: true })
+  if (lastNotices.size === 0) return Exit.void
+  return Effect.forEach(lastNotices.values(), (notice) => notify(core, notice), {
+    concurrency: "unbounded",
+    discard: true
+  })
 }
 
-/** Repeats the request if its connection breaks, since a registrar that is still alive goes on refusing the name. */
+/**
+ * Notifies one registrar. The request is retried if its connection breaks, since a living registrar would keep
+ * rejecting the name.
+ */
 const notify = (core: Core, [registrar, name, { section, version }]: EndNotice): Effect.Effect<void> => {
   const { members, requests } = core.parts
   const attempt = (): Effect.Effect<unknown> =>

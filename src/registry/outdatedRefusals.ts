@@ -1,28 +1,32 @@
 /**
- * Repeats requests that were refused on outdated information. The other node may lack entries that this node has: for
- * example, nobody knows yet that a node which has just joined hosts a sworm. So after a first refusal, this node sends
- * what the other one lacks, and repeats the request once.
+ * Retries requests that were rejected because of outdated information. The other node may lack entries that this node
+ * has, such as the fact that a node which has just joined hosts a sworm. After a first rejection, this node therefore
+ * sends the missing entries, and retries the request once.
  */
 import { Effect } from "effect"
 import { isDone } from "../util/done.ts"
 import type { RegisterError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 
-/** Sends a request, and repeats it after a refusal once the other node has everything that this one has. */
+/** Sends a request. After a rejection, brings the other node up to date, and retries the request once. */
 export const askInformed = <A, E>(
   { parts: { sections } }: Core,
   node: string,
-  ask: () => Effect.Effect<A, E>,
-  isNo: (error: E) => boolean
+  sendRequest: () => Effect.Effect<A, E>,
+  isRejection: (error: E) => boolean
 ): Effect.Effect<A, E> => {
-  const first = ask()
-  if (isDone(first)) return first
-  return Effect.catchIf(first, isNo, () => Effect.andThen(Effect.ignore(sections.inform(node, "ask again")), ask()))
+  const firstAttempt = sendRequest()
+  if (isDone(firstAttempt)) return firstAttempt
+  return Effect.catchIf(
+    firstAttempt,
+    isRejection,
+    () => Effect.andThen(Effect.ignore(sections.inform(node, "ask again")), sendRequest())
+  )
 }
 
 /**
- * Whether a registrar may have refused for lack of information about other nodes. Information about the name came with
- * the request.
+ * Whether a registrar may have rejected a registration for lack of information about other nodes. Its information about
+ * the name itself is current, since that came with the request.
  */
 export const mayBeOutdated = (error: RegisterError, name: string): boolean =>
   error._tag === "Unavailable" || error._tag === "TooManyProcesses" ||

@@ -14,6 +14,7 @@ import { SharedRenewals } from "./sharedRenewals.ts"
 import { LivingNames } from "./livingNames.ts"
 import { Ends } from "./ends.ts"
 
+/** The parts of the registry that the rest of the engine uses. */
 export interface RegistrationParts {
   readonly leases: Leases
   readonly lookups: Lookups

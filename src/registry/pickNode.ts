@@ -21,13 +21,16 @@ export class Targets {
     })
   }
 
-  /** Applies the placement without nodes that have refused. A node that does not host the sworm asks one that does. */
+  /**
+   * Returns the node that the placement picks, excluding the nodes that have rejected the start. A node that doesn't
+   * host the sworm asks a host.
+   */
   of(request: BodyOf<typeof Method.home>): Effect.Effect<string | typeof AGAIN | undefined> {
     const { caller, name, refused, sworm, type } = request
     const { members, node, processes, requests } = this.#core.parts
     const hosted = processes.hosted(sworm)
     if (hosted !== undefined) {
-      // waits until processes of a dead node have certainly stopped
+      // The registration waits until the processes of a dead node have certainly stopped.
       if (this.#core.quorum.isWaiting(hosted)) return Effect.succeed(AGAIN)
       return Effect.succeed(this.#core.placing.target(hosted, name, type, caller, refused)?.id)
     }
@@ -37,31 +40,31 @@ export class Targets {
       const isAnyJoining = members.view().present.some(({ status, synced }) => status === "alive" && !synced)
       return Effect.succeed(isAnyJoining ? AGAIN : undefined)
     }
-    const ask = (): Effect.Effect<string, NoAnswer | typeof AGAIN | typeof NOWHERE> =>
+    const requestHome = (): Effect.Effect<string, NoAnswer | typeof AGAIN | typeof NOWHERE> =>
       Effect.flatMap(
         requests.ask(host.id, Method.home, request, ASK_TIMEOUT_MS),
         ({ isHost, target }) =>
           !isHost ? Effect.fail(AGAIN) : target === undefined ? Effect.fail(NOWHERE) : Exit.succeed(target)
       )
     return Effect.catch(
-      askInformed(this.#core, host.id, ask, (error) => error === NOWHERE),
+      askInformed(this.#core, host.id, requestHome, (error) => error === NOWHERE),
       (error) => Effect.succeed(error === NOWHERE ? undefined : AGAIN)
     )
   }
 
   /** The reason why no node can start the name now. */
   whyNowhere(sworm: string, type: string | undefined): string {
-    const hosts = this.#core.hosts.of(sworm).length
+    const hostCount = this.#core.hosts.of(sworm).length
     const hosted = this.#core.parts.processes.hosted(sworm)
     const quorum = hosted?.placement.quorum ?? 0
-    if (hosts === 0) return `no node hosts "${sworm}" now`
-    if (hosted !== undefined && hosts >= quorum && !this.#core.quorum.holds(hosted)) {
+    if (hostCount === 0) return `no node hosts "${sworm}" now`
+    if (hosted !== undefined && hostCount >= quorum && !this.#core.quorum.holds(hosted)) {
       return `this side of the cluster may not run "${sworm}": too few of its nodes have answered lately`
     }
-    if (hosts < quorum) return `${hosts} nodes host "${sworm}", its quorum is ${quorum}`
+    if (hostCount < quorum) return `${hostCount} nodes host "${sworm}", its quorum is ${quorum}`
     if (type !== undefined && this.#core.hosts.of(sworm, type).length === 0) {
-      return `none of the ${hosts} nodes that host "${sworm}" has the process type "${type}"`
+      return `none of the ${hostCount} nodes that host "${sworm}" has the process type "${type}"`
     }
-    return `placement picks none of the ${hosts} nodes that host it`
+    return `placement picks none of the ${hostCount} nodes that host it`
   }
 }

@@ -1,4 +1,7 @@
-/** Frees a name for an `adopt` with `replace`, by the request of `unregister`, which earlier releases know too. */
+/**
+ * Frees a name for an `adopt` with `replace`. This uses the `unregister` request, since older releases support that
+ * request, too.
+ */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
 import { AGAIN, again, tryAsk } from "../node/attempts.ts"
@@ -10,40 +13,52 @@ import { later } from "../util/alarms.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 
-/** Asks the holder to end its adoption. The refusal stands for an alias, a process, and an adoption that is later than `since`. */
+/**
+ * Asks the holder to end its adoption. The `NameTaken` error remains if the name belongs to an alias, a process, or an
+ * adoption that is later than `since`.
+ */
 export const endEarlierAdoption = (
   core: Core,
   name: string,
   since: number,
-  refusal: NameTaken
+  nameTaken: NameTaken
 ): Effect.Effect<typeof AGAIN, NameTaken> => {
-  const { ref } = refusal
-  if (ref.name !== name) return Effect.fail(refusal)
-  const [top] = core.parts.directory.view(ref.sworm, name).claims
-  // the holder's claim is on its way, or has just ended
-  if (top === undefined || top.claim.epoch < ref.epoch) return again
-  const { continuity, epoch, mode, registrations } = top.claim
-  const node = nodeOf(top.section)
-  // the name may have changed hands since the refusal
-  const taken = node === ref.node && epoch === ref.epoch ? refusal : new NameTaken({ ref: { ...ref, node, epoch } })
-  if (mode !== "adopted" || continuity > since) return Effect.fail(taken)
+  const { ref } = nameTaken
+  if (ref.name !== name) return Effect.fail(nameTaken)
+  const [topClaim] = core.parts.directory.view(ref.sworm, name).claims
+  // The holder's claim has not arrived here yet, or has just ended.
+  if (topClaim === undefined || topClaim.claim.epoch < ref.epoch) return again
+  const { continuity, epoch, mode, registrations } = topClaim.claim
+  const node = nodeOf(topClaim.section)
+  // The name may have changed hands since the rejection.
+  const currentError = node === ref.node && epoch === ref.epoch
+    ? nameTaken
+    : new NameTaken({ ref: { ...ref, node, epoch } })
+  if (mode !== "adopted" || continuity > since) return Effect.fail(currentError)
   const request = { sworm: ref.sworm, name, registrations: [...registrations, REPLACING] }
   return Effect.as(tryAsk(core, node, Method.unregister, request), AGAIN)
 }
 
-/** How long a node expects the successor of a replaced adoption. Then it takes the new adoption for failed, and the name for ended. */
-const SUCCESSOR_MS = 5000
+/**
+ * How long a node waits for the successor of a replaced adoption. After that, the new adoption counts as failed, and
+ * the name as ended.
+ */
+const SUCCESSOR_TIMEOUT_MS = 5000
 
 /** Lets callers, watches and monitors wait for the successor of an adoption that this node has seen being replaced. */
-export const expectSuccessor = ({ parts: { directory, fork } }: Core, slot: Slot, last: Claim | undefined): void => {
+export const expectSuccessor = (
+  { parts: { directory, fork } }: Core,
+  slot: Slot,
+  lastClaim: Claim | undefined
+): void => {
   const { highestEpoch: epoch, tombed } = slot.view
   if (!tombed.includes(replacementAt(epoch))) return
   const key = keyOf(slot.sworm, slot.name)
-  const earlier = directory.replacements.get(key)
-  const claim = last ?? earlier?.claim
-  if (claim === undefined || earlier?.epoch === epoch) return
+  const earlierReplacement = directory.replacements.get(key)
+  const claim = lastClaim ?? earlierReplacement?.claim
+  if (claim === undefined || earlierReplacement?.epoch === epoch) return
   directory.replacements.set(key, { epoch, claim })
-  fork(later(SUCCESSOR_MS, () => {
+  fork(later(SUCCESSOR_TIMEOUT_MS, () => {
     const hasFailed = directory.awaitsSuccessor(slot.sworm, slot.name)
     if (directory.replacements.get(key)?.epoch === epoch) directory.replacements.delete(key)
     if (hasFailed) directory.watches.membersChanged()

@@ -1,27 +1,34 @@
 /**
- * Renewals of a lease during a network partition. Each side may run a copy, and the stored end of one deletes the state of both.
- * So a cached process commits its renewals, which makes the store refuse the other copy's end. Other durable names have only their
- * record: while a member is away, renewals go there, and a copy reads that before it expires.
+ * Shares the renewals of a lease during a network partition. Each side may run an instance, and the stored end of one
+ * instance deletes the state of both. A cached process therefore commits its renewals, which makes the store reject the
+ * other instance's end. Other durable names have only their record. While a member is unreachable, their renewals are
+ * written to that record, which an instance reads before it expires.
  */
 import { Effect } from "effect"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import { later } from "../util/alarms.ts"
 
-/** A renewal is stored at most once in this share of the lease. */
-const STORED_SHARE = 1 / 4
+/** A renewal is written to the record at most once in this fraction of the lease's duration. */
+const STORE_EVERY_FRACTION = 1 / 4
 
+/** The state of a lease that concerns its stored renewals. */
 export interface SharedLease {
   readonly sworm: string
   readonly name: string
   readonly leaseMs: number
-  /** The last renewal in the record that this copy has written or read. */
+  /** The time of the last renewal in the record that this instance has written or read. */
   renewedMs?: number | undefined
-  /** The epoch of the record when this copy last read it. */
+  /** The epoch of the record when this instance last read it. */
   storedEpoch?: number | undefined
-  /** `"again"`: it has been renewed since its last commit, which is less than half a lease ago. */
+  /**
+   * This is set for half a lease after a renewal was committed. `"again"` means that the lease has been renewed since.
+   */
   committing?: "once" | "again" | undefined
-  /** Whether a member has been dead. It stays set: an evicted member may still run a copy. */
+  /**
+   * Whether a member has been dead during this lease. The flag stays set, since an evicted member may still run an
+   * instance.
+   */
   isShared?: boolean | undefined
 }
 
@@ -41,7 +48,7 @@ export class SharedRenewals {
     return (lease.isShared ||= statuses.includes("dead")) || statuses.includes("suspect")
   }
 
-  /** Commits a renewal at once, and then at most twice in a lease. */
+  /** Commits a renewal immediately, and further renewals at most twice per lease duration. */
   #commit(lease: SharedLease): void {
     const { fork, processes } = this.#core.parts
     const process = processes.get(lease.sworm, lease.name)
@@ -50,9 +57,9 @@ export class SharedRenewals {
     lease.committing = "once"
     fork(process.snapshots.commitOrder({ _tag: "Renew" }))
     fork(later(lease.leaseMs / 2, () => {
-      const isDue = lease.committing === "again"
+      const isRenewedAgain = lease.committing === "again"
       lease.committing = undefined
-      if (isDue) this.#commit(lease)
+      if (isRenewedAgain) this.#commit(lease)
     }))
   }
 
@@ -60,11 +67,11 @@ export class SharedRenewals {
     this.#commit(lease)
     const { leaseMs, name, renewedMs = -Infinity, sworm } = lease
     const nowMs = this.#core.parts.wallMs()
-    if (Math.abs(nowMs - renewedMs) < leaseMs * STORED_SHARE || !this.mayRunTwice(lease)) return
+    if (Math.abs(nowMs - renewedMs) < leaseMs * STORE_EVERY_FRACTION || !this.mayRunTwice(lease)) return
     this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim, lease.renewedMs = nowMs)
   }
 
-  /** Whether another copy has been renewed since the last look, or the store can't tell. */
+  /** Whether another instance has been renewed since the last check. A failed read of the store counts as a renewal. */
   isRenewedElsewhere(lease: SharedLease): Effect.Effect<boolean> {
     return Effect.match(this.#durable.read(lease.sworm, lease.name), {
       onFailure: () => true,

@@ -1,6 +1,7 @@
 /**
- * Start requests that have timed out. The host may still be starting the process, and will claim the name then. Until
- * that is known, the registrar grants the name to nobody else, and starts this registration nowhere else (H14).
+ * Start requests that have timed out. The host may still be starting the process, and would then claim the name. Until
+ * the outcome is known, the registrar grants the name to no other registration, and starts this registration on no
+ * other host (H14).
  */
 import { Effect } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
@@ -9,9 +10,9 @@ import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Method } from "../messaging/requests/table.ts"
 
-interface Unanswered {
+interface UnansweredStart {
   readonly reg: RegistrationId
-  /** The host that was asked. */
+  /** The host that got the request. */
   readonly section: SectionId
   /** The latest time at which the start can still be under way. */
   readonly untilMs: number
@@ -19,7 +20,7 @@ interface Unanswered {
 
 export class UnansweredStarts {
   readonly #core: Core
-  readonly #starts = new Map<string, Unanswered>()
+  readonly #starts = new Map<string, UnansweredStart>()
 
   constructor(core: Core) {
     this.#core = core
@@ -30,7 +31,7 @@ export class UnansweredStarts {
     )
   }
 
-  note(sworm: string, name: string, start: Unanswered): void {
+  note(sworm: string, name: string, start: UnansweredStart): void {
     this.#starts.set(keyOf(sworm, name), start)
   }
 
@@ -39,23 +40,23 @@ export class UnansweredStarts {
   }
 
   /** The pending start of a name, if there is one. */
-  of(sworm: string, name: string): Unanswered | undefined {
+  of(sworm: string, name: string): UnansweredStart | undefined {
     if (this.#starts.size === 0) return undefined
     const key = keyOf(sworm, name)
     const start = this.#starts.get(key)
     if (start === undefined) return undefined
     const { directory, members, nowMs } = this.#core.parts
     const { claims, tombed } = directory.view(sworm, name)
-    const isKnown = tombed.includes(start.reg) ||
+    const isOutcomeKnown = tombed.includes(start.reg) ||
       claims.some(({ claim }) => claim.registrations.includes(start.reg))
-    if (!isKnown && !members.isGone(start.section) && nowMs() < start.untilMs) return start
+    if (!isOutcomeKnown && !members.isGone(start.section) && nowMs() < start.untilMs) return start
     this.#starts.delete(key)
     return undefined
   }
 
   /** Asks the host whether the start is still under way. If not, and there is no claim, the name is free. */
-  resolve(sworm: string, name: string, { section }: Unanswered): Effect.Effect<void> {
-    const asked = tryAsk(this.#core, nodeOf(section), Method.starting, { sworm, name })
-    return Effect.map(asked, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)
+  resolve(sworm: string, name: string, { section }: UnansweredStart): Effect.Effect<void> {
+    const response = tryAsk(this.#core, nodeOf(section), Method.starting, { sworm, name })
+    return Effect.map(response, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)
   }
 }

@@ -1,4 +1,7 @@
-/** The caller's side of `unregister` (PROTOCOL R2, H2): asks the holder (`ends.ts`) until there is an outcome. */
+/**
+ * The caller's side of `unregister` (PROTOCOL R2, H2), which sends requests to the holder (`ends.ts`) until there is an
+ * outcome.
+ */
 import { Effect, Exit, Fiber } from "effect"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
@@ -33,20 +36,20 @@ type EndError = NotRegistered | Unavailable
 export type UnregisterOutcome = Exit.Exit<void, EndError>
 
 /** An end in progress. */
-interface Ending {
+interface PendingEnd {
   readonly sworm: string
   readonly name: string
   /** The process whose handler waits for this end, if any. */
   readonly caller: CallingProcess | undefined
   /** The time after which the holder gets no further request. `#begin` sets it. */
   untilMs?: number
-  /** Registrations to end. */
+  /** The ids of the registrations to end. */
   registrations: ReadonlyArray<string>
-  /** Set if a holder was asked and may have ended them: then a tombstone proves it. */
+  /** Whether a holder has got a request, and may have ended the registrations. A tombstone would then prove that. */
   mayHaveEnded: boolean
-  /** Set if the holder has stored the end before its answer, as it does for a life. */
+  /** Whether the holder has stored the end before its response, as it does for a life. */
   isStored?: boolean
-  /** The holder to which the first request was sent, if that was in a batch. */
+  /** The holder to which the first request was sent, if that request was part of a batch. */
   firstAsked?: SectionId
 }
 
@@ -91,134 +94,151 @@ export class Unregistering {
 
   unregister(sworm: string, name: string): Effect.Effect<void, EndError> {
     return Effect.suspend(() => {
-      const ending = this.#want(sworm, name)
-      const finish = (written: WritePosition) =>
-        Effect.flatMapEager(notifyRegistrars(this.#core, [[name, written]]), () => this.#awaitDurable(sworm, [ending]))
-      return Effect.flatMapEager(this.#begin(ending), finish)
+      const pending = this.#prepare(sworm, name)
+      const finish = (position: WritePosition) =>
+        Effect.flatMapEager(
+          notifyRegistrars(this.#core, [[name, position]]),
+          () => this.#awaitDurable(sworm, [pending])
+        )
+      return Effect.flatMapEager(this.#begin(pending), finish)
     })
   }
 
-  /** Waits until the ends are durable, if the names of the sworm are. */
-  #awaitDurable(sworm: string, endings: ReadonlyArray<Ending>): Effect.Effect<void, Unavailable> {
-    // without a registration it was an alias
-    const ended = endings.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
+  /** Waits until the ends are stored, if the sworm has durable names. */
+  #awaitDurable(sworm: string, batch: ReadonlyArray<PendingEnd>): Effect.Effect<void, Unavailable> {
+    // A name without registrations was an alias, which has no stored end.
+    const ended = batch.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
       registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
     )
     return (ended.length === 0 ? undefined : this.#parts.storedEnds.awaitDurable(sworm, ended)) ?? Exit.void
   }
 
-  /** Ends a list of names. The first requests to each holder are sent as one. */
+  /** Ends a list of names. The first requests to each holder are sent as one batch. */
   unregisterAll(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<UnregisterOutcome>> {
     return Effect.gen({ self: this }, function* () {
-      const endings = names.map((name) => this.#want(sworm, name))
+      const batch = names.map((name) => this.#prepare(sworm, name))
       const exits = yield* beginEachAsked(
         this.#core.parts.requests,
         grouping,
-        endings,
-        (ending) => this.#requestOf(ending),
-        (ending, responded) => this.#begin(ending, responded)
+        batch,
+        (pending) => this.#requestOf(pending),
+        (pending, firstResponse) => this.#begin(pending, firstResponse)
       )
-      const ended = exits.flatMap((exit, at) => exit._tag === "Success" ? [[names[at]!, exit.value] as const] : [])
+      const ended = exits.flatMap((exit, index) =>
+        exit._tag === "Success" ? [[names[index]!, exit.value] as const] : []
+      )
       yield* notifyRegistrars(this.#core, ended)
       const durableExit = yield* Effect.exit(
-        this.#awaitDurable(sworm, endings.filter((_, at) => exits[at]!._tag === "Success"))
+        this.#awaitDurable(sworm, batch.filter((_, index) => exits[index]!._tag === "Success"))
       )
       return exits.map((exit) => exit._tag === "Success" ? durableExit : Exit.asVoid(exit))
     })
   }
 
   /**
-   * Ends exactly the registrations that this node knows. Otherwise a repeated request, whose first response was lost,
-   * would end what somebody else has registered since.
+   * Prepares the end of exactly the registrations that this node knows. Otherwise a retry, after the first response was
+   * lost, would end a registration that another caller has made since.
    */
-  #want(sworm: string, name: string): Ending {
+  #prepare(sworm: string, name: string): PendingEnd {
     const registrations = this.#core.parts.directory.slot(sworm, name)?.top?.claim.registrations ?? []
     return { sworm, name, caller: waitingProcess(), registrations, mayHaveEnded: false }
   }
 
   /**
-   * Asks the holder for `CHANGE_TIMEOUT_MS`, and then still waits for the answer to the last request, because the holder goes on
-   * without its caller. `responded`: the first response, if it came with those of other names.
+   * Sends requests to the holder for up to `CHANGE_TIMEOUT_MS`, and then still waits for the last response, because the
+   * holder continues without its caller. `firstResponse` is given if the first request was part of a batch.
    */
-  #begin(ending: Ending, responded?: Responded<ToEnd, HolderAnswer>): Effect.Effect<WritePosition, EndError> {
+  #begin(pending: PendingEnd, firstResponse?: Responded<ToEnd, HolderAnswer>): Effect.Effect<WritePosition, EndError> {
     const { nowMs } = this.#core.parts
-    const untilMs = ending.untilMs = nowMs() + CHANGE_TIMEOUT_MS
-    let first = responded
+    const untilMs = pending.untilMs = nowMs() + CHANGE_TIMEOUT_MS
+    let pendingResponse = firstResponse
     const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, EndError> => {
-      if (first === undefined) {
-        if (this.#waitsForOwnTurn(ending)) return Exit.fail(unavailable(ending, WAITS_FOR_OWN_TURN))
-        if (isDeadlocked(ending)) return Exit.fail(unavailable(ending, WAITS_FOR_CALLER))
-        return nowMs() < untilMs ? this.#attempt(ending) : Exit.fail(unavailable(ending, this.#whyNotEnded(ending)))
+      if (pendingResponse === undefined) {
+        if (this.#waitsForOwnTurn(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_OWN_TURN))
+        if (isDeadlocked(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_CALLER))
+        return nowMs() < untilMs ? this.#attempt(pending) : Exit.fail(unavailable(pending, this.#whyNotEnded(pending)))
       }
-      const { response } = first
-      first = undefined
-      return this.#answered(ending, ending.firstAsked!, answerOf(response))
+      const { response } = pendingResponse
+      pendingResponse = undefined
+      return this.#onResponse(pending, pending.firstAsked!, holderResponseOf(response))
     }
     const limitMs = CHANGE_TIMEOUT_MS + ASK_TIMEOUT_MS
-    // each request has a timeout of its own
-    return this.#parts.changes.refuseOwn(ending.sworm, ending.name, operationOf(ending), true) ??
-      retryingUntilReplicated(this.#core, operationOf(ending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
+    // Each request has a timeout of its own.
+    return this.#parts.changes.refuseOwn(pending.sworm, pending.name, operationOf(pending), true) ??
+      retryingUntilReplicated(this.#core, operationOf(pending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
   }
 
-  /** Whether a handler unregisters its own process, whose deletion can't interrupt that handler because it waits for sends. */
-  #waitsForOwnTurn({ caller, name, sworm }: Ending): boolean {
+  /**
+   * Whether a handler unregisters its own process, whose deletion can't interrupt that handler because it waits for
+   * sends.
+   */
+  #waitsForOwnTurn({ caller, name, sworm }: PendingEnd): boolean {
     const process = caller && this.#core.parts.processes.get(sworm, name)
     return process !== undefined && process === caller && process.owner.sends?.isBound(process) === true
   }
 
-  /** Explains a failure while no request is under way. The name is known to stay only if the holder has refused every request. */
-  #whyNotEnded({ mayHaveEnded, name, sworm }: Ending): string {
+  /**
+   * Explains a failure while no request is under way. The name is known to stay only if the holder has rejected every
+   * request.
+   */
+  #whyNotEnded({ mayHaveEnded, name, sworm }: PendingEnd): string {
     if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
     const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
     return claim?.extras?.hasSends === true && !mayHaveEnded ? HAS_SENDS : NOT_CONFIRMED
   }
 
-  #attempt(ending: Ending): Effect.Effect<WritePosition | typeof AGAIN, EndError> {
-    if (this.#parts.ends.lacksHost(ending.sworm)) return again
-    const at = ending.mayHaveEnded ? undefined : this.#core.parts.directory.find(ending.sworm, ending.name)
-    return at?.name === ending.name ? this.#endAt(at.section, ending) : this.#search(ending)
+  #attempt(pending: PendingEnd): Effect.Effect<WritePosition | typeof AGAIN, EndError> {
+    if (this.#parts.ends.lacksHost(pending.sworm)) return again
+    const location = pending.mayHaveEnded ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
+    return location?.name === pending.name ? this.#requestEndAt(location.section, pending) : this.#locateAndEnd(pending)
   }
 
-  /** Locates the holder if this node is not sure of it. */
-  readonly #search = Effect.fnUntraced({ self: this }, function* (
+  /**
+   * Locates the holder of a name that is missing from this node's registry, or may have ended, and ends the name there.
+   */
+  readonly #locateAndEnd = Effect.fnUntraced({ self: this }, function* (
     this: Unregistering,
-    ending: Ending
+    pending: PendingEnd
   ): Effect.fn.Return<WritePosition | typeof AGAIN, EndError> {
-    const { mayHaveEnded, name, sworm } = ending
+    const { mayHaveEnded, name, sworm } = pending
     const { authority, directory } = this.#core.parts
-    const written = mayHaveEnded ? this.#endedAt(ending) : undefined
-    // two concurrent calls may both have ended it: an external store can't tell which one did
-    if (written !== undefined && authority !== undefined) return yield* unavailable(ending, UNKNOWN_END)
-    if (written !== undefined && !hasLife(ending)) return written
+    const position = mayHaveEnded ? this.#findTombstone(pending) : undefined
+    // Two concurrent calls may both have ended the name, and an external store doesn't record which call did.
+    if (position !== undefined && authority !== undefined) return yield* unavailable(pending, UNKNOWN_END)
+    if (position !== undefined && !hasLife(pending)) return position
     const { lookups } = this.#parts
-    const located = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
+    const initialLocation = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
     // A process can be deleted before it has started, but only its holder can remove an alias.
-    const isWakingAlias = located === "moving" && directory.bestWithAlias(sworm, name) !== undefined
-    const at = isWakingAlias ? yield* lookups.holderOf(sworm, name) : located
-    // the life may have ended long before this call, and the next one have begun behind a split
-    if (written !== undefined) {
-      return at === undefined ? written : at === "moving" ? AGAIN : yield* unavailable(ending, LIVES_AGAIN)
+    const isWakingAlias = initialLocation === "moving" && directory.bestWithAlias(sworm, name) !== undefined
+    const location = isWakingAlias ? yield* lookups.holderOf(sworm, name) : initialLocation
+    // The life may have ended long before this call, and the next life may have begun behind a network partition.
+    if (position !== undefined) {
+      return location === undefined
+        ? position
+        : location === "moving"
+        ? AGAIN
+        : yield* unavailable(pending, LIVES_AGAIN)
     }
-    if (at === undefined) {
+    if (location === undefined) {
       if (this.#core.names.isReturning(sworm, name)) return AGAIN
-      // a life can end without a tombstone
-      const isUnknown = mayHaveEnded && (authority !== undefined || hasLife(ending))
-      if (isUnknown && directory.failure(sworm, name) === undefined) return yield* unavailable(ending, UNKNOWN_END)
-      // this node's view may be outdated
+      // A life can end without a tombstone, so a missing tombstone proves nothing.
+      const isUnknown = mayHaveEnded && (authority !== undefined || hasLife(pending))
+      if (isUnknown && directory.failure(sworm, name) === undefined) return yield* unavailable(pending, UNKNOWN_END)
+      // The store is checked, since this node's view may be outdated.
       if (authority !== undefined && (yield* authority.registered(sworm, name)) !== undefined) return AGAIN
       return yield* this.#endFailed(sworm, name)
     }
-    // removes an alias; the process and its other names stay
-    if (at !== "moving" && at.name !== name) {
-      return yield* this.#parts.changes.changed(sworm, at.name, { _tag: "Unalias", alias: name })
+    // Unregistering an alias removes only that alias. The process and its other names stay.
+    if (location !== "moving" && location.name !== name) {
+      return yield* this.#parts.changes.changed(sworm, location.name, { _tag: "Unalias", alias: name })
     }
-    const section = at === "moving" ? this.#standInFor(sworm, name) : at.section
-    return section === undefined ? AGAIN : yield* this.#endAt(section, ending)
+    const section = location === "moving" ? this.#nodeToEndOrphan(sworm, name) : location.section
+    return section === undefined ? AGAIN : yield* this.#requestEndAt(section, pending)
   })
 
   /**
-   * Ends a name that is not registered, if its process has failed permanently. The tombstone is above the epoch of the failure, so that
-   * every node regards the record as outdated, and its node drops it.
+   * Ends a name that is not registered, if its process has failed permanently. The tombstone is above the epoch of the
+   * failure, so that every node regards the record as outdated, and its node drops it.
    */
   #endFailed(sworm: string, name: string): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered> {
     const { names, operations, parts: { directory, node } } = this.#core
@@ -233,8 +253,11 @@ export class Unregistering {
 
   // ---- requests
 
-  /** The node that ends a name without a holder: its registrar, or for a life a host, which has the store. */
-  #standInFor(sworm: string, name: string): SectionId | undefined {
+  /**
+   * Returns the node that ends a name without a holder. That is the name's registrar or, for a life, a host, since only
+   * hosts have the store.
+   */
+  #nodeToEndOrphan(sworm: string, name: string): SectionId | undefined {
     const { directory, members } = this.#core.parts
     const host = hasLife(directory.view(sworm, name).claims[0]?.claim)
       ? this.#parts.waking.wakerOf(sworm, name)
@@ -243,41 +266,46 @@ export class Unregistering {
     return registrar === undefined ? undefined : sectionOf(registrar)
   }
 
-  /** The first request for a name, if another node is known to hold it. */
-  #requestOf(ending: Ending): SingleRequest<ToEnd> | undefined {
+  /** Builds the first request for a name, if another node is known to hold the name. */
+  #requestOf(pending: PendingEnd): SingleRequest<ToEnd> | undefined {
     const { authority, directory, node } = this.#core.parts
-    // with an external store, each name may take its own time
-    if (authority !== undefined || isDeadlocked(ending)) return undefined
-    const at = directory.find(ending.sworm, ending.name)
-    if (at?.name !== ending.name || at.section === node.section) return undefined
-    ending.firstAsked = at.section
-    return { node: nodeOf(at.section), body: ending, timeoutMs: ASK_TIMEOUT_MS }
+    // With an external store, names are not batched, since each end may take a different time.
+    if (authority !== undefined || isDeadlocked(pending)) return undefined
+    const location = directory.find(pending.sworm, pending.name)
+    if (location?.name !== pending.name || location.section === node.section) return undefined
+    pending.firstAsked = location.section
+    return { node: nodeOf(location.section), body: pending, timeoutMs: ASK_TIMEOUT_MS }
   }
 
-  #endAt(section: SectionId, ending: Ending): Effect.Effect<WritePosition | typeof AGAIN> {
+  #requestEndAt(section: SectionId, pending: PendingEnd): Effect.Effect<WritePosition | typeof AGAIN> {
     const { authority, node, nowMs } = this.#core.parts
-    const answered = (answer: HolderAnswer) => this.#answered(ending, section, answer)
-    if (section === node.section) return Effect.flatMapEager(this.#parts.ends.endIfHeld(ending), answered)
-    // The holder waits for sends and finalizers. A retry would find the name gone, and only on gossip does a tombstone prove the outcome.
-    const timeoutMs = Math.max(0, ending.untilMs! - nowMs()) + ASK_TIMEOUT_MS
-    const hasProof = (): boolean => authority === undefined && this.#endedAt(ending) !== undefined
-    const asked = Effect.exit(askWhileAlive(this.#core, section, Method.unregister, ending, timeoutMs, hasProof))
-    return Effect.flatMap(asked, (response) => answered(answerOf(response)))
+    const onResponse = (response: HolderAnswer) => this.#onResponse(pending, section, response)
+    if (section === node.section) return Effect.flatMapEager(this.#parts.ends.endIfHeld(pending), onResponse)
+    // The request gets a long timeout, since the holder waits for sends and finalizers. A retry would find the name
+    // gone, and only on gossip does a tombstone prove the outcome.
+    const timeoutMs = Math.max(0, pending.untilMs! - nowMs()) + ASK_TIMEOUT_MS
+    const hasProof = (): boolean => authority === undefined && this.#findTombstone(pending) !== undefined
+    const request = Effect.exit(askWhileAlive(this.#core, section, Method.unregister, pending, timeoutMs, hasProof))
+    return Effect.flatMap(request, (exit) => onResponse(holderResponseOf(exit)))
   }
 
-  #answered(ending: Ending, section: SectionId, answer: HolderAnswer): Effect.Effect<WritePosition | typeof AGAIN> {
-    if (answer === "perhaps" || typeof answer === "number") ending.mayHaveEnded = true
-    ending.isStored = typeof answer === "number" && hasLife(ending) &&
-      this.#parts.lives.areTransactionalOn(ending.sworm, section)
-    if (typeof answer === "number") return Exit.succeed({ section, version: answer })
-    if (!Array.isArray(answer) || ending.mayHaveEnded) return again
-    // the holder has other registrations than this node knew: ends those
-    ending.registrations = answer
-    return this.#endAt(section, ending)
+  #onResponse(
+    pending: PendingEnd,
+    section: SectionId,
+    response: HolderAnswer
+  ): Effect.Effect<WritePosition | typeof AGAIN> {
+    if (response === "perhaps" || typeof response === "number") pending.mayHaveEnded = true
+    pending.isStored = typeof response === "number" && hasLife(pending) &&
+      this.#parts.lives.areTransactionalOn(pending.sworm, section)
+    if (typeof response === "number") return Exit.succeed({ section, version: response })
+    if (!Array.isArray(response) || pending.mayHaveEnded) return again
+    // The holder has other registrations than this node knew of, so those registrations are ended instead.
+    pending.registrations = response
+    return this.#requestEndAt(section, pending)
   }
 
   /** Finds the tombstone of these registrations. */
-  #endedAt({ name, registrations, sworm }: Ending): WritePosition | undefined {
+  #findTombstone({ name, registrations, sworm }: PendingEnd): WritePosition | undefined {
     const { directory, sections } = this.#core.parts
     for (const [section, { tombstone }] of directory.slot(sworm, name)?.entries ?? []) {
       if (tombstone?.reason === "Unregistered" && tombstone.registrations.some((id) => registrations.includes(id))) {
@@ -288,22 +316,26 @@ export class Unregistering {
   }
 }
 
-/** Returns the process whose handler runs on the current fiber. A handler need not wait for a fiber that it has forked. */
+/**
+ * Returns the process whose handler runs on the current fiber. A handler need not wait for a fiber that it has forked.
+ */
 const waitingProcess = (): CallingProcess | undefined => {
   const fiber = Fiber.getCurrent()
   const process = fiber?.getRef(CurrentProcess)
   return process?.isAtomic === true && process.waits.chainOn(fiber!) !== undefined ? process : undefined
 }
 
-/** Whether the process has a pending send that the waiting handler is handling, or that is queued behind that handler. */
-const isDeadlocked = (ending: Ending): boolean =>
-  ending.caller !== undefined && !ending.mayHaveEnded &&
-  [ending.caller.atHand, ...ending.caller.queued].some((envelope) => isDeliveryFrom(envelope, ending))
+/**
+ * Whether the process has a pending send that the waiting handler is handling, or that is queued behind that handler.
+ */
+const isDeadlocked = (pending: PendingEnd): boolean =>
+  pending.caller !== undefined && !pending.mayHaveEnded &&
+  [pending.caller.atHand, ...pending.caller.queued].some((envelope) => isDeliveryFrom(envelope, pending))
 
-const answerOf = (response: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
-  response._tag === "Failure" ? "perhaps" : response.value
+const holderResponseOf = (exit: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
+  exit._tag === "Failure" ? "perhaps" : exit.value
 
-const operationOf = ({ name }: Ending): string => `unregister "${name}"`
+const operationOf = ({ name }: PendingEnd): string => `unregister "${name}"`
 
-const unavailable = (ending: Ending, detail: string): Unavailable =>
-  new Unavailable({ operation: operationOf(ending), detail })
+const unavailable = (pending: PendingEnd, detail: string): Unavailable =>
+  new Unavailable({ operation: operationOf(pending), detail })

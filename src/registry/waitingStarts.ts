@@ -1,6 +1,7 @@
 /**
- * Deadlocks between starts. A change of a registration waits until its process has started, since only the holder of a claim can
- * store the change, and the start may fail. If the `init`s of several processes change each other, none of them can finish.
+ * Detects deadlocks between starts. A change of a registration waits until its process has started, since only the
+ * holder of a claim can store the change, and the start may fail. If the `init` functions of several processes change
+ * each other's registrations, none of them can finish.
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
@@ -19,22 +20,25 @@ const ADVICE = "Make the change in run, or in a fiber that init forks"
 export class WaitingStarts {
   readonly #core: Core
   /** The process that each waiting `init` of this node wants to change. */
-  readonly #targets = new Map<LocalProcess, ChangedName>()
+  readonly #changeTargets = new Map<LocalProcess, ChangedName>()
 
   constructor(core: Core) {
     this.#core = core
   }
 
-  /** Runs a change, unless it is made by an `init` and closes a cycle on this node. A cycle across nodes ends with a timeout. */
+  /**
+   * Runs a change, unless it is made by an `init` and closes a cycle on this node. A cycle across nodes ends with a
+   * timeout.
+   */
   unlessCycle<A, E>(sworm: string, name: string, change: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
     return Effect.withFiber((fiber): Effect.Effect<A, E | Unavailable> => {
-      const current = fiber.getRef(CurrentProcess)
-      const caller = current?.status === "starting"
-        ? this.#core.parts.processes.get(current.sworm, current.name)
+      const currentProcess = fiber.getRef(CurrentProcess)
+      const caller = currentProcess?.status === "starting"
+        ? this.#core.parts.processes.get(currentProcess.sworm, currentProcess.name)
         : undefined
       const target = { sworm, name }
       // A change that is part of another change has been checked with the outer one.
-      if (caller?.code.isOnMainFiber !== true || this.#targets.has(caller) || this.#resolve(target) === caller) {
+      if (caller?.code.isOnMainFiber !== true || this.#changeTargets.has(caller) || this.#resolve(target) === caller) {
         return change
       }
       if (this.#waitsFor(target, caller)) {
@@ -48,25 +52,25 @@ export class WaitingStarts {
         return new Unavailable({ operation: error.operation, detail })
       }
       return Effect.acquireUseRelease(
-        Effect.sync(() => this.#targets.set(caller, target)),
+        Effect.sync(() => this.#changeTargets.set(caller, target)),
         () => Effect.mapError(change, withAdvice),
-        () => Effect.sync(() => this.#targets.delete(caller))
+        () => Effect.sync(() => this.#changeTargets.delete(caller))
       )
     })
   }
 
   /** Whether a change of the target waits for the start of `caller`, through the `init`s of any number of processes. */
-  #waitsFor(first: ChangedName, caller: LocalProcess): boolean {
+  #waitsFor(firstTarget: ChangedName, caller: LocalProcess): boolean {
     const { names, parts: { directory } } = this.#core
-    let target: ChangedName | undefined = first
-    for (let hops = 0; target !== undefined && hops <= this.#targets.size; hops++) {
+    let target: ChangedName | undefined = firstTarget
+    for (let hops = 0; target !== undefined && hops <= this.#changeTargets.size; hops++) {
       const process = this.#resolve(target)
       if (process === undefined) return false
       // A change of a name that counts as not registered fails without a wait.
       const { name, sworm } = process
       if (!directory.isClaimed(sworm, name) && !names.isReturning(sworm, name)) return false
       if (process === caller) return true
-      target = this.#targets.get(process)
+      target = this.#changeTargets.get(process)
     }
     return false
   }

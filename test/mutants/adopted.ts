@@ -66,7 +66,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-takes-earlier",
     what: "an adoption takes the registration of the one before",
     rule: "R1",
-    edits: edit(adopting, "reg !== this.#wanted", "reg === undefined"),
+    edits: edit(adopting, "reg !== this.#requestedId", "reg === undefined"),
     test: [scopes, "closes at any moment of its adopt"]
   },
   {
@@ -75,8 +75,8 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     rule: "R1, R2",
     edits: edit(
       "src/registry/lostAnswers.ts",
-      "held === undefined || held > epoch",
-      "held !== undefined && held > epoch"
+      "currentEpoch === undefined || currentEpoch > epoch",
+      "currentEpoch !== undefined && currentEpoch > epoch"
     ),
     test: [scopes, "because of a closed scope"]
   },
@@ -120,7 +120,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-lost-twice",
     what: "a second loss of the lease drops the groups of an adopted name",
     rule: "R4",
-    edits: edit(adopting, `if (this.#status === "holding") this.#before`, "this.#before"),
+    edits: edit(adopting, 'if (this.#status === "holding") this.#lostClaim', "this.#lostClaim"),
     test: [scopes, "the lease is lost again"]
   },
   {

@@ -52,14 +52,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "lease-outlives-claim",
     what: "a new claim inherits the deadline of one that was taken away",
     rule: "H28",
-    edits: edit("src/registry/leases.ts", "leaseMsOf(former) === undefined || ", "former && "),
+    edits: edit("src/registry/leases.ts", "leaseMsOf(previousClaim) === undefined || ", "previousClaim && "),
     test: ["test/engine/registry/leases.test.ts", "had released the claim"]
   },
   {
     id: "late-alias-for-next-life",
     what: "a registrar that was frozen gives an alias to the name's next life",
     rule: "H28",
-    edits: edit("src/registry/registrar.ts", "asked.maxLife", "undefined"),
+    edits: edit("src/registry/registrar.ts", "request.maxLife", "undefined"),
     test: ["test/engine/storage/lives/lateChanges.test.ts", "no alias"]
   },
   {
@@ -75,8 +75,8 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives: 1",
     edits: edit(
       "src/registry/start.ts",
-      "withLife(made.registrations, made.epoch)",
-      "withLife(made.registrations, 1)"
+      "withLife(baseClaim.registrations, baseClaim.epoch)",
+      "withLife(baseClaim.registrations, 1)"
     ),
     test: [rules, "Each life has a higher number"]
   },
@@ -172,7 +172,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "unregister-ends-old-life",
     what: "`unregister` succeeds with a life that had ended before",
     rule: "lives: 3",
-    edits: edit("src/registry/ends.ts", 'ending === "over" ? null', "false ? null"),
+    edits: edit("src/registry/ends.ts", 'outcome === "over" ? null', "false ? null"),
     test: [rules, "ends the life that the store has"]
   },
   {
@@ -234,7 +234,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "expiry-ends-all",
     what: "an expiry ends all registrations that its node knows",
     rule: "R2",
-    edits: edit("src/registry/ends.ts", "claim: names.entry(sworm, name)?.claim ?? own", "claim: undefined"),
+    edits: edit("src/registry/ends.ts", "claim: names.entry(sworm, name)?.claim ?? ownClaim", "claim: undefined"),
     test: [lateEnds, "doesn't end the next one"]
   },
   {
@@ -248,14 +248,18 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "ending-process-returned",
     what: "`whereisOrRegister` returns a process that is ending",
     rule: "lives",
-    edits: edit("src/registry/livingNames.ts", " && !isAtEnd(process)", ""),
+    edits: edit("src/registry/livingNames.ts", " && !isEndingOrEnded(process)", ""),
     test: ["test/engine/storage/lives/ensuring.long.test.ts", "a stop that waits for a send"]
   },
   {
     id: "unknown-side-ignored",
     what: "`whereisOrRegister` reads the row only while a known member is away",
     rule: "lives",
-    edits: edit("src/registry/livingNames.ts", "|| !hasLife(own))", "|| !hasLife(own) || isClusterWhole(members))"),
+    edits: edit(
+      "src/registry/livingNames.ts",
+      "|| !hasLife(ownClaim))",
+      "|| !hasLife(ownClaim) || isClusterWhole(members))"
+    ),
     test: ["test/engine/storage/lives/ensuring.long.test.ts", "on a node that it never saw"]
   },
   {
@@ -273,7 +277,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "old-alias-followed",
     what: "a call follows the alias of an ended life, which its registrar still has",
     rule: "lives",
-    edits: edit("src/registry/lookups.ts", " && isOutdated(at)", " && false"),
+    edits: edit("src/registry/lookups.ts", " && isOutdated(location)", " && false"),
     test: ["test/engine/storage/lives/aliases.test.ts", "while its registrar is behind"]
   },
   {

@@ -43,8 +43,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1",
     edits: edit(
       "src/registry/outdatedRefusals.ts",
-      "Effect.catchIf(first, isNo,",
-      "Effect.catchIf(first, (error) => isNo(error) && isNo === undefined,"
+      "Effect.catchIf(\n    firstAttempt,\n    isRejection,",
+      "Effect.catchIf(firstAttempt, (error) => isRejection(error) && isRejection === undefined,"
     ),
     test: ["test/engine/registry/informed.test.ts", "about the hosts of a sworm can register a name of it"]
   },
@@ -65,8 +65,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H14",
     edits: edit(
       registrar,
-      "if (reserved !== undefined) return this.#afterReserved(",
-      "if (reserved !== undefined && reserved.reg === reg) return this.#afterReserved("
+      "if (reservation !== undefined) return this.#awaitReservation(",
+      "if (reservation !== undefined && reservation.reg === reg) return this.#awaitReservation("
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "of two registrations at once"]
   },
@@ -76,8 +76,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H14",
     edits: edit(
       registrar,
-      "      if (made === AGAIN) return again\n",
-      "      if (made === AGAIN) return again\n      if (made.version > 0) return Exit.succeed(made)\n"
+      "      if (registered === AGAIN) return again\n",
+      "      if (registered === AGAIN) return again\n      if (registered.version > 0) return Exit.succeed(registered)\n"
     ),
     test: ["test/engine/registry/lateRegistrations.long.test.ts", "of the first ten"]
   },
@@ -87,8 +87,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H12",
     edits: edit(
       "src/registry/register.ts",
-      "first ?? this.#attempt(wanted, undefined)",
-      "first ?? this.#attempt({ ...wanted, reg: `${++this.#lastSeq}${wanted.reg}` }, undefined)"
+      "pendingAttempt ?? this.#attempt(pending, undefined)",
+      "pendingAttempt ?? this.#attempt({ ...pending, reg: `${++this.#lastSeq}${pending.reg}` }, undefined)"
     ),
     seeds: [63],
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H12]"]
@@ -110,8 +110,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R1, H12",
     edits: edit(
       "src/registry/lostAnswers.ts",
-      "if (asked.size === 0 ||",
-      "if (asked.size >= 0 ||"
+      "if (silentRegistrars.size === 0 ||",
+      "if (silentRegistrars.size >= 0 ||"
     ),
     test: [
       "test/engine/registry/lostAnswers.test.ts",

@@ -145,7 +145,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     what: "a dead node's section is dropped although it has data that exists nowhere else",
     rule: "R9, H4",
     edits: [
-      ...edit(garbageCollector, `      if (need === "takeover") {`, "      if (this.#core === undefined) {"),
+      ...edit(garbageCollector, '      if (reason === "takeover") {', "      if (this.#core === undefined) {"),
       ...edit(garbageCollector, "    if (isNeeded) return\n", "")
     ],
     seeds: [10]
@@ -248,7 +248,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R10",
     edits: edit(
       garbageCollector,
-      'this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(aged) })\n',
+      'this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(agedCount) })\n',
       ""
     ),
     test: ["test/engine/registry/endedNames.long.test.ts", "leaves ends that are forgotten one after the other"]

@@ -447,7 +447,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     rule: "sends: deletion",
     edits: edit(
       "src/registry/unregister.ts",
-      "if (isDeadlocked(ending)) return Exit.fail(unavailable(ending, WAITS_FOR_CALLER))",
+      "if (isDeadlocked(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_CALLER))",
       ""
     ),
     test: [busy, "is that of the handler"]

@@ -148,7 +148,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "repeated-register-unstored",
     what: "a repeated registration returns before its record is stored",
     rule: "rule 1",
-    edits: edit("src/registry/register.ts", "wanted.attempts++ === 0", "wanted.attempts++ >= 0"),
+    edits: edit("src/registry/register.ts", "pending.attempts++ === 0", "pending.attempts++ >= 0"),
     test: [secondCluster, "returns only when its record is stored"]
   },
   {

@@ -111,7 +111,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/registry/start.ts",
       "isLife === true) return started",
-      "isLife === true) return this.#accepted(started)"
+      "isLife === true) return this.#awaitAcceptance(started)"
     ),
     test: [firstCalls, "can change its name"]
   },

@@ -438,7 +438,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       ...edit(
         "src/registry/start.ts",
         "this.#storage.durable.settled(sworm, name, operation),",
-        "Effect.tapError(this.#storage.durable.settled(sworm, name, operation), () => this.#undo(asked)),"
+        "Effect.tapError(this.#storage.durable.settled(sworm, name, operation), () => this.#rollBackStart(command)),"
       ),
       ...edit(
         "src/registry/start.ts",
