@@ -36,8 +36,8 @@ import { answer, endTiming, type ReplyingProcess, replyOf } from "./replies.ts"
 import type { RunningHandler } from "./waitGraph.ts"
 
 type HandlerFiber = Fiber.Fiber<unknown, unknown>
-type HandlerExit = Exit.Exit<unknown, unknown>
-type AfterHandler = (envelope: Envelope, exit: HandlerExit) => void
+type HandlerOutcome = Exit.Exit<unknown, unknown>
+type AfterHandler = (envelope: Envelope, exit: HandlerOutcome) => void
 
 interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProcess {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends" | "timings">
@@ -57,7 +57,7 @@ let nextEffect: Effect.Effect<unknown, unknown> = Effect.void
  */
 const USE_WORKING_STATE = Symbol()
 
-const crashOf = (exit: HandlerExit): Failed | undefined =>
+const crashOf = (exit: HandlerOutcome): Failed | undefined =>
   exit._tag === "Failure" && Cause.hasDies(exit.cause) ? exit : undefined
 
 /** The messages that run concurrently with the current message. Only processes that get such messages allocate this. */
@@ -178,7 +178,7 @@ export class ProcessHandlers {
    * Postpones a rollback while a reentrant call within that turn is running, since the call builds on the turn's
    * changes.
    */
-  #postponeRollback(envelope: Envelope, exit: HandlerExit, onEnded: AfterHandler): boolean {
+  #postponeRollback(envelope: Envelope, exit: HandlerOutcome, onEnded: AfterHandler): boolean {
     if (this.#concurrent?.nested === undefined || envelope.turn?.isCutShort(exit) !== true) return false
     // A call that only waits for its commit is part of this turn's checkpoint already.
     const innermost = this.running.findLast(({ envelope: { turn }, fiber, hasBegun }) =>
@@ -191,7 +191,7 @@ export class ProcessHandlers {
   }
 
   /** Ends the turn of a message, and consumes its timer. Returns the reply if there is nothing to commit. */
-  #endTurn(envelope: Envelope, handlerExit: HandlerExit): HandlerExit | undefined {
+  #endTurn(envelope: Envelope, handlerExit: HandlerOutcome): HandlerOutcome | undefined {
     const { firing, turn } = envelope
     if (turn === undefined && firing === undefined) return undefined
     const process = this.#process
@@ -199,7 +199,7 @@ export class ProcessHandlers {
     // If a nested call has died, its partial changes are in the state, so the outer turn must not commit.
     const crash = this.#concurrent?.crashAfter
     const exit = crash ?? handlerExit
-    let reply: HandlerExit | undefined = crash
+    let reply: HandlerOutcome | undefined = crash
     const isServing = status === "running" || status === "frozen"
     if (isServing && turn !== undefined && (turn.isVoid || turn.isCutShort(exit))) {
       reply = this.#rollBack(envelope, exit)
@@ -214,7 +214,7 @@ export class ProcessHandlers {
   }
 
   /** Rolls a turn back, and returns its reply. */
-  #rollBack({ isAnswered, message, turn }: Envelope, exit: HandlerExit): HandlerExit {
+  #rollBack({ isAnswered, message, turn }: Envelope, exit: HandlerOutcome): HandlerOutcome {
     const process = this.#process
     const { error, isHalfDone, isVoid } = turn!
     // A void turn was rolled back already, but its handler may have mutated the state since.
@@ -233,7 +233,7 @@ export class ProcessHandlers {
    * Commits a turn. Returns `undefined` if the reply can be sent now. Otherwise `reply` is called later, and the result
    * is `"shareable"` if the next turn may begin before the commit has ended.
    */
-  #commit(envelope: Envelope, exit: HandlerExit, reply: AfterHandler): "alone" | "shareable" | undefined {
+  #commit(envelope: Envelope, exit: HandlerOutcome, reply: AfterHandler): "alone" | "shareable" | undefined {
     const { owner: { timings }, snapshots } = this.#process
     const { timing } = envelope
     if (timing !== undefined) timing.handledMs = timings.nowMs
@@ -271,7 +271,7 @@ export class ProcessHandlers {
     this.#launch(envelope, this.#onHandlerEnded)
   }
 
-  #onHandlerEnded(envelope: Envelope, exit: HandlerExit): void {
+  #onHandlerEnded(envelope: Envelope, exit: HandlerOutcome): void {
     this.#fiber = undefined
     if (this.#postponeRollback(envelope, exit, this.#onHandlerEnded)) return
     const replyWithoutCommit = this.#endTurn(envelope, exit)
@@ -291,7 +291,7 @@ export class ProcessHandlers {
     }
   }
 
-  #finish(envelope: Envelope, exit: HandlerExit): void {
+  #finish(envelope: Envelope, exit: HandlerOutcome): void {
     const process = this.#process
     if (envelope.isHeld === true) this.#concurrent!.held--
     else this.#current = undefined
@@ -344,7 +344,7 @@ export class ProcessHandlers {
     this.#launch(envelope, this.#onReadEnded, reads)
   }
 
-  #onReadEnded(envelope: Envelope, exit: HandlerExit): void {
+  #onReadEnded(envelope: Envelope, exit: HandlerOutcome): void {
     this.#concurrent!.reads!.delete(envelope)
     if (envelope.timing !== undefined) endTiming(this.#process, envelope, envelope.timing)
     // An interrupted read has changed nothing, so its sender may retry it on another instance.
@@ -391,7 +391,7 @@ export class ProcessHandlers {
     }
   }
 
-  #onNestedEnded(envelope: Envelope, exit: HandlerExit): void {
+  #onNestedEnded(envelope: Envelope, exit: HandlerOutcome): void {
     if (this.#postponeRollback(envelope, exit, this.#onNestedEnded)) return
     const { snapshots } = this.#process
     const replyWithoutCommit = this.#endTurn(envelope, exit) ??
@@ -407,7 +407,7 @@ export class ProcessHandlers {
     for (const end of this.#concurrent!.postponed.splice(0)) end()
   }
 
-  #finishNested(envelope: Envelope, exit: HandlerExit): void {
+  #finishNested(envelope: Envelope, exit: HandlerOutcome): void {
     const process = this.#process
     const concurrent = this.#concurrent!
     concurrent.nested!.delete(envelope)
@@ -453,7 +453,7 @@ export class ProcessHandlers {
         ? undefined
         : this.#fork(reads === undefined ? this.#asCurrentHandler(effect) : effect)
       if (beganMs !== UNMEASURED) process.workload.ran(beganMs, process, envelope.message.tag)
-      const exit = fiber === undefined ? effect as HandlerExit : fiber.pollUnsafe()
+      const exit = fiber === undefined ? effect as HandlerOutcome : fiber.pollUnsafe()
       if (exit !== undefined) return onEnded.call(this, envelope, exit)
       if (reads === undefined) envelope.from?.waits.waitFor(process)
       else reads.set(envelope, fiber!)

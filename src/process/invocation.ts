@@ -21,7 +21,7 @@ import type { Timetable } from "./timers/timetable.ts"
 import { handling } from "./tracing.ts"
 import { notRun } from "./untaken.ts"
 
-type HandlerEffect = Effect.Effect<unknown, unknown>
+type InvocationEffect = Effect.Effect<unknown, unknown>
 
 export interface InvokedProcess extends StreamingProcess, Remembering {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
@@ -33,7 +33,7 @@ export interface InvokedProcess extends StreamingProcess, Remembering {
 }
 
 /** Returns an exit if the handler is synchronous, otherwise the effect to run. */
-export const invoke = (process: InvokedProcess, envelope: Envelope): HandlerEffect =>
+export const invoke = (process: InvokedProcess, envelope: Envelope): InvocationEffect =>
   envelope.span !== undefined || (envelope.timer !== undefined && hasTracer(process.type.context))
     ? inSpan(process, envelope)
     : inTurn(process, envelope)
@@ -44,16 +44,16 @@ export const invokeSent = (
   batch: Envelope,
   message: Message,
   payload: unknown
-): HandlerEffect => {
+): InvocationEffect => {
   const { answer, forward } = batch
   const result = inMiddleware(process, { message, payload, from: undefined, chain: NO_CHAIN, answer, forward })
   return message.isUninterruptible === true ? Effect.uninterruptible(result) : result
 }
 
-const inSpan = (process: InvokedProcess, envelope: Envelope): HandlerEffect =>
+const inSpan = (process: InvokedProcess, envelope: Envelope): InvocationEffect =>
   handling(process, envelope, () => inTurn(process, envelope))
 
-const inTurn = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
+const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
   const { message, span } = envelope
   if ((message.hasKey === true || process.isAtomic) && !isRead(envelope)) {
     // The payloads of sends and timers were checked when they were stored.
@@ -82,18 +82,18 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
 }
 
 /** Calls a handler within the middleware of its message. */
-const inMiddleware = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
+const inMiddleware = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
   if (envelope.message.middleware === undefined) return callWatchedHandler(process, envelope)
   const scope = Context.get(process.code.context! as Context.Context<Scope.Scope>, Scope.Scope)
   return protect(process, envelope, scope, () => callWatchedHandler(process, envelope))
 }
 
-const callWatchedHandler = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
+const callWatchedHandler = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
   const handled = callHandler(process, envelope)
   return envelope.turn === undefined ? handled : envelope.turn.watch(handled)
 }
 
-const callHandler = (process: InvokedProcess, envelope: Envelope): HandlerEffect => {
+const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
   const { message, payload, timer } = envelope
   const handler = process.type.implementation!.handlers[message.tag]
   if (handler === undefined || message.type !== process.type.name) {
@@ -101,18 +101,22 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): HandlerEffect
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
-    if (message === OwnTurn) return withIndexCheck(process, (payload as () => HandlerEffect)())
+    if (message === OwnTurn) return withIndexCheck(process, (payload as () => InvocationEffect)())
     const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
     return refuseInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
   // The messages of a timer are not deduplicated, since each firing counts even if it has the same payload.
   if (message.hasKey === true && timer === undefined) {
-    return handleOnce(process, envelope, () => withIndexCheck(process, handler(payload, process.self) as HandlerEffect))
+    return handleOnce(
+      process,
+      envelope,
+      () => withIndexCheck(process, handler(payload, process.self) as InvocationEffect)
+    )
   }
   const self = message.isRead === true
     ? process.readingSelf(stateToRead(message, process.handlers.stateFor(envelope)))
     : process.self
   const result = handler(payload, self)
   if (message.isStream) return Exit.succeed(result)
-  return message.isRead === true ? result as HandlerEffect : withIndexCheck(process, result as HandlerEffect)
+  return message.isRead === true ? result as InvocationEffect : withIndexCheck(process, result as InvocationEffect)
 }

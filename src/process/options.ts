@@ -7,7 +7,7 @@ import { REMEMBER_MS } from "../protocol/rules/keyedAnswers.ts"
 import { always, atLeast, check, interval, type Rules, time } from "../util/numericOptions.ts"
 import { InvalidInput } from "../SwormError.ts"
 
-type RestartLimit = NonNullable<Process.ProcessOptions["restartLimit"]>
+type RestartLimitOption = NonNullable<Process.ProcessOptions["restartLimit"]>
 
 const rules: Rules<Process.TypeOptions> = {
   startTimeout: time(),
@@ -21,7 +21,7 @@ const rules: Rules<Process.TypeOptions> = {
     accepts: (value) => value > 0 && value < Infinity
   }
 }
-const limitRules: Rules<RestartLimit> = { max: atLeast(0), within: time() }
+const limitRules: Rules<RestartLimitOption> = { max: atLeast(0), within: time() }
 const snapshotRules: Rules<Process.SnapshotOptions> = {
   every: { ...time(), words: ["call"], fallbackText: "10 ms" },
   replicas: {

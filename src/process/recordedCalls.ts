@@ -75,24 +75,24 @@ export interface RecordedMessage extends MessageKind {
   readonly latencies: SparseLatencies
 }
 
-interface CallCounts {
+interface LatencyCounts {
   calls: number
   errors: number
   readonly latencies: Latencies
 }
 
-interface MessageCounts extends CallCounts, MessageKind {
+interface MessageLatencyCounts extends LatencyCounts, MessageKind {
   readonly parts: PartSums
 }
 
 interface Minute {
   readonly at: number
-  readonly messages: Map<string, MessageCounts>
+  readonly messages: Map<string, MessageLatencyCounts>
 }
 
-const emptyCounts = (): CallCounts => ({ calls: 0, errors: 0, latencies: makeLatencies() })
+const emptyCounts = (): LatencyCounts => ({ calls: 0, errors: 0, latencies: makeLatencies() })
 
-const emptyMessageCounts = ({ message, sworm, type }: MessageKind): MessageCounts => ({
+const emptyMessageCounts = ({ message, sworm, type }: MessageKind): MessageLatencyCounts => ({
   sworm,
   type,
   message,
@@ -100,7 +100,10 @@ const emptyMessageCounts = ({ message, sworm, type }: MessageKind): MessageCount
   parts: noParts()
 })
 
-const compact = (counts: MessageCounts): RecordedMessage => ({ ...counts, latencies: toSparse(counts.latencies) })
+const compact = (counts: MessageLatencyCounts): RecordedMessage => ({
+  ...counts,
+  latencies: toSparse(counts.latencies)
+})
 
 const keyOf = ({ message, sworm, type }: MessageKind): string => `${sworm}\n${type}\n${message}`
 
@@ -140,7 +143,7 @@ export class RecordedCalls {
     if (counts !== undefined) counts.errors++
   }
 
-  #countsFor(kind: KeyedKind, nowMs: number): MessageCounts | undefined {
+  #countsFor(kind: KeyedKind, nowMs: number): MessageLatencyCounts | undefined {
     const minuteNumber = Math.floor(nowMs / MINUTE_MS)
     if (this.#currentMinute.at !== minuteNumber) {
       this.#pastMinutes.push({ at: this.#currentMinute.at, messages: this.#currentMessages })
@@ -171,7 +174,7 @@ export class RecordedCalls {
   /** Returns the calls of the last `minutes` minutes and of the current minute, sorted by descending total time. */
   lately(minutes: number): ReadonlyArray<RecordedMessage> {
     const firstMinute = Math.floor(this.#nowMs() / MINUTE_MS) - minutes
-    const sums = new Map<string, MessageCounts>()
+    const sums = new Map<string, MessageLatencyCounts>()
     for (
       const { at, messages } of [...this.#pastMinutes, { at: this.#currentMinute.at, messages: this.#currentMessages }]
     ) {
@@ -186,7 +189,7 @@ export class RecordedCalls {
         addSparse(sum.latencies, recorded.latencies)
       }
     }
-    const totalMs = ({ parts }: MessageCounts): number => PARTS.reduce((ms, part) => ms + parts[part], 0)
+    const totalMs = ({ parts }: MessageLatencyCounts): number => PARTS.reduce((ms, part) => ms + parts[part], 0)
     return [...sums.values()].sort((a, b) => totalMs(b) - totalMs(a)).slice(0, MAX_MESSAGES).map(compact)
   }
 }

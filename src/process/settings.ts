@@ -66,9 +66,9 @@ const settingsOfMessage = (path: ReadonlyArray<string>, rpc: Rpc.Any): ReadonlyA
   ]
 }
 
-type OptionName = Extract<Setting, { readonly value: string }>["option"]
+type ComparedOption = Extract<Setting, { readonly value: string }>["option"]
 
-const optionsOf = (options: ResolvedProcessOptions): ReadonlyArray<readonly [OptionName, string]> => {
+const optionsOf = (options: ResolvedProcessOptions): ReadonlyArray<readonly [ComparedOption, string]> => {
   const { restartLimit, snapshot } = options
   return [
     [

@@ -110,15 +110,15 @@ export const doing = <A, E>(
   )
 }
 
-type HandlerEffect = Effect.Effect<unknown, unknown>
+type TracedEffect = Effect.Effect<unknown, unknown>
 
 /** Runs a handler in a span of its own, whose kind is "consumer" by default. */
 export const inOwnSpan = (
   subject: ProcessName,
   message: Message,
   options: Tracer.SpanOptions,
-  handle: () => HandlerEffect
-): HandlerEffect =>
+  handle: () => TracedEffect
+): TracedEffect =>
   Effect.withSpan(Effect.suspend(handle), methodOf(message), {
     kind: "consumer",
     attributes: attributesOf(subject, message),
@@ -130,8 +130,8 @@ export const inOwnSpan = (
 export const handling = (
   subject: ProcessName,
   { isAnswered, message, span }: Envelope,
-  handle: () => HandlerEffect
-): HandlerEffect => {
+  handle: () => TracedEffect
+): TracedEffect => {
   if (span === undefined) return inOwnSpan(subject, message, { root: true }, handle)
   if (isAnswered === false) {
     return inOwnSpan(subject, message, { root: true, sampled: span.sampled, links: [{ span, attributes: {} }] }, handle)

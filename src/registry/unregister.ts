@@ -36,7 +36,7 @@ type EndError = NotRegistered | Unavailable
 export type UnregisterOutcome = Exit.Exit<void, EndError>
 
 /** An end in progress. */
-interface PendingEnd {
+interface PendingUnregister {
   readonly sworm: string
   readonly name: string
   /** The process whose handler waits for this end, if any. */
@@ -105,7 +105,7 @@ export class Unregistering {
   }
 
   /** Waits until the ends are stored, if the sworm has durable names. */
-  #awaitDurable(sworm: string, batch: ReadonlyArray<PendingEnd>): Effect.Effect<void, Unavailable> {
+  #awaitDurable(sworm: string, batch: ReadonlyArray<PendingUnregister>): Effect.Effect<void, Unavailable> {
     // A name without registrations was an alias, which has no stored end.
     const ended = batch.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
       registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
@@ -139,7 +139,7 @@ export class Unregistering {
    * Prepares the end of exactly the registrations that this node knows. Otherwise a retry, after the first response was
    * lost, would end a registration that another caller has made since.
    */
-  #prepare(sworm: string, name: string): PendingEnd {
+  #prepare(sworm: string, name: string): PendingUnregister {
     const registrations = this.#core.parts.directory.slot(sworm, name)?.top?.claim.registrations ?? []
     return { sworm, name, caller: waitingProcess(), registrations, mayHaveEnded: false }
   }
@@ -148,7 +148,10 @@ export class Unregistering {
    * Sends requests to the holder for up to `CHANGE_TIMEOUT_MS`, and then still waits for the last response, because the
    * holder continues without its caller. `firstResponse` is given if the first request was part of a batch.
    */
-  #begin(pending: PendingEnd, firstResponse?: Responded<ToEnd, HolderAnswer>): Effect.Effect<WritePosition, EndError> {
+  #begin(
+    pending: PendingUnregister,
+    firstResponse?: Responded<ToEnd, HolderAnswer>
+  ): Effect.Effect<WritePosition, EndError> {
     const { nowMs } = this.#core.parts
     const untilMs = pending.untilMs = nowMs() + CHANGE_TIMEOUT_MS
     let pendingResponse = firstResponse
@@ -172,7 +175,7 @@ export class Unregistering {
    * Whether a handler unregisters its own process, whose deletion can't interrupt that handler because it waits for
    * sends.
    */
-  #waitsForOwnTurn({ caller, name, sworm }: PendingEnd): boolean {
+  #waitsForOwnTurn({ caller, name, sworm }: PendingUnregister): boolean {
     const process = caller && this.#core.parts.processes.get(sworm, name)
     return process !== undefined && process === caller && process.owner.sends?.isBound(process) === true
   }
@@ -181,13 +184,13 @@ export class Unregistering {
    * Explains a failure while no request is under way. The name is known to stay only if the holder has rejected every
    * request.
    */
-  #whyNotEnded({ mayHaveEnded, name, sworm }: PendingEnd): string {
+  #whyNotEnded({ mayHaveEnded, name, sworm }: PendingUnregister): string {
     if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
     const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
     return claim?.extras?.hasSends === true && !mayHaveEnded ? HAS_SENDS : NOT_CONFIRMED
   }
 
-  #attempt(pending: PendingEnd): Effect.Effect<WritePosition | typeof AGAIN, EndError> {
+  #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN, EndError> {
     if (this.#parts.ends.lacksHost(pending.sworm)) return again
     const location = pending.mayHaveEnded ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
     return location?.name === pending.name ? this.#requestEndAt(location.section, pending) : this.#locateAndEnd(pending)
@@ -198,7 +201,7 @@ export class Unregistering {
    */
   readonly #locateAndEnd = Effect.fnUntraced({ self: this }, function* (
     this: Unregistering,
-    pending: PendingEnd
+    pending: PendingUnregister
   ): Effect.fn.Return<WritePosition | typeof AGAIN, EndError> {
     const { mayHaveEnded, name, sworm } = pending
     const { authority, directory } = this.#core.parts
@@ -267,7 +270,7 @@ export class Unregistering {
   }
 
   /** Builds the first request for a name, if another node is known to hold the name. */
-  #requestOf(pending: PendingEnd): SingleRequest<ToEnd> | undefined {
+  #requestOf(pending: PendingUnregister): SingleRequest<ToEnd> | undefined {
     const { authority, directory, node } = this.#core.parts
     // With an external store, names are not batched, since each end may take a different time.
     if (authority !== undefined || isDeadlocked(pending)) return undefined
@@ -277,7 +280,7 @@ export class Unregistering {
     return { node: nodeOf(location.section), body: pending, timeoutMs: ASK_TIMEOUT_MS }
   }
 
-  #requestEndAt(section: SectionId, pending: PendingEnd): Effect.Effect<WritePosition | typeof AGAIN> {
+  #requestEndAt(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN> {
     const { authority, node, nowMs } = this.#core.parts
     const onResponse = (response: HolderAnswer) => this.#onResponse(pending, section, response)
     if (section === node.section) return Effect.flatMapEager(this.#parts.ends.endIfHeld(pending), onResponse)
@@ -290,7 +293,7 @@ export class Unregistering {
   }
 
   #onResponse(
-    pending: PendingEnd,
+    pending: PendingUnregister,
     section: SectionId,
     response: HolderAnswer
   ): Effect.Effect<WritePosition | typeof AGAIN> {
@@ -305,7 +308,7 @@ export class Unregistering {
   }
 
   /** Finds the tombstone of these registrations. */
-  #findTombstone({ name, registrations, sworm }: PendingEnd): WritePosition | undefined {
+  #findTombstone({ name, registrations, sworm }: PendingUnregister): WritePosition | undefined {
     const { directory, sections } = this.#core.parts
     for (const [section, { tombstone }] of directory.slot(sworm, name)?.entries ?? []) {
       if (tombstone?.reason === "Unregistered" && tombstone.registrations.some((id) => registrations.includes(id))) {
@@ -328,14 +331,14 @@ const waitingProcess = (): CallingProcess | undefined => {
 /**
  * Whether the process has a pending send that the waiting handler is handling, or that is queued behind that handler.
  */
-const isDeadlocked = (pending: PendingEnd): boolean =>
+const isDeadlocked = (pending: PendingUnregister): boolean =>
   pending.caller !== undefined && !pending.mayHaveEnded &&
   [pending.caller.atHand, ...pending.caller.queued].some((envelope) => isDeliveryFrom(envelope, pending))
 
 const holderResponseOf = (exit: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
   exit._tag === "Failure" ? "perhaps" : exit.value
 
-const operationOf = ({ name }: PendingEnd): string => `unregister "${name}"`
+const operationOf = ({ name }: PendingUnregister): string => `unregister "${name}"`
 
-const unavailable = (pending: PendingEnd, detail: string): Unavailable =>
+const unavailable = (pending: PendingUnregister, detail: string): Unavailable =>
   new Unavailable({ operation: operationOf(pending), detail })

@@ -290,7 +290,8 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/process/timers/timetable.ts",
       "return includesFiring(this.process.image.timers, envelope.firing!)",
-      "if (!includesFiring(this.process.image.timers, envelope.firing!)) return false\n    this.handlerEnded(envelope, Exit.void, true)\n    return true"
+      "if (!includesFiring(this.process.image.timers, envelope.firing!)) return false\n" +
+        "    this.handlerEnded(envelope, Exit.void, true)\n    return true"
     ),
     test: [timers, "fires again if its node is lost"]
   },
