@@ -66,7 +66,7 @@ export class MovingStates {
         writes,
         isWanted: () => isWanted,
         onDone: (_owned, _deleted, revision) => {
-          // This condition still holds if the target has deleted the state. A failing condition would force its whole
+          // This condition still holds if another node has deleted the state. A failing condition would force its whole
           // batch to be written one by one.
           entry.condition = { key: layout.state(key), modRevision: revision + 1, is: "<" }
           done(Exit.void)

@@ -2120,3 +2120,36 @@ holds("a failover serves only once the store has its claim", {
     { node: 0, atMs: 5000, body: [{ kind: "call", target: "u", body: [{ kind: "mark" }] }] }
   ]
 })
+
+holds("the stored state of a move outlasts a target that restarts before it serves", {
+  seed: 505228,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["s", "u"],
+  options: {},
+  hooks: [
+    {
+      place: "stop",
+      times: 4,
+      body: [{ kind: "fault", target: "self", fault: { kind: "kill", forMs: 500, isSecond: true } }]
+    }
+  ],
+  clients: [
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "u",
+          body: [
+            { kind: "mark" },
+            { kind: "fault", target: "self", fault: { kind: "deployVersion", forMs: 3000 } }
+          ]
+        }
+      ]
+    }
+  ]
+})
