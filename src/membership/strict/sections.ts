@@ -121,8 +121,9 @@ export class StoreSections implements Contract {
           if (mode !== "prepared") this.#servedEarly.delete(key)
           if (endsMove) this.#withMoveState.delete(key)
         }
-        this.#markSettled(key, version)
+        // The process begins to serve before its registration returns.
         if (isFirst) this.#parts.onFirstAccepted(key)
+        this.#markSettled(key, version)
       },
       onRefused: (name) => this.#revertRejected(key, version, name === key)
     })
