@@ -10,6 +10,7 @@
 //   --lives     simulates names that begin and end all the time instead; it chooses its own nodes, and has 130 steps
 //   --load      simulates work that takes processor time instead; it has no script, and chooses its own nodes
 //   --evictions simulates deaths and firewalls on a strict backend instead; it chooses its own nodes and steps
+//   --rooms     simulates a room with its web servers and clients instead; it chooses its own nodes and steps
 //   --programs  generates a program for each seed instead (docs/internals/programs.md); --kind also takes a known failure
 //   --without A,B  of the bank or the lives, switches these features off (`features` in their plan.ts)
 //   --brief     doesn't shorten the scripts of failures, which takes up to 200 runs each
@@ -46,6 +47,9 @@ import {
   reportOf,
   type Scripted
 } from "../test/simulation/report.ts"
+import { checkers as roomCheckers } from "../test/simulation/rooms/checkers.ts"
+import { planOf as roomPlanOf } from "../test/simulation/rooms/plan.ts"
+import { simulate as simulateRoom } from "../test/simulation/rooms/simulate.ts"
 import { losesKeptStates, planOf, type Result, simulate } from "../test/simulation/simulate.ts"
 import { type Count, sum, tableOf } from "../test/simulation/tally.ts"
 
@@ -64,6 +68,7 @@ const { values } = parseArgs({
     lives: { type: "boolean", default: false },
     load: { type: "boolean", default: false },
     evictions: { type: "boolean", default: false },
+    rooms: { type: "boolean", default: false },
     programs: { type: "boolean", default: false },
     without: { type: "string" },
     brief: { type: "boolean", default: false },
@@ -113,6 +118,7 @@ const flags = [
   ...values.bank ? ["--bank"] : [],
   ...values.load ? ["--load"] : [],
   ...values.evictions ? ["--evictions"] : [],
+  ...values.rooms ? ["--rooms"] : [],
   ...values.programs ? ["--programs"] : [],
   ...without === undefined ? [] : ["--without", without.join()],
   ...values.kind === undefined ? [] : ["--kind", values.kind]
@@ -172,6 +178,8 @@ const runSeeds = <P extends Scripted>(
 const runHere = (): Promise<Part> =>
   values.programs
     ? runEach((seed) => simulateProgram(seed, values))
+    : values.rooms
+    ? runSeeds(roomPlanOf, simulateRoom)
     : values.evictions
     ? runSeeds(evictionPlanOf, simulateEvictions)
     : values.load
@@ -219,7 +227,9 @@ const unreached = values.programs && seeds >= FULL_SERIES && !values.job
 if (values.job) {
   console.log(JSON.stringify(parts[0]))
 } else {
-  const used = values.evictions
+  const used = values.rooms
+    ? roomCheckers
+    : values.evictions
     ? evictionCheckers
     : values.load
     ? loadCheckers

@@ -68,6 +68,8 @@ const simulation = (title: string, ...args: ReadonlyArray<string>): SimulationSt
 const generatedPrograms = (seeds: number): SimulationStage =>
   simulation("generated programs", "--programs", "--seeds", `${seeds}`, "--brief")
 
+const rooms = (seeds: number): SimulationStage => simulation("rooms", "--rooms", "--seeds", `${seeds}`, "--brief")
+
 const otherSimulations: ReadonlyArray<SimulationStage> = [
   simulation("simulation", "--seeds", "80"),
   // in a cluster of two, no third node repairs what one has missed
@@ -77,7 +79,8 @@ const otherSimulations: ReadonlyArray<SimulationStage> = [
   ...["2", "3", "5"].map((nodes) =>
     simulation(`the bank on ${nodes} nodes`, "--bank", "--seeds", "30", "--from", `${nodes}001`, "--nodes", nodes)
   ),
-  simulation("lives", "--lives", "--seeds", "120")
+  simulation("lives", "--lives", "--seeds", "120"),
+  rooms(400)
 ]
 
 /** Runs the files on one runtime, suite by suite. */
@@ -91,7 +94,7 @@ const onOtherRuntimes = (files: Files): ReadonlyArray<TestStage> =>
 export const ciPlan = (files: Files): ReadonlyArray<Stage> => {
   const quick = files.filter((file) => suiteOf(file) === "quick")
   const listed = files.filter((file) => suiteOf(file) !== "quick" && ciList.some((prefix) => file.startsWith(prefix)))
-  return [...stagesOn("node", listed), ...onOtherRuntimes([...quick, ...listed]), generatedPrograms(800)]
+  return [...stagesOn("node", listed), ...onOtherRuntimes([...quick, ...listed]), generatedPrograms(800), rooms(50)]
 }
 
 /** The stages of `npm run test:all`. */

@@ -27,6 +27,7 @@ import { registrationMutants } from "./registration.ts"
 import { replicationMutants } from "./replication.ts"
 import { reportMutants } from "./reports.ts"
 import { rivalMutants } from "./rivals.ts"
+import { roomMutants } from "./rooms.ts"
 import { sendMutants } from "./sends.ts"
 import { sheddingMutants } from "./shedding.ts"
 import { snapshotMutants } from "./snapshots.ts"
@@ -75,5 +76,6 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...evictionMutants,
   ...generatedMutants,
   ...webMutants,
+  ...roomMutants,
   ...workflowMutants
 ]

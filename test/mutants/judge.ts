@@ -180,7 +180,8 @@ export class Judge {
   ): Promise<Verdict | undefined> {
     if (typeof seeds === "object" && seeds.length === 0) return undefined
     const { nodes, steps } = shapeOf(mutant)
-    const simulation = mutant.programs === true ? "--programs" : mutant.lives === true ? "--lives" : undefined
+    const workload = (["programs", "lives", "rooms"] as const).find((name) => mutant[name] === true)
+    const simulation = workload && `--${workload}`
     const shaped = simulation === undefined ? ["--nodes", `${nodes}`, "--steps", `${steps}`] : [simulation]
     const which = typeof seeds === "number" ? ["--from", "1", "--count", `${seeds}`] : ["--seeds", seeds.join()]
     const text = await runIn(folder, PROBE, [...which, ...shaped])

@@ -19,6 +19,8 @@ export interface Mutant {
   readonly seeds?: ReadonlyArray<number>
   /** Whether the seeds are those of `npm run sim -- --lives`. */
   readonly lives?: boolean
+  /** Whether the seeds are those of `npm run sim -- --rooms`. */
+  readonly rooms?: boolean
   /** Whether the generated programs have to find the fault, within their first `FULL_SERIES` seeds. */
   readonly programs?: boolean
   /** Options of these simulations, if they differ from the usual ones. */

@@ -1,9 +1,11 @@
 // Simulates seeds until one fails, in the copy that this file is part of; prints what it found as one line of JSON.
-//   --seeds 3,17 or --from 1 --count 100     --nodes N  --steps N, or --lives, or --programs
+//   --seeds 3,17 or --from 1 --count 100     --nodes N  --steps N, or --lives, or --rooms, or --programs
 import { parseArgs } from "node:util"
 import { planOf as livesPlanOf } from "../simulation/lives/plan.ts"
 import { play } from "../simulation/lives/play.ts"
 import { simulateProgram } from "../simulation/programs/simulate.ts"
+import { planOf as roomPlanOf } from "../simulation/rooms/plan.ts"
+import { simulate as simulateRoom } from "../simulation/rooms/simulate.ts"
 import { planOf, simulate } from "../simulation/simulate.ts"
 import { staleErrorIn } from "./stale.ts"
 
@@ -20,6 +22,7 @@ const { values } = parseArgs({
     from: { type: "string", default: "1" },
     count: { type: "string", default: "0" },
     lives: { type: "boolean", default: false },
+    rooms: { type: "boolean", default: false },
     programs: { type: "boolean", default: false },
     nodes: { type: "string", default: "5" },
     steps: { type: "string", default: "60" }
@@ -42,6 +45,7 @@ process.on("uncaughtException", (error) => {
 })
 
 const violationsOf = async (seed: number): Promise<ReadonlyArray<string>> => {
+  if (values.rooms) return (await simulateRoom(roomPlanOf(seed))).violations
   if (!values.programs) {
     return (await (values.lives ? play(livesPlanOf(seed)) : simulate(planOf(seed, shape)))).violations
   }

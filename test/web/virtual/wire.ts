@@ -7,6 +7,7 @@ import type * as Remote from "@sworm/sworm/remote"
 import { RESTARTING } from "../../../adapters/remote/frames.ts"
 import type { WebSocketLike } from "../../../adapters/remote/webSocket.ts"
 import { CurrentLeaving, Leaving } from "../../../adapters/web/leaving.ts"
+import { upgradable } from "./upgradable.ts"
 
 export type Protocol = "websocket" | "http"
 export const protocols: ReadonlyArray<Protocol> = ["websocket", "http"]
@@ -192,15 +193,4 @@ export class Wire {
     }
     return new Response(new ReadableStream({ pull }), response)
   }
-}
-
-type Upgradable = HttpServerRequest.HttpServerRequest
-
-/** Gives a request its `upgrade`, and so the copies that a router makes of it. */
-const upgradable = (request: Upgradable, upgrade: unknown): Upgradable => {
-  const modify = request.modify.bind(request)
-  return Object.defineProperties(request, {
-    upgrade: { value: upgrade },
-    modify: { value: (options: Parameters<Upgradable["modify"]>[0]) => upgradable(modify(options), upgrade) }
-  })
 }

@@ -1,0 +1,47 @@
+/** Bugs in rooms: one for each of their four guarantees. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const host = "adapters/room/host.ts"
+
+export const roomMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "resume-skips-event",
+    what: "a client that resumes its connection doesn't get the first entry that it has missed",
+    rule: "rooms: 1",
+    edits: edit(host, "(missed ?? []).filter(", "(missed ?? []).slice(1).filter("),
+    rooms: true,
+    seeds: [1]
+  },
+  {
+    id: "event-before-commit",
+    what: "a room publishes an event before its turn is stored",
+    rule: "rooms: 2",
+    edits: edit(
+      "src/process/processImage.ts",
+      "    return turn !== undefined\n  }\n\n  onStored(",
+      "    if (turn !== undefined) this.#listener?.(value)\n    return turn !== undefined\n  }\n\n  onStored("
+    ),
+    rooms: true,
+    seeds: [1]
+  },
+  {
+    id: "close-outlived-by-record",
+    what: "a closed connection stays in the store, so the next instance closes it again",
+    rule: "rooms: 3",
+    edits: edit(
+      "adapters/room/records.ts",
+      "Effect.andThen(this.#connections.remove(self, id), this.#data.remove(self, id))",
+      "Effect.void"
+    ),
+    rooms: true,
+    seeds: [1]
+  },
+  {
+    id: "presence-forged",
+    what: "a client can set a field of its presence that its connection's data declares and omits",
+    rule: "rooms: 4",
+    edits: edit("adapters/room/protocol.ts", "!Object.hasOwn(connection.fields, key)", "key !== undefined"),
+    rooms: true,
+    seeds: [1]
+  }
+]

@@ -1,0 +1,221 @@
+/** Compares a history with the four guarantees of rooms. Each violation begins with its kind. */
+import { TIMINGS } from "../../../adapters/setup/timings.ts"
+import type { Change, History, PageRecord, Period } from "./history.ts"
+import type { Setup } from "./plan.ts"
+import { RECHECK_MS } from "./program.ts"
+
+/** After a fault, a page may wait for a silent socket, for a call that times out, and for two pauses between attempts. */
+export const RECOVERY_MS = 20_000 + TIMINGS.callTimeout + 2 * 5000
+
+/** Without a fault, a page and its room differ by at most this time on when a stream has begun or ended. It covers the pause between claims. */
+const TRAVEL_MS = 500
+
+type Connect = Change & { readonly kind: "connect" }
+
+/** The committed changes of a history, indexed for the checkers. */
+export class Facts {
+  readonly history: History
+  readonly setup: Setup
+  readonly committed: ReadonlyArray<Change>
+  readonly connects: ReadonlyMap<number, Connect>
+
+  constructor(history: History, setup: Setup) {
+    this.history = history
+    this.setup = setup
+    this.committed = history.committed
+    this.connects = new Map(this.committed.flatMap((one) => one.kind === "connect" ? [[one.connection, one]] : []))
+  }
+
+  of(connection: number, kind: Change["kind"]): ReadonlyArray<Change> {
+    return this.committed.filter((one) => one.kind === kind && "connection" in one && one.connection === connection)
+  }
+
+  /** The connections that have a `connect` and no `close`. */
+  get open(): ReadonlyArray<number> {
+    return [...this.connects.keys()].filter((connection) => this.of(connection, "close").length === 0)
+  }
+
+  /** Returns the next event for a connection after a change. A kicked connection still gets the event of its kick. */
+  nextEvent(connection: number, after: number): Change | undefined {
+    const [kick, close] = [this.of(connection, "kick")[0], this.of(connection, "close")[0]]
+    return this.committed.find(({ except, id, to }) =>
+      id > after && id <= (kick?.id ?? Infinity) && id < (close?.id ?? Infinity) &&
+      to?.includes(connection) !== false && except?.includes(connection) !== true
+    )
+  }
+}
+
+const connectionOf = ({ updates }: PageRecord): number | undefined =>
+  updates.findLast(({ connection }) => connection !== undefined)?.connection
+
+const overlaps = (periods: ReadonlyArray<Period>, fromMs: number, toMs: number): boolean =>
+  periods.some((period) => period.fromMs <= toMs && fromMs <= period.toMs)
+
+/** Returns what a page has yet to get of its last connection. */
+const missingEvent = (page: PageRecord, facts: Facts): Change | undefined =>
+  facts.nextEvent(connectionOf(page)!, page.updates.at(-1)!.change)
+
+// ---- what must always hold
+
+function* checkEvents(page: PageRecord, facts: Facts): Generator<string> {
+  let connection: number | undefined
+  let last = -1
+  for (const update of page.updates) {
+    const { change } = update
+    if (update.connection === undefined) {
+      const expected = facts.nextEvent(connection!, last)?.id
+      if (change !== expected) return yield `misordered: page ${page.id} got event ${change} in place of ${expected}`
+    } else {
+      const connect = facts.connects.get(update.connection)
+      if (connect?.page !== page.id || change < connect.id) yield `foreign: page ${page.id} got snapshot ${change}`
+      if (change < last) yield `went back: page ${page.id} got snapshot ${change} after change ${last}`
+      if (update.connection === connection && !facts.setup.isTight) {
+        yield `unreplayed: page ${page.id} got snapshot ${change}, although the room had the missed events`
+      }
+      connection = update.connection
+    }
+    last = change
+  }
+  const missing = page.error === "Kicked" && connection !== undefined ? missingEvent(page, facts) : undefined
+  if (missing !== undefined) yield `missed: page ${page.id} was kicked before it got event ${missing.id}`
+}
+
+function* checkStored({ id, updates }: PageRecord, { committed, history }: Facts): Generator<string> {
+  for (const { atMs, change } of updates) {
+    const shown = history.changes[change]!
+    if (shown.storedMs > atMs) yield `unstored: page ${id} got change ${change} before the store`
+    else if (!committed.includes(shown)) yield `undone: page ${id} got change ${change}, which is lost`
+  }
+}
+
+function* checkAccess(page: PageRecord, facts: Facts): Generator<string> {
+  const { error, id, revokedMs = Infinity, updates } = page
+  const wasKicked = [...facts.connects.values()].some((one) => one.page === id && facts.of(one.connection, "kick")[0])
+  // A request that was under way may present a login that has expired since.
+  const hadBadLogin = revokedMs < Infinity || page.hasOldLogin
+  if (error !== undefined && !(error === "Kicked" && wasKicked) && !(error === "Denied" && hadBadLogin)) {
+    yield `ended: page ${id} has ended with ${error}`
+  }
+  for (const { change } of updates) {
+    const { atMs } = facts.history.changes[change]!
+    // A recheck needs the room, so an outage delays it.
+    if (atMs > revokedMs + RECHECK_MS + RECOVERY_MS && !overlaps(facts.history.outages, revokedMs, atMs)) {
+      return yield `leaked: page ${id} got change ${change} long after its login was revoked`
+    }
+  }
+}
+
+/** Whether a connection may have lacked a socket, or its web server the room, for all of `grace` before a run of its `close` hook. */
+const mayBeLost = ({ connection, page }: Connect, { history, setup }: Facts): boolean => {
+  const { absences, troubles } = history.pages[page]!
+  return history.changes.some((run) => {
+    if (run.kind !== "close" || run.connection !== connection) return false
+    const sinceMs = run.atMs - setup.graceMs + TRAVEL_MS
+    return overlaps([...troubles, ...history.outages], sinceMs - RECOVERY_MS, sinceMs) ||
+      absences.some(({ fromMs, toMs }) => fromMs <= sinceMs && run.atMs - TRAVEL_MS <= toMs)
+  })
+}
+
+function* checkConnection(connect: Connect, facts: Facts): Generator<string> {
+  const { connection, user } = connect
+  const page = facts.history.pages[connect.page]!
+  const [closes, [kick]] = [facts.of(connection, "close"), facts.of(connection, "kick")]
+  if (facts.of(connection, "connect").length > 1) yield `doubled: connection ${connection} has two connects`
+  if (closes.length > 1) yield `doubled: connection ${connection} has ${closes.length} closes`
+  for (const close of closes) {
+    const { reason } = close as Change & { readonly kind: "close" }
+    const isTrue = kick !== undefined
+      ? reason === "Kicked"
+      : reason === "Left"
+      ? page.status === "left" || page.status === "ended"
+      : reason === "Lost" && !(page.hasLeftCalmly && connection === connectionOf(page)) && mayBeLost(connect, facts)
+    if (!isTrue) yield `misclosed: connection ${connection} of page ${page.id} was closed as ${reason}`
+  }
+  for (const say of facts.of(connection, "say") as ReadonlyArray<Change & { readonly kind: "say" }>) {
+    const isOpen = connect.id < say.id && say.id < ((kick ?? closes[0])?.id ?? Infinity)
+    if (!isOpen || say.user !== user) yield `impostor: caller returned connection ${connection} in change ${say.id}`
+  }
+}
+
+/** `connections` lists no connection that is closed, and omits only connections whose `close` hook is due. */
+const checkList = (audit: Change & { readonly kind: "audit" }, facts: Facts): ReadonlyArray<string> => {
+  const hasHappened = (connection: number, kind: Change["kind"]): boolean =>
+    facts.of(connection, kind).some(({ id }) => id < audit.id)
+  const open = [...facts.connects.keys()].filter((one) => hasHappened(one, "connect") && !hasHappened(one, "close"))
+  const isClosing = (connection: number): boolean =>
+    hasHappened(connection, "kick") ||
+    facts.history.changes.some((run) => run.kind === "close" && run.connection === connection && run.id < audit.id)
+  const isTrue = audit.listed.every((one) => open.includes(one)) &&
+    open.every((one) => audit.listed.includes(one) || isClosing(one))
+  return isTrue ? [] : [`mislisted: the room has listed [${audit.listed}] in place of [${open}]`]
+}
+
+function* checkPresence({ id, shownPeers }: PageRecord, facts: Facts): Generator<string> {
+  for (const [json, [connection, { mood, role, user }]] of shownPeers) {
+    const connect = facts.connects.get(connection)
+    const isTrue = connect !== undefined && user === connect.user && role === undefined &&
+      (mood === undefined || facts.history.pages[connect.page]!.moods.includes(mood))
+    if (!isTrue) yield `forged: page ${id} has shown ${json}`
+  }
+}
+
+export interface Checker {
+  readonly name: string
+  readonly unit: string
+  /** Returns the violations of each unit. */
+  readonly check: (facts: Facts) => ReadonlyArray<ReadonlyArray<string>>
+}
+
+const ofPages = (name: string, check: (page: PageRecord, facts: Facts) => Iterable<string>): Checker => ({
+  name,
+  unit: "pages",
+  check: (facts) => facts.history.pages.map((page) => [...check(page, facts)])
+})
+
+export const checkers: ReadonlyArray<Checker> = [
+  ofPages("events", checkEvents),
+  ofPages("stored", checkStored),
+  {
+    name: "connections",
+    unit: "connections",
+    check: (facts) => [
+      ...Array.from(facts.connects.values(), (connect) => [...checkConnection(connect, facts)]),
+      ...facts.committed.filter((one) => "connection" in one && !facts.connects.has(one.connection))
+        .map(({ id }) => [`unconnected: change ${id} concerns a connection without a connect`])
+    ]
+  },
+  {
+    name: "lists",
+    unit: "audits",
+    check: (facts) => facts.committed.flatMap((one) => one.kind === "audit" ? [checkList(one, facts)] : [])
+  },
+  ofPages("presence", checkPresence),
+  ofPages("access", checkAccess)
+]
+
+// ---- what must hold once the faults are over
+
+/** Returns what has yet to happen: each open page has a connection, all events and all presence, and no other connection is open. */
+export function* unsettledIn(facts: Facts): Generator<string> {
+  const pages = facts.history.pages.filter(({ status }) => status === "open")
+  const { open } = facts
+  const peers = Object.fromEntries(
+    pages.map((page) => [connectionOf(page) ?? 0, { user: page.user, mood: page.moods.at(-1) }] as const)
+      .sort(([a], [b]) => a - b)
+  )
+  const textOf = (shown: PageRecord["peers"] | typeof peers): string =>
+    JSON.stringify(Object.entries(shown).map(([id, { mood, user }]) => [id, user, mood]).sort())
+  for (const connection of open) {
+    if (!(connection in peers)) yield `unclosed: connection ${connection} has no page, and no close`
+  }
+  for (const page of pages) {
+    const connection = connectionOf(page) ?? 0
+    const isOwn = open.includes(connection) && facts.connects.get(connection)!.user === page.user
+    if (page.revokedMs !== undefined) yield `leaked: page ${page.id} is open with a revoked login`
+    else if (!isOwn) yield `stuck: page ${page.id} has no open connection of its user`
+    else if (missingEvent(page, facts)) yield `missed: page ${page.id} lacks event ${missingEvent(page, facts)!.id}`
+    else if (textOf(page.peers) !== textOf(peers)) {
+      yield `stale presence: page ${page.id} shows ${textOf(page.peers)} in place of ${textOf(peers)}`
+    }
+  }
+}
