@@ -95,5 +95,21 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
       "if (!withState) return Exit.succeed(true)",
       "if (withState || !withState) return Exit.succeed(true)"
     )
+  },
+  {
+    id: "rollback-keeps-memo",
+    what: "a rollback leaves the memo as the turn has set it",
+    ...ofPrograms,
+    edits: edit(
+      "src/process/processImage.ts",
+      "isStopDue, lastWrite, ledger, memo })",
+      "isStopDue, lastWrite, ledger })"
+    )
+  },
+  {
+    id: "memo-unreported",
+    what: "the listener of the memo is not called after a commit",
+    ...ofPrograms,
+    edits: edit("src/process/localProcess.ts", "this.image.history.memo?.publish()", "")
   }
 ]

@@ -95,6 +95,8 @@ export interface Step extends Span {
   readonly received: Array<Shown & { readonly tick: number }>
   /** The entries that a read of the collection has found. */
   entries?: ReadonlyMap<number, number>
+  /** Set if a mark has written the memo: the marks that it found there and in the state, and the tick of its report. */
+  memo?: { readonly found: ReadonlyArray<number>; readonly state: ReadonlyArray<number>; reportedAt: number }
   /** How many entries a `removeRange` has removed. */
   removed?: number
   /** The result of a `count`, or the number of processes to which a cast was sent. */

@@ -11,7 +11,16 @@ import {
 } from "./declarations.ts"
 import { type History, type Holding, isTurn, type Run, type Shown, type Step } from "./history.ts"
 import { follow, inspect, monitor, watch } from "./observers.ts"
-import { CONTROL_FLOW, ENTRY_KEYS, HELPER, isOneOf, NEVER_MS, type Operation, type Script } from "./program.ts"
+import {
+  CONTROL_FLOW,
+  ENTRY_KEYS,
+  HELPER,
+  isOneOf,
+  NEVER_MS,
+  type Operation,
+  type Script,
+  storesEachTurn
+} from "./program.ts"
 import { CALL_TIMEOUT_MS, FOLLOW_EVERY_MS } from "./timings.ts"
 
 export const ON_PURPOSE = "on purpose"
@@ -207,12 +216,27 @@ export class Interpreter {
     }
   }
 
+  /** Appends a step to the memo, if the step is part of a turn. A step has cycles, so it can't be encoded. */
+  #markMemo(step: Step, self: ActorSelf, marks: ReadonlyArray<number>): void {
+    const memo = Process.memo<ReadonlyArray<Step>>(self)
+    const found = memo.get() ?? []
+    if (!memo.set([...found, step])) return
+    step.memo = { found: found.map(({ id }) => id), state: [...marks], reportedAt: Infinity }
+    memo.onStored((stored = []) => {
+      for (const { memo } of stored) memo!.reportedAt = Math.min(memo!.reportedAt, this.#history.ticks)
+    })
+  }
+
   /** Operations on the state, the collection and the timers. */
   #onOwnData(step: Step, frame: Frame): Effect.Effect<unknown> | undefined {
     const { id, operation: { count = 1, key = 0, kind, ms = 0 } } = step
     const [self, timers, entries] = [frame.self!, frame.timers!, this.declarations.entries!]
     const timer = [{ step: id }, { id: `timer${key}` }] as const
-    const mark = () => Ref.update(self.state, (state) => ({ ...state, marks: [...state.marks, id] }))
+    const mark = () =>
+      Ref.update(self.state, (state) => {
+        if (storesEachTurn(this.#history.program)) this.#markMemo(step, self, state.marks)
+        return { ...state, marks: [...state.marks, id] }
+      })
     const andList = (change: Effect.Effect<void>) =>
       Effect.map(Effect.andThen(change, timers.list!), (entries) => step.listed = entries.map((entry) => entry.id))
     switch (kind) {

@@ -11,6 +11,7 @@ import { instanceRules } from "./model/instances.ts"
 import { lifetimeRules } from "./model/lifetimes.ts"
 import { linkRules } from "./model/links.ts"
 import { livenessRules } from "./model/liveness.ts"
+import { memoRules } from "./model/memos.ts"
 import { nameRules } from "./model/names.ts"
 import type { Allowance, Rule, Violation } from "./model/rule.ts"
 import { stateRules } from "./model/states.ts"
@@ -22,6 +23,7 @@ import { type Program, storesEachTurn } from "./program.ts"
 export const rules: ReadonlyArray<Rule> = [
   ...dataRules,
   ...stateRules,
+  ...memoRules,
   ...timerRules,
   ...nameRules,
   ...groupRules,

@@ -1,0 +1,61 @@
+/** The rules for `Process.memo`. Each `mark` in a stored turn also appends its id to the memo. */
+import type { Run, Step } from "../history.ts"
+import type { Facts } from "./facts.ts"
+import { type Allowance, each, type Rule } from "./rule.ts"
+import * as P from "../program.ts"
+
+const startOf = ({ run }: Step, { runs }: Facts): Run | undefined =>
+  runs.findLast(({ id, name, node, place }) =>
+    place === "init" && name === run.name && node === run.node && id < run.id
+  )
+
+/** Returns the marks of the state that the same start of the process has also written to the memo. */
+const expectedIn = (mark: Step, facts: Facts): ReadonlyArray<number> =>
+  mark.memo!.state.filter((id) => {
+    const earlier = facts.history.steps.get(id)!
+    return earlier.memo !== undefined && startOf(earlier, facts) === startOf(mark, facts)
+  })
+
+const OTHER_INSTANCE: Allowance<Step> = {
+  id: "data of another instance",
+  cites: ["internals/storage", "or continues with the data of another instance"],
+  applies: (mark, facts) => {
+    const sinceStart = { startMs: startOf(mark, facts)!.startMs, endMs: mark.endMs }
+    const expected = expectedIn(mark, facts)
+    const isRest = expected.slice(expected.length - mark.memo!.found.length).join() === mark.memo!.found.join()
+    return isRest && facts.faults.isSplit(mark.target, sinceStart)
+  }
+}
+
+export const memoRules: ReadonlyArray<Rule> = [{
+  id: "memo-differs",
+  cites: ["internals/storage", "The memo rolls back with a turn, and is never encoded."],
+  needs: "stored turns",
+  check: each(
+    P.MARKS,
+    (mark, facts) =>
+      mark.memo !== undefined && mark.memo.found.join() !== expectedIn(mark, facts).join() &&
+      `the memo has [${mark.memo.found}] in place of [${expectedIn(mark, facts)}]`
+  ),
+  unless: [OTHER_INSTANCE]
+}, {
+  id: "memo-unreported",
+  cites: ["internals/storage", "Its listener gets the stored value after each commit, before the response leaves"],
+  needs: "stored turns",
+  check: each(
+    P.MARKS,
+    (mark, { fates }) =>
+      mark.memo !== undefined && mark.memo.reportedAt > fates.acknowledgedAt(mark) &&
+      "the caller has its response, and the listener lacks this change"
+  )
+}, {
+  id: "memo-unstored",
+  cites: ["internals/storage", "and never gets the value of a turn that is rolled back."],
+  needs: "stored turns",
+  check: each(
+    P.MARKS,
+    (mark, { fates }) =>
+      mark.memo !== undefined && mark.memo.reportedAt < Infinity && fates.evidence(mark) === false &&
+      "the listener got this change, which the final state lacks"
+  )
+}]
