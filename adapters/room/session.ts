@@ -218,7 +218,8 @@ export class RoomSession {
     this.#show(status === "ended" ? this.#snapshot.value : undefined, undefined, status)
     if (token === undefined) return Effect.void
     const sent = Effect.timeoutOption(this.#parts.send.leave(this.name, { token }), LEAVE_MS)
-    return Effect.asVoid(Effect.exit(Effect.interruptible(sent)))
+    // The wait is not interruptible, since a scope also closes when its fiber is interrupted.
+    return Effect.asVoid(Effect.exit(sent))
   }
 
   // ---- the stream
