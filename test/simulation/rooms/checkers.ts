@@ -7,7 +7,7 @@ import { RECHECK_MS } from "./program.ts"
 /** After a fault, a page may wait for a silent socket, for a call that times out, and for two pauses between attempts. */
 export const RECOVERY_MS = 20_000 + TIMINGS.callTimeout + 2 * 5000
 
-/** Without a fault, a page and its room differ by at most this time on when a stream has begun or ended. It covers the pause between claims. */
+/** Without a fault, a room learns within this time that a stream has begun or ended. It covers the pause between claims. */
 const TRAVEL_MS = 500
 
 type Connect = Change & { readonly kind: "connect" }
