@@ -1,13 +1,16 @@
 /**
- * The frames between clients and servers: messages of effect's `RpcClient` and `RpcServer` as JSON. Both sides ignore kinds
- * and fields that they don't know. Heartbeats and split messages go only to clients that ask for them: by `ACCEPT` on a
- * WebSocket, and by the field `heartbeats` of a request over HTTP.
+ * Defines the frames between web clients and servers, which are the messages of Effect's `RpcClient` and `RpcServer` as
+ * JSON. Both sides ignore unknown kinds of frames and unknown fields. Heartbeats and split messages are only sent to
+ * clients that request them, with `ACCEPT` on a WebSocket, or with the field `heartbeats` of an HTTP request.
  */
 import type { RpcMessage } from "effect/rpc"
 import type { CallError, CallFailure } from "../../src/SwormError.ts"
 
+/** A frame that a client sends. */
 export type FromClient = RpcMessage.FromClientEncoded
+/** A frame that a server sends. */
 export type FromServer = RpcMessage.FromServerEncoded
+/** Identifies a request within its connection. */
 export type RequestId = string | number
 /** The outcome of a request, with its value or error still encoded. */
 export type EncodedExit = RpcMessage.ResponseExitEncoded["exit"]
@@ -15,34 +18,43 @@ export type EncodedExit = RpcMessage.ResponseExitEncoded["exit"]
 /** The first message of a client that reads heartbeats and split messages. */
 export const ACCEPT = '{"_tag":"Accept","heartbeats":true,"parts":true}'
 
-/** A server sends this at once to a client that has asked for it, and then after each `HEARTBEAT_MS` without a pushed chunk. */
+/**
+ * The frame that a server sends as soon as a client has requested heartbeats, and then after each `HEARTBEAT_MS`
+ * without a pushed chunk.
+ */
 export const HEARTBEAT = '{"_tag":"Heartbeat"}'
 export const HEARTBEAT_MS = 5000
 
 /**
- * Prefixes of the parts of a split message. A page sees no bytes of a WebSocket's message before the last one, so it couldn't
- * tell a large message on a slow link from a dead connection. Whole messages may come between the parts,
- * and a heartbeat comes before the first.
+ * The prefixes of the parts of a split message. A page sees a WebSocket message only when it is complete, so without
+ * splitting it couldn't distinguish a large message on a slow link from a dead connection. Unsplit messages may arrive
+ * between the parts, and a heartbeat always precedes the first split message.
  */
 export const PART = { first: "<", middle: "+", last: ">" } as const
 
-/** The header of a response by which Sworm says that it has not begun the request. No status says that: RFC 9110, 9.2.2. */
+/**
+ * The response header with which Sworm states that it has not begun a request. No status code guarantees that (RFC
+ * 9110, 9.2.2).
+ */
 export const REFUSED = { header: "sworm-refused", value: "not-begun" } as const
 
 /** Tags of the requests that create and list processes. */
 export const CREATE = "create"
 export const LIST = "list"
 
-/** The tag of a message on a connection for several process types. A server that doesn't have the type executes nothing. */
+/**
+ * Returns the tag of a message on a connection that serves several process types. The tag includes the type, so a
+ * server without that type rejects the message.
+ */
 export const qualified = (type: string, tag: string): string => `${type}/${tag}`
 
 /**
- * Close code and reason of a server that leaves: requests that it has not answered have not begun. RFC 6455 calls the code
- * "service restart"; proxies use it as well, so the reason counts.
+ * The close code and reason with which a server that shuts down states that requests without a response have not begun.
+ * RFC 6455 calls the code "service restart". Proxies use the code as well, so clients also check the reason.
  */
 export const RESTARTING = { code: 1012, reason: "unanswered requests have not begun" } as const
 
-/** The final response to a request that has failed. The error is encoded. */
+/** Returns the final response to a failed request. The error must already be encoded. */
 export const failure = (requestId: RequestId, error: object): FromServer => ({
   _tag: "Exit",
   requestId,
@@ -64,9 +76,13 @@ export const callError = (
 export const refusedRequest = (name: string, reason: CallFailure, detail: string): object =>
   callError(name, reason, detail, { mayHaveRun: false })
 
-/** Begins the detail of a `KeyReused`. Clients of earlier releases know no other tag or reason to tell it by. */
+/**
+ * The prefix of the `detail` of a `KeyReused` error. The error has no tag or reason of its own on the wire, because
+ * clients of earlier releases couldn't decode one.
+ */
 export const KEY_REUSED_PREFIX = "KeyReused: "
 
+/** Whether an encoded or decoded `CallError` stands for `KeyReused`. */
 export const isKeyReused = ({ detail, reason }: { readonly reason?: string; readonly detail?: string }): boolean =>
   reason === "Encoding" && detail?.startsWith(KEY_REUSED_PREFIX) === true
 

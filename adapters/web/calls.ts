@@ -1,4 +1,7 @@
-/** Executes the requests of clients: decodes them, asks `allow`, calls the process, and encodes what it answers. */
+/**
+ * Executes the requests of web clients: decodes each request, runs `allow`, calls the process, and encodes the
+ * response.
+ */
 import { Array as Arr, Cause, type Context, type Duration, Effect, Fiber, Option, Schema, Stream } from "effect"
 import { type Rpc, RpcClient } from "effect/rpc"
 import { framesOf } from "../../src/messaging/calls/client.ts"
@@ -29,7 +32,7 @@ import type { PushedStream, ServedExtension } from "./extensions.ts"
 import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
 import { type CallHandler, releasing, type RunningRequest } from "./runningRequest.ts"
 
-/** The methods of a sworm's client that are used, with erased types. */
+/** The methods of a sworm's client that the web server uses, with erased types. */
 export interface CalledSworm extends CreatingSworm, ListingSworm {
   readonly follow: (view: AnyView, key: unknown, options: { readonly atMost: number }) => object
   readonly keyOf: (ref: { readonly name: string }) => Effect.Effect<unknown, unknown>
@@ -42,15 +45,18 @@ export interface CalledSworm extends CreatingSworm, ListingSworm {
   readonly call: (type: Process.Any, key: unknown, tag: string, payload: unknown, options: CallOptions) => RemoteResult
 }
 
+/** The options and shared state that the handlers of one process type use. */
 export interface CallRules extends AllowRules {
   readonly create?: Create<unknown, unknown, unknown> | undefined
   readonly list?: ListFilter<unknown> | undefined
   readonly timeout?: Duration.Input | undefined
-  /** Interval at which `allow` is asked again for a stream. */
+  /** The interval at which `allow` runs again for an open stream. */
   readonly recheckEvery: Duration.Duration
-  /** Keeps the calls of a connection to a name in their order. */
+  /** Preserves the order of one connection's calls to the same name. */
   readonly turns: CallTurns
-  /** Waits until an unknown name may be looked up; `false`: too many wait. */
+  /**
+   * Waits until the rate limit permits the lookup of an unknown name. Yields `false` if too many lookups are waiting.
+   */
   readonly lookup: Effect.Effect<boolean>
   /** The services of the routes. */
   readonly services: Context.Context<never>
@@ -77,8 +83,8 @@ class ExtensionStream implements PushedStream {
   }
 
   recheck(): Effect.Effect<void> {
-    const checked = Effect.provideContext(requireAllowed(this.#rules, this.#call), this.#request.fiber.context)
-    return Effect.catch(checked, (error) => Effect.sync(() => this.#request.fail(ofBegunStream(error))))
+    const check = Effect.provideContext(requireAllowed(this.#rules, this.#call), this.#request.fiber.context)
+    return Effect.catch(check, (error) => Effect.sync(() => this.#request.fail(ofBegunStream(error))))
   }
 }
 
@@ -87,51 +93,57 @@ interface NamedPayload {
   readonly payload: unknown
 }
 
-const NO_PROCESS = "no process has this name"
+const NO_PROCESS_DETAIL = "no process has this name"
 
-const codecOf = (schema: Schema.Top, what: string): PlainConversion => {
+const codecOf = (schema: Schema.Top, errorPrefix: string): PlainConversion => {
   const codec = plainSchema(schema) as unknown as Schema.Codec<unknown>
-  return withReadableErrors({ encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) }, what)
+  return withReadableErrors(
+    { encode: Schema.encodeUnknownExit(codec), decode: Schema.decodeUnknownExit(codec) },
+    errorPrefix
+  )
 }
 
-/** Returns the handler of each exposed message. They fail with encoded errors. */
+/** Returns a handler for each exposed message. The handlers fail with encoded errors. */
 export const makeHandlers = (
   callee: CalledSworm,
   exposed: AnyExposed,
   rules: CallRules
 ): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler["run"]]> => {
   const { lookup, recheckEvery, timeout, turns, warnAbout } = rules
-  // the client side of a middleware has run at the client
+  // The client side of a middleware has already run in the web client, and must not run again here.
   const options = { timeout, clientMiddleware: false }
   const { extension } = exposed
-  const extended = (extension as ServedExtension | undefined)?.serve({ services: rules.services, recheckEvery })
+  const extensionHandlers = (extension as ServedExtension | undefined)?.serve({
+    services: rules.services,
+    recheckEvery
+  })
   const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler["run"] => {
     const { _tag: tag } = rpc
     const stream = streamOf(rpc)
     const view = exposed.views.find(({ name }) => name === tag)
     const isCreate = tag === CREATE && exposed.create !== false
     const isListing = isList(exposed, rpc)
-    const ofExtension = extension?.messages.includes(rpc) ? extended![tag] : undefined
-    // the headers are for middleware, and for calls that the options `create` and `list` make
+    const extensionHandler = extension?.messages.includes(rpc) ? extensionHandlers![tag] : undefined
+    // Only middleware reads the headers, either for this call or for calls that the options `create` and `list` make.
     const readsHeaders = rpc.middlewares.size > 0 || isCreate || isListing
-    const payloads = codecOf(rpc.payloadSchema, `payload of "${tag}": `)
-    const successes = codecOf(stream?.success ?? rpc.successSchema, `reply to "${tag}": `)
-    const errors = codecOf(errorsOf(rpc), `error of "${tag}": `)
+    const payloadCodec = codecOf(rpc.payloadSchema, `payload of "${tag}": `)
+    const successCodec = codecOf(stream?.success ?? rpc.successSchema, `reply to "${tag}": `)
+    const errorCodec = codecOf(errorsOf(rpc), `error of "${tag}": `)
 
-    /** Keeps what may name hosts, queries and secrets on this side. */
-    const concealed = (name: string) => (cause: Cause.Cause<unknown>): Effect.Effect<never, object> => {
+    /** Encodes an error for the client, and removes details that may reveal hosts, queries or secrets. */
+    const failWithPublicError = (name: string) => (cause: Cause.Cause<unknown>): Effect.Effect<never, object> => {
       const error = Option.getOrUndefined(Cause.findErrorOption(cause))
       if (error instanceof KeyReused) {
         return Effect.fail(callError(name, error.reason, KEY_REUSED_PREFIX + error.detail, error))
       }
       if (error instanceof CallError) {
         const { detail, reason } = error
-        if (reason === "NotRegistered") return Effect.fail(callError(name, reason, NO_PROCESS, error))
+        if (reason === "NotRegistered") return Effect.fail(callError(name, reason, NO_PROCESS_DETAIL, error))
         return Effect.fail(
           callError(name, reason, isExceededFrame(detail) || detail === SHORT_OF_MEMORY ? detail : "", error)
         )
       }
-      const encoded = error === undefined ? undefined : errors.encode(error)
+      const encoded = error === undefined ? undefined : errorCodec.encode(error)
       if (encoded?._tag === "Success") return Effect.fail(encoded.value as object)
       if (Cause.hasInterruptsOnly(cause)) return Effect.interrupt
       return Effect.andThen(
@@ -140,20 +152,24 @@ export const makeHandlers = (
       )
     }
 
-    /** Encodes a reply. One that doesn't fit is a fault of the handler, so the client is not told the value. */
+    /**
+     * Encodes a reply. An invalid reply is a bug in the handler, so this throws a defect, whose text the client never
+     * sees.
+     */
     const encode = (value: unknown): unknown => {
-      const encoded = successes.encode(value)
+      const encoded = successCodec.encode(value)
       if (encoded._tag === "Success") return encoded.value
       throw new Error(String(Cause.squash(encoded.cause)))
     }
 
-    const mayLookUp = (name: string): Effect.Effect<void, object> =>
+    const awaitLookupPermit = (name: string): Effect.Effect<void, object> =>
       Effect.flatMap(
         lookup,
-        (may) => may ? Effect.void : Effect.fail(refusedRequest(name, "MailboxFull", "too many names are looked up"))
+        (isPermitted) =>
+          isPermitted ? Effect.void : Effect.fail(refusedRequest(name, "MailboxFull", "too many names are looked up"))
       )
 
-    const listed = (call: RemoteCall, query: ListQuery): RemoteResult => {
+    const listVisibleNames = (call: RemoteCall, query: ListQuery): RemoteResult => {
       const isVisible = (name: string) =>
         Effect.mapError(
           isAllowed(rules, { ...call, name }),
@@ -162,29 +178,31 @@ export const makeHandlers = (
       return listNames(callee, exposed, query, isVisible, rules)
     }
 
-    /** Returns the call, once it is admitted and its turn has come. */
-    const admitted = Effect.fnUntraced(
+    /** Authorizes and decodes a call, waits for its turn, and returns the effect or stream that executes the call. */
+    const admit = Effect.fnUntraced(
       function* (call: RemoteCall, payload: unknown, turn: CallTurn, request: RunningRequest) {
         const { headers, name } = call
         yield* requireAllowed(rules, call)
-        const decoded = payloads.decode(payload)
+        const decoded = payloadCodec.decode(payload)
         if (decoded._tag === "Failure") {
           return yield* Effect.fail(refusedRequest(name, "Encoding", String(Cause.squash(decoded.cause))))
         }
-        if (isListing) return yield* Effect.as(mayLookUp(name), listed(call, decoded.value as ListQuery))
+        if (isListing) {
+          return yield* Effect.as(awaitLookupPermit(name), listVisibleNames(call, decoded.value as ListQuery))
+        }
         const key = yield* Effect.mapError(
           callee.keyOf({ name }),
           () =>
             isCreate
               ? refusedRequest(name, "Encoding", "the name is not a key of its sworm")
-              : refusedRequest(name, "NotRegistered", NO_PROCESS)
+              : refusedRequest(name, "NotRegistered", NO_PROCESS_DETAIL)
         )
-        if (Option.isNone(yield* callee.whereis(key))) yield* mayLookUp(name)
+        if (Option.isNone(yield* callee.whereis(key))) yield* awaitLookupPermit(name)
         yield* turn.wait
         if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
-        if (ofExtension !== undefined) {
+        if (extensionHandler !== undefined) {
           const client = callee.client(exposed.type, key, options)
-          return ofExtension({
+          return extensionHandler({
             name,
             client,
             payload: decoded.value,
@@ -201,16 +219,19 @@ export const makeHandlers = (
       }
     )
 
-    /** Ends the turn once the call is under way. Calls after a `create` wait for its end, so that they find the process. */
-    const begun = (call: Effect.Effect<unknown, unknown>, turn: CallTurn): Effect.Effect<unknown, unknown> =>
+    /**
+     * Starts a call, and then ends its turn. A `create` holds its turn until it has finished, so that later calls find
+     * the new process.
+     */
+    const startCall = (call: Effect.Effect<unknown, unknown>, turn: CallTurn): Effect.Effect<unknown, unknown> =>
       isCreate ? call : Effect.flatMap(Effect.forkChild(call, { startImmediately: true }), (fiber) => {
         turn.end()
         return Fiber.join(fiber)
       })
 
     /**
-     * Sends the elements of an admitted stream while `allow` agrees. This uses no operators of `Stream`, since each would
-     * keep its closures, and some their fibers and queues, for as long as the client reads.
+     * Sends the elements of an admitted stream for as long as `allow` accepts it. This function avoids the operators of
+     * `Stream`, because they would hold closures, fibers and queues in memory for as long as the client reads.
      */
     const forward = (
       elements: Stream.Stream<unknown, unknown>,
@@ -221,50 +242,50 @@ export const makeHandlers = (
         withdrawal(rules, call, recheckEvery),
         (error) => Effect.sync(() => request.fail(error))
       )
-      const sent = Stream.runForEachArray(elements, (values) => request.emit(Arr.map(values, encode)))
+      const sendElements = Stream.runForEachArray(elements, (values) => request.emit(Arr.map(values, encode)))
       // A view is admitted with its first value.
-      const reported = view === undefined
-        ? Effect.provideService(sent, OnStreamAdmitted, () => request.connection.streamAdmitted())
-        : sent
+      const sendAndReportAdmission = view === undefined
+        ? Effect.provideService(sendElements, OnStreamAdmitted, () => request.connection.streamAdmitted())
+        : sendElements
       return Effect.forkChild(recheck, { startImmediately: true }).pipe(
-        Effect.andThen(Effect.provideService(reported, RpcClient.CurrentHeaders, call.headers)),
+        Effect.andThen(Effect.provideService(sendAndReportAdmission, RpcClient.CurrentHeaders, call.headers)),
         Effect.as(null),
-        Effect.catchCause(concealed(call.name))
+        Effect.catchCause(failWithPublicError(call.name))
       )
     }
 
     /** Waits while an extension writes an admitted stream. */
-    const pushing = (
+    const awaitPushedStream = (
       handled: Effect.Effect<unknown, unknown>,
       { headers, name }: RemoteCall
     ): Effect.Effect<null, object> =>
       Effect.matchCauseEffect(readsHeaders ? RpcClient.withHeaders(releasing(handled), headers) : releasing(handled), {
         onSuccess: () => Effect.succeed(null),
-        onFailure: concealed(name)
+        onFailure: failWithPublicError(name)
       })
 
     return (input, request) => {
-      const named = input as NamedPayload
-      const { payload } = named
+      const namedPayload = input as NamedPayload
+      const { payload } = namedPayload
       const { connection, headers } = request
-      const given = isListing ? (Object(payload) as ListQuery).prefix : named.name
-      const name = typeof given === "string" ? given : ""
+      const requestedName = isListing ? (Object(payload) as ListQuery).prefix : namedPayload.name
+      const name = typeof requestedName === "string" ? requestedName : ""
       const call = { name, tag, headers }
-      const line = `${connection.id} ${name}`
+      const turnKey = `${connection.id} ${name}`
       if (stream === undefined) {
-        return turns.use(line, (turn) =>
-          Effect.flatMap(admitted(call, payload, turn, request), (result) => {
-            const reply = begun(result as Effect.Effect<unknown, unknown>, turn)
+        return turns.use(turnKey, (turn) =>
+          Effect.flatMap(admit(call, payload, turn, request), (result) => {
+            const reply = startCall(result as Effect.Effect<unknown, unknown>, turn)
             const encoded = Effect.map(readsHeaders ? RpcClient.withHeaders(reply, headers) : reply, encode)
-            return Effect.catchCause(encoded, concealed(name))
+            return Effect.catchCause(encoded, failWithPublicError(name))
           }))
       }
       return Effect.flatMap(
-        turns.use(line, (turn) => admitted(call, payload, turn, request)),
+        turns.use(turnKey, (turn) => admit(call, payload, turn, request)),
         (result) =>
-          ofExtension === undefined
+          extensionHandler === undefined
             ? forward(result as Stream.Stream<unknown, unknown>, call, request)
-            : pushing(result as Effect.Effect<unknown, unknown>, call)
+            : awaitPushedStream(result as Effect.Effect<unknown, unknown>, call)
       )
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The connections of clients, and how they end when the server leaves. A client is notified once the requests that it had
- * begun are answered, so that it can send the others to another server.
+ * Tracks the connections of web clients, and ends them when the server shuts down. A client is only notified after its
+ * running requests have their responses, so that it can safely send its other requests to another server.
  */
 import { Context, Deferred, Effect, Fiber, Scope } from "effect"
 import { Headers } from "effect/http"
@@ -18,21 +18,22 @@ import {
 import { type CallHandler, type RequestOwner, RunningRequest } from "./runningRequest.ts"
 import { webConnections } from "../../src/messaging/calls/webConnections.ts"
 
-/** Requests of one connection that may be executed at the same time; further ones are refused. */
+/** How many requests of one connection may run concurrently. Further requests are rejected. */
 const MAX_RUNNING = 1000
 
-const SERVER_LEAVES = unreachable("", true, "this server leaves")
+const SHUTDOWN_ERROR = unreachable("", true, "this server leaves")
 
-/** The way back to a client. */
+/** Delivers responses to one client, over a WebSocket or an HTTP response. */
 export interface ResponseSink {
   send(response: FromServer): Effect.Effect<void>
-  /** Sends a response that is JSON already, and calls `done` once it has left. `services` are for a fiber, if it needs one. */
+  /** Sends a response that is already JSON, and calls `done` once it is written. A fiber, if needed, gets `services`. */
   sendText?(text: string, done: () => void, services: Context.Context<never>): void
   heartbeat(): Effect.Effect<void>
   /** Called when a process has admitted a stream. The protocol has no message for that. */
   streamAdmitted?(): void
 }
 
+/** The handlers and settings that all connections at one path share. */
 export interface ConnectionParts {
   /** The handler for each tag that a client may send. */
   readonly handlers: ReadonlyMap<string, CallHandler>
@@ -47,22 +48,22 @@ export interface ConnectionParts {
   readonly nowMs: () => number
 }
 
-const isId = (u: unknown): u is RequestId => typeof u === "string" || typeof u === "number"
+const isId = (value: unknown): value is RequestId => typeof value === "string" || typeof value === "number"
 
-/** Parses the headers of a message, which a client may have filled with anything. */
-const allowed = (headers: unknown, names: ReadonlySet<string>): Record<string, string> => {
-  const found: Record<string, string> = {}
+/** Returns the headers of a message that are listed in `names`. The input is untrusted, and may have any shape. */
+const pickHeaders = (headers: unknown, names: ReadonlySet<string>): Record<string, string> => {
+  const picked: Record<string, string> = {}
   for (const entry of Array.isArray(headers) ? headers as ReadonlyArray<unknown> : []) {
     const [name, value] = Array.isArray(entry) ? entry as ReadonlyArray<unknown> : []
     if (typeof name === "string" && typeof value === "string" && names.has(name.toLowerCase())) {
-      found[name.toLowerCase()] = value
+      picked[name.toLowerCase()] = value
     }
   }
-  return found
+  return picked
 }
 
-/** Says why a tag is not served. */
-const unknownTag = (tag: string, tags: ReadonlyMap<string, unknown>): string =>
+/** Returns the error text for a tag that is not served. */
+const unknownTagDetail = (tag: string, tags: ReadonlyMap<string, unknown>): string =>
   [...tags.keys()].some((known) => known.endsWith(`/${tag}`))
     ? `this path serves several process types: give the client an object of them, like { chats: ChatApi }`
     : `"${tag}" is not exposed here`
@@ -80,8 +81,8 @@ export class Connections {
   }
 
   /**
-   * Opens a connection until the scope closes. `headers` are those of the HTTP request, and win over those of a message,
-   * of which only the allowed ones are kept.
+   * Opens a connection until the scope closes. `headers` are the headers of the HTTP request. They take precedence over
+   * the headers of a message, which are limited to `messageHeaders`.
    */
   open(
     sink: ResponseSink,
@@ -100,10 +101,10 @@ export class Connections {
     })
   }
 
-  /** Ends all streams without waiting for their readers, and rejects new ones. Calls go on. */
+  /** Ends all streams without waiting for their readers, and rejects new streams. Calls continue to be served. */
   leave(): void {
     this.status = "leaving"
-    for (const request of this.running) if (request.handler.isStream) request.fail(SERVER_LEAVES)
+    for (const request of this.running) if (request.handler.isStream) request.fail(SHUTDOWN_ERROR)
   }
 
   /** Interrupts all requests. */
@@ -113,33 +114,37 @@ export class Connections {
   })
 }
 
-/** What the requests of a connection inherit from its HTTP request. */
-interface Inherited {
+/** The headers and services that the requests of a connection inherit from its HTTP request. */
+interface InheritedContext {
   readonly headers: Readonly<Record<string, string>>
   readonly services: Context.Context<never>
 }
 
+/** The connection of one client, with its running requests. */
 export class ClientConnection implements RequestOwner {
   readonly id: number
-  readonly #all: Connections
+  readonly #connections: Connections
   readonly #sink: ResponseSink
-  readonly #inherited: Inherited
+  readonly #inherited: InheritedContext
   readonly #running = new Map<RequestId, RunningRequest>()
   /** The result of `leave`. Defined once the connection is leaving. */
-  #left: Deferred.Deferred<boolean> | undefined
+  #drained: Deferred.Deferred<boolean> | undefined
   #heartbeat: Alarm | undefined
   /** When `sendText` last sent a message. */
   #pushedAtMs = -Infinity
   #isClosed = false
 
-  constructor(all: Connections, id: number, sink: ResponseSink, inherited: Inherited) {
+  constructor(connections: Connections, id: number, sink: ResponseSink, inherited: InheritedContext) {
     this.id = id
-    this.#all = all
+    this.#connections = connections
     this.#sink = sink
     this.#inherited = inherited
   }
 
-  /** Takes a message of the client. Returns `false` if it is not one of the protocol: then the connection must end. */
+  /**
+   * Handles a message from the client. Returns `false` if the message violates the protocol, and the connection must
+   * end.
+   */
   receive(received: unknown): Effect.Effect<boolean> {
     const message = Object(received) as FromClient
     switch (message._tag) {
@@ -154,7 +159,7 @@ export class ClientConnection implements RequestOwner {
           ? Effect.as(Effect.suspend(() => this.#begin(message)), true)
           : Effect.succeed(false)
       default:
-        // a later version of the client may send other kinds
+        // Other kinds of messages are ignored, because a later version of the client may send them.
         return Effect.succeed(typeof (message as { readonly _tag: unknown })._tag === "string")
     }
   }
@@ -164,26 +169,26 @@ export class ClientConnection implements RequestOwner {
   }
 
   #begin(message: RpcMessage.RequestEncoded): Effect.Effect<void> {
-    if (this.#left !== undefined) return Effect.void
-    if (this.#isClosed || this.#all.status === "closed") return Effect.interrupt
-    const refusal = this.#refusalOf(message)
-    if (refusal !== undefined) return this.send(failure(message.id, refusal))
-    const { handlers, isTraced, messageHeaders } = this.#all.parts
-    const headers = Headers.fromInput({ ...allowed(message.headers, messageHeaders), ...this.#inherited.headers })
+    if (this.#drained !== undefined) return Effect.void
+    if (this.#isClosed || this.#connections.status === "closed") return Effect.interrupt
+    const rejection = this.#rejectionOf(message)
+    if (rejection !== undefined) return this.send(failure(message.id, rejection))
+    const { handlers, isTraced, messageHeaders } = this.#connections.parts
+    const headers = Headers.fromInput({ ...pickHeaders(message.headers, messageHeaders), ...this.#inherited.headers })
     const request = new RunningRequest(message.id, this, handlers.get(message.tag)!, headers)
     this.#running.set(request.id, request)
-    this.#all.running.add(request)
+    this.#connections.running.add(request)
     request.start(message, this.#inherited.services, isTraced)
     return Effect.void
   }
 
-  /** Returns the encoded error of a request that is not begun. */
-  #refusalOf({ payload, tag }: RpcMessage.RequestEncoded): object | undefined {
-    const { parts: { handlers }, status } = this.#all
+  /** Returns the encoded error with which a request must be rejected, or `undefined` if the request may begin. */
+  #rejectionOf({ payload, tag }: RpcMessage.RequestEncoded): object | undefined {
+    const { parts: { handlers }, status } = this.#connections
     const name = String((Object(payload) as { readonly name?: unknown }).name)
     const handler = handlers.get(tag)
-    if (handler === undefined) return refusedRequest(name, "UnknownMessage", unknownTag(tag, handlers))
-    if (handler.isStream && status === "leaving") return SERVER_LEAVES
+    if (handler === undefined) return refusedRequest(name, "UnknownMessage", unknownTagDetail(tag, handlers))
+    if (handler.isStream && status === "leaving") return SHUTDOWN_ERROR
     if (this.#running.size < MAX_RUNNING) return undefined
     return refusedRequest(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
   }
@@ -194,7 +199,7 @@ export class ClientConnection implements RequestOwner {
 
   sendText(text: string, done: () => void): boolean {
     if (this.#sink.sendText === undefined) return false
-    this.#pushedAtMs = this.#all.parts.nowMs()
+    this.#pushedAtMs = this.#connections.parts.nowMs()
     if (!this.#isClosed) this.#sink.sendText(text, done, this.#inherited.services)
     return true
   }
@@ -205,46 +210,47 @@ export class ClientConnection implements RequestOwner {
 
   finished(request: RunningRequest): void {
     this.#running.delete(request.id)
-    this.#all.running.delete(request)
-    this.#checkLeft()
+    this.#connections.running.delete(request)
+    this.#checkDrained()
   }
 
   /** Sends heartbeats until the connection closes. Each interval begins when the previous heartbeat has been written. */
   startHeartbeats(delayMs: number = HEARTBEAT_MS): void {
     if (this.#isClosed) return
     if (delayMs > 0) {
-      this.#heartbeat = this.#all.parts.alarms.in(delayMs, () => this.startHeartbeats(this.#untilHeartbeatMs()))
-    } else {Effect.runForkWith(this.#inherited.services)(Effect.map(this.#sink.heartbeat(), () =>
-        this.startHeartbeats()))}
+      this.#heartbeat = this.#connections.parts.alarms.in(delayMs, () => this.startHeartbeats(this.#untilHeartbeatMs()))
+    } else {
+      Effect.runForkWith(this.#inherited.services)(Effect.map(this.#sink.heartbeat(), () => this.startHeartbeats()))
+    }
   }
 
   /** A pushed chunk is a sign of life, too, so the clients of a busy room need no heartbeats. */
   #untilHeartbeatMs(): number {
-    return this.#pushedAtMs + HEARTBEAT_MS - this.#all.parts.nowMs()
+    return this.#pushedAtMs + HEARTBEAT_MS - this.#connections.parts.nowMs()
   }
 
   /**
-   * Returns `true` once everything that was begun has its final response, and `false` if the connection has closed before.
-   * Requests that arrive later are not begun.
+   * Stops beginning new requests. Yields `true` once all running requests have their final responses, or `false` if the
+   * connection closes first.
    */
   get leave(): Effect.Effect<boolean> {
     return Effect.suspend(() => {
-      const left = this.#left ??= Deferred.makeUnsafe()
-      this.#checkLeft()
-      return Deferred.await(left)
+      const drained = this.#drained ??= Deferred.makeUnsafe()
+      this.#checkDrained()
+      return Deferred.await(drained)
     })
   }
 
-  #checkLeft(): void {
-    if (this.#left === undefined) return
-    if (this.#isClosed || this.#running.size === 0) Deferred.doneUnsafe(this.#left, Effect.succeed(!this.#isClosed))
+  #checkDrained(): void {
+    if (this.#drained === undefined) return
+    if (this.#isClosed || this.#running.size === 0) Deferred.doneUnsafe(this.#drained, Effect.succeed(!this.#isClosed))
   }
 
   /** Interrupts the requests, which get no responses. */
   close(): void {
     this.#isClosed = true
-    if (this.#heartbeat !== undefined) this.#all.parts.alarms.cancel(this.#heartbeat)
-    this.#checkLeft()
+    if (this.#heartbeat !== undefined) this.#connections.parts.alarms.cancel(this.#heartbeat)
+    this.#checkDrained()
     for (const request of this.#running.values()) request.cancel()
   }
 }

@@ -1,13 +1,17 @@
-/** The interface through which another module, such as `room`, answers requests of its own. `web` imports no such module. */
+/**
+ * The interface through which another module, such as `room`, handles its own requests. `web` imports no such module.
+ */
 import type { Context, Duration, Effect } from "effect"
 import type { Headers } from "effect/http"
 
 /** The open stream of a client, to which an extension writes by callback. */
 export interface PushedStream {
   readonly headers: Headers.Headers
-  /** Sends elements that are JSON already, separated by commas. Call it again only after it has called `done`. */
+  /** Sends comma-separated elements that are already JSON. Call this method again only after it has called `done`. */
   write(elements: string, done: () => void): void
-  /** Asks `allow` again, and ends the stream unless `allow` agrees. The extension calls this every `recheckEvery`. */
+  /**
+   * Runs `allow` again, and ends the stream if access is denied. The extension calls this method every `recheckEvery`.
+   */
   recheck(): Effect.Effect<void>
 }
 
@@ -24,6 +28,7 @@ export interface ExtensionCall {
 /** The handler of each of an extension's messages, by tag. A stream is open until its handler ends. */
 export type ExtensionHandlers = Readonly<Record<string, (call: ExtensionCall) => Effect.Effect<unknown, unknown>>>
 
+/** The services and settings that the web server gives to an extension. */
 export interface ExtensionHost {
   /** The services of the routes, for fibers that outlive a request. */
   readonly services: Context.Context<never>

@@ -1,25 +1,32 @@
-/** Signs of life for clients that ask for them, so that they can tell a quiet or slow connection from a dead one. */
+/**
+ * Sends heartbeats and split messages to clients that request them, so that those clients can distinguish a quiet or
+ * slow connection from a dead one.
+ */
 import { type Context, Effect, Semaphore } from "effect"
 import type { Socket } from "effect/socket"
 import { type FromServer, HEARTBEAT, PART } from "../remote/frames.ts"
 import type { ClientConnection, ResponseSink } from "./connections.ts"
 import type { DirectWriter } from "./sockets.ts"
 
-/** Responses that are encoded before the client has taken the earlier ones, so that one that never reads costs little. */
-const MAX_UNREAD = 16
+/** How many responses may be encoded and still unsent. The limit bounds the memory for a client that never reads. */
+const MAX_UNSENT_RESPONSES = 16
 
-/** Characters in a part of a message. A client waits 15 seconds for each, so a link needs about 1 KB/s. */
+/**
+ * The number of characters in one part of a split message. A client waits 15 seconds for each part, so a link needs
+ * about 1 KB/s.
+ */
 const PART_LENGTH = 8192
 
-interface Wishes {
+interface ClientFeatures {
   readonly _tag?: unknown
   readonly heartbeats?: unknown
   readonly parts?: unknown
 }
 
-export const asksForHeartbeats = (message: unknown): boolean => (Object(message) as Wishes).heartbeats === true
+/** Whether a client's message requests heartbeats. */
+export const asksForHeartbeats = (message: unknown): boolean => (Object(message) as ClientFeatures).heartbeats === true
 
-/** Splits a long text, and never within a surrogate pair: UTF-8 can't encode one half. */
+/** Splits a long string into parts. A surrogate pair is never split, because UTF-8 can't encode half of a pair. */
 function* partsOf(text: string): Generator<string> {
   for (let start = 0; start < text.length;) {
     const cut = start + PART_LENGTH
@@ -29,12 +36,12 @@ function* partsOf(text: string): Generator<string> {
   }
 }
 
-/** Writes to one WebSocket in the form that its client has asked for. */
+/** Writes to one WebSocket, with heartbeats and split messages if the client has requested them. */
 export class PacedWriter implements ResponseSink {
   readonly #writer: Socket.Writer & Partial<DirectWriter>
-  readonly #unread = Semaphore.makeUnsafe(MAX_UNREAD)
-  #splitting: Semaphore.Semaphore | undefined
-  #wishes: Wishes | undefined
+  readonly #sendPermits = Semaphore.makeUnsafe(MAX_UNSENT_RESPONSES)
+  #splitLock: Semaphore.Semaphore | undefined
+  #clientFeatures: ClientFeatures | undefined
 
   constructor(writer: Socket.Writer) {
     this.#writer = writer
@@ -46,11 +53,11 @@ export class PacedWriter implements ResponseSink {
   }
 
   send(response: FromServer | string): Effect.Effect<void> {
-    return this.#unread.withPermit(Effect.suspend(() => {
+    return this.#sendPermits.withPermit(Effect.suspend(() => {
       const text = typeof response === "string" ? response : JSON.stringify(response)
-      if (this.#wishes?.parts !== true || text.length <= PART_LENGTH) return this.#write(text)
-      this.#splitting ??= Semaphore.makeUnsafe(1)
-      return this.#splitting.withPermit(Effect.forEach(partsOf(text), (part) => this.#write(part), { discard: true }))
+      if (this.#clientFeatures?.parts !== true || text.length <= PART_LENGTH) return this.#write(text)
+      this.#splitLock ??= Semaphore.makeUnsafe(1)
+      return this.#splitLock.withPermit(Effect.forEach(partsOf(text), (part) => this.#write(part), { discard: true }))
     }))
   }
 
@@ -58,10 +65,10 @@ export class PacedWriter implements ResponseSink {
     return this.#write(HEARTBEAT)
   }
 
-  /** Looks at a message of the client, which may ask for heartbeats and split messages. */
+  /** Enables heartbeats and split messages if this message of the client is an `Accept` that requests them. */
   notice(message: unknown, connection: ClientConnection): void {
-    if (this.#wishes !== undefined || (Object(message) as Wishes)._tag !== "Accept") return
-    this.#wishes = message as Wishes
+    if (this.#clientFeatures !== undefined || (Object(message) as ClientFeatures)._tag !== "Accept") return
+    this.#clientFeatures = message as ClientFeatures
     if (asksForHeartbeats(message)) connection.startHeartbeats(0)
   }
 

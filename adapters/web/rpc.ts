@@ -1,4 +1,7 @@
-/** The routes of the typed client: messages of effect's `RpcClient` over a WebSocket, or one in each HTTP request. */
+/**
+ * The routes of the typed client, which sends the messages of Effect's `RpcClient` over a WebSocket, or one per HTTP
+ * request.
+ */
 import { ByteSize, Effect, type Scope } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
@@ -22,12 +25,15 @@ const parse = (text: string): unknown => {
 
 const utf8 = new TextDecoder("utf-8", { fatal: true })
 
-/** Reads a body of at most `maxBytes` as JSON; `undefined` if it is empty. Fails with the response otherwise. */
+/**
+ * Reads a body of at most `maxBytes` as JSON, and returns `undefined` if the body is empty. An invalid body fails with
+ * an error response.
+ */
 export const readJson = ({ arrayBuffer }: HttpRequest, maxBytes: number): Effect.Effect<unknown, HttpResponse> =>
   arrayBuffer.pipe(
     Effect.provideService(HttpServerRequest.MaxBodySize, ByteSize.bytes(maxBytes)),
     Effect.mapError(() => refuse(413, `the body can't be read, or has more than ${maxBytes} bytes`)),
-    // JSON has no other encoding, whatever a charset says: RFC 8259, 8.1 and 11
+    // JSON is always UTF-8, regardless of a `charset` parameter (RFC 8259, 8.1 and 11).
     Effect.flatMap((bytes) =>
       Effect.try({
         try: () => utf8.decode(bytes),
@@ -37,8 +43,8 @@ export const readJson = ({ arrayBuffer }: HttpRequest, maxBytes: number): Effect
     Effect.flatMap((text) => {
       if (text === "") return Effect.undefined
       const value = parse(text)
-      const wrong = value === undefined ? "is not JSON" : nestingOfJson(value, text.length)
-      return wrong === undefined ? Effect.succeed(value) : Effect.fail(refuse(400, `the body ${wrong}`))
+      const problem = value === undefined ? "is not JSON" : nestingOfJson(value, text.length)
+      return problem === undefined ? Effect.succeed(value) : Effect.fail(refuse(400, `the body ${problem}`))
     })
   )
 
@@ -71,7 +77,7 @@ const serveSocket = Effect.fnUntraced(function* (
   }
 })
 
-/** `GET` with an upgrade. */
+/** Handles a `GET` request by upgrading it to a WebSocket. */
 export const overWebSocket = (
   calls: ServedCalls,
   request: HttpRequest,
@@ -102,17 +108,17 @@ const NDJSON = { contentType: "application/x-ndjson" } as const
 
 const lineOf = (event: ExchangeEvent): string => `${event._tag === "Alive" ? HEARTBEAT : JSON.stringify(event)}\n`
 
-/** `POST` with one message. The responses are lines of JSON. */
+/** Handles a `POST` request with one message. The responses are sent as lines of JSON. */
 export const overHttp = (
   { connections, maxBytes, maxBytesOf, streams }: ServedCalls,
   request: HttpRequest
 ): Effect.Effect<HttpResponse, never, Scope.Scope> =>
   Effect.gen(function* () {
     const message = yield* readJson(request, maxBytes)
-    // another process type at this path may take larger messages
-    const ownBytes = maxBytesOf(message)
-    if (ownBytes < maxBytes && sizeRefusal(JSON.stringify(message), message, ownBytes) !== undefined) {
-      return refuse(413, `the body has more than ${ownBytes} bytes`)
+    // The size is checked again, because `maxBytes` is the largest limit of all process types at this path.
+    const typeMaxBytes = maxBytesOf(message)
+    if (typeMaxBytes < maxBytes && sizeRefusal(JSON.stringify(message), message, typeMaxBytes) !== undefined) {
+      return refuse(413, `the body has more than ${typeMaxBytes} bytes`)
     }
     const hasHeartbeats = asksForHeartbeats(message)
     const isStream = streams.has((Object(message) as { readonly tag: string }).tag)
@@ -122,7 +128,7 @@ export const overHttp = (
     const connection = yield* exchange.begin(connections, message, callerHeaders(request.headers))
     if (hasHeartbeats) connection.startHeartbeats()
     // A call needs a streamed response only if a heartbeat is due before its reply.
-    const first = isStream ? undefined : yield* exchange.peek()
-    if (first?._tag !== "Exit") return HttpServerResponse.stream(exchange.body(lineOf), NDJSON)
-    return HttpServerResponse.text((hasHeartbeats ? `${HEARTBEAT}\n` : "") + lineOf(first), NDJSON)
+    const firstEvent = isStream ? undefined : yield* exchange.peek()
+    if (firstEvent?._tag !== "Exit") return HttpServerResponse.stream(exchange.body(lineOf), NDJSON)
+    return HttpServerResponse.text((hasHeartbeats ? `${HEARTBEAT}\n` : "") + lineOf(firstEvent), NDJSON)
   }).pipe(Effect.catch(Effect.succeed))

@@ -1,5 +1,5 @@
 /**
- * Runs the handler of one request in a fiber, and sends the responses as effect's `RpcServer` would. A stream sends its
+ * Runs the handler of one request in a fiber, and sends the responses as Effect's `RpcServer` would. A stream sends its
  * next chunk only after the client has acknowledged the previous one.
  */
 import {
@@ -17,6 +17,7 @@ import type { Headers } from "effect/http"
 import { type RpcMessage, RpcSchema } from "effect/rpc"
 import type { EncodedExit, FromServer, RequestId } from "../remote/frames.ts"
 
+/** Handles the requests for one tag. */
 export interface CallHandler {
   /** The name of the request's span. */
   readonly method: string
@@ -29,7 +30,7 @@ export interface CallHandler {
 export interface RequestOwner {
   readonly id: number
   send(response: FromServer): Effect.Effect<void>
-  /** Sends a response that is JSON already, and calls `done` once it has left. Returns `false` over HTTP, and sends nothing. */
+  /** Sends a response that is already JSON, and calls `done` once it is written. Returns `false` over HTTP, and sends nothing. */
   sendText(text: string, done: () => void): boolean
   streamAdmitted(): void
   /** Called after the final response. */
@@ -60,25 +61,26 @@ const withServerSpan = <A, E>(
   method: string,
   parent: Tracer.AnySpan | undefined
 ): Effect.Effect<A, E> =>
-  Effect.flatMap(Effect.serviceOption(Tracer.ParentSpan), (http) =>
+  Effect.flatMap(Effect.serviceOption(Tracer.ParentSpan), (httpSpan) =>
     Effect.withSpan(effect, method, {
       kind: "server",
       attributes: { "rpc.system.name": "effect_rpc", "rpc.method": method },
       parent,
-      links: http._tag === "Some" ? [{ span: http.value, attributes: {} }] : undefined,
+      links: httpSpan._tag === "Some" ? [{ span: httpSpan.value, attributes: {} }] : undefined,
       captureStackTrace: false
     }))
 
+/** A request that has begun, and has no final response yet. */
 export class RunningRequest {
   readonly id: RequestId
   readonly connection: RequestOwner
   readonly handler: CallHandler
   readonly headers: Headers.Headers
-  /** Defined from `start` on. */
+  /** The fiber that runs the request. `start` assigns it. */
   fiber!: Fiber.Fiber<unknown, unknown>
-  /** Defined while a chunk has not been acknowledged. */
-  #acknowledged: Deferred.Deferred<void> | undefined
-  /** The outcome that `fail` has put in place of the handler's. */
+  /** Completes when the client acknowledges the last chunk. It is `undefined` while no chunk is unacknowledged. */
+  #pendingAck: Deferred.Deferred<void> | undefined
+  /** The error that was passed to `fail`, which replaces the handler's own outcome. */
   #failure: Exit.Exit<never, object> | undefined
   #chunkPrefix: string | undefined
 
@@ -107,12 +109,12 @@ export class RunningRequest {
 
   /** Sends a chunk of a stream, and waits until the client has acknowledged it. */
   emit(values: Arr.NonEmptyReadonlyArray<unknown>): Effect.Effect<void> {
-    const acknowledged = Deferred.await(this.#acknowledged = Deferred.makeUnsafe())
+    const acknowledged = Deferred.await(this.#pendingAck = Deferred.makeUnsafe())
     return Effect.andThen(this.connection.send({ _tag: "Chunk", requestId: this.id, values }), acknowledged)
   }
 
   /**
-   * Sends a chunk whose elements are JSON already, separated by commas, and calls `done` once it has left. The client of a
+   * Sends a chunk whose elements are already JSON, separated by commas, and calls `done` once it is written. The client of a
    * WebSocket doesn't acknowledge such a chunk, so the usual case needs no fiber.
    */
   push(elements: string, done: () => void): void {
@@ -122,8 +124,8 @@ export class RunningRequest {
   }
 
   acknowledge(): void {
-    const acknowledged = this.#acknowledged
-    this.#acknowledged = undefined
+    const acknowledged = this.#pendingAck
+    this.#pendingAck = undefined
     if (acknowledged !== undefined) Deferred.doneUnsafe(acknowledged, Exit.void)
   }
 

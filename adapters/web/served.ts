@@ -1,4 +1,4 @@
-/** The process types at one path, and the handlers that answer the requests to all of them. */
+/** Combines the process types at one path, and builds the handlers for their requests. */
 import { Context, Duration, Effect, Option, type Schema, type Scope, Tracer } from "effect"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
@@ -79,16 +79,18 @@ export const served = <
   exposed: Exposed<T, Tags, AnyView, C>,
   options: ServedOptions & NoInfer<NameOptionsOf<T, C, Metadata>>
 ): Served<Self> => {
-  const refuse = (option: string, detail: string): never => {
+  const rejectOption = (option: string, detail: string): never => {
     throw new InvalidInput({ what: `option ${option} for "${exposed.type.name}"`, detail })
   }
   const { create, list, recheckEvery = 1 } = reportOptions("Web.served", Known.served, options)
-  if (!(Duration.toMillis(recheckEvery) > 0)) refuse("recheckEvery", "give a duration above 0")
-  if (create !== undefined && !exposed.create) refuse("create", "give Remote.expose the option create, too")
-  if (list !== undefined && !exposed.list) refuse("list", "give Remote.expose the option list, too")
-  if (exposed.room && exposed.extension === undefined) refuse("room", "give Remote.expose the result of Room.from")
+  if (!(Duration.toMillis(recheckEvery) > 0)) rejectOption("recheckEvery", "give a duration above 0")
+  if (create !== undefined && !exposed.create) rejectOption("create", "give Remote.expose the option create, too")
+  if (list !== undefined && !exposed.list) rejectOption("list", "give Remote.expose the option list, too")
+  if (exposed.room && exposed.extension === undefined) {
+    rejectOption("room", "give Remote.expose the result of Room.from")
+  }
   if (create === undefined && typeof exposed.create === "object") {
-    refuse("create", "it is missing, and has to make the args from the fields in Remote.expose")
+    rejectOption("create", "it is missing, and has to make the args from the fields in Remote.expose")
   }
   return { sworm, exposed, options: options as Served<Self>["options"] }
 }
@@ -98,11 +100,11 @@ export interface ServedCalls {
   readonly connections: Connections
   /** Returns the error for a new WebSocket if the node is short of memory. */
   readonly rejectsConnection: () => CallError | undefined
-  /** The tags of requests that are answered by a stream. */
+  /** The tags of the requests whose response is a stream. */
   readonly streams: ReadonlySet<string>
-  /** The largest message of any type. */
+  /** The largest `maxBytes` of all process types at this path. */
   readonly maxBytes: number
-  /** Returns the limit of a parsed message's own type. */
+  /** Returns the `maxBytes` of the process type to which a parsed message is addressed. */
   readonly maxBytesOf: (message: unknown) => number
 }
 
@@ -111,7 +113,10 @@ interface CallOptionsOfPath {
   readonly lookupsPerSecond?: number | undefined
 }
 
-/** Answers requests until the scope closes. Without `isShared` there is one type, whose tags need no qualification. */
+/**
+ * Serves requests until the scope closes. If `isShared` is `false`, there is a single type, whose tags need no type
+ * prefix.
+ */
 export const serveCalls = <Self>(
   types: ReadonlyArray<Served<Self>>,
   isShared: boolean,
@@ -120,7 +125,7 @@ export const serveCalls = <Self>(
   Effect.gen(function* () {
     const lookup = makeLookupLimit(lookupsPerSecond)
     const handlers = new Map<string, CallHandler>()
-    const limits = new Map<unknown, number>()
+    const maxBytesByTag = new Map<unknown, number>()
     const streams = new Set<string>()
     const node = Option.getOrUndefined(yield* Effect.serviceOption(Node))?.id
     const services = yield* Effect.context<never>()
@@ -135,12 +140,12 @@ export const serveCalls = <Self>(
       // The layer of a sworm may hide its node from the server.
       yield* (yield* CurrentNodes)?.add(dispatchOf(client)) ?? Effect.void
       for (const [rpc, run] of makeHandlers(client, exposed, rules)) {
-        const long = qualified(exposed.type.name, rpc._tag)
-        const own = isShared ? long : rpc._tag
+        const qualifiedTag = qualified(exposed.type.name, rpc._tag)
+        const clientTag = isShared ? qualifiedTag : rpc._tag
         const isStream = streamOf(rpc) !== undefined
-        for (const tag of [own, long]) {
-          handlers.set(tag, { method: own, isStream, run })
-          limits.set(tag, exposed.maxBytes)
+        for (const tag of [clientTag, qualifiedTag]) {
+          handlers.set(tag, { method: clientTag, isStream, run })
+          maxBytesByTag.set(tag, exposed.maxBytes)
           if (isStream) streams.add(tag)
         }
       }
@@ -159,8 +164,14 @@ export const serveCalls = <Self>(
     yield* (yield* CurrentLeaving)?.join(Effect.sync(() => connections.leave())) ?? Effect.void
     const maxBytes = Math.max(0, ...types.map(({ exposed }) => exposed.maxBytes))
     const maxBytesOf = (message: unknown): number =>
-      limits.get((Object(message) as { readonly tag?: unknown }).tag) ?? maxBytes
-    // All sworms of a program share its memory, so the first one answers for them.
-    const first = types[0] && (yield* types[0].sworm) as CalledSworm
-    return { connections, streams, maxBytes, maxBytesOf, rejectsConnection: () => first && rejectsConnection(first) }
+      maxBytesByTag.get((Object(message) as { readonly tag?: unknown }).tag) ?? maxBytes
+    // All sworms of a program share its memory, so the first sworm decides for all of them.
+    const firstSworm = types[0] && (yield* types[0].sworm) as CalledSworm
+    return {
+      connections,
+      streams,
+      maxBytes,
+      maxBytesOf,
+      rejectsConnection: () => firstSworm && rejectsConnection(firstSworm)
+    }
   })

@@ -1,21 +1,22 @@
 /**
  * Ends the WebSockets of clients that have vanished or never read. One timer serves all sockets of a server.
  *
- * Silence is counted in checks instead of being read from a clock, because a server that was stalled has not listened.
+ * Silence is counted in checks instead of being read from a clock, because a stalled server couldn't have received
+ * anything.
  */
 import type { Socket as NetSocket } from "node:net"
 import type { WebSocket } from "ws"
 
 /** Each socket is checked this many times within the limit. */
-const CHECKS = 4
+const CHECKS_PER_TIMEOUT = 4
 
 /** The sockets are checked in this many groups, one after another, so that thousands of pings don't block the event loop. */
-const GROUPS = 10
+const GROUP_COUNT = 10
 
 interface WatchedSocket {
   readonly stream: Pick<NetSocket, "bytesRead">
   readonly group: number
-  /** The stream's count at the previous check. */
+  /** The stream's `bytesRead` at the previous check. */
   bytesRead: number
   /** Whether a message or a pong has arrived since the previous check. Bun doesn't count the bytes of an upgraded connection. */
   hasReceived: boolean
@@ -23,6 +24,7 @@ interface WatchedSocket {
   silentChecks: number
 }
 
+/** Checks the WebSockets of one server for signs of life, and terminates the silent sockets. */
 export class SilenceWatch {
   readonly #stepMs: number
   readonly #sockets = new Map<WebSocket, WatchedSocket>()
@@ -36,7 +38,7 @@ export class SilenceWatch {
 
   /** A socket is terminated after a silence of between three quarters of `limitMs` and all of it. */
   constructor(limitMs: number) {
-    this.#stepMs = limitMs / CHECKS / GROUPS
+    this.#stepMs = limitMs / CHECKS_PER_TIMEOUT / GROUP_COUNT
     const sockets = this.#sockets
     const remove = (socket: WebSocket): void => this.#remove(socket)
     this.#onReceive = function () {
@@ -50,7 +52,7 @@ export class SilenceWatch {
 
   /** Watches a socket until it closes. */
   add(socket: WebSocket, stream: WatchedSocket["stream"]): void {
-    const group = this.#lastAddedGroup = (this.#lastAddedGroup + 1) % GROUPS
+    const group = this.#lastAddedGroup = (this.#lastAddedGroup + 1) % GROUP_COUNT
     this.#sockets.set(socket, { stream, group, bytesRead: stream.bytesRead, hasReceived: true, silentChecks: 0 })
     socket.on("message", this.#onReceive)
     socket.on("pong", this.#onReceive)
@@ -66,7 +68,7 @@ export class SilenceWatch {
   }
 
   #checkNextGroup(): void {
-    const group = this.#lastCheckedGroup = (this.#lastCheckedGroup + 1) % GROUPS
+    const group = this.#lastCheckedGroup = (this.#lastCheckedGroup + 1) % GROUP_COUNT
     this.#sockets.forEach((watched, socket) => {
       if (watched.group === group) check(socket, watched)
     })
@@ -75,14 +77,15 @@ export class SilenceWatch {
 
 const check = (socket: WebSocket, watched: WatchedSocket): void => {
   const { bytesRead } = watched.stream
-  // A pong is not read while the app is behind with the messages before it.
-  const isHeldUp = socket.isPaused && socket.bufferedAmount === 0
+  // A paused socket counts as alive, because its pong isn't read until the server has caught up with the earlier
+  // messages.
+  const isPausedByServer = socket.isPaused && socket.bufferedAmount === 0
   // On a slow link, a pong waits behind a large message, so any byte from the client counts.
-  const isAlive = watched.hasReceived || isHeldUp || bytesRead !== watched.bytesRead
+  const isAlive = watched.hasReceived || isPausedByServer || bytesRead !== watched.bytesRead
   watched.bytesRead = bytesRead
   watched.hasReceived = false
   watched.silentChecks = isAlive ? 0 : watched.silentChecks + 1
   // The silence began up to one interval before the last check that found a sign of life.
-  if (watched.silentChecks >= CHECKS - 1) socket.terminate()
+  if (watched.silentChecks >= CHECKS_PER_TIMEOUT - 1) socket.terminate()
   else if (!isAlive) socket.ping()
 }

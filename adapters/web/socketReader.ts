@@ -14,6 +14,7 @@ const ABNORMAL_CLOSURE = 1006
 
 type SocketMessage = string | Uint8Array
 
+/** Buffers the messages of one WebSocket until they are pulled, and pauses the socket while its buffer is full. */
 export class SocketReader implements Socket.Reader {
   readonly #socket: WebSocket
   #unread: Array<SocketMessage> = []

@@ -1,4 +1,4 @@
-/** WebSockets of the web server, as sockets of effect. */
+/** Accepts the WebSockets of the web server, and presents them as Effect `Socket`s. */
 import { Cause, Context, Deferred, Effect, Exit, Scope } from "effect"
 import { Socket } from "effect/socket"
 import { Buffer } from "node:buffer"
@@ -12,20 +12,23 @@ import { SocketReader } from "./socketReader.ts"
 
 const MAX_MESSAGE_BYTES = 1024 * 1024
 
-/** The size of the messages that a route takes. It raises the server's default limit for the route's WebSockets. */
+/**
+ * The size of the largest message that a route accepts. It raises the server's default limit for the route's
+ * WebSockets.
+ */
 export const NeededMessageBytes: Context.Reference<number> = Context.Reference<number>(
   "sworm/web/NeededMessageBytes",
   { defaultValue: () => 0 }
 )
 
 /** Lets all messages of this tick share one system call. */
-const gather = (stream: Duplex): void => {
+const corkUntilNextTick = (stream: Duplex): void => {
   if (stream.writableCorked > 0) return
   stream.cork()
   nextTick(() => stream.uncork())
 }
 
-/** Returns once the data has left, so that a client that never reads holds up only itself. */
+/** Sends data, and completes once the data has been written, so that a client that never reads delays only itself. */
 const sendAndWait = (
   socket: WebSocket,
   stream: Duplex,
@@ -40,11 +43,11 @@ const sendAndWait = (
       )
     try {
       if (!Socket.isCloseEvent(data)) {
-        gather(stream)
+        corkUntilNextTick(stream)
         return socket.send(data, done)
       }
-      // The server may cut the connection after this close, so messages that nobody has awaited must leave first.
-      // Only a write reports when it has left, and the client's code never sees a ping.
+      // The server may destroy the connection after this close, so buffered messages must be flushed first. Only a
+      // write reports when it is flushed, so a ping is written, which the client's code never sees.
       const hasUnsent = socket.readyState === socket.OPEN && socket.bufferedAmount > 0
       if (hasUnsent) socket.ping("", false, done)
       socket.close(data.code, data.reason)
@@ -54,32 +57,43 @@ const sendAndWait = (
     }
   })
 
-/** The size of a socket's buffer up to which writers don't wait. A string counts by its length, and may have three times the bytes. */
-const MAX_UNAWAITED = 16 * 1024
+/**
+ * Writers don't wait while a socket's buffer is smaller than this. A string counts by its length, and may take three
+ * times as many bytes.
+ */
+const MAX_UNAWAITED_BYTES = 16 * 1024
 
-/** Sends a small text without suspending the fiber, since a suspension costs a tenth of a call on Deno. */
+/**
+ * Sends data. A short string is sent without suspending the fiber, because a suspension costs a tenth of a call on
+ * Deno.
+ */
 const send: typeof sendAndWait = (socket, stream, data) =>
   Effect.suspend(() => {
-    const isSmall = typeof data === "string" && socket.bufferedAmount + data.length < MAX_UNAWAITED
+    const isSmall = typeof data === "string" && socket.bufferedAmount + data.length < MAX_UNAWAITED_BYTES
     if (!isSmall || socket.readyState !== socket.OPEN) return sendAndWait(socket, stream, data)
-    gather(stream)
+    corkUntilNextTick(stream)
     socket.send(data)
     return Effect.void
   })
 
 /** The first byte of a frame that has a whole text message (RFC 6455, 5.2). */
-const WHOLE_TEXT = 0x81
+const FINAL_TEXT_FRAME = 0x81
 /** A frame whose second byte has this value has its length in the next two bytes. */
-const LONG = 126
+const EXTENDED_LENGTH_MARKER = 126
 
 let lastText: string | undefined
 let lastFrame: Buffer
 
-/** Returns the frame of a text of less than 64 KiB. A broadcast sends one text to many sockets, which share its frame. */
+/**
+ * Returns the WebSocket frame for a string of less than 64 KiB. The last frame is cached, because a broadcast sends the
+ * same string to many sockets.
+ */
 const frameOf = (text: string): Buffer => {
   if (text === lastText) return lastFrame
   const length = Buffer.byteLength(text)
-  const header = length < LONG ? [WHOLE_TEXT, length] : [WHOLE_TEXT, LONG, length >> 8, length & 0xff]
+  const header = length < EXTENDED_LENGTH_MARKER
+    ? [FINAL_TEXT_FRAME, length]
+    : [FINAL_TEXT_FRAME, EXTENDED_LENGTH_MARKER, length >> 8, length & 0xff]
   lastText = text
   lastFrame = Buffer.allocUnsafe(header.length + length)
   lastFrame.set(header)
@@ -87,18 +101,20 @@ const frameOf = (text: string): Buffer => {
   return lastFrame
 }
 
-/** The longest text whose UTF-8 always fits `frameOf`. */
+/** The length of the longest string whose UTF-8 encoding always fits into a frame of `frameOf`. */
 const MAX_FRAMED_LENGTH = 0xffff / 3
 
 /**
  * Whether frames can be written to the upgraded stream. Without compression, `ws` writes each of its own frames there
  * immediately, so the order stays intact. Bun's replacement for `ws` doesn't use the stream.
  */
-const TAKES_FRAMES = versions["bun"] === undefined
+const CAN_WRITE_RAW_FRAMES = versions["bun"] === undefined
 
 /** The writer of this server's sockets, which can also write without a fiber. */
 export interface DirectWriter extends Socket.Writer {
-  /** Calls `done` once the text has left, or the socket has failed. The socket's reader must have been opened. */
+  /**
+   * Calls `done` once the string has been written, or the socket has failed. The socket's reader must have been opened.
+   */
   writeText(text: string, done: () => void): void
 }
 
@@ -111,12 +127,12 @@ const closeCode = (exit: Exit.Exit<unknown, unknown>): number =>
 class ServerSocket implements DirectWriter {
   readonly #stream: Duplex
   readonly #silence: SilenceWatch
-  /** The handshake needs this, and releases it. */
+  /** The upgrade request, which is dropped when the handshake begins, to free its memory. */
   #request: UpgradeRequest | undefined
-  /** The server for the limit of the route that has asked for this socket. */
+  /** The `ws` server whose message size limit suits the route that has requested this socket. */
   #server: WebSocketServer | undefined
   readonly #handshake = Deferred.makeUnsafe<void, Socket.SocketError>()
-  /** Both are defined once the handshake has succeeded. */
+  /** The socket and its reader are defined once the handshake has succeeded. */
   #socket: WebSocket | undefined
   #reader: SocketReader | undefined
   #closeCode: number | undefined
@@ -128,12 +144,12 @@ class ServerSocket implements DirectWriter {
     Effect.runSync(Scope.addFinalizerExit(request.scope, this.#close))
   }
 
-  /** Returns the socket for a route. The first route decides the server. */
+  /** Returns the socket for a route. If several routes request the socket, the first route's server is used. */
   acceptBy(server: WebSocketServer): Socket.Socket {
     this.#server ??= server
-    const opened = Effect.suspend(() => Effect.map(this.#open(), () => this.#reader!))
+    const openReader = Effect.suspend(() => Effect.map(this.#open(), () => this.#reader!))
     return Socket.make({
-      reader: Effect.andThen(Effect.addFinalizer(this.#close), opened),
+      reader: Effect.andThen(Effect.addFinalizer(this.#close), openReader),
       writer: Effect.succeed(this)
     })
   }
@@ -184,15 +200,16 @@ class ServerSocket implements DirectWriter {
 
   writeText(text: string, done: () => void): void {
     const socket = this.#socket!
-    const isFramed = TAKES_FRAMES && text.length <= MAX_FRAMED_LENGTH && socket.readyState === socket.OPEN
+    const isFramed = CAN_WRITE_RAW_FRAMES && text.length <= MAX_FRAMED_LENGTH && socket.readyState === socket.OPEN
     if (isFramed) this.#stream.write(frameOf(text), done)
     else socket.send(text, done)
   }
 }
 
+/** Returns the acceptor that upgrades requests to WebSockets, and terminates the sockets of silent clients. */
 export const makeSockets = (maxMessageBytes: number | undefined, silenceMs: number): WebSocketAcceptor => {
   const silence = new SilenceWatch(silenceMs)
-  /** The servers of `ws` by their limit of a message, which can't be set for one connection. */
+  /** A `ws` server for each message size limit, because `ws` can't set that limit for a single connection. */
   const servers = new Map<number, WebSocketServer>()
   const serverFor = (neededBytes: number): WebSocketServer => {
     const maxPayload = maxMessageBytes ?? Math.max(MAX_MESSAGE_BYTES, neededBytes)
@@ -204,7 +221,7 @@ export const makeSockets = (maxMessageBytes: number | undefined, silenceMs: numb
   return {
     accept: (request) => {
       const socket = new ServerSocket(request, silence)
-      return Effect.map(NeededMessageBytes, (needed) => socket.acceptBy(serverFor(needed)))
+      return Effect.map(NeededMessageBytes, (neededBytes) => socket.acceptBy(serverFor(neededBytes)))
     },
     closeAll: () => {
       for (const { clients } of servers.values()) for (const socket of clients) socket.close(GOING_AWAY)
