@@ -2,7 +2,7 @@
 import { Duration, Effect, type Schema } from "effect"
 import { InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
-import { type AnyExposed, type ListQuery, messagesOf, streamOf } from "./exposed.ts"
+import { type AnyExposed, type ListQuery, messagesOf, streamSchemaOf } from "./exposed.ts"
 import { followView, type ViewFollower } from "./follow.ts"
 import { CREATE, LIST } from "./frames.ts"
 import type { ClientLink } from "./link.ts"
@@ -41,7 +41,9 @@ export const everyMsOf = ({ atMost = 0 }: PaceOptions = {}): number => Duration.
 
 const makeTypeClient = (link: ClientLink, exposed: AnyExposed, isShared: boolean): TypeClient => {
   const messages = new Map(
-    messagesOf(exposed).map((rpc) => [rpc._tag, [makeSender(link, exposed, rpc, isShared), !!streamOf(rpc)] as const])
+    messagesOf(exposed).map((
+      rpc
+    ) => [rpc._tag, [makeSender(link, exposed, rpc, isShared), !!streamSchemaOf(rpc)] as const])
   )
   const senderOf = (tag: string): SendMessage => messages.get(tag)![0]
   const views = new Map(exposed.views.map(({ name, schema }): [string, ViewSource] => [name, {

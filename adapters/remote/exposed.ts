@@ -7,7 +7,7 @@ import { CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView, ViewOf } from "../../src/View.ts"
 import { NotAllowed, Unreachable } from "./errors.ts"
 import { CREATE, LIST } from "./frames.ts"
-import { warnOfOptions } from "./mistakes.ts"
+import { warnAboutOptions } from "./mistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 
 /** The errors with which any remote call can fail, in addition to those that its message declares. */
@@ -178,7 +178,7 @@ export const expose = <
       R
     > = {}
 ): Exposed<T, Tags[number], V, C, L, R> => {
-  warnOfOptions("Remote.expose", Known.expose, unknownOptions)
+  warnAboutOptions("Remote.expose", Known.expose, unknownOptions)
   const missingTag = tags.find((tag) => type.protocol.every(({ _tag }) => _tag !== tag))
   if (missingTag !== undefined) {
     throw new InvalidInput({ what: "exposed message", detail: `"${type.name}" has no message "${missingTag}"` })
@@ -240,12 +240,14 @@ export const messagesOf = ({ create, list, tags, type, views }: AnyExposed): Rea
 export const isList = ({ list }: AnyExposed, { _tag }: Rpc.Any): boolean => _tag === LIST && list !== false
 
 /** Returns the schema of a message's stream, or `undefined` if its response is a single value. */
-export const streamOf = ({ successSchema }: Rpc.AnyWithProps): RpcSchema.Stream<Schema.Top, Schema.Top> | undefined =>
+export const streamSchemaOf = (
+  { successSchema }: Rpc.AnyWithProps
+): RpcSchema.Stream<Schema.Top, Schema.Top> | undefined =>
   RpcSchema.isStreamSchema(successSchema) ? successSchema : undefined
 
 /** The errors that a message and its middleware declare. */
 export const declaredErrorsOf = (rpc: Rpc.AnyWithProps): ReadonlyArray<Schema.Top> => [
-  streamOf(rpc)?.error ?? rpc.errorSchema,
+  streamSchemaOf(rpc)?.error ?? rpc.errorSchema,
   ...[...rpc.middlewares].map(({ error }) => error)
 ]
 
@@ -257,10 +259,10 @@ export const errorsOf = (rpc: Rpc.AnyWithProps): Schema.Top =>
   Schema.Union([CallError, NotAllowed, Unreachable, ...declaredErrorsOf(rpc)])
 
 /** Whether a message has an idempotency key. Keys have no effect on messages whose response is a stream. */
-export const hasKey = (rpc: Rpc.AnyWithProps): boolean =>
-  streamOf(rpc) === undefined &&
+export const hasIdempotencyKey = (rpc: Rpc.AnyWithProps): boolean =>
+  streamSchemaOf(rpc) === undefined &&
   PrimaryKey.symbol in ((rpc.payloadSchema as { readonly prototype?: object }).prototype ?? {})
 
 /** Whether a message is safe to retry, because it is read-only or has an idempotency key. */
 export const isRepeatable = (rpc: Rpc.AnyWithProps): boolean =>
-  Context.get(rpc.annotations, Process.Reads) || hasKey(rpc)
+  Context.get(rpc.annotations, Process.Reads) || hasIdempotencyKey(rpc)

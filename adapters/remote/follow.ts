@@ -8,7 +8,7 @@ import { steadyMs } from "../../src/util/clocks.ts"
 import { applyFrame, type ViewFrame } from "../../src/model/schemas/viewFrame.ts"
 import { Unreachable } from "./errors.ts"
 import type { ClientLink } from "./link.ts"
-import { waitMs } from "./requests.ts"
+import { retryDelayMs } from "./requests.ts"
 import type { SendMessage } from "./sending.ts"
 
 /** The callbacks that receive the values and errors of a followed view. */
@@ -90,6 +90,6 @@ export const followView = (
         if (!mayBeTransient || nowMs() > (deadlineMs ??= nowMs() + connectMs)) return yield* Effect.fail(error)
       }
       onBreak?.(error)
-      yield* Effect.raceFirst(Effect.sleep(waitMs(failures)), closed)
+      yield* Effect.raceFirst(Effect.sleep(retryDelayMs(failures)), closed)
     }
   })

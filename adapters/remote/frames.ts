@@ -36,7 +36,7 @@ export const PART = { first: "<", middle: "+", last: ">" } as const
  * The response header with which Sworm states that it has not begun a request. No status code guarantees that (RFC
  * 9110, 9.2.2).
  */
-export const REFUSED = { header: "sworm-refused", value: "not-begun" } as const
+export const NOT_BEGUN_MARK = { header: "sworm-refused", value: "not-begun" } as const
 
 /** Tags of the requests that create and list processes. */
 export const CREATE = "create"
@@ -46,7 +46,7 @@ export const LIST = "list"
  * Returns the tag of a message on a connection that serves several process types. The tag includes the type, so a
  * server without that type rejects the message.
  */
-export const qualified = (type: string, tag: string): string => `${type}/${tag}`
+export const withTypePrefix = (type: string, tag: string): string => `${type}/${tag}`
 
 /**
  * The close code and reason with which a server that shuts down states that requests without a response have not begun.
@@ -55,7 +55,7 @@ export const qualified = (type: string, tag: string): string => `${type}/${tag}`
 export const RESTARTING = { code: 1012, reason: "unanswered requests have not begun" } as const
 
 /** Returns the final response to a failed request. The error must already be encoded. */
-export const failure = (requestId: RequestId, error: object): FromServer => ({
+export const failureResponse = (requestId: RequestId, error: object): FromServer => ({
   _tag: "Exit",
   requestId,
   exit: { _tag: "Failure", cause: [{ _tag: "Fail", error }] }
@@ -65,7 +65,7 @@ export const failure = (requestId: RequestId, error: object): FromServer => ({
 export type CallErrorExtras = Partial<Pick<CallError, "code" | "mayHaveRun">>
 
 /** An encoded `CallError`. */
-export const callError = (
+export const encodedCallError = (
   name: string,
   reason: CallFailure,
   detail = "",
@@ -73,8 +73,8 @@ export const callError = (
 ): object => ({ _tag: "CallError", name, reason, detail, code, mayHaveRun })
 
 /** The encoded `CallError` of a request that the server has not passed to a process. */
-export const refusedRequest = (name: string, reason: CallFailure, detail: string): object =>
-  callError(name, reason, detail, { mayHaveRun: false })
+export const encodedRejection = (name: string, reason: CallFailure, detail: string): object =>
+  encodedCallError(name, reason, detail, { mayHaveRun: false })
 
 /**
  * The prefix of the `detail` of a `KeyReused` error. The error has no tag or reason of its own on the wire, because
@@ -87,7 +87,7 @@ export const isKeyReused = ({ detail, reason }: { readonly reason?: string; read
   reason === "Encoding" && detail?.startsWith(KEY_REUSED_PREFIX) === true
 
 /** An encoded `Unreachable`. */
-export const unreachable = (name: string, mayHaveRun: boolean, detail: string): object => ({
+export const encodedUnreachable = (name: string, mayHaveRun: boolean, detail: string): object => ({
   _tag: "Unreachable",
   name,
   mayHaveRun,

@@ -1,13 +1,20 @@
 /**
  * The HTTP transport of the typed client, for runtimes without `WebSocket`. Each call is one `fetch` request.
  *
- * An attempt is known not to have begun only if no connection was made, or if the response has the header `REFUSED`.
+ * An attempt is known not to have begun only if no connection was made, or if the response has the header `NOT_BEGUN_MARK`.
  * The status proves nothing, because proxies send any status, including 503, for requests that the server has executed.
  */
 import { Clock, Effect } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
-import { type EncodedExit, type FromServer, HEARTBEAT, HEARTBEAT_MS, REFUSED } from "./frames.ts"
-import { isSpent, MAX_BREAKS, noAnswer, type RemoteRequest, type RemoteTransport, waitMs } from "./requests.ts"
+import { type EncodedExit, type FromServer, HEARTBEAT, HEARTBEAT_MS, NOT_BEGUN_MARK } from "./frames.ts"
+import {
+  isUnsafeToRetry,
+  MAX_DISCONNECTIONS,
+  noResponseError,
+  type RemoteRequest,
+  type RemoteTransport,
+  retryDelayMs
+} from "./requests.ts"
 
 /** An attempt that ended without a final response. */
 class FailedHttpAttempt {
@@ -50,7 +57,7 @@ const failureOfStatus = ({ headers, redirected, status }: Response): FailedHttpA
   new FailedHttpAttempt(
     `the server answered with the status ${status}`,
     // After a redirect, the header describes another request, and the first request may have run.
-    redirected || headers.get(REFUSED.header) !== REFUSED.value,
+    redirected || headers.get(NOT_BEGUN_MARK.header) !== NOT_BEGUN_MARK.value,
     status < 500 && status !== 408 && status !== 429
   )
 
@@ -130,7 +137,7 @@ export const makeHttpTransport = (url: string, connectMs: number): RemoteTranspo
     let deadlineMs: number | undefined
     let responseCount = 0
     const onResponse = (): void => {
-      if (++responseCount <= MAX_BREAKS) deadlineMs = undefined
+      if (++responseCount <= MAX_DISCONNECTIONS) deadlineMs = undefined
     }
     for (let failures = 0;; failures++) {
       const abortController = new AbortController()
@@ -141,8 +148,10 @@ export const makeHttpTransport = (url: string, connectMs: number): RemoteTranspo
       if (!(outcome instanceof FailedHttpAttempt)) return outcome
       request.mayHaveRun ||= outcome.mayHaveRun
       const remainingMs = (deadlineMs ??= nowMs() + connectMs) - nowMs()
-      if (outcome.isFinal || isSpent(request) || remainingMs <= 0) return yield* noAnswer(request, outcome.detail)
-      yield* Effect.sleep(Math.min(remainingMs, waitMs(failures)))
+      if (outcome.isFinal || isUnsafeToRetry(request) || remainingMs <= 0) {
+        return yield* noResponseError(request, outcome.detail)
+      }
+      yield* Effect.sleep(Math.min(remainingMs, retryDelayMs(failures)))
     }
   })
 }

@@ -2,10 +2,10 @@
 import { type Context, Deferred, Duration, Effect, Fiber, type Scope } from "effect"
 import type { Headers } from "effect/http"
 import { makeHttpTransport } from "./http.ts"
-import { noAnswer, type RemoteTransport } from "./requests.ts"
+import { noResponseError, type RemoteTransport } from "./requests.ts"
 import { CallTurns } from "./callOrder.ts"
 import { makeWebSocketTransport, type WebSocketLike } from "./webSocket.ts"
-import { warnOfOptions } from "./mistakes.ts"
+import { warnAboutOptions } from "./mistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 
 /** The options of `Remote.connect`. */
@@ -70,7 +70,7 @@ export const makeLink = (
   { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...otherOptions }: LinkSettings
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>
   Effect.gen(function* () {
-    warnOfOptions("the client", Known.connect, { protocol, ...otherOptions })
+    warnAboutOptions("the client", Known.connect, { protocol, ...otherOptions })
     const openSocket = webSocket ?? ("WebSocket" in globalThis ? (url: string) => new WebSocket(url) : undefined)
     const isWebSocket = openSocket !== undefined && protocol !== "http"
     const connectMs = Duration.toMillis(connectTimeout)
@@ -79,7 +79,9 @@ export const makeLink = (
     // and can't resolve a relative URL.
     const transport: RemoteTransport = address === undefined
       ? (request) =>
-        Effect.fail(noAnswer(request, `the url "${url}" must begin with http:// or https://, or in a page with /`))
+        Effect.fail(
+          noResponseError(request, `the url "${url}" must begin with http:// or https://, or in a page with /`)
+        )
       : isWebSocket
       ? yield* makeWebSocketTransport(
         address,

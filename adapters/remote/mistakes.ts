@@ -7,7 +7,7 @@ import { mistakesIn, type OptionShape } from "../../src/util/optionMistakes.ts"
 const printedWarnings = new Set<string>()
 
 /** Warns about unknown or invalid options. Each distinct warning is printed once. */
-export const warnOfOptions = (owner: string, shape: OptionShape, options: unknown): void => {
+export const warnAboutOptions = (owner: string, shape: OptionShape, options: unknown): void => {
   for (const text of mistakesIn(owner, shape, options)) {
     if (!printedWarnings.has(text)) console.warn(text)
     printedWarnings.add(text)

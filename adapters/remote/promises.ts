@@ -17,8 +17,8 @@ import type {
   RemoteFailure
 } from "./exposed.ts"
 import { type ConnectOptions, makeLink } from "./link.ts"
-import { warnOfOptions } from "./mistakes.ts"
-import { type AbortOptions, type CallPromise, iterableOf, promising } from "./promising.ts"
+import { warnAboutOptions } from "./mistakes.ts"
+import { type AbortOptions, type CallPromise, iterableOf, makeRunAsPromise } from "./promising.ts"
 import type { ViewStore } from "./viewState.ts"
 import { ViewStores } from "./store.ts"
 import * as Known from "../../src/util/knownOptions.ts"
@@ -103,7 +103,7 @@ export interface Closable {
 
 const makePromiseClient = (scope: Scope.Scope) => ({ create, list, methods, view }: TypeClient): object => {
   const stores = new ViewStores()
-  const call = promising({
+  const call = makeRunAsPromise({
     isOpen: () => scope.state._tag !== "Closed",
     run: (effect, signal) => Effect.runPromiseExit(effect, { signal }),
     closed: (name, mayHaveRun) => new Unreachable({ name, mayHaveRun, detail: "the client is closed" })
@@ -112,7 +112,7 @@ const makePromiseClient = (scope: Scope.Scope) => ({ create, list, methods, view
   return Object.assign(
     (name: string) =>
       methods((send, isStream) => (input: unknown, options?: PromiseCallOptions) => {
-        warnOfOptions("a call", Known.promiseCall, options)
+        warnAboutOptions("a call", Known.promiseCall, options)
         if (isStream) return iterableOf(call, name, elementsOf(send, name, input), options)
         const response = send(name, input)
         return call(name, options?.waitForViews ? Effect.tap(response, () => stores.refresh(name)) : response, options)

@@ -33,14 +33,14 @@ export interface PromiseRunner {
 }
 
 /** Runs an effect on behalf of the process with this name, and returns a promise of its result. */
-export type PromiseOf = <A>(
+export type RunAsPromise = <A>(
   name: string,
   effect: Effect.Effect<A, unknown>,
   options?: AbortOptions
 ) => CallPromise<A, unknown>
 
 /** Returns a function that runs effects on this runner, and turns them into promises. */
-export const promising = (runner: PromiseRunner): PromiseOf =>
+export const makeRunAsPromise = (runner: PromiseRunner): RunAsPromise =>
 <A>(
   name: string,
   effect: Effect.Effect<A, unknown>,
@@ -72,7 +72,7 @@ export const promising = (runner: PromiseRunner): PromiseOf =>
 
 /** Converts a stream to an async iterable. Each loop opens the stream anew, and leaving the loop ends the stream. */
 export const iterableOf = (
-  call: PromiseOf,
+  call: RunAsPromise,
   name: string,
   stream: Stream.Stream<unknown, unknown>,
   options: AbortOptions = {}

@@ -30,18 +30,19 @@ export interface RemoteRequest {
 export type RemoteTransport = (request: RemoteRequest) => Effect.Effect<EncodedExit, unknown>
 
 /** How many broken connections one request may survive. */
-export const MAX_BREAKS = 10
+export const MAX_DISCONNECTIONS = 10
 
 /** Whether sending the request again could execute it twice, or repeat elements of its stream. */
-export const isSpent = ({ isRepeatable, isStreaming, mayHaveRun }: RemoteRequest): boolean =>
+export const isUnsafeToRetry = ({ isRepeatable, isStreaming, mayHaveRun }: RemoteRequest): boolean =>
   isStreaming || mayHaveRun && !isRepeatable
 
 /** Returns the error for a request that got no final response. */
-export const noAnswer = ({ mayHaveRun, name }: RemoteRequest, detail: string): Unreachable =>
+export const noResponseError = ({ mayHaveRun, name }: RemoteRequest, detail: string): Unreachable =>
   new Unreachable({ name, mayHaveRun, detail })
 
 /**
  * Returns the delay before the next attempt. The delay doubles up to 5 seconds, and has jitter, so that clients don't
  * overwhelm a new server together.
  */
-export const waitMs = (failures: number): number => Math.min(5000, 100 * 2 ** failures) * (0.5 + Math.random() / 2)
+export const retryDelayMs = (failures: number): number =>
+  Math.min(5000, 100 * 2 ** failures) * (0.5 + Math.random() / 2)

@@ -10,8 +10,8 @@ import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, KeyReused, Overloaded, Repeatable } from "../../src/SwormError.ts"
 import { clientMiddlewareOf, type OutgoingRequest, type SendRequest } from "../../src/util/effectInternals.ts"
 import { Unreachable } from "./errors.ts"
-import { type AnyExposed, errorsOf, hasKey, isRepeatable, streamOf } from "./exposed.ts"
-import { type CallErrorExtras, type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, qualified } from "./frames.ts"
+import { type AnyExposed, errorsOf, hasIdempotencyKey, isRepeatable, streamSchemaOf } from "./exposed.ts"
+import { type CallErrorExtras, type EncodedExit, isKeyReused, KEY_REUSED_PREFIX, withTypePrefix } from "./frames.ts"
 import type { ClientLink } from "./link.ts"
 import type { RemoteRequest } from "./requests.ts"
 import type { CallTurn } from "./callOrder.ts"
@@ -95,8 +95,8 @@ export const makeSender = (
   isShared: boolean
 ): SendMessage => {
   const { _tag: tag } = rpc
-  const stream = streamOf(rpc)
-  const isKeyed = hasKey(rpc)
+  const stream = streamSchemaOf(rpc)
+  const isKeyed = hasIdempotencyKey(rpc)
   const isSafeToRetry = isRepeatable(rpc)
   const encode = conversionOf("encode", rpc.payloadSchema, `payload of "${tag}": `)
   const decode = stream === undefined
@@ -125,7 +125,7 @@ export const makeSender = (
     const frame = JSON.stringify({
       ...message,
       id,
-      tag: isShared ? qualified(type.name, tag) : tag,
+      tag: isShared ? withTypePrefix(type.name, tag) : tag,
       payload: { name, payload: yield* encode(name, message.payload) },
       headers: Object.entries(message.headers),
       heartbeats: true
@@ -192,7 +192,7 @@ export const makeSender = (
   }
 
   return (name, input, onElements = () => Effect.void) =>
-    link.turns.use(qualified(type.name, name), (turn) => {
+    link.turns.use(withTypePrefix(type.name, name), (turn) => {
       const call: SentCall = { name, turn, onElements }
       return isTraced(Fiber.getCurrent()!)
         ? Effect.useSpan(tag, { kind: "client" }, (span) => Effect.suspend(() => send(call, input, traceOf(span))))

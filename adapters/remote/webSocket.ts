@@ -13,7 +13,14 @@ import { Cause, Clock, Effect, Latch, Queue, type Scope } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
 import type { Unreachable } from "./errors.ts"
 import { ACCEPT, type FromServer, HEARTBEAT, HEARTBEAT_MS, PART, type RequestId, RESTARTING } from "./frames.ts"
-import { isSpent, MAX_BREAKS, noAnswer, type RemoteRequest, type RemoteTransport, waitMs } from "./requests.ts"
+import {
+  isUnsafeToRetry,
+  MAX_DISCONNECTIONS,
+  noResponseError,
+  type RemoteRequest,
+  type RemoteTransport,
+  retryDelayMs
+} from "./requests.ts"
 import { makeHttpTransport } from "./http.ts"
 
 /** The parts of `WebSocket` that all runtimes and the package `ws` have. */
@@ -97,7 +104,7 @@ export const makeWebSocketTransport: (
 
     const fail = ({ request, responses }: SocketRequest, detail: string): void => {
       pending.delete(request.id)
-      Queue.failCauseUnsafe(responses, Cause.fail(noAnswer(request, detail)))
+      Queue.failCauseUnsafe(responses, Cause.fail(noResponseError(request, detail)))
     }
 
     const receive = (data: string): void => {
@@ -195,7 +202,7 @@ export const makeWebSocketTransport: (
       // The socket is cleared before any request fails, because the caller may send its next request immediately.
       socket = undefined
       for (const entry of entries) {
-        if (isFinal || isSpent(entry.request) || entry.breaks > MAX_BREAKS) fail(entry, detail)
+        if (isFinal || isUnsafeToRetry(entry.request) || entry.breaks > MAX_DISCONNECTIONS) fail(entry, detail)
       }
       updateNeedsConnection()
     }
@@ -212,7 +219,7 @@ export const makeWebSocketTransport: (
         wasServed = httpUrl !== undefined && (yield* isServed(httpUrl))
         failures = socket === undefined ? failures + 1 : 0
         onConnectionEnd(end)
-        yield* Effect.sleep(waitMs(failures))
+        yield* Effect.sleep(retryDelayMs(failures))
       }
     }))
     yield* Effect.forkScoped(Effect.gen(function* () {
@@ -228,7 +235,7 @@ export const makeWebSocketTransport: (
 
     const exchange = Effect.fnUntraced(function* (request: RemoteRequest) {
       if (pending.size >= MAX_PENDING_REQUESTS) {
-        return yield* noAnswer(request, `${MAX_PENDING_REQUESTS} others wait already`)
+        return yield* noResponseError(request, `${MAX_PENDING_REQUESTS} others wait already`)
       }
       const responses = yield* Queue.unbounded<SocketResponse, Unreachable>()
       pending.set(request.id, { request, responses, sinceMs: nowMs(), breaks: 0 })

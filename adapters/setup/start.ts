@@ -8,7 +8,13 @@ import { CallError, InvalidInput, Unavailable } from "../../src/SwormError.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { errorForMistakes } from "../../src/util/mistakes.ts"
 import { mistakesIn } from "../../src/util/optionMistakes.ts"
-import { type AbortOptions, type CallPromise, iterableOf, type PromiseOf, promising } from "../remote/promising.ts"
+import {
+  type AbortOptions,
+  type CallPromise,
+  iterableOf,
+  makeRunAsPromise,
+  type RunAsPromise
+} from "../remote/promising.ts"
 import { layer, layerWithoutDatabase, type SetupError, type SetupServices } from "./layers.ts"
 import type { ClusterStartOptions, SetupStartOptions } from "./options.ts"
 import type { PromisedSworm } from "./promised.ts"
@@ -95,8 +101,8 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
   })
   const fork = Effect.runForkWith(Context.add(services, Scope.Scope, scope))
 
-  const promisingIn = (fibers: FiberSet.FiberSet): PromiseOf =>
-    promising({
+  const promisingIn = (fibers: FiberSet.FiberSet): RunAsPromise =>
+    makeRunAsPromise({
       isOpen: () => closing === undefined,
       closed: (name, mayHaveRun) =>
         new CallError({

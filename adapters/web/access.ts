@@ -28,27 +28,27 @@ export const isJson = (headers: RequestHeaders): boolean =>
  * The header that marks a request as rejected before it began. It lets clients distinguish Sworm's rejections from a
  * proxy's errors.
  */
-export const NOT_BEGUN = { "sworm-refused": "not-begun" } as const
+export const NOT_BEGUN_HEADERS = { "sworm-refused": "not-begun" } as const
 
-/** Lets pages of other origins read `NOT_BEGUN`. */
-export const EXPOSED = { "access-control-expose-headers": "sworm-refused" } as const
+/** Lets pages of other origins read `NOT_BEGUN_HEADERS`. */
+export const CORS_EXPOSE_HEADERS = { "access-control-expose-headers": "sworm-refused" } as const
 
 /** Returns the response for a request that is rejected before it has begun. */
-export const refuse = (status: number, error: string): HttpResponse =>
-  HttpServerResponse.jsonUnsafe({ error }, { status, headers: NOT_BEGUN })
+export const rejectionResponse = (status: number, error: string): HttpResponse =>
+  HttpServerResponse.jsonUnsafe({ error }, { status, headers: NOT_BEGUN_HEADERS })
 
 /**
  * Returns the response for a request that arrives while no routes are served. Pages of any origin may read it, because
  * it reveals nothing else.
  */
-export const notServing = ({ headers: { origin } }: HttpRequest): HttpResponse =>
+export const notServingResponse = ({ headers: { origin } }: HttpRequest): HttpResponse =>
   HttpServerResponse.empty({
     status: 503,
     headers: {
-      ...NOT_BEGUN,
+      ...NOT_BEGUN_HEADERS,
       ...origin === undefined
         ? {}
-        : { ...EXPOSED, "access-control-allow-origin": origin, "access-control-allow-credentials": "true" },
+        : { ...CORS_EXPOSE_HEADERS, "access-control-allow-origin": origin, "access-control-allow-credentials": "true" },
       "cache-control": "no-store"
     }
   })

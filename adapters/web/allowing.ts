@@ -4,7 +4,7 @@
  */
 import { Cause, type Duration, Effect, Exit } from "effect"
 import type { Headers } from "effect/http"
-import { refusedRequest } from "../remote/frames.ts"
+import { encodedRejection } from "../remote/frames.ts"
 
 /** A remote client's call, which `allow` receives. */
 export interface RemoteCall {
@@ -49,7 +49,7 @@ export const isAllowed = ({ allow, warnAbout }: AllowRules, call: RemoteCall): E
     onSuccess: (result) =>
       result !== TIMED_OUT ? Effect.succeed(result as boolean) : Effect.andThen(
         warnOfFailure(`no answer within ${ALLOW_TIMEOUT_MS} ms`),
-        Effect.fail(refusedRequest(name, "MailboxFull", "the server could not check the caller's rights in time"))
+        Effect.fail(encodedRejection(name, "MailboxFull", "the server could not check the caller's rights in time"))
       )
   })
 }
@@ -62,14 +62,18 @@ export const requireAllowed = (rules: AllowRules, call: RemoteCall): Effect.Effe
   )
 
 /** Sets `mayHaveRun` on an encoded error that ends a stream, because the stream has already begun. */
-export const ofBegunStream = (error: object): object => "mayHaveRun" in error ? { ...error, mayHaveRun: true } : error
+export const markAsMayHaveRun = (error: object): object =>
+  "mayHaveRun" in error ? { ...error, mayHaveRun: true } : error
 
 /** Runs `allow` at an interval, and fails with an encoded error once `allow` no longer accepts the call. */
-export const withdrawal = (
+export const failWhenRevoked = (
   rules: AllowRules,
   call: RemoteCall,
   interval: Duration.Duration
 ): Effect.Effect<never, object> =>
   // The check is only built when it is due, so that an idle stream doesn't hold the check's closures in memory.
   Effect.flatMap(Effect.sleep(interval), () =>
-    Effect.andThen(Effect.mapError(requireAllowed(rules, call), ofBegunStream), withdrawal(rules, call, interval)))
+    Effect.andThen(
+      Effect.mapError(requireAllowed(rules, call), markAsMayHaveRun),
+      failWhenRevoked(rules, call, interval)
+    ))

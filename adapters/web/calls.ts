@@ -22,15 +22,22 @@ import {
   type ListQuery,
   messagesOf,
   type RemoteResult,
-  streamOf
+  streamSchemaOf
 } from "../remote/exposed.ts"
-import { callError, CREATE, KEY_REUSED_PREFIX, refusedRequest } from "../remote/frames.ts"
+import { CREATE, encodedCallError, encodedRejection, KEY_REUSED_PREFIX } from "../remote/frames.ts"
 import type { CallTurn, CallTurns } from "../remote/callOrder.ts"
-import { type AllowRules, isAllowed, ofBegunStream, type RemoteCall, requireAllowed, withdrawal } from "./allowing.ts"
+import {
+  type AllowRules,
+  failWhenRevoked,
+  isAllowed,
+  markAsMayHaveRun,
+  type RemoteCall,
+  requireAllowed
+} from "./allowing.ts"
 import { type Create, createProcess, type CreatingSworm } from "./creating.ts"
 import type { PushedStream, ServedExtension } from "./extensions.ts"
 import { type ListFilter, type ListingSworm, listNames } from "./listing.ts"
-import { type CallHandler, releasing, type RunningRequest } from "./runningRequest.ts"
+import { type CallHandler, releasingOnStart, type RunningRequest } from "./runningRequest.ts"
 
 /** The methods of a sworm's client that the web server uses, with erased types. */
 export interface CalledSworm extends CreatingSworm, ListingSworm {
@@ -57,7 +64,7 @@ export interface CallRules extends AllowRules {
   /**
    * Waits until the rate limit permits the lookup of an unknown name. Yields `false` if too many lookups are waiting.
    */
-  readonly lookup: Effect.Effect<boolean>
+  readonly awaitLookup: Effect.Effect<boolean>
   /** The services of the routes. */
   readonly services: Context.Context<never>
 }
@@ -84,7 +91,7 @@ class ExtensionStream implements PushedStream {
 
   recheck(): Effect.Effect<void> {
     const check = Effect.provideContext(requireAllowed(this.#rules, this.#call), this.#request.fiber.context)
-    return Effect.catch(check, (error) => Effect.sync(() => this.#request.fail(ofBegunStream(error))))
+    return Effect.catch(check, (error) => Effect.sync(() => this.#request.fail(markAsMayHaveRun(error))))
   }
 }
 
@@ -109,7 +116,7 @@ export const makeHandlers = (
   exposed: AnyExposed,
   rules: CallRules
 ): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler["run"]]> => {
-  const { lookup, recheckEvery, timeout, turns, warnAbout } = rules
+  const { awaitLookup, recheckEvery, timeout, turns, warnAbout } = rules
   // The client side of a middleware has already run in the web client, and must not run again here.
   const options = { timeout, clientMiddleware: false }
   const { extension } = exposed
@@ -119,7 +126,7 @@ export const makeHandlers = (
   })
   const handlerOf = (rpc: Rpc.AnyWithProps): CallHandler["run"] => {
     const { _tag: tag } = rpc
-    const stream = streamOf(rpc)
+    const stream = streamSchemaOf(rpc)
     const view = exposed.views.find(({ name }) => name === tag)
     const isCreate = tag === CREATE && exposed.create !== false
     const isListing = isList(exposed, rpc)
@@ -134,13 +141,13 @@ export const makeHandlers = (
     const failWithPublicError = (name: string) => (cause: Cause.Cause<unknown>): Effect.Effect<never, object> => {
       const error = Option.getOrUndefined(Cause.findErrorOption(cause))
       if (error instanceof KeyReused) {
-        return Effect.fail(callError(name, error.reason, KEY_REUSED_PREFIX + error.detail, error))
+        return Effect.fail(encodedCallError(name, error.reason, KEY_REUSED_PREFIX + error.detail, error))
       }
       if (error instanceof CallError) {
         const { detail, reason } = error
-        if (reason === "NotRegistered") return Effect.fail(callError(name, reason, NO_PROCESS_DETAIL, error))
+        if (reason === "NotRegistered") return Effect.fail(encodedCallError(name, reason, NO_PROCESS_DETAIL, error))
         return Effect.fail(
-          callError(name, reason, isExceededFrame(detail) || detail === SHORT_OF_MEMORY ? detail : "", error)
+          encodedCallError(name, reason, isExceededFrame(detail) || detail === SHORT_OF_MEMORY ? detail : "", error)
         )
       }
       const encoded = error === undefined ? undefined : errorCodec.encode(error)
@@ -148,7 +155,7 @@ export const makeHandlers = (
       if (Cause.hasInterruptsOnly(cause)) return Effect.interrupt
       return Effect.andThen(
         warnAbout(name, `A client's "${tag}" to "${name}" failed: ${Cause.pretty(cause)}`),
-        Effect.fail(callError(name, "Crashed"))
+        Effect.fail(encodedCallError(name, "Crashed"))
       )
     }
 
@@ -164,9 +171,9 @@ export const makeHandlers = (
 
     const awaitLookupPermit = (name: string): Effect.Effect<void, object> =>
       Effect.flatMap(
-        lookup,
+        awaitLookup,
         (isPermitted) =>
-          isPermitted ? Effect.void : Effect.fail(refusedRequest(name, "MailboxFull", "too many names are looked up"))
+          isPermitted ? Effect.void : Effect.fail(encodedRejection(name, "MailboxFull", "too many names are looked up"))
       )
 
     const listVisibleNames = (call: RemoteCall, query: ListQuery): RemoteResult => {
@@ -185,7 +192,7 @@ export const makeHandlers = (
         yield* requireAllowed(rules, call)
         const decoded = payloadCodec.decode(payload)
         if (decoded._tag === "Failure") {
-          return yield* Effect.fail(refusedRequest(name, "Encoding", String(Cause.squash(decoded.cause))))
+          return yield* Effect.fail(encodedRejection(name, "Encoding", String(Cause.squash(decoded.cause))))
         }
         if (isListing) {
           return yield* Effect.as(awaitLookupPermit(name), listVisibleNames(call, decoded.value as ListQuery))
@@ -194,8 +201,8 @@ export const makeHandlers = (
           callee.keyOf({ name }),
           () =>
             isCreate
-              ? refusedRequest(name, "Encoding", "the name is not a key of its sworm")
-              : refusedRequest(name, "NotRegistered", NO_PROCESS_DETAIL)
+              ? encodedRejection(name, "Encoding", "the name is not a key of its sworm")
+              : encodedRejection(name, "NotRegistered", NO_PROCESS_DETAIL)
         )
         if (Option.isNone(yield* callee.whereis(key))) yield* awaitLookupPermit(name)
         yield* turn.wait
@@ -239,7 +246,7 @@ export const makeHandlers = (
       request: RunningRequest
     ): Effect.Effect<null, object> => {
       const recheck = Effect.catch(
-        withdrawal(rules, call, recheckEvery),
+        failWhenRevoked(rules, call, recheckEvery),
         (error) => Effect.sync(() => request.fail(error))
       )
       const sendElements = Stream.runForEachArray(elements, (values) => request.emit(Arr.map(values, encode)))
@@ -259,10 +266,13 @@ export const makeHandlers = (
       handled: Effect.Effect<unknown, unknown>,
       { headers, name }: RemoteCall
     ): Effect.Effect<null, object> =>
-      Effect.matchCauseEffect(readsHeaders ? RpcClient.withHeaders(releasing(handled), headers) : releasing(handled), {
-        onSuccess: () => Effect.succeed(null),
-        onFailure: failWithPublicError(name)
-      })
+      Effect.matchCauseEffect(
+        readsHeaders ? RpcClient.withHeaders(releasingOnStart(handled), headers) : releasingOnStart(handled),
+        {
+          onSuccess: () => Effect.succeed(null),
+          onFailure: failWithPublicError(name)
+        }
+      )
 
     return (input, request) => {
       const namedPayload = input as NamedPayload

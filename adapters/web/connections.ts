@@ -7,13 +7,13 @@ import { Headers } from "effect/http"
 import type { RpcMessage } from "effect/rpc"
 import type { Alarm, Alarms } from "../../src/util/alarms.ts"
 import {
-  failure,
+  encodedRejection,
+  encodedUnreachable,
+  failureResponse,
   type FromClient,
   type FromServer,
   HEARTBEAT_MS,
-  refusedRequest,
-  type RequestId,
-  unreachable
+  type RequestId
 } from "../remote/frames.ts"
 import { type CallHandler, type RequestOwner, RunningRequest } from "./runningRequest.ts"
 import { webConnections } from "../../src/messaging/calls/webConnections.ts"
@@ -21,7 +21,7 @@ import { webConnections } from "../../src/messaging/calls/webConnections.ts"
 /** How many requests of one connection may run concurrently. Further requests are rejected. */
 const MAX_RUNNING = 1000
 
-const SHUTDOWN_ERROR = unreachable("", true, "this server leaves")
+const SHUTDOWN_ERROR = encodedUnreachable("", true, "this server leaves")
 
 /** Delivers responses to one client, over a WebSocket or an HTTP response. */
 export interface ResponseSink {
@@ -172,7 +172,7 @@ export class ClientConnection implements RequestOwner {
     if (this.#drained !== undefined) return Effect.void
     if (this.#isClosed || this.#connections.status === "closed") return Effect.interrupt
     const rejection = this.#rejectionOf(message)
-    if (rejection !== undefined) return this.send(failure(message.id, rejection))
+    if (rejection !== undefined) return this.send(failureResponse(message.id, rejection))
     const { handlers, isTraced, messageHeaders } = this.#connections.parts
     const headers = Headers.fromInput({ ...pickHeaders(message.headers, messageHeaders), ...this.#inherited.headers })
     const request = new RunningRequest(message.id, this, handlers.get(message.tag)!, headers)
@@ -187,10 +187,10 @@ export class ClientConnection implements RequestOwner {
     const { parts: { handlers }, status } = this.#connections
     const name = String((Object(payload) as { readonly name?: unknown }).name)
     const handler = handlers.get(tag)
-    if (handler === undefined) return refusedRequest(name, "UnknownMessage", unknownTagDetail(tag, handlers))
+    if (handler === undefined) return encodedRejection(name, "UnknownMessage", unknownTagDetail(tag, handlers))
     if (handler.isStream && status === "leaving") return SHUTDOWN_ERROR
     if (this.#running.size < MAX_RUNNING) return undefined
-    return refusedRequest(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
+    return encodedRejection(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
   }
 
   send(response: FromServer): Effect.Effect<void> {

@@ -4,13 +4,13 @@
  */
 import { Cause, Deferred, Effect, Exit, type Scope, Stream } from "effect"
 import type { FromClient, FromServer } from "../remote/frames.ts"
-import { type HttpResponse, refuse } from "./access.ts"
+import { type HttpResponse, rejectionResponse } from "./access.ts"
 import type { ClientConnection, Connections, ResponseSink } from "./connections.ts"
 
 /** The request id for plain HTTP routes, whose connections each carry a single request. */
-export const ONLY = "1"
+export const SINGLE_REQUEST_ID = "1"
 
-const REJECT_MALFORMED = Effect.fail(refuse(400, "the body is not a message of Remote.connect"))
+const REJECT_MALFORMED = Effect.fail(rejectionResponse(400, "the body is not a message of Remote.connect"))
 
 /** A final response, or a chunk of a stream. */
 export type RpcResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>

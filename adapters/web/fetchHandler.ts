@@ -2,17 +2,17 @@
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
 import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { RequestsUnderWay } from "../internal/httpServer/underWay.ts"
-import { callError } from "../remote/frames.ts"
-import { type HttpResponse, notServing } from "./access.ts"
+import { encodedCallError } from "../remote/frames.ts"
+import { type HttpResponse, notServingResponse } from "./access.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
-import { statuses } from "./statuses.ts"
+import { statusByReason } from "./statuses.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
 
 const SHUTDOWN_TIMEOUT_MS = 5000
 
 const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
-  callError("", "OutcomeUnknown", "this server has closed before the answer came"),
-  { status: statuses.OutcomeUnknown }
+  encodedCallError("", "OutcomeUnknown", "this server has closed before the answer came"),
+  { status: statusByReason.OutcomeUnknown }
 )
 
 /**
@@ -43,7 +43,7 @@ export const fetchHandler = <E, R>(
     )
 
     const serve = Effect.gen(function* () {
-      if (leaving.isLeaving) return notServing(yield* HttpServerRequest.HttpServerRequest)
+      if (leaving.isLeaving) return notServingResponse(yield* HttpServerRequest.HttpServerRequest)
       // The scope of a request lasts until its body has been sent, so a streamed response counts as in flight.
       yield* Effect.acquireRelease(Effect.sync(() => requests.begin()), (end) => Effect.sync(end))
       const response = yield* Effect.interruptible(Effect.raceFirst(app, Effect.as(closed.await, CLOSED_RESPONSE)))

@@ -3,7 +3,7 @@ import { Context, Effect, type Scope } from "effect"
 import { Headers, HttpRouter, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { exactMs } from "../../src/util/clocks.ts"
 import { rareWarnings, warn } from "../../src/util/log.ts"
-import { EXPOSED, type HttpRequest, type HttpResponse, isJson, refuse } from "./access.ts"
+import { CORS_EXPOSE_HEADERS, type HttpRequest, type HttpResponse, isJson, rejectionResponse } from "./access.ts"
 import { hideDottedI } from "./dottedI.ts"
 import { credentialsIn, type PageTrust, parseOrigins, trustOf } from "./origins.ts"
 
@@ -44,7 +44,7 @@ const corsHeaders = (
   const allowHeaders: ResponseHeaders = trust === "listed" || isTypedClient
     ? { "access-control-allow-origin": origin, "access-control-allow-credentials": "true" }
     : { "access-control-allow-origin": "*" }
-  return { vary: "origin", ...allowHeaders, ...EXPOSED }
+  return { vary: "origin", ...allowHeaders, ...CORS_EXPOSE_HEADERS }
 }
 
 const preflight = ({ headers }: HttpRequest): HttpResponse =>
@@ -123,7 +123,7 @@ export const makeGuard = Effect.fnUntraced(function* (
       if (allowedMethods.size === 0 || allowedMethods.has(method)) return Effect.fail(error)
       const allow = [...allowedMethods].sort().join(", ")
       return Effect.succeed(
-        HttpServerResponse.setHeader(refuse(405, `use one of the methods ${allow}`), "allow", allow)
+        HttpServerResponse.setHeader(rejectionResponse(405, `use one of the methods ${allow}`), "allow", allow)
       )
     })
   )
@@ -161,10 +161,12 @@ export const makeGuard = Effect.fnUntraced(function* (
       if (headers["origin"] !== undefined) {
         warnRarely("origin", rejectedOriginWarning(path, headers["origin"], headers["host"]))
       }
-      return refuse(403, "pages of this origin may not call: see the option origins of Web.layer")
+      return rejectionResponse(403, "pages of this origin may not call: see the option origins of Web.layer")
     }
-    if (!isUtf8(url)) return refuse(400, "the address has escapes that are not UTF-8")
-    return method === "POST" && !isJson(headers) ? refuse(415, "send the content type application/json") : undefined
+    if (!isUtf8(url)) return rejectionResponse(400, "the address has escapes that are not UTF-8")
+    return method === "POST" && !isJson(headers)
+      ? rejectionResponse(415, "send the content type application/json")
+      : undefined
   }
 
   const guarded = (pattern: string, respond: Parameters<AddRoute>[2]) =>

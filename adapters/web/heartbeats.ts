@@ -24,7 +24,7 @@ interface ClientFeatures {
 }
 
 /** Whether a client's message requests heartbeats. */
-export const asksForHeartbeats = (message: unknown): boolean => (Object(message) as ClientFeatures).heartbeats === true
+export const requestsHeartbeats = (message: unknown): boolean => (Object(message) as ClientFeatures).heartbeats === true
 
 /** Splits a long string into parts. A surrogate pair is never split, because UTF-8 can't encode half of a pair. */
 function* partsOf(text: string): Generator<string> {
@@ -66,10 +66,10 @@ export class PacedWriter implements ResponseSink {
   }
 
   /** Enables heartbeats and split messages if this message of the client is an `Accept` that requests them. */
-  notice(message: unknown, connection: ClientConnection): void {
+  negotiateFeatures(message: unknown, connection: ClientConnection): void {
     if (this.#clientFeatures !== undefined || (Object(message) as ClientFeatures)._tag !== "Accept") return
     this.#clientFeatures = message as ClientFeatures
-    if (asksForHeartbeats(message)) connection.startHeartbeats(0)
+    if (requestsHeartbeats(message)) connection.startHeartbeats(0)
   }
 
   #write(text: string): Effect.Effect<void> {

@@ -10,7 +10,7 @@ import { makeGuard } from "./guard.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import { openApi } from "./openapi.ts"
 import { addPlainRoutes } from "./plain.ts"
-import { overHttp, overWebSocket } from "./rpc.ts"
+import { serveHttp, serveWebSocket } from "./rpc.ts"
 import { type NameOptionsOf, serveCalls, type Served, served, type ServedOptions } from "./served.ts"
 import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
@@ -143,8 +143,8 @@ const makeRoutes = <Self>(
     const calls = yield* serveCalls(types, isShared, options)
 
     const addRoute = yield* makeGuard(path, origins)
-    yield* addRoute("GET", path, (request) => overWebSocket(calls, request, leaving))
-    yield* addRoute("POST", path, (request) => overHttp(calls, request))
+    yield* addRoute("GET", path, (request) => serveWebSocket(calls, request, leaving))
+    yield* addRoute("POST", path, (request) => serveHttp(calls, request))
     const typesWithPaths = types.map(({ exposed }) => {
       const typePath: `/${string}` = isShared ? `${path}/${exposed.type.name}` : path
       return [typePath, exposed] as const

@@ -3,7 +3,7 @@
  * limit, or be another program.
  */
 import { Buffer } from "node:buffer"
-import { failure, type FromServer, refusedRequest } from "../remote/frames.ts"
+import { encodedRejection, failureResponse, type FromServer } from "../remote/frames.ts"
 
 interface ParsedRequest {
   readonly _tag?: unknown
@@ -15,12 +15,16 @@ interface ParsedRequest {
  * Returns an error response if a request is too large. The connection stays open, because closing it would leave the
  * outcome of the client's other calls unknown. `message` is the parsed frame.
  */
-export const sizeRefusal = (frame: string | Uint8Array, message: unknown, maxBytes: number): FromServer | undefined => {
+export const rejectIfTooLarge = (
+  frame: string | Uint8Array,
+  message: unknown,
+  maxBytes: number
+): FromServer | undefined => {
   if (frame.length * 3 <= maxBytes) return undefined
   const bytes = Buffer.byteLength(frame)
   const { _tag, id, payload } = Object(message) as ParsedRequest
   if (bytes <= maxBytes || _tag !== "Request" || typeof id !== "string" && typeof id !== "number") return undefined
   const name = typeof payload?.name === "string" ? payload.name : ""
   const detail = `the message has ${bytes} bytes, and the server's maxBytes allows ${maxBytes}`
-  return failure(id, refusedRequest(name, "Encoding", detail))
+  return failureResponse(id, encodedRejection(name, "Encoding", detail))
 }

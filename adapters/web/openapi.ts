@@ -7,10 +7,10 @@ import { isKeyed, needsSamePayload } from "../../src/process/annotations.ts"
 import { CallError } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
 import { NotAllowed } from "../remote/errors.ts"
-import { declaredErrorsOf, type Exposed, isList, messagesOf, streamOf } from "../remote/exposed.ts"
-import { hasGet, isVoid } from "./plain.ts"
+import { declaredErrorsOf, type Exposed, isList, messagesOf, streamSchemaOf } from "../remote/exposed.ts"
+import { hasGetRoute, isVoid } from "./plain.ts"
 import { fitsQuery } from "./queries.ts"
-import { CONFLICT, DECLARED, NOT_ALLOWED, statuses } from "./statuses.ts"
+import { CONFLICT_STATUS, DECLARED_ERROR_STATUS, NOT_ALLOWED_STATUS, statusByReason } from "./statuses.ts"
 
 const params = { name: Schema.String }
 
@@ -42,10 +42,16 @@ const NoPayload = Schema.Record(Schema.String, Schema.Json).annotate({
 })
 
 const errorsOf = (method: "GET" | "POST", rpc: Rpc.AnyWithProps): ReadonlyArray<Schema.Top> => [
-  ...declaredErrorsOf(rpc).flatMap((schema) => schema.ast._tag === "Never" ? [] : withStatus(schema, DECLARED)),
-  ...withStatus(NotAllowed, NOT_ALLOWED),
-  ...withStatus(CallErrorBody, ...Object.values(statuses), ...isKeyed(rpc) && needsSamePayload(rpc) ? [CONFLICT] : []),
-  ...withStatus(RequestRefused, 400, NOT_ALLOWED, ...method === "POST" ? [413, 415] : [])
+  ...declaredErrorsOf(rpc).flatMap((schema) =>
+    schema.ast._tag === "Never" ? [] : withStatus(schema, DECLARED_ERROR_STATUS)
+  ),
+  ...withStatus(NotAllowed, NOT_ALLOWED_STATUS),
+  ...withStatus(
+    CallErrorBody,
+    ...Object.values(statusByReason),
+    ...isKeyed(rpc) && needsSamePayload(rpc) ? [CONFLICT_STATUS] : []
+  ),
+  ...withStatus(RequestRefused, 400, NOT_ALLOWED_STATUS, ...method === "POST" ? [413, 415] : [])
 ]
 
 interface StreamOperation {
@@ -86,8 +92,8 @@ const withLastEvents = (operation: object): object => {
  * the payload.
  */
 const methodsOf = (rpc: Rpc.AnyWithProps): ReadonlyArray<"GET" | "POST"> => {
-  if (!hasGet(rpc) || !isVoid(rpc.payloadSchema) && !fitsQuery(rpc.payloadSchema)) return ["POST"]
-  return streamOf(rpc) === undefined ? ["POST", "GET"] : ["GET", "POST"]
+  if (!hasGetRoute(rpc) || !isVoid(rpc.payloadSchema) && !fitsQuery(rpc.payloadSchema)) return ["POST"]
+  return streamSchemaOf(rpc) === undefined ? ["POST", "GET"] : ["GET", "POST"]
 }
 
 const endpointsOf = (
@@ -97,7 +103,7 @@ const endpointsOf = (
 ): ReadonlyArray<HttpApiEndpoint.Constraint> => {
   const { _tag: tag, payloadSchema, successSchema } = rpc
   const address = `${path}/:name/${tag}` as `/${string}`
-  const stream = streamOf(rpc)
+  const stream = streamSchemaOf(rpc)
   const reply = isVoid(successSchema) ? HttpApiSchema.NoContent : successSchema
   const success = stream === undefined
     ? reply

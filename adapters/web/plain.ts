@@ -13,17 +13,17 @@ import type { Rpc } from "effect/rpc"
 import type * as Process from "../../src/Process.ts"
 import { isRead } from "../../src/process/annotations.ts"
 import { applyFrame, type ViewFrame } from "../../src/model/schemas/viewFrame.ts"
-import { type Exposed, isList, messagesOf, streamOf } from "../remote/exposed.ts"
-import { qualified } from "../remote/frames.ts"
+import { type Exposed, isList, messagesOf, streamSchemaOf } from "../remote/exposed.ts"
+import { withTypePrefix } from "../remote/frames.ts"
 import { callerHeaders, type HttpRequest, type HttpResponse } from "./access.ts"
 import type { Connections } from "./connections.ts"
 import { restoreDottedI } from "./dottedI.ts"
 import { respondWithEvents } from "./events.ts"
-import { HttpExchange, ONLY, type RpcResponse } from "./exchange.ts"
+import { HttpExchange, type RpcResponse, SINGLE_REQUEST_ID } from "./exchange.ts"
 import type { AddRoute } from "./guard.ts"
 import { queryPayload } from "./queries.ts"
 import { readJson } from "./rpc.ts"
-import { errorOf, errorResponses } from "./statuses.ts"
+import { errorOf, makeErrorResponder } from "./statuses.ts"
 
 interface SuccessResponse {
   readonly exit: { readonly value: unknown }
@@ -33,7 +33,7 @@ interface SuccessResponse {
 export const isVoid = ({ ast }: Schema.Top): boolean => ast._tag === "Void"
 
 /** Whether a message has a `GET` route besides its `POST` route. */
-export const hasGet = (rpc: Rpc.AnyWithProps): boolean => streamOf(rpc) !== undefined || isRead(rpc)
+export const hasGetRoute = (rpc: Rpc.AnyWithProps): boolean => streamSchemaOf(rpc) !== undefined || isRead(rpc)
 
 /** Returns a function that turns a view's frames into whole values, because plain HTTP clients can't apply patches. */
 const makeFrameApplier = (): (frame: unknown) => unknown => {
@@ -80,11 +80,11 @@ const addNamedRoute = (
 
 /** Returns a function that sends one kind of message to a process, and converts the outcome to an HTTP response. */
 const callerOf = (connections: Connections, rpc: Rpc.AnyWithProps, tag: string, isView: boolean) => {
-  const errorResponse = errorResponses(rpc)
+  const errorResponse = makeErrorResponder(rpc)
   return (request: HttpRequest, name: string, payload: unknown): RouteOutcome => {
-    const message = { _tag: "Request", id: ONLY, tag, payload: { name, payload }, headers: [] }
+    const message = { _tag: "Request", id: SINGLE_REQUEST_ID, tag, payload: { name, payload }, headers: [] }
     const open = (exchange: HttpExchange) => exchange.begin(connections, message, callerHeaders(request.headers))
-    if (streamOf(rpc) !== undefined) {
+    if (streamSchemaOf(rpc) !== undefined) {
       return respondWithEvents(request, errorResponse, open, isView ? makeFrameApplier() : identity)
     }
     const exchange = new HttpExchange()
@@ -108,7 +108,7 @@ export const addPlainRoutes = Effect.fnUntraced(function* (
     const call = callerOf(
       connections,
       rpc,
-      qualified(exposed.type.name, rpc._tag),
+      withTypePrefix(exposed.type.name, rpc._tag),
       exposed.views.some(({ name }) => name === rpc._tag)
     )
     if (isList(exposed, rpc)) {
@@ -124,7 +124,7 @@ export const addPlainRoutes = Effect.fnUntraced(function* (
       ["POST", path, rpc._tag],
       (request, name) => Effect.flatMap(readBody(request), (payload = {}) => call(request, name, payload))
     )
-    if (!hasGet(rpc)) continue
+    if (!hasGetRoute(rpc)) continue
     const readQuery = hasPayload ? queryPayload(rpc.payloadSchema) : () => Effect.succeed(null)
     yield* addNamedRoute(
       addRoute,

@@ -1,7 +1,7 @@
 /** Reads payloads from the query string of a `GET` request, in OpenAPI's default style: `form`, exploded. */
 import { Effect, Schema, SchemaAST } from "effect"
 import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
-import { type HttpRequest, type HttpResponse, refuse } from "./access.ts"
+import { type HttpRequest, type HttpResponse, rejectionResponse } from "./access.ts"
 
 const stringTreeOf = (payload: Schema.Top): SchemaAST.AST => SchemaAST.toEncoded(Schema.toCodecStringTree(payload).ast)
 
@@ -55,7 +55,7 @@ export const queryPayload = (payload: Schema.Top): (request: HttpRequest) => Eff
     }))
     return Effect.mapError(
       Effect.flatMap(decodeStrings(fields), toJson),
-      (error) => refuse(400, `query: ${error.message}`)
+      (error) => rejectionResponse(400, `query: ${error.message}`)
     )
   }
 }

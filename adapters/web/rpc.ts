@@ -5,13 +5,13 @@
 import { ByteSize, Effect, type Scope } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
-import { callError, HEARTBEAT, RESTARTING } from "../remote/frames.ts"
+import { encodedCallError, HEARTBEAT, RESTARTING } from "../remote/frames.ts"
 import { nestingOfJson } from "../../src/protocol/wire/nesting.ts"
-import { callerHeaders, type HttpRequest, type HttpResponse, refuse } from "./access.ts"
+import { callerHeaders, type HttpRequest, type HttpResponse, rejectionResponse } from "./access.ts"
 import { type ExchangeEvent, HttpExchange } from "./exchange.ts"
-import { asksForHeartbeats, PacedWriter } from "./heartbeats.ts"
+import { PacedWriter, requestsHeartbeats } from "./heartbeats.ts"
 import type { Leaving } from "./leaving.ts"
-import { sizeRefusal } from "./messageSize.ts"
+import { rejectIfTooLarge } from "./messageSize.ts"
 import type { ServedCalls } from "./served.ts"
 import { NeededMessageBytes } from "./sockets.ts"
 
@@ -32,19 +32,19 @@ const utf8 = new TextDecoder("utf-8", { fatal: true })
 export const readJson = ({ arrayBuffer }: HttpRequest, maxBytes: number): Effect.Effect<unknown, HttpResponse> =>
   arrayBuffer.pipe(
     Effect.provideService(HttpServerRequest.MaxBodySize, ByteSize.bytes(maxBytes)),
-    Effect.mapError(() => refuse(413, `the body can't be read, or has more than ${maxBytes} bytes`)),
+    Effect.mapError(() => rejectionResponse(413, `the body can't be read, or has more than ${maxBytes} bytes`)),
     // JSON is always UTF-8, regardless of a `charset` parameter (RFC 8259, 8.1 and 11).
     Effect.flatMap((bytes) =>
       Effect.try({
         try: () => utf8.decode(bytes),
-        catch: () => refuse(415, "the body is not UTF-8: encode it as UTF-8")
+        catch: () => rejectionResponse(415, "the body is not UTF-8: encode it as UTF-8")
       })
     ),
     Effect.flatMap((text) => {
       if (text === "") return Effect.undefined
       const value = parse(text)
       const problem = value === undefined ? "is not JSON" : nestingOfJson(value, text.length)
-      return problem === undefined ? Effect.succeed(value) : Effect.fail(refuse(400, `the body ${problem}`))
+      return problem === undefined ? Effect.succeed(value) : Effect.fail(rejectionResponse(400, `the body ${problem}`))
     })
   )
 
@@ -67,31 +67,31 @@ const serveSocket = Effect.fnUntraced(function* (
       const message = typeof frame === "string" ? parse(frame) : undefined
       const tooDeep = nestingOfJson(message, frame.length)
       if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
-      const tooLarge = sizeRefusal(frame, message, maxBytesOf(message))
+      const tooLarge = rejectIfTooLarge(frame, message, maxBytesOf(message))
       const isValid = yield* tooLarge === undefined
         ? connection.receive(message)
         : Effect.as(paced.send(tooLarge), true)
       if (!isValid) return yield* close(1007, "not a message of Remote.connect")
-      paced.notice(message, connection)
+      paced.negotiateFeatures(message, connection)
     }
   }
 })
 
 /** Handles a `GET` request by upgrading it to a WebSocket. */
-export const overWebSocket = (
+export const serveWebSocket = (
   calls: ServedCalls,
   request: HttpRequest,
   leaving: Leaving | undefined
 ): Effect.Effect<HttpResponse, never, Scope.Scope> => {
   const rejection = calls.rejectsConnection()
   if (rejection !== undefined) {
-    const error = callError("", rejection.reason, rejection.detail, rejection)
+    const error = encodedCallError("", rejection.reason, rejection.detail, rejection)
     return Effect.succeed(HttpServerResponse.jsonUnsafe(error, { status: 503 }))
   }
   return Effect.matchEffect(Effect.provideService(request.upgrade, NeededMessageBytes, calls.maxBytes), {
     onFailure: () =>
       Effect.succeed(
-        refuse(
+        rejectionResponse(
           426,
           "open a WebSocket here, or POST. If this was a WebSocket request, this server doesn't support WebSockets: use Web.layerServer"
         )
@@ -109,19 +109,19 @@ const NDJSON = { contentType: "application/x-ndjson" } as const
 const lineOf = (event: ExchangeEvent): string => `${event._tag === "Alive" ? HEARTBEAT : JSON.stringify(event)}\n`
 
 /** Handles a `POST` request with one message. The responses are sent as lines of JSON. */
-export const overHttp = (
-  { connections, maxBytes, maxBytesOf, streams }: ServedCalls,
+export const serveHttp = (
+  { connections, maxBytes, maxBytesOf, streamTags }: ServedCalls,
   request: HttpRequest
 ): Effect.Effect<HttpResponse, never, Scope.Scope> =>
   Effect.gen(function* () {
     const message = yield* readJson(request, maxBytes)
     // The size is checked again, because `maxBytes` is the largest limit of all process types at this path.
     const typeMaxBytes = maxBytesOf(message)
-    if (typeMaxBytes < maxBytes && sizeRefusal(JSON.stringify(message), message, typeMaxBytes) !== undefined) {
-      return refuse(413, `the body has more than ${typeMaxBytes} bytes`)
+    if (typeMaxBytes < maxBytes && rejectIfTooLarge(JSON.stringify(message), message, typeMaxBytes) !== undefined) {
+      return rejectionResponse(413, `the body has more than ${typeMaxBytes} bytes`)
     }
-    const hasHeartbeats = asksForHeartbeats(message)
-    const isStream = streams.has((Object(message) as { readonly tag: string }).tag)
+    const hasHeartbeats = requestsHeartbeats(message)
+    const isStream = streamTags.has((Object(message) as { readonly tag: string }).tag)
     const exchange = new HttpExchange()
     // The first line of a response with heartbeats is a heartbeat.
     if (hasHeartbeats && isStream) yield* exchange.heartbeat()

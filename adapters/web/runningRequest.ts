@@ -43,7 +43,7 @@ const encodeExit = Schema.encodeSync(Schema.toCodecJson(Schema.Exit(Schema.Any, 
  * Wraps an effect that runs once, and drops the reference when the effect starts. A waiting fiber keeps the effects that
  * enclose its wait, so an open stream would otherwise keep all that was needed to begin it.
  */
-export const releasing = <A, E>(effect: Effect.Effect<A, E> | undefined): Effect.Effect<A, E> =>
+export const releasingOnStart = <A, E>(effect: Effect.Effect<A, E> | undefined): Effect.Effect<A, E> =>
   Effect.suspend(() => {
     const started = effect!
     effect = undefined

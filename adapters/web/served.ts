@@ -5,8 +5,8 @@ import type * as Sworm from "../../src/Sworm.ts"
 import { dispatchOf, rejectsConnection } from "../../src/messaging/calls/client.ts"
 import { type CallError, InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
-import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, streamOf } from "../remote/exposed.ts"
-import { qualified } from "../remote/frames.ts"
+import { type AnyExposed, type Creatable, type CreateSchema, type Exposed, streamSchemaOf } from "../remote/exposed.ts"
+import { withTypePrefix } from "../remote/frames.ts"
 import { CallTurns } from "../remote/callOrder.ts"
 import type { Allow } from "./allowing.ts"
 import { type CalledSworm, type CallRules, makeHandlers } from "./calls.ts"
@@ -101,7 +101,7 @@ export interface ServedCalls {
   /** Returns the error for a new WebSocket if the node is short of memory. */
   readonly rejectsConnection: () => CallError | undefined
   /** The tags of the requests whose response is a stream. */
-  readonly streams: ReadonlySet<string>
+  readonly streamTags: ReadonlySet<string>
   /** The largest `maxBytes` of all process types at this path. */
   readonly maxBytes: number
   /** Returns the `maxBytes` of the process type to which a parsed message is addressed. */
@@ -123,10 +123,10 @@ export const serveCalls = <Self>(
   { headers = ["authorization"], lookupsPerSecond = 1000 }: CallOptionsOfPath
 ): Effect.Effect<ServedCalls, never, Self | Scope.Scope> =>
   Effect.gen(function* () {
-    const lookup = makeLookupLimit(lookupsPerSecond)
+    const awaitLookup = makeLookupLimit(lookupsPerSecond)
     const handlers = new Map<string, CallHandler>()
     const maxBytesByTag = new Map<unknown, number>()
-    const streams = new Set<string>()
+    const streamTags = new Set<string>()
     const node = Option.getOrUndefined(yield* Effect.serviceOption(Node))?.id
     const services = yield* Effect.context<never>()
     const messageHeaders = new Set(headers.map((name) => name.toLowerCase()))
@@ -135,18 +135,18 @@ export const serveCalls = <Self>(
       const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
       const id = Context.isKey(sworm) ? sworm.key : ""
       const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
-      const rules = { ...options, lookup, recheckEvery, services, warnAbout, turns: new CallTurns() } as CallRules
+      const rules = { ...options, awaitLookup, recheckEvery, services, warnAbout, turns: new CallTurns() } as CallRules
       const client = (yield* sworm) as CalledSworm
       // The layer of a sworm may hide its node from the server.
       yield* (yield* CurrentNodes)?.add(dispatchOf(client)) ?? Effect.void
       for (const [rpc, run] of makeHandlers(client, exposed, rules)) {
-        const qualifiedTag = qualified(exposed.type.name, rpc._tag)
+        const qualifiedTag = withTypePrefix(exposed.type.name, rpc._tag)
         const clientTag = isShared ? qualifiedTag : rpc._tag
-        const isStream = streamOf(rpc) !== undefined
+        const isStream = streamSchemaOf(rpc) !== undefined
         for (const tag of [clientTag, qualifiedTag]) {
           handlers.set(tag, { method: clientTag, isStream, run })
           maxBytesByTag.set(tag, exposed.maxBytes)
-          if (isStream) streams.add(tag)
+          if (isStream) streamTags.add(tag)
         }
       }
     }
@@ -169,7 +169,7 @@ export const serveCalls = <Self>(
     const firstSworm = types[0] && (yield* types[0].sworm) as CalledSworm
     return {
       connections,
-      streams,
+      streamTags,
       maxBytes,
       maxBytesOf,
       rejectsConnection: () => firstSworm && rejectsConnection(firstSworm)

@@ -11,7 +11,7 @@ import { Dispatch } from "../../src/Dispatch.ts"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
-import { type HttpRequest, type HttpResponse, notServing, refuse } from "./access.ts"
+import { type HttpRequest, type HttpResponse, notServingResponse, rejectionResponse } from "./access.ts"
 import { CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { CurrentNodes, ServedNodes } from "./readiness.ts"
@@ -85,13 +85,15 @@ const makeServer = Effect.fnUntraced(function* (
     if (request.url === readyPath) {
       hasBalancer = true
       const isReady = isServing && !leaving.isLeaving && nodes.areReady
-      return isReady ? HttpServerResponse.empty({ status: 200 }) : notServing(request)
+      return isReady ? HttpServerResponse.empty({ status: 200 }) : notServingResponse(request)
     }
     // A server must reject an invalid `Host` header with status 400 (RFC 9112, 3.2).
     if (!URL.canParse(`http://${request.headers["host"] ?? "localhost"}`)) {
-      return refuse(400, "the header host is invalid")
+      return rejectionResponse(400, "the header host is invalid")
     }
-    return isServing ? [...filters].reduce((filtered, filter) => filter(filtered), request) : notServing(request)
+    return isServing
+      ? [...filters].reduce((filtered, filter) => filter(filtered), request)
+      : notServingResponse(request)
   }
 
   const { untilAllResponded, server, stopAccepting } = yield* openServer({

@@ -6,11 +6,11 @@ import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
 import { declaredErrorsOf } from "../remote/exposed.ts"
 import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
-import { callError, type FromServer, isKeyReused } from "../remote/frames.ts"
-import { type HttpResponse, NOT_BEGUN } from "./access.ts"
+import { encodedCallError, type FromServer, isKeyReused } from "../remote/frames.ts"
+import { type HttpResponse, NOT_BEGUN_HEADERS } from "./access.ts"
 
 /** The HTTP status for each reason of a `CallError`. */
-export const statuses: Readonly<Record<CallFailure, number>> = {
+export const statusByReason: Readonly<Record<CallFailure, number>> = {
   Encoding: 400,
   NotRegistered: 404,
   UnknownMessage: 404,
@@ -22,16 +22,16 @@ export const statuses: Readonly<Record<CallFailure, number>> = {
   Timeout: 504
 }
 /** The status for a call that `allow` has rejected. */
-export const NOT_ALLOWED = 403
+export const NOT_ALLOWED_STATUS = 403
 /** The status for an idempotency key that is reused with another payload. */
-export const CONFLICT = 409
+export const CONFLICT_STATUS = 409
 /** The status for errors that the message declares. */
-export const DECLARED = 422
+export const DECLARED_ERROR_STATUS = 422
 
 const statusByErrorTag = new Map<unknown, number>([
   ["InvalidInput", 400],
   ["NotRegistered", 404],
-  ["NameTaken", CONFLICT],
+  ["NameTaken", CONFLICT_STATUS],
   ["TooManyProcesses", 503],
   ["Unavailable", 503]
 ])
@@ -39,9 +39,9 @@ const statusByErrorTag = new Map<unknown, number>([
 /** Returns the HTTP status for a Sworm error, for use in your own routes. Returns 500 for any other error. */
 export const httpStatus = (error: unknown): number =>
   error instanceof KeyReused
-    ? CONFLICT
+    ? CONFLICT_STATUS
     : error instanceof CallError
-    ? statuses[error.reason]
+    ? statusByReason[error.reason]
     : statusByErrorTag.get(Object(error)._tag) ?? 500
 
 /** The fields of an encoded error that decide its HTTP status. */
@@ -54,26 +54,26 @@ export interface EncodedError {
 
 const statusOf = (error: EncodedError): number => {
   if (error._tag === "CallError" && error.reason !== undefined) {
-    return isKeyReused(error) ? CONFLICT : statuses[error.reason]
+    return isKeyReused(error) ? CONFLICT_STATUS : statusByReason[error.reason]
   }
-  return error._tag === "NotAllowed" ? NOT_ALLOWED : DECLARED
+  return error._tag === "NotAllowed" ? NOT_ALLOWED_STATUS : DECLARED_ERROR_STATUS
 }
 
 /** Returns the encoded error of a final response, or `undefined` if the request has succeeded. */
 export const errorOf = (response: FromServer): EncodedError | undefined => {
   if (response._tag !== "Exit" || response.exit._tag === "Success") return undefined
   const failure = response.exit.cause.find((reason) => reason._tag === "Fail")
-  return failure?.error ?? callError("", "Crashed")
+  return failure?.error ?? encodedCallError("", "Crashed")
 }
 
 /** Returns a function that converts each error of a message to an HTTP response. */
-export const errorResponses = (rpc: Rpc.AnyWithProps): (error: EncodedError) => HttpResponse => {
+export const makeErrorResponder = (rpc: Rpc.AnyWithProps): (error: EncodedError) => HttpResponse => {
   // A handler that declares `NotAllowed` can fail with it after it has run.
   const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
   return (error) => {
     const status = statusOf(error)
     const isRejected = error._tag === "CallError" && error.mayHaveRun === false
-    const headers = isRejected || (status === NOT_ALLOWED && !isDeclared(error)) ? NOT_BEGUN : {}
+    const headers = isRejected || (status === NOT_ALLOWED_STATUS && !isDeclared(error)) ? NOT_BEGUN_HEADERS : {}
     // The connection is closed if memory is short, because thousands of idle connections would use up the rest.
     const closeHeader = error.detail === SHORT_OF_MEMORY && { connection: "close" }
     return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closeHeader } })

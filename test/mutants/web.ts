@@ -12,7 +12,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "status-as-refusal",
     what: "the client takes a proxy's 503 for a call that has not begun, and repeats it",
     rule: "at most once",
-    edits: edit(http, "headers.get(REFUSED.header) !== REFUSED.value", "status !== 503"),
+    edits: edit(http, "headers.get(NOT_BEGUN_MARK.header) !== NOT_BEGUN_MARK.value", "status !== 503"),
     test: [once, "without Sworm's mark"]
   },
   {
@@ -51,7 +51,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     id: "allow-asked-once",
     what: "a view goes on after `allow` has withdrawn the right",
     rule: "access",
-    edits: edit(calls, "withdrawal(rules, call, recheckEvery)", "Effect.never"),
+    edits: edit(calls, "failWhenRevoked(rules, call, recheckEvery)", "Effect.never"),
     test: [rights, "once allow no longer agrees"]
   },
   {
