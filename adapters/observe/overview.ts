@@ -42,6 +42,8 @@ const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: Point) => num
     column(({ points, periodCount }) => roundToHundredths(sum(points, value) * 1000 / (periodCount * POINT_MS)))
   const mean = (value: (point: Point) => number) =>
     column(({ points, periodCount }) => Math.round(sum(points, value) / periodCount))
+  const ifRoomsAreUsed = (values: ReadonlyArray<number | null>): ReadonlyArray<number | null> =>
+    values.map((value, at) => buckets[at]!.points.some((point) => point.roomConnections !== undefined) ? value : null)
   const latencies = makeLatencies()
   const percentiles = buckets.map(({ points }): readonly [number | null, number | null] => {
     latencies.fill(0)
@@ -56,7 +58,9 @@ const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: Point) => num
     processes: mean(({ processes }) => processes),
     moves: perSecond(movesOf),
     memory: mean(({ memoryBytes }) => memoryBytes),
-    lag: column(({ points }) => points.reduce((maxLagMs, { lagMs }) => Math.max(maxLagMs, lagMs), 0))
+    lag: column(({ points }) => points.reduce((maxLagMs, { lagMs }) => Math.max(maxLagMs, lagMs), 0)),
+    roomConnections: ifRoomsAreUsed(mean(({ roomConnections }) => roomConnections ?? 0)),
+    roomEvents: ifRoomsAreUsed(perSecond(({ roomEvents }) => roomEvents ?? 0))
   }
 }
 
@@ -137,6 +141,8 @@ export const emptySeries = ({ cluster }: Charts): Series => {
     processes: nulls,
     moves: nulls,
     memory: nulls,
-    lag: nulls
+    lag: nulls,
+    roomConnections: nulls,
+    roomEvents: nulls
   }
 }

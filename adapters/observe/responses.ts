@@ -120,6 +120,10 @@ export interface Series {
   readonly memory: ReadonlyArray<number | null>
   /** The longest time in which the event loop was blocked, in ms. */
   readonly lag: ReadonlyArray<number | null>
+  /** Connections to rooms, counted on the node that has the socket. Programs that have used no room have `null`. */
+  readonly roomConnections: ReadonlyArray<number | null>
+  /** Events of rooms per second, counted once on the node that hosts the room. */
+  readonly roomEvents: ReadonlyArray<number | null>
 }
 
 export interface ClusterHealth {

@@ -1,4 +1,7 @@
-/** The metrics of rooms. Web servers count their clients, and the host of a room counts what the room has stored. */
+/**
+ * The metrics of rooms. Web servers count their clients, and the host of a room counts what the room has stored. A node's
+ * recorder reads the connections and the events by their names, for the dashboard's charts.
+ */
 import { Metric } from "effect"
 
 export const roomConnections: Metric.Gauge<number> = /* @__PURE__ */ Metric.gauge("sworm_room_connections", {

@@ -23,6 +23,8 @@ const idOf = (number: number): string => `node-${number}`
 const wave = (around: number, phase: number): ReadonlyArray<number> =>
   Array.from({ length: POINTS }, (_, at) => around * (1 + 0.2 * Math.sin(at / 9 + phase) + 0.05 * Math.sin(at * 2.3)))
 
+const UNKNOWN = Array<null>(POINTS).fill(null)
+
 const seriesOf = (share: number, phase: number, slowness: number): Series => ({
   calls: wave(240 * share, phase),
   errors: wave(0.4 * share, phase),
@@ -31,10 +33,11 @@ const seriesOf = (share: number, phase: number, slowness: number): Series => ({
   processes: wave(1200 * share, 0).map(Math.round),
   moves: wave(share, phase).map((value, at) => at % 60 < 5 ? value * 20 : 0),
   memory: wave(180 * 2 ** 20 * share, phase / 9),
-  lag: wave(2 * slowness, phase)
+  lag: wave(2 * slowness, phase),
+  roomConnections: UNKNOWN,
+  roomEvents: UNKNOWN
 })
 
-const UNKNOWN = Array<null>(POINTS).fill(null)
 const unknown: Series = {
   calls: UNKNOWN,
   errors: UNKNOWN,
@@ -43,7 +46,9 @@ const unknown: Series = {
   processes: UNKNOWN,
   moves: UNKNOWN,
   memory: UNKNOWN,
-  lag: UNKNOWN
+  lag: UNKNOWN,
+  roomConnections: UNKNOWN,
+  roomEvents: UNKNOWN
 }
 
 const numbersOf = ({ nodes }: MadeUp): ReadonlyArray<number> => Array.from({ length: nodes }, (_, at) => at + 1)

@@ -1,9 +1,14 @@
 // The page in a real browser: it shows changes, treats names as text, and asks before actions.
 import { assert, it } from "@effect/vitest"
-import { Effect, Exit, Schema, Scope } from "effect"
+import { Context, Effect, Exit, Layer, Metric, Schema, Scope } from "effect"
+import { HttpRouter, HttpServer } from "effect/http"
 import { join } from "node:path"
 import { tmpdir } from "node:os"
 import { View } from "@sworm/sworm"
+import * as Remote from "@sworm/sworm/remote"
+import * as Web from "@sworm/sworm/web"
+import type { OverviewResponse } from "../../adapters/observe/responses.ts"
+import { allowAll, makeChat } from "../room/chat.ts"
 import { Browser, type Page, withChromium } from "../support/browser.ts"
 import { same, start as startProgram } from "../cluster/harness.ts"
 import { needing } from "../support/needs.ts"
@@ -54,6 +59,43 @@ View.of(Counter, "total", Schema.Struct({ text: Schema.String }), (count) => ({ 
 const EVIL = `<img src=x onerror="document.title='broken'">`
 
 needing(withChromium).describe("the page of a node", () => {
+  it.live("charts the connections and events of rooms once a room is used", () =>
+    Effect.gen(function* () {
+      const { Chat, ChatApi, Chats, layer } = makeChat()
+      const a = yield* start({ id: "a", also: layer as never, storesStates: true })
+      const b = yield* Effect.provideService(
+        start({ id: "b", join: [a.nodeAddress] }),
+        Metric.MetricRegistry,
+        new Map()
+      )
+      const browser = yield* aBrowser
+      const page = yield* Effect.promise(() => browser.open(`http://${b.address}/`))
+      yield* shows(page, ".charts", "Memory")
+      assert.notInclude(yield* evaluate(page, `document.querySelector(".charts").innerText`), "Room")
+
+      const services = a.services as Context.Context<unknown>
+      yield* Context.get(services, Chats).register("r", Chat, {})
+      const routes = Web.layer(Chats, ChatApi, { path: "/rooms", allow: allowAll })
+      const served = yield* HttpRouter.serve(routes, { disableLogger: true, disableListenLog: true }).pipe(
+        Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0" })),
+        Layer.build,
+        Effect.provideContext(Context.add(services, Scope.Scope, yield* Effect.scope))
+      )
+      const { port } = Context.get(served, HttpServer.HttpServer).address as { readonly port: number }
+      const url = `http://127.0.0.1:${port}/rooms`
+      const client = yield* Remote.connect(ChatApi, { url, protocol: "http", headers: { authorization: "ada" } })
+      const [ada] = yield* Effect.replicateEffect(client.join("r"), 3)
+      yield* ada!.call.Say({ lines: Array.from({ length: 20 }, String) })
+      yield* shows(page, ".charts", "Room connections open 3")
+      yield* shows(page, ".charts", "Room events per second")
+      const countEvents = Effect.map(b.read("/overview?minutes=1"), (overview) => {
+        const { cluster, everyMs } = overview as unknown as OverviewResponse
+        return Math.round(cluster.roomEvents.reduce<number>((sum, rate) => sum + (rate ?? 0), 0) * everyMs / 1000)
+      })
+      assert.strictEqual(yield* Effect.repeat(Effect.delay(countEvents, 200), { until: (count) => count > 0 }), 20)
+      yield* noOverflow(page, "rooms")
+    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map())), 120_000)
+
   it.live("shows members that come and go, finds names, and moves and ends processes", () =>
     Effect.gen(function* () {
       const a = yield* start({ id: "a" })

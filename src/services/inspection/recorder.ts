@@ -2,7 +2,7 @@
  * Records a node's metrics as one point every 5 seconds for an hour, which takes about 200 KB. Calls and events are
  * recorded elsewhere. Nothing is sent until another node requests the record.
  */
-import { Effect, Latch } from "effect"
+import { type Context, Effect, Latch, Metric } from "effect"
 import type { Core } from "../../node/core.ts"
 import { RECORDED_MINUTES, type RecordedMessage } from "../../process/recordedCalls.ts"
 import { usage } from "../../util/environment.ts"
@@ -17,6 +17,22 @@ const IDLE_AFTER_MS = 10_000
 /** The metrics of one period of `POINT_MS`. */
 export type Point = SentRecord["points"][number]
 
+interface RoomTotals {
+  readonly connections: number
+  readonly events: number
+}
+
+/** Finds the metrics of the room adapter by name, since the engine imports no adapter. Returns `undefined` until one is used. */
+const roomTotalsOf = (services: Context.Context<never>): RoomTotals | undefined => {
+  const totals = { connections: 0, events: 0 }
+  const metrics = Metric.snapshotUnsafe(services).filter(({ id }) => id.startsWith("sworm_room_"))
+  for (const { id, state, type } of metrics) {
+    if (type === "Gauge" && id === "sworm_room_connections") totals.connections += Number(state.value)
+    if (type === "Counter" && id === "sworm_room_events_total") totals.events += Number(state.count)
+  }
+  return metrics.length === 0 ? undefined : totals
+}
+
 export class Recorder {
   readonly #core: Core
   readonly #points: Array<Point> = []
@@ -25,6 +41,9 @@ export class Recorder {
   #nextSlot: number
   /** The total numbers of moves at the time of the last point. */
   #movesAtLastPoint = { arrived: 0, departed: 0 }
+  #roomEventsAtLastPoint = 0
+  /** The services of `run`, which have the registry of metrics. */
+  #services: Context.Context<never> | undefined
   #lagMs = 0
   #isPaused = false
   #lastActiveMs: number
@@ -57,6 +76,9 @@ export class Recorder {
    */
   readonly run: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { nowMs, wallMs } = this.#core.parts
+    this.#services = yield* Effect.context<never>()
+    // The program's metrics can be older than this node.
+    this.#roomEventsAtLastPoint = roomTotalsOf(this.#services)?.events ?? 0
     while (true) {
       const pauseMs = LAG_EVERY_MS - wallMs() % LAG_EVERY_MS
       const beganMs = nowMs()
@@ -87,9 +109,15 @@ export class Recorder {
       moves.arrived - this.#movesAtLastPoint.arrived,
       moves.departed - this.#movesAtLastPoint.departed
     ]
-    if (calls + errors + arrived + departed > 0) this.#lastActiveMs = nowMs()
+    const rooms = this.#services && roomTotalsOf(this.#services)
+    const roomEvents = (rooms?.events ?? 0) - this.#roomEventsAtLastPoint
+    if (calls + errors + arrived + departed + roomEvents + (rooms?.connections ?? 0) > 0) this.#lastActiveMs = nowMs()
     const count = [...processes.sworms()].reduce((sum, { id }) => sum + processes.count(id), 0)
-    const gauges = { processes: count, memoryBytes: usage().memoryBytes }
+    const gauges = {
+      processes: count,
+      memoryBytes: usage().memoryBytes,
+      ...rooms && { roomConnections: rooms.connections }
+    }
     this.#points.push({
       slot: this.#nextSlot,
       calls,
@@ -98,6 +126,7 @@ export class Recorder {
       arrived,
       departed,
       lagMs: this.#lagMs,
+      ...rooms && { roomEvents },
       ...gauges
     })
     // The node was idle or blocked during the remaining periods, which get empty points.
@@ -116,6 +145,7 @@ export class Recorder {
     this.#points.splice(0, this.#points.length - MAX_POINTS)
     this.#nextSlot = slot
     this.#movesAtLastPoint = { ...moves }
+    this.#roomEventsAtLastPoint += roomEvents
     this.#lagMs = 0
     return true
   }

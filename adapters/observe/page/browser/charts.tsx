@@ -67,6 +67,22 @@ export const Charts = (props: ChartsProps) => {
         format={formatBytes}
         lines={[{ label: "used", values: series.memory, color: "--line-1" }]}
       />
+      {series.roomConnections.every((value) => value === null) ? null : (
+        <>
+          <Chart
+            {...commonProps}
+            title="Room connections"
+            format={formatNumber}
+            lines={[{ label: "open", values: series.roomConnections, color: "--line-1" }]}
+          />
+          <Chart
+            {...commonProps}
+            title="Room events per second"
+            format={formatNumber}
+            lines={[{ label: "stored", values: series.roomEvents, color: "--line-1" }]}
+          />
+        </>
+      )}
       <MarksLegend {...commonProps} />
       <p class="hint">
         Latency is measured on the node that hosts the process: mailbox, handler and commit, without the network to the

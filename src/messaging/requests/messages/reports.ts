@@ -150,7 +150,10 @@ const point = fields({
   arrived: count,
   departed: count,
   memoryBytes: count,
-  lagMs: millis
+  lagMs: millis,
+  /** The connections to rooms whose sockets the node has, and the events of its rooms. A program without rooms omits both. */
+  roomConnections: omissible(count),
+  roomEvents: omissible(count)
 })
 
 const event = fields({
