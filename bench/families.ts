@@ -133,6 +133,13 @@ export const families: ReadonlyArray<Family> = [
     isLong: true,
     load: async () => (await import("./followerMemory.ts")).followerMemoryFigures
   },
+  {
+    name: "rooms",
+    ids: ["room.heap", "room.delivery", "room.burst"],
+    limitSeconds: 300,
+    isLong: true,
+    load: async () => (await import("./rooms/figures.ts")).roomFigures
+  },
   ...cluster("starting", "startFigures", ["start.cluster", "start.cluster.many", "start.cluster.seq", "visible"], 600),
   ...cluster("failover", "failoverFigures", ["failover.1k", "failover.10k"], 900),
   {

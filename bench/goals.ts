@@ -211,6 +211,24 @@ const betweenNodes: Workloads = {
     unit: "bytes",
     yardstick: "an open response"
   },
+  "room.delivery": {
+    what: "Node only: a server's processor time for each delivery of a room's event to 1,000 clients",
+    unit: "us",
+    yardstick: "raw ws; Socket.IO",
+    goal: atMost(1.2)
+  },
+  "room.burst": {
+    what: "the same in bursts of 10 events",
+    unit: "us",
+    yardstick: "Socket.IO; raw ws",
+    goal: atMost(0.33)
+  },
+  "room.heap": {
+    what: "the server's heap for each of these clients",
+    unit: "bytes",
+    yardstick: "Socket.IO; raw ws",
+    goal: atMost(1)
+  },
   "start.cluster": {
     what: "3 OS nodes, 10,000 names registered from one, placed over all, 100 concurrent callers",
     unit: "ops/s",

@@ -26,6 +26,12 @@ export const timesAsFast = ({ id, params, range, ratio, rounds, unit }: Line): s
   return `${times}× (${lowest}–${highest})`
 }
 
+/** Says how many times its yardstick's memory a figure takes. Such rounds don't end by time, so any length is accepted. */
+const timesAsLarge = ({ range, ratio }: Line): string | undefined =>
+  ratio === undefined || range === undefined
+    ? undefined
+    : `${ratio.toPrecision(2)}× as much (${range.map((end) => end.toPrecision(2)).join("–")})`
+
 const titleOf = (name: RuntimeName): string => name[0]!.toUpperCase() + name.slice(1)
 
 const runtimesOf = ({ versions }: Run): Array<RuntimeName> => runtimeNames.filter((name) => name in versions)
@@ -61,7 +67,7 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
       const show = (line: Line): string | undefined => {
         const value = amount(line.value, line.unit)
         if (beside === undefined) return value
-        const times = timesAsFast(line)
+        const times = line.unit === "bytes" ? timesAsLarge(line) : timesAsFast(line)
         return times === undefined || isFurther ? times : `${value}, ${times}`
       }
       return [isFurther ? "" : what, beside ?? "", ...cellsOf(run, id, show)]

@@ -59,6 +59,12 @@ const comparisonRows: ReadonlyArray<Row> = [
   ...rows("failover.1k", "1,000 names on three nodes, one is killed: until all answer")
 ]
 
+const roomRows: ReadonlyArray<Row> = [
+  ...rows("room.delivery", "processor time for each delivery", ["", "raw `ws`"], ["socketio", "Socket.IO"]),
+  ...rows("room.burst", "the same in bursts of 10 events", ["ws", "raw `ws`"], ["", "Socket.IO"]),
+  ...rows("room.heap", "heap for each client", ["ws", "raw `ws`"], ["", "Socket.IO"])
+]
+
 const otherRows: ReadonlyArray<Row> = [
   ...rows("lookup.10k", "look-ups among 10,000 names"),
   ...rows("start.local", "starts on one node"),
@@ -73,6 +79,7 @@ const otherRows: ReadonlyArray<Row> = [
 export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; readonly rows: ReadonlyArray<Row> }>> = {
   reference: { heading: "One node on PostgreSQL", rows: referenceRows },
   comparisons: { heading: "Further comparisons", rows: comparisonRows },
+  rooms: { heading: "A room with 1,000 clients", rows: roomRows },
   others: { heading: "Other figures", rows: otherRows }
 }
 
