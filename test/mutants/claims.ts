@@ -340,7 +340,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "asleep-before-burial",
     what: "a durable name leaves memory while a member has an older claim of it in a dead section",
     rule: "R9",
-    edits: edit("src/storage/names/leavingMemory.ts", "sinceMs <= latestMs && ", ""),
+    edits: edit("src/storage/names/leavingMemory.ts", "sinceMs <= passiveBeforeMs && ", ""),
     test: ["test/engine/storage/names/replacedNodes.test.ts", "stays in memory until every member has dropped"]
   },
   {

@@ -24,14 +24,14 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "stored-data-listed",
     what: "a list has the store's data of a name, though the registry has later ones",
     rule: "lists",
-    edits: edit(listing, "claimed(name) ?? known.get(name)", "known.get(name)"),
+    edits: edit(listing, "claimedEntry(name) ?? entriesByName.get(name)", "entriesByName.get(name)"),
     test: [merged, "are merged in order, and the registry has the later data"]
   },
   {
     id: "sleeper-unlisted",
     what: "a name that falls asleep while the store is read is not listed",
     rule: "lists",
-    edits: edit(listing, "[name, claimed(name)]", "[name, undefined]"),
+    edits: edit(listing, "[name, claimedEntry(name)]", "[name, undefined]"),
     test: [merged, "miss no name that falls asleep while the store is read"]
   },
   {
@@ -73,7 +73,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "silent-host-asked-first",
     what: "every page waits for the same silent host",
     rule: "lists",
-    edits: edit(storeHosts, "this.#first.set(body.sworm, idAt(attempt + 1))", ""),
+    edits: edit(storeHosts, "this.#preferredHosts.set(body.sworm, idAt(attempt + 1))", ""),
     test: [silentHosts, "waits for the silent host only once"]
   },
   {
@@ -122,7 +122,11 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "new-share-passed-over",
     what: "a host doesn't look again at the overdue names of a host that has left",
     rule: "timers",
-    edits: edit(dueNames, "known !== undefined && known.wakers === wakers", "known !== undefined"),
+    edits: edit(
+      dueNames,
+      "currentSearch !== undefined && currentSearch.wakers === wakers",
+      "currentSearch !== undefined"
+    ),
     test: [overdue, "if their waker has left"]
   },
   {

@@ -56,7 +56,11 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     id: "publish-wakes-all",
     what: "a publish wakes all members at once",
     rule: "pacing",
-    edits: edit("src/storage/names/pacedWaking.ts", "const PLACES = 256", "const PLACES = Infinity"),
+    edits: edit(
+      "src/storage/names/pacedWaking.ts",
+      "const MAX_CONCURRENT_WAKES = 256",
+      "const MAX_CONCURRENT_WAKES = Infinity"
+    ),
     test: ["test/engine/storage/names/groups.test.ts", "reaches all members, however long waking them takes"]
   },
   {
@@ -66,8 +70,8 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         "src/storage/names/listing.ts",
-        "this.#laterGroups(sworm, name)?.includes(group) !== false",
-        "this.#laterGroups(sworm, name) === undefined"
+        "this.#newerGroups(sworm, name)?.includes(group) !== false",
+        "this.#newerGroups(sworm, name) === undefined"
       ),
       ...edit("src/storage/names/listing.ts", "this.#core.parts.directory.claimedIn(sworm, group)", "[]")
     ],

@@ -99,8 +99,8 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     rule: "sleep",
     edits: edit(
       "src/storage/names/waking.ts",
-      "name)) return coming\n    const answer",
-      "name) && false) return coming\n    const answer"
+      "name)) return comingResult\n    const outcome",
+      "name) && false) return comingResult\n    const outcome"
     ),
     test: [firstCalls, "doesn't acquire its name again"]
   },
@@ -197,7 +197,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     id: "names-of-gossip-ignored",
     what: "a strict backend ignores the names that a cluster on gossip has stored",
     rule: "sleep",
-    edits: edit(beside, "found.length > 0 ?", "false ?"),
+    edits: edit(beside, "records.length > 0 ?", "false ?"),
     test: [tests, "keeps names, states and ends"]
   },
   {

@@ -1,11 +1,14 @@
 /**
- * Compares the processes of this node with their records, on gossip. A copy learns that it is outdated when a store refuses
- * it, and an idle copy writes nothing. If the other side of a split was lost, it would hide for ever what that side has stored:
- * states, timers and sends. So its claim is written again, and the refusal takes its usual way (`supervisor/outdatedCopies.ts`).
+ * Compares the processes of this node with their records, on gossip. An instance learns that it is outdated only when a
+ * store rejects its write, and an idle instance writes nothing. If the other side of a network partition was lost, an
+ * idle instance would hide that side's stored states, timers and sends forever. The audit therefore writes the claim
+ * again, and the rejection is handled as usual (`supervisor/outdatedCopies.ts`).
  *
- * While the other copy may still run, that needs a reason. Otherwise two idle copies would overtake each other in turns.
+ * While the other instance may still run, the claim is written again only if the process is in use, or the record is
+ * overdue. Otherwise, two idle instances would keep overtaking each other.
  *
- * A process is audited in each round if it is in use, or its record is overdue; otherwise rarely, and after a change of the cluster.
+ * A process is audited in every round if it is in use or its record is overdue. Other processes are audited rarely, and
+ * after a change of the cluster.
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -18,9 +21,9 @@ import { repeatWhile } from "../../util/loops.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 
 export const AUDIT_MS = 30_000
-const IDLE_ROUNDS = 12
-/** Records in one read, and the pause after it: 10,000 names a second at most. */
-const PAGE = 500
+const ROUNDS_PER_FULL_AUDIT = 12
+/** The page size and the pause after each page limit the audit to 10,000 names per second. */
+const PAGE_SIZE = 500
 const PAUSE_MS = 50
 
 /** Audits the processes of a sworm as long as this node hosts it. */
@@ -28,14 +31,15 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
   let [round, changedRound] = [0, 0]
   core.parts.changed.listen(() => changedRound = round)
   const auditAll = Effect.flatMap(overdueNames(core, durable, sworm), (overdue) => {
-    const isWhole = ++round === changedRound + 1 || round % IDLE_ROUNDS === 0 || overdue.size === PAGE
+    const isFullAudit = ++round === changedRound + 1 || round % ROUNDS_PER_FULL_AUDIT === 0 ||
+      overdue.size === PAGE_SIZE
     const audits = [...core.parts.processes.of(sworm)].flatMap((process) => {
       const isUsed = process.isServing && (process.takeUse() || process.isFollowed)
-      const isDue = isUsed || isWhole || overdue.has(process.name)
+      const isDue = isUsed || isFullAudit || overdue.has(process.name)
       return isDue ? [Effect.suspend(() => audit(core, durable, process, isUsed))] : []
     })
     return Effect.forEach(
-      inGroups(audits, PAGE),
+      inGroups(audits, PAGE_SIZE),
       (page) => Effect.andThen(Effect.all(page, { concurrency: "unbounded", discard: true }), Effect.sleep(PAUSE_MS)),
       { discard: true }
     )
@@ -47,9 +51,9 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
 }
 
 const overdueNames = (core: Core, durable: DurableNames, sworm: string): Effect.Effect<ReadonlySet<string>> => {
-  const query = () => ({ after: { dueMs: -1, name: "" }, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE })
-  const found = Effect.suspend(() => durable.access.due(sworm, query()))
-  return Effect.map(Effect.orElseSucceed(found, () => []), (records) => new Set(records.map(({ name }) => name)))
+  const query = () => ({ after: { dueMs: -1, name: "" }, untilMs: core.parts.wallMs() - AUDIT_MS, limit: PAGE_SIZE })
+  const readOverdue = Effect.suspend(() => durable.access.due(sworm, query()))
+  return Effect.map(Effect.orElseSucceed(readOverdue, () => []), (records) => new Set(records.map(({ name }) => name)))
 }
 
 const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed: boolean): Effect.Effect<void> => {
@@ -57,19 +61,19 @@ const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed:
   if (!process.isServing || !durable.storesNamesOf(sworm)) return Effect.void
   const { node, wallMs } = core.parts
   return Effect.match(durable.read(sworm, name), {
-    // the store's errors are logged where they occur
+    // Failures need no logging here, because `StoreAccess` has already logged them.
     onFailure: () => {},
     onSuccess: (record) => {
       const claim = core.names.entry(sworm, name)?.claim
       if (record === undefined || claim?.mode !== "live") return
       const [, outcome] = applyWrite(record, { holder: node.section, atMs: wallMs(), claim, ended: [], endedEpoch: 0 })
-      const mustLearn = outcome === "ended" || (outcome === "outdated" && (isUsed || isAbandoned(core, record)))
-      if (mustLearn) durable.claimed(sworm, name, claim)
+      const mustRewriteClaim = outcome === "ended" || (outcome === "outdated" && (isUsed || isAbandoned(core, record)))
+      if (mustRewriteClaim) durable.claimed(sworm, name, claim)
     }
   })
 }
 
-/** Whether the copy of a record has left due work undone, or is known to be lost. */
+/** Whether the instance that wrote a record has left due work undone, or is known to be lost. */
 const isAbandoned = (core: Core, { dueMs = Infinity, holder }: DurableName): boolean => {
   const { members, wallMs } = core.parts
   if (dueMs < wallMs() - AUDIT_MS) return true

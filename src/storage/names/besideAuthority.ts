@@ -1,11 +1,12 @@
 /**
- * The store of names beside a strict backend. That backend has the names that are in memory, and decides who runs them; the
- * store of names has a record of every name, so that idle ones can leave the backend.
+ * Manages the name store beside a strict backend. The backend has the names that are in memory, and decides which node
+ * runs them. The name store has a record of every name, so that idle processes can leave the backend.
  *
- * A host uses its store of names for a sworm if it has the option `sleepingNames`, if another host uses that store, or if the
- * store has names of the sworm: from a cluster on gossip, or from nodes that had the option. Otherwise it never writes there.
+ * A host uses its name store for a sworm if it has the option `sleepingNames`, if another host uses that store, or if
+ * the store already has names of the sworm, from a cluster on gossip or from nodes that had the option. Otherwise, the
+ * host never writes to the store.
  *
- * While a member lacks the option, no name leaves memory, and one host brings back those that have.
+ * While any member lacks the option, no process goes to sleep, and one host wakes all sleeping processes.
  */
 import { Effect, Schedule } from "effect"
 import type { NameEntry } from "../../protocol/rules/claims.ts"
@@ -17,22 +18,22 @@ import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 import { allLetSleep } from "./sleepAbility.ts"
 
-const LOOK_MS = 1000
-const PAGE = 500
-/** How long a start waits for the store's first answer. */
-const FIRST_ANSWER_MS = 10_000
+const POLL_MS = 1000
+const PAGE_SIZE = 500
+/** How long the start of a sworm waits for the store's first response. */
+const FIRST_RESPONSE_MS = 10_000
 
 export interface BesideAuthorityParts {
   readonly core: Core
   readonly durable: DurableNames
   readonly paced: PacedWaking
-  /** Called when this node begins to keep the names of a sworm. */
+  /** Is called when this node begins to store the names of a sworm. */
   readonly onDurable: (sworm: string) => void
 }
 
 export class BesideAuthority {
   readonly #parts: BesideAuthorityParts
-  /** Hosted sworms with durable names for which this node doesn't use its store. */
+  /** The hosted sworms with durable names for which this node doesn't use its store yet. */
   readonly #notYetDurable = new Set<string>()
 
   constructor(parts: BesideAuthorityParts) {
@@ -48,13 +49,15 @@ export class BesideAuthority {
     const { core, durable } = this.#parts
     this.#notYetDurable.add(sworm)
     if (letsSleep || this.#isUsedByOthers(sworm)) return Effect.sync(() => this.#makeDurable(sworm))
-    const look = durable.access.use("list names", (store) => store.list(sworm, { limit: 1 })).pipe(
-      Effect.retry({ schedule: Schedule.spaced(LOOK_MS), while: () => this.#notYetDurable.has(sworm) }),
-      Effect.map((found) => found.length > 0 ? this.#makeDurable(sworm) : undefined),
+    const checkStore = durable.access.use("list names", (store) => store.list(sworm, { limit: 1 })).pipe(
+      Effect.retry({ schedule: Schedule.spaced(POLL_MS), while: () => this.#notYetDurable.has(sworm) }),
+      Effect.map((records) => records.length > 0 ? this.#makeDurable(sworm) : undefined),
       Effect.ignore
     )
-    const answered = Effect.callback<void>((resume) => core.parts.fork(Effect.map(look, () => resume(Effect.void))))
-    return Effect.asVoid(Effect.timeoutOption(answered, FIRST_ANSWER_MS))
+    const awaitCheck = Effect.callback<void>((resume) =>
+      core.parts.fork(Effect.map(checkStore, () => resume(Effect.void)))
+    )
+    return Effect.asVoid(Effect.timeoutOption(awaitCheck, FIRST_RESPONSE_MS))
   }
 
   unhost(sworm: string): void {
@@ -70,13 +73,16 @@ export class BesideAuthority {
     if (!this.#notYetDurable.delete(sworm)) return
     const { core, durable, onDurable } = this.#parts
     durable.host(sworm)
-    this.#writeKnown(sworm)
+    this.#storeKnownEntries(sworm)
     onDurable(sworm)
     core.parts.fork(this.#watchMembers(sworm))
   }
 
-  /** Writes what has happened before: this node's claims, and all ends, which their nodes may not have stored. */
-  #writeKnown(sworm: string): void {
+  /**
+   * Stores what happened before the sworm became durable here: this node's claims, and all tombstones, which their
+   * nodes may not have stored.
+   */
+  #storeKnownEntries(sworm: string): void {
     const { core: { parts: { sections: { replica } } }, durable } = this.#parts
     for (const section of replica.sections()) {
       for (const key of replica.keysOf(section)) {
@@ -89,7 +95,10 @@ export class BesideAuthority {
     }
   }
 
-  /** Stores an end that a node has written which doesn't use the store: otherwise the name would come back. */
+  /**
+   * Stores a tombstone that was written by a node that doesn't use the store. Otherwise, the deleted name would come
+   * back.
+   */
   onEntry(section: SectionId, key: string, value: unknown): void {
     const { core, durable } = this.#parts
     const tombstone = key.startsWith("n") ? (value as NameEntry | undefined)?.tombstone : undefined
@@ -102,7 +111,7 @@ export class BesideAuthority {
     const { core, durable } = this.#parts
     return Effect.gen({ self: this }, function* () {
       yield* core.warming.untilSyncedOrTimeout
-      for (let isComplete = false; durable.storesNamesOf(sworm); yield* Effect.sleep(LOOK_MS)) {
+      for (let isComplete = false; durable.storesNamesOf(sworm); yield* Effect.sleep(POLL_MS)) {
         if (!durable.isScannerOf(sworm) || (yield* allLetSleep(core)) === true) isComplete = false
         else if (!isComplete) {
           isComplete = yield* Effect.orElseSucceed(this.#wakeAll(sworm), () => false)
@@ -114,22 +123,25 @@ export class BesideAuthority {
     })
   }
 
-  /** Wakes every stored name; returns whether all were in memory already. One may fall asleep behind the cursor. */
+  /**
+   * Wakes every stored name, and returns whether all were already in memory. Only then is the work complete, since a
+   * process may fall asleep behind the cursor.
+   */
   #wakeAll(sworm: string): Effect.Effect<boolean, string> {
     const { core, durable, paced } = this.#parts
     const { directory } = core.parts
     return Effect.gen(function* () {
       let isComplete = true
-      for (let after: string | undefined, isMore = true; isMore;) {
+      for (let after: string | undefined, hasMore = true; hasMore;) {
         if ((yield* allLetSleep(core)) !== false || !durable.isScannerOf(sworm)) return false
-        const page = yield* durable.access.use("list names", (store) => store.list(sworm, { after, limit: PAGE }))
-        const asleep = page.map(({ name }) => name).filter((name) => !directory.isClaimed(sworm, name))
-        yield* paced.each(sworm, asleep, (_, outcome) =>
+        const page = yield* durable.access.use("list names", (store) => store.list(sworm, { after, limit: PAGE_SIZE }))
+        const sleepingNames = page.map(({ name }) => name).filter((name) => !directory.isClaimed(sworm, name))
+        yield* paced.each(sworm, sleepingNames, (_, outcome) =>
           Effect.sync(() => {
             if (outcome._tag === "Running" || (outcome._tag === "Failed" && !outcome.isLasting)) isComplete = false
           }))
         after = page.at(-1)?.name
-        isMore = page.length === PAGE
+        hasMore = page.length === PAGE_SIZE
       }
       return isComplete
     })

@@ -1,7 +1,8 @@
 /**
- * Lets cron jobs follow a deploy. A job sets its schedule in `init`, but a new node may have woken it on an old node, where it then
- * falls asleep with the old schedule. Nodes don't know the version of their program. So whenever a host leaves, each node wakes the
- * jobs that its program has asked for, and after the last old host they can only start on new ones.
+ * Makes cron jobs follow a deploy. A job sets its schedule in `init`, but a new node may have woken it on an old node,
+ * where it then falls asleep with the old schedule. Nodes don't know the version of their program. So whenever a host
+ * leaves, each node wakes the jobs that its program has requested. After the last old host has left, the jobs can only
+ * start on new hosts.
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -12,9 +13,12 @@ import { polling } from "../../util/loops.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
 
-/** The number of jobs of a sworm that a node remembers. A program asks for its jobs at its start, so these come first. */
+/**
+ * The number of jobs of a sworm that a node remembers. A program requests its jobs when it starts, so the first jobs
+ * matter most.
+ */
 export const MAX_CRON_JOBS = 1000
-/** The delay of the first attempt, in which the other nodes learn that the host has left, and of each retry. */
+/** The delay before the first attempt and each retry. It gives the other nodes time to learn that the host has left. */
 const WAKE_AFTER_MS = 10_000
 
 interface SwormJobs {
@@ -43,7 +47,8 @@ export class CronJobs {
     if (!directory.isStored(sworm)) return
     const claim = directory.firstClaim(sworm, name)
     if (claim !== undefined || !this.#durable.storesNamesOf(sworm)) return this.#remember(sworm, name, claim)
-    // The process has fallen asleep while the rest of its batch was starting. The store's errors are logged where they occur.
+    // The process has fallen asleep while the rest of its batch was starting, so its claim is read from the record.
+    // `StoreAccess` logs any failure.
     const record = this.#durable.read(sworm, name)
     fork(Effect.ignore(Effect.map(record, (stored) => this.#remember(sworm, name, stored?.claim))))
   }

@@ -1,11 +1,11 @@
 /**
- * Wakes durable names that only the store knows when a timer is due, or when their lease may have expired. One host of the
- * sworm, its scanner, does that for all names. The scanner may be cut off from other hosts, or have a slow clock, so each other host
- * also wakes the overdue names whose waker it is.
+ * Wakes sleeping processes when a timer is due, or when their lease may have expired. One host of the sworm, its
+ * _scanner_, does that for all names. The scanner may be cut off from other hosts, or have a slow clock, so every other
+ * host also wakes the overdue names for which it is the waker (`Waking.wakerOf`).
  *
- * A cursor goes through the records in the order of their times, as fast as `pacedWaking.ts` admits their names. A name is
- * done once the registry has it: from then on its home starts it, and retries if that fails. Until then it is pending, and
- * is tried again beside the cursor.
+ * A cursor goes through the records in the order of their due times, as fast as `pacedWaking.ts` admits their names. A
+ * name is done once the registry has it: from then on its home starts the process, and retries if that fails. Until
+ * then the name is pending, and is retried independently of the cursor.
  */
 import { Effect } from "effect"
 import { END_RETENTION_MS, endOf } from "../../protocol/rules/durableNames.ts"
@@ -20,44 +20,48 @@ import { repeatWhile } from "../../util/loops.ts"
 import { MAX_SKEW_MS, whySkipping } from "../../process/timers/cron.ts"
 
 export const LOOK_MS = 1000
-/** The other hosts look this often, and leave a due name to the scanner for this long. */
+/** The hosts other than the scanner search at this interval, and leave a due name to the scanner for this long. */
 export const BACKSTOP_MS = 5000
-/** The longest time between two looks into a private store. */
-const REST_MS = 24 * 60 * 60 * 1000
-const PAGE = 500
+/** The longest time between two searches of a store that only this node uses. */
+const MAX_IDLE_MS = 24 * 60 * 60 * 1000
+const PAGE_SIZE = 500
 const ERASE_LIMIT_MS = 10_000
-/** Records are written a moment after their time was set. */
+/** Each search overlaps the previous one by this much, because a record is written a moment after its time was set. */
 const OVERLAP_MS = 10_000
-/** How often the cursor begins anew, since a write may have waited for the store, and its node be gone. */
+/**
+ * How often the cursor returns to the start. A write may have been delayed past its due time, and its node may be gone.
+ */
 const REWIND_MS = 60_000
-/** Limit of pending names. The cursor returns to those beyond it. */
+/** The maximum number of pending names. The cursor returns later to the names that didn't fit. */
 const MAX_PENDING = 10_000
-/** The pause before a retry is this share of the time for which the name has failed. */
-const PAUSE_SHARE = 0.1
+/** The pause before a retry is this fraction of the time for which the name has been failing. */
+const PAUSE_FRACTION = 0.1
 const PAUSE_MAX_MS = 60_000
 /** A name that has failed to wake for this long needs an operator. */
 const OVERDUE_MS = 60_000
-/** How often records of names that ended long ago are deleted. */
+/** How often the records of long-deleted processes are removed. */
 const FORGET_EVERY_MS = 60 * 60 * 1000
 
 /**
- * How many records of the future one look checks for timers that a wrong clock has set, and the pause after the last
- * record.
+ * The number of future records that one search checks for timers that a wrong clock has set. After the last record, the
+ * check pauses for `FUTURE_CHECK_INTERVAL_MS`.
  */
-const AHEAD_PAGE = 100
-const AHEAD_EVERY_MS = 24 * 60 * 60 * 1000
+const FUTURE_PAGE_SIZE = 100
+const FUTURE_CHECK_INTERVAL_MS = 24 * 60 * 60 * 1000
 
 interface Cursor {
   readonly dueMs: number
   readonly name: string
 }
 
-/** Before all records: a node that begins to look finds what came due while no node was there. */
-const START: Cursor = { dueMs: -1, name: "" }
+/**
+ * The cursor before all records, so that a node's first search finds the names that came due while no node was running.
+ */
+const START_CURSOR: Cursor = { dueMs: -1, name: "" }
 
 interface PendingName {
   readonly sinceMs: number
-  /** `Infinity` during an attempt. */
+  /** The time of the next attempt, or `Infinity` while an attempt is running. */
   retryAtMs: number
   /** Describes the last failure, once the name has failed for `OVERDUE_MS`. */
   failure?: string
@@ -66,24 +70,26 @@ interface PendingName {
 /** The progress of this node with the due names of a sworm. */
 interface DueSearch {
   /**
-   * The hosts among which the names are divided, or `undefined` on the scanner. The cursor has skipped the names of the
-   * others.
+   * The ids of the hosts among which the names are divided, or `undefined` on the scanner. The cursor has skipped the
+   * other hosts' names, so the search restarts if this value changes.
    */
   readonly wakers: string | undefined
-  /** When the last look began. */
+  /** When the last pass over the due records began. */
   lookedMs: number
   cursor: Cursor
   readonly clocks: HostClocks
   readonly pending: Map<string, PendingName>
-  /** The earliest time of a name for which `pending` had no room. */
+  /** The earliest due time of a name for which `pending` had no room. */
   overflowMs: number
   /** When the cursor was last at the start. */
   rewoundMs: number
-  /** The search for timers that are ahead of their schedule. It stays at the first one until that is corrected. */
+  /**
+   * The search for timers that are ahead of their schedule. It stays at the first such timer until that is corrected.
+   */
   ahead?: { readonly after: Cursor | undefined; readonly resumeMs: number; readonly found?: string } | undefined
 }
 
-/** Erases the row of a name that has ended. */
+/** Erases the row of a deleted process. */
 export type EraseRow = (sworm: string, name: string, end: RowEnd) => Effect.Effect<void>
 
 export class DueNames {
@@ -93,7 +99,7 @@ export class DueNames {
   readonly #waking: Waking
   readonly #paced: PacedWaking
   readonly #searches = new Map<string, DueSearch>()
-  #forgotAtMs = -Infinity
+  #lastPurgeMs = -Infinity
 
   constructor(core: Core, durable: DurableNames, waking: Waking, paced: PacedWaking, eraseRow: EraseRow) {
     this.#eraseRow = eraseRow
@@ -115,21 +121,22 @@ export class DueNames {
 
   /** Looks for due names as long as this node hosts the sworm. */
   watch(sworm: string): Effect.Effect<void> {
-    // the store's errors are logged where they occur
-    const repeated = (step: () => Effect.Effect<void, string>): Effect.Effect<void> =>
+    // Failures need no logging here, because `StoreAccess` has already logged them.
+    const repeatStep = (step: () => Effect.Effect<void, string>): Effect.Effect<void> =>
       repeatWhile(
         () => this.#durable.storesNamesOf(sworm),
         () => Effect.andThen(Effect.ignore(Effect.suspend(step)), () => this.#pause(sworm))
       )
-    const both = [() => this.#look(sworm), () => this.#retry(sworm)]
+    const steps = [() => this.#scanDueRecords(sworm), () => this.#retryPending(sworm)]
     return Effect.andThen(
       this.#core.warming.untilSyncedOrTimeout,
-      Effect.forEach(both, repeated, { concurrency: "unbounded", discard: true })
+      Effect.forEach(steps, repeatStep, { concurrency: "unbounded", discard: true })
     )
   }
 
   /**
-   * Waits for the next look. With a private store that is when a name is due, so that a test's month passes at once.
+   * Waits for the next pass. If only this node uses the store, the wait lasts until a name is due, so that a month on a
+   * test clock passes quickly.
    */
   #pause(sworm: string): Effect.Effect<void> {
     if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(LOOK_MS)
@@ -137,15 +144,15 @@ export class DueNames {
     const query = { after: { dueMs: wallMs() - OVERLAP_MS, name: "" }, untilMs: Number.MAX_SAFE_INTEGER, limit: 1 }
     const due = Effect.flatMap(
       this.#durable.access.due(sworm, query),
-      ([next]) => Effect.sleep(Math.max(0, Math.min(REST_MS, (next?.dueMs ?? Infinity) - wallMs())))
+      ([next]) => Effect.sleep(Math.max(0, Math.min(MAX_IDLE_MS, (next?.dueMs ?? Infinity) - wallMs())))
     )
     return Effect.delay(Effect.raceFirst(this.#durable.nextChange(), Effect.ignore(due)), LOOK_MS)
   }
 
-  #forget(wallMs: number): Effect.Effect<void, string> {
+  #purgeDeletedRecords(wallMs: number): Effect.Effect<void, string> {
     const nowMs = this.#core.parts.nowMs()
-    if (nowMs - this.#forgotAtMs < FORGET_EVERY_MS) return Effect.void
-    this.#forgotAtMs = nowMs
+    if (nowMs - this.#lastPurgeMs < FORGET_EVERY_MS) return Effect.void
+    this.#lastPurgeMs = nowMs
     return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - END_RETENTION_MS))
   }
 
@@ -155,13 +162,13 @@ export class DueNames {
     const hosts = this.#durable.storeHostsOf(sworm)
     if (!sections.synced || !hosts.some(({ id }) => id === node.id)) return void this.#searches.delete(sworm)
     const wakers = this.#durable.isScannerOf(sworm) ? undefined : hosts.map(({ id }) => id).join(" ")
-    const known = this.#searches.get(sworm)
-    if (known !== undefined && known.wakers === wakers) return known
+    const currentSearch = this.#searches.get(sworm)
+    if (currentSearch !== undefined && currentSearch.wakers === wakers) return currentSearch
     const search: DueSearch = {
       wakers,
       lookedMs: -Infinity,
       clocks: new HostClocks(this.#core, () => this.#durable.storeHostsOf(sworm)),
-      cursor: START,
+      cursor: START_CURSOR,
       pending: new Map(),
       overflowMs: Infinity,
       rewoundMs: nowMs()
@@ -170,7 +177,7 @@ export class DueNames {
     return search
   }
 
-  #look(sworm: string): Effect.Effect<void, string> {
+  #scanDueRecords(sworm: string): Effect.Effect<void, string> {
     const search = this.#searchOf(sworm)
     if (search === undefined) return Effect.void
     const { node } = this.#core.parts
@@ -181,58 +188,61 @@ export class DueNames {
     const untilMs = this.#core.parts.wallMs() - (isScanner ? 0 : BACKSTOP_MS)
     // A cursor in the future shows that the clock has been set back.
     if (search.cursor.dueMs > untilMs) search.ahead = undefined
-    if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START, nowMs]
+    if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START_CURSOR, nowMs]
     return Effect.gen({ self: this }, function* () {
-      for (let after = search.cursor, isMore = true; isMore;) {
-        const query = { after, untilMs, limit: PAGE }
-        const found = yield* this.#durable.access.due(sworm, query)
+      for (let after = search.cursor, hasMore = true; hasMore;) {
+        const query = { after, untilMs, limit: PAGE_SIZE }
+        const dueRecords = yield* this.#durable.access.due(sworm, query)
         const erasures: Array<Effect.Effect<void>> = []
-        for (const stored of found) {
+        for (const stored of dueRecords) {
           const { dueMs = 0, name } = stored
           after = { dueMs, name }
           if (!isScanner && this.#waking.wakerOf(sworm, name)?.id !== node.id) continue
           const record = this.#core.parts.directory.isClaimed(sworm, name)
             ? undefined
             : this.#durable.access.decode(stored)
-          if (typeof record !== "object" || record.claim !== undefined) yield* this.#begin(sworm, search, after)
+          if (typeof record !== "object" || record.claim !== undefined) yield* this.#addPending(sworm, search, after)
           else erasures.push(this.#eraseRow(sworm, name, endOf(record)))
         }
-        // a later look finds those that are left
+        // Erasures that don't finish in time stay due, so a later pass finds them again.
         if (erasures.length > 0) {
           yield* Effect.timeoutOption(Effect.all(erasures, { concurrency: "unbounded" }), ERASE_LIMIT_MS)
         }
-        isMore = found.length === PAGE
+        hasMore = dueRecords.length === PAGE_SIZE
       }
       search.cursor = { dueMs: Math.min(untilMs - OVERLAP_MS, search.overflowMs), name: "" }
       search.overflowMs = Infinity
       if (!isScanner) return
-      yield* this.#forget(untilMs)
-      if (nowMs >= (search.ahead?.resumeMs ?? nowMs)) search.ahead = yield* this.#lookAhead(sworm, search)
+      yield* this.#purgeDeletedRecords(untilMs)
+      if (nowMs >= (search.ahead?.resumeMs ?? nowMs)) search.ahead = yield* this.#checkFutureTimers(sworm, search)
     })
   }
 
-  #lookAhead(sworm: string, { ahead }: DueSearch): Effect.Effect<DueSearch["ahead"], string> {
+  #checkFutureTimers(sworm: string, { ahead }: DueSearch): Effect.Effect<DueSearch["ahead"], string> {
     const [{ parts: { directory, nowMs, wallMs }, reports }, { access }] = [this.#core, this.#durable]
     let after = ahead?.after ?? { dueMs: wallMs() + MAX_SKEW_MS, name: "" }
-    return Effect.map(access.due(sworm, { after, untilMs: Number.MAX_SAFE_INTEGER, limit: AHEAD_PAGE }), (page) => {
-      for (const stored of page) {
-        const record = access.decode(stored)
-        const timers = typeof record === "object" ? record.claim?.extras?.timers : undefined
-        const found = whySkipping(sworm, stored.name, timers ?? [], wallMs())
-        // A process in memory logs this itself.
-        if (found && found !== ahead?.found && !directory.isClaimed(sworm, stored.name)) {
-          reports.warnAbout(stored, found, "timer ahead")
+    return Effect.map(
+      access.due(sworm, { after, untilMs: Number.MAX_SAFE_INTEGER, limit: FUTURE_PAGE_SIZE }),
+      (page) => {
+        for (const stored of page) {
+          const record = access.decode(stored)
+          const timers = typeof record === "object" ? record.claim?.extras?.timers : undefined
+          const found = whySkipping(sworm, stored.name, timers ?? [], wallMs())
+          // A process in memory logs this itself.
+          if (found && found !== ahead?.found && !directory.isClaimed(sworm, stored.name)) {
+            reports.warnAbout(stored, found, "timer ahead")
+          }
+          if (found !== undefined) return { after, resumeMs: nowMs() + REWIND_MS, found }
+          after = { dueMs: stored.dueMs!, name: stored.name }
         }
-        if (found !== undefined) return { after, resumeMs: nowMs() + REWIND_MS, found }
-        after = { dueMs: stored.dueMs!, name: stored.name }
+        return page.length === FUTURE_PAGE_SIZE
+          ? { after, resumeMs: nowMs() }
+          : { after: undefined, resumeMs: nowMs() + FUTURE_CHECK_INTERVAL_MS }
       }
-      return page.length === AHEAD_PAGE
-        ? { after, resumeMs: nowMs() }
-        : { after: undefined, resumeMs: nowMs() + AHEAD_EVERY_MS }
-    })
+    )
   }
 
-  #begin(sworm: string, search: DueSearch, { dueMs, name }: Cursor): Effect.Effect<void> {
+  #addPending(sworm: string, search: DueSearch, { dueMs, name }: Cursor): Effect.Effect<void> {
     const { directory, nowMs, wallMs } = this.#core.parts
     if (search.pending.has(name) || directory.isClaimed(sworm, name)) return Effect.void
     const pending = { sinceMs: nowMs(), retryAtMs: Infinity }
@@ -240,27 +250,27 @@ export class DueNames {
     else search.overflowMs = Math.min(search.overflowMs, dueMs)
     return Effect.flatMap(search.clocks.lagMs(), (lagMs) => {
       const earlyMs = dueMs + lagMs - wallMs()
-      if (earlyMs <= 0) return this.#attempt(sworm, search, name, pending)
+      if (earlyMs <= 0) return this.#attemptWake(sworm, search, name, pending)
       pending.retryAtMs = nowMs() + earlyMs
       return Effect.void
     })
   }
 
-  #retry(sworm: string): Effect.Effect<void> {
+  #retryPending(sworm: string): Effect.Effect<void> {
     const search = this.#searches.get(sworm)
     if (search === undefined) return Effect.void
     const nowMs = this.#core.parts.nowMs()
     const due = [...search.pending].filter(([, { retryAtMs }]) => retryAtMs <= nowMs)
-    return Effect.forEach(due, ([name, pending]) => this.#attempt(sworm, search, name, pending), { discard: true })
+    return Effect.forEach(due, ([name, pending]) => this.#attemptWake(sworm, search, name, pending), { discard: true })
   }
 
-  /** Waits for the turn of a name, and wakes it in the background. */
-  #attempt(sworm: string, search: DueSearch, name: string, pending: PendingName): Effect.Effect<void> {
+  /** Waits until `PacedWaking` admits a name, and then wakes its process in the background. */
+  #attemptWake(sworm: string, search: DueSearch, name: string, pending: PendingName): Effect.Effect<void> {
     const { directory, fork, nowMs } = this.#core.parts
     pending.retryAtMs = Infinity
     const onOutcome = (outcome: WakeOutcome): void => {
       if (outcome._tag !== "Failed" || directory.isClaimed(sworm, name)) return void search.pending.delete(name)
-      pending.retryAtMs = nowMs() + Math.min(PAUSE_MAX_MS, (nowMs() - pending.sinceMs) * PAUSE_SHARE)
+      pending.retryAtMs = nowMs() + Math.min(PAUSE_MAX_MS, (nowMs() - pending.sinceMs) * PAUSE_FRACTION)
       const text = `"${name}" of "${sworm}" is due and can't be woken: ${outcome.why}. It is tried again; ` +
         `due names that wait: ${search.pending.size}`
       if (nowMs() - pending.sinceMs >= OVERDUE_MS) pending.failure = text

@@ -1,9 +1,10 @@
 /**
- * Durable names on this node: those of sworms with `names: "durable"`, whose claims are kept in a `NameStore`. The store
- * has a record of each name from its registration to its end, so a new cluster finds the names of the last one.
+ * Manages the durable names on this node: those of sworms with `names: "durable"`, whose claims are stored in a
+ * `NameStore`. The store has a record of each name from its registration to its deletion, so a new cluster finds the
+ * names of the previous cluster.
  *
- * In the normal case the holder of a name writes its claim whenever that changes, and `register` and `unregister` answer
- * once it is durable. A name that no node knows is looked up in the store and woken (`waking.ts`).
+ * Normally the holder of a name writes its claim whenever the claim changes, and `register` and `unregister` return
+ * once the write is durable. A name that no node knows is looked up in the store and woken (`waking.ts`).
  */
 import { Deferred, Effect, Equal, Exit } from "effect"
 import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
@@ -29,14 +30,14 @@ import { mayHaveRow } from "../snapshots/rowEnds.ts"
 import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 import { Port } from "../../util/port.ts"
 
-/** How long a registration or an end waits for the store. */
+/** How long a registration or a deletion waits for the store. */
 export const SETTLE_MS = 8000
 
 const NONE: ReadonlyArray<never> = []
 
 /** A record that a transaction is about to replace. */
 export interface RecordDraft {
-  /** May be outdated; the store then refuses the transaction. */
+  /** The record as this node knows it. If it is outdated, the store rejects the transaction. */
   readonly known: Rules.DurableName | undefined
   readonly after: (change: Pick<Rules.NameWrite, "claim" | "ended" | "endedEpoch">) => WrittenName
 }
@@ -51,17 +52,17 @@ export class DurableNames {
   readonly #deadlines: Alarms
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
-  /** The claim that a process had before its first change of metadata that the store has refused. */
-  readonly #beforeRefusal = new WeakMap<object, Claim>()
-  /** The first claims of lives, until they are in the registry. */
-  readonly #written = new WeakSet<Claim>()
+  /** For each process, its claim before the first change of metadata that the store has rejected. */
+  readonly #claimBeforeRejection = new WeakMap<object, Claim>()
+  /** The first claims of lives, whose records are already stored. Each is removed when it reaches the registry. */
+  readonly #alreadyStoredClaims = new WeakSet<Claim>()
   #nextChange: Deferred.Deferred<void> | undefined
-  /** The process whose claim is being changed to what its record has. */
-  #following: NamedProcess | undefined
-  /** Learns of each claim which the store has refused. */
+  /** The process whose claim is being updated to match its record, so that the change needs no write. */
+  #processWithoutWrites: NamedProcess | undefined
+  /** Is called for each claim that the store has rejected. */
   readonly onRefusal: Port<NameWriterParts["refused"]> = new Port()
 
-  /** Learns of each record with a mark of sends that its claim lacks. */
+  /** Is called for each record that still has the mark `hasSends` although its claim doesn't. */
   readonly onMarkPreserved: Port<NameWriterParts["markPreserved"]> = new Port()
 
   constructor(core: Core, store: NameStore | undefined) {
@@ -71,21 +72,21 @@ export class DurableNames {
     this.#deadlines = new Alarms(nowMs, (millis, run) => fork(later(millis, run)))
     const recent = this.#recent = new RecentRecords(nowMs)
     if (store === undefined) return
-    core.parts.changed.listen(() => this.#changed())
+    core.parts.changed.listen(() => this.#signalChange())
     this.#access = new StoreAccess(store, core.reports, core.parts)
     this.#writer = new NameWriter({
       access: this.#access,
       recent,
       fork,
       hasRow: (sworm, claim) => mayHaveRow(core, sworm, claim),
-      refused: (...refusal) => this.onRefusal.connected?.(...refusal),
+      refused: (...rejection) => this.onRefusal.connected?.(...rejection),
       markPreserved: (sworm, name) => this.onMarkPreserved.connected?.(sworm, name),
-      endedByForce: (sworm, name, epoch) => this.#reportForced(sworm, name, epoch)
+      endedByForce: (sworm, name, epoch) => this.#reportForcedDeletion(sworm, name, epoch)
     })
     this.#reader = new NameReader(this.#access, recent, fork)
   }
 
-  #reportForced(sworm: string, name: string, epoch: number): void {
+  #reportForcedDeletion(sworm: string, name: string, epoch: number): void {
     const { parts: { node }, reports } = this.#core
     const detail = "its name was ended while it may have had pending sends"
     reports.emit({ _tag: "SendsDropped", ref: { sworm, name, node: node.id, epoch }, detail })
@@ -105,16 +106,16 @@ export class DurableNames {
     return Deferred.await(this.#nextChange ??= Deferred.makeUnsafe())
   }
 
-  #changed(): void {
-    const waiting = this.#nextChange
+  #signalChange(): void {
+    const nextChange = this.#nextChange
     this.#nextChange = undefined
-    // later, since a claim is being written
-    if (waiting !== undefined) {
-      this.#core.parts.fork(Effect.andThen(Effect.yieldNow, Deferred.succeed(waiting, undefined)))
+    // The waiters resume after a yield, since this method runs in the middle of writing a claim.
+    if (nextChange !== undefined) {
+      this.#core.parts.fork(Effect.andThen(Effect.yieldNow, Deferred.succeed(nextChange, undefined)))
     }
   }
 
-  /** Begins to keep the names of a sworm. Only where `hasStore`. */
+  /** Begins to store the names of a sworm. This requires `hasStore`. */
   host(sworm: string): void {
     this.#sworms.add(sworm)
     this.#core.parts.sections.write(storeKey(sworm), this.#store!.id)
@@ -128,12 +129,12 @@ export class DurableNames {
     return this.#sworms
   }
 
-  /** Whether this node keeps the names of a sworm in its store. */
+  /** Whether this node stores the names of a sworm in its name store. */
   storesNamesOf(sworm: string): boolean {
     return this.#sworms.size > 0 && this.#sworms.has(sworm)
   }
 
-  /** The hosts of a sworm that keep its names in a store. */
+  /** Returns the hosts of a sworm that store its names. */
   storeHostsOf(sworm: string): ReadonlyArray<Host> {
     const { hosts, parts: { directory } } = this.#core
     return hosts.of(sworm).filter(({ section }) => directory.storeOf(sworm, section) !== undefined)
@@ -145,29 +146,31 @@ export class DurableNames {
     return sections.synced && rendezvous(hash32(sworm), this.storeHostsOf(sworm))?.id === node.id
   }
 
-  /** The store, for operations on many names. Only where `hasStore`. */
+  /** The store, for operations on many names. This requires `hasStore`. */
   get access(): StoreAccess {
     return this.#access!
   }
 
-  /** Whether the other side of a split may have registered the name of this claim, too. Only the record tells. */
+  /**
+   * Whether the other side of a network partition may also have registered this name. Only the record can show that.
+   */
   mayHaveRival(sworm: string, claim: Claim | undefined): boolean {
     return claim !== undefined && Rules.isUnstored(claim) && this.#core.parts.authority === undefined &&
       this.storesNamesOf(sworm)
   }
 
-  /** Writes a claim of this node, and perhaps the time at which its lease was renewed. */
+  /** Queues the write of a claim of this node, optionally with the time at which its lease was renewed. */
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
     if (claim?.mode !== "live" || !this.storesNamesOf(sworm)) return
-    this.#changed()
+    this.#signalChange()
     const cursor = this.#core.parts.processes.get(sworm, name)?.snapshots?.row
     if (cursor !== undefined) cursor.recordedTimerMs = earliestMs(extrasOf(claim).timers)
-    if (this.#written.delete(claim)) return
-    if (this.#following?.name === name && this.#following.sworm === sworm) return
+    if (this.#alreadyStoredClaims.delete(claim)) return
+    if (this.#processWithoutWrites?.name === name && this.#processWithoutWrites.sworm === sworm) return
     this.#writer!.put(sworm, name, this.#writeOf(sworm, name, claim, renewedMs))
   }
 
-  /** Whether this is the store of the names. */
+  /** Whether `store` is the store that has this node's durable names. */
   isIn(store: NameStore | undefined): boolean {
     return store !== undefined && store === this.#store
   }
@@ -181,13 +184,13 @@ export class DurableNames {
     return this.#writer!.lend(sworm, name, this.#writeOf(sworm, name, claim), withExtras(claim, extras))
   }
 
-  /** Makes changes of a claim that its record has already. */
+  /** Runs a change of a claim that its record already includes, without writing the record again. */
   withoutWrites<A>(process: NamedProcess, change: () => A): A {
-    this.#following = this.#writer!.settled(process.sworm, process.name) === undefined ? process : undefined
+    this.#processWithoutWrites = this.#writer!.settled(process.sworm, process.name) === undefined ? process : undefined
     try {
       return change()
     } finally {
-      this.#following = undefined
+      this.#processWithoutWrites = undefined
     }
   }
 
@@ -208,22 +211,24 @@ export class DurableNames {
     }
   }
 
-  /** Notes whether the store refuses a change of metadata. Call it after `claimed`. */
+  /**
+   * Records whether the store rejects a change of metadata, for `mergedMetadata`. It must be called after `claimed`.
+   */
   watchMetadata(sworm: string, name: string, before: Claim | undefined, claim: Claim | undefined): void {
     if (!this.storesNamesOf(sworm) || before === undefined || before.epoch !== claim?.epoch) return
     const { authority, isAlone, processes } = this.#core.parts
     const process = authority !== undefined || isAlone() ? undefined : processes.get(sworm, name)
     if (process === undefined || before.metadata === claim.metadata) return
     this.#core.parts.fork(Effect.ignore(Effect.map(this.#settled(sworm, name), (outcome) => {
-      if (outcome !== "outdated") this.#beforeRefusal.delete(process)
-      else if (!this.#beforeRefusal.has(process)) this.#beforeRefusal.set(process, before)
+      if (outcome !== "outdated") this.#claimBeforeRejection.delete(process)
+      else if (!this.#claimBeforeRejection.has(process)) this.#claimBeforeRejection.set(process, before)
     })))
   }
 
-  /** Returns the metadata of the other claim, unless only this copy has changed it. */
+  /** Returns the metadata of the other claim, unless only this instance has changed the metadata. */
   mergedMetadata(process: object | undefined, own: Claim, other: Claim): unknown {
-    const base = process === undefined ? undefined : this.#beforeRefusal.get(process)
-    if (process !== undefined) this.#beforeRefusal.delete(process)
+    const base = process === undefined ? undefined : this.#claimBeforeRejection.get(process)
+    if (process !== undefined) this.#claimBeforeRejection.delete(process)
     return base !== undefined && Equal.equals(base.metadata, other.metadata) ? own.metadata : other.metadata
   }
 
@@ -232,7 +237,7 @@ export class DurableNames {
     if (ended.length > 0) this.#put(sworm, name, { ended, endedEpoch: epoch })
   }
 
-  /** Writes that the row of ended registrations is erased. */
+  /** Queues a write that records that the row of these ended registrations is erased. */
   erased(sworm: string, name: string, erased: ReadonlyArray<RegistrationId>): void {
     this.#put(sworm, name, { erased })
   }
@@ -246,11 +251,11 @@ export class DurableNames {
   #put(sworm: string, name: string, change: Partial<Rules.NameWrite>): void {
     if (!this.storesNamesOf(sworm)) return
     const { node, wallMs } = this.#core.parts
-    const nothing = { holder: node.section, atMs: wallMs(), claim: undefined, ended: NONE, endedEpoch: 0 }
-    this.#writer!.put(sworm, name, { ...nothing, ...change })
+    const emptyWrite = { holder: node.section, atMs: wallMs(), claim: undefined, ended: NONE, endedEpoch: 0 }
+    this.#writer!.put(sworm, name, { ...emptyWrite, ...change })
   }
 
-  /** Waits until what this node has written of a name is durable. */
+  /** Waits until all of this node's earlier writes of a name are durable. */
   settled(sworm: string, name: string, operation: string): Effect.Effect<Rules.WriteOutcome, Unavailable> {
     return Effect.mapErrorEager(this.#settled(sworm, name), (detail) => new Unavailable({ operation, detail }))
   }
@@ -263,11 +268,11 @@ export class DurableNames {
   #settled(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
-    const late = Effect.failSync(() => this.#access?.trouble ?? "the store of names has not answered yet")
-    return within(this.#deadlines, Math.max(SETTLE_MS, 1.5 * this.#access!.patience.limitMs), outcome, late)
+    const failAsLate = Effect.failSync(() => this.#access?.trouble ?? "the store of names has not answered yet")
+    return within(this.#deadlines, Math.max(SETTLE_MS, 1.5 * this.#access!.patience.limitMs), outcome, failAsLate)
   }
 
-  /** Writes what is left when the node ends. */
+  /** Writes the remaining records when the node shuts down. */
   readonly close: Effect.Effect<void> = Effect.suspend(() =>
     this.#writer === undefined || this.#writer.size === 0
       ? Effect.void
@@ -277,13 +282,13 @@ export class DurableNames {
     Effect.andThen(() => this.#access?.patience.outlive ?? Effect.void)
   )
 
-  /** Reads the record of a name. What this node has written before is in it. */
+  /** Reads the record of a name, after this node's earlier writes of that name have been stored. */
   read(sworm: string, name: string): Effect.Effect<Rules.DurableName | undefined, string> {
     const stored = Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.read(sworm, name))
     return Effect.flatMap(stored, (found) => this.decode(found))
   }
 
-  /** Like `read`, for `NameReader.find`. */
+  /** Like `NameReader.find`, but waits for this node's earlier writes, as `read` does. */
   readonly find: NameReader["find"] = (sworm, name, lookUp, withRow) =>
     Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
 
@@ -291,7 +296,10 @@ export class DurableNames {
     return stored === undefined ? Exit.succeed(undefined) : this.access.decodeFound(stored)
   }
 
-  /** Returns the record for the beginning or the end of a life: a recent one the first time, and after a refusal the stored one. */
+  /**
+   * Returns the record for the beginning or the end of a life. The first call may use a cached record. A call after a
+   * rejection reads the stored one.
+   */
   readonly draft = Effect.fnUntraced({ self: this }, function* (
     this: DurableNames,
     sworm: string,
@@ -300,21 +308,24 @@ export class DurableNames {
     const { node, wallMs } = this.#core.parts
     yield* this.#settled(sworm, name)
     const { stored } = this.#recent.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
-    // the reader has noted it
+    // The reader has cached the record. It is removed again, so that a retry reads the store.
     this.#recent.take(sworm, name)
     const known = yield* this.decode(stored)
     const after: RecordDraft["after"] = ({ claim, ended, endedEpoch }) => {
-      const toStore = claim && this.#writeOf(sworm, name, claim).claim
-      const write = { ended, endedEpoch, claim: toStore, holder: node.section, atMs: wallMs() }
-      if (known?.claim?.extras?.hasSends === true) this.#reportForced(sworm, name, known.epoch)
+      const storedClaim = claim && this.#writeOf(sworm, name, claim).claim
+      const write = { ended, endedEpoch, claim: storedClaim, holder: node.section, atMs: wallMs() }
+      if (known?.claim?.extras?.hasSends === true) this.#reportForcedDeletion(sworm, name, known.epoch)
       return recordOf({ sworm, name, write }, Rules.applyWrite(known, write)[0], stored, false)
     }
     return { known, after }
   })
 
-  /** Notes a record that a transaction has written, so that its claim needs no write, and the next write no read. */
+  /**
+   * Remembers a record that a transaction has written, so that its claim needs no write, and the next write needs no
+   * read.
+   */
   noteWritten(record: WrittenName, claim: Claim): void {
-    this.#written.add(claim)
+    this.#alreadyStoredClaims.add(claim)
     this.#recent.note(record.sworm, record.name, record)
   }
 }

@@ -1,13 +1,16 @@
 /**
- * Begins and ends lives (`protocol/rules/lives.ts`), each by one transaction of the name's row and its record. So the store
- * decides whether a process exists. Its claim and its tombstone are written afterwards, and only tell the other nodes.
+ * Begins and ends lives (`protocol/rules/lives.ts`), each with one transaction that writes the name's row and its
+ * record. The store therefore decides whether a process exists. The claim and the tombstone are written afterwards, and
+ * only notify the other nodes.
  *
- * Lives are for cached processes with durable names, in a store that has both rows and records.
+ * Only cached processes with durable names have lives, and only in a store that has both rows and records.
  *
- * Faults:
- * - The answer to a transaction is lost: it is repeated under the same id, which does no harm.
- * - The node is lost before the claim: the next message wakes the name. Before the tombstone: the failover finds the end.
- * - A host has separate stores for rows and records, and so ends registrations by tombstones: no life begins until it has gone.
+ * Failures:
+ * - The response to a transaction is lost: the transaction is retried under the same id, which does no harm.
+ * - The node is lost before it writes the claim: the next message wakes the process.
+ * - The node is lost before it writes the tombstone: the failover finds the deletion in the store.
+ * - A host has separate stores for rows and records, and so ends registrations by tombstones: no life begins until that
+ *   host has gone.
  */
 import { Effect, Exit, Schedule } from "effect"
 import type { WrittenName } from "../../NameStore.ts"
@@ -36,15 +39,21 @@ import { bytesOf } from "../../process/image/packedState.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
-/** The row of the new life. `"refused"`: the name has changed since it was read. `"over"`: this registration has had its life. */
+/**
+ * The result of beginning a life: its row, `"refused"` if the name has changed since it was read, or `"over"` if this
+ * registration has already ended.
+ */
 export type Beginning = RowBase | "refused" | "over"
 
-/** `"over"`: it had ended before. `"bound"`: it goes on, since the store may have sends or senders of it. */
+/**
+ * The result of ending a life. `"over"` means that it had ended before. `"bound"` means that it continues, since the
+ * store may still have its sends or senders.
+ */
 export type EndOfLife = "ended" | "over" | "bound"
 
 type CommittedEnd = Effect.Effect<RowBase | "outdated" | undefined, Unstored>
 
-const PAUSES = Schedule.exponential(50, 1.5)
+const RETRY_SCHEDULE = Schedule.exponential(50, 1.5)
 
 export class Lives {
   readonly #core: Core
@@ -100,14 +109,15 @@ export class Lives {
     return this.mayBegin(sworm, hosted.types.get(type)) && placing.target(hosted, name, type, node.id)?.id === node.id
   }
 
-  /** Whether all hosts of a sworm keep lives. */
+  /** Whether all hosts of a sworm begin and end lives by transactions. */
   areTransactionalOnAllHosts(sworm: string): boolean {
     return possibleHosts(this.#core, sworm).every((member) => this.areTransactionalOn(sworm, sectionOf(member)))
   }
 
   /**
-   * Makes a life of a registration without a number. Its process has just committed under `epoch`, so every later life begins
-   * above that. A claim that is being moved or merged must stay as it was offered.
+   * Turns a registration without a life number into a life. Its process has just committed under `epoch`, so every
+   * later life begins above that number. A claim that is being moved or merged is skipped, since it must stay as it was
+   * offered.
    */
   convert(process: LocalProcess, epoch: number): void {
     const { names, operations } = this.#core
@@ -128,31 +138,33 @@ export class Lives {
     stored: StoredState
   ): Effect.fn.Return<Beginning, Unstored> {
     const [rows, { directory }] = [this.#rows!, this.#core.parts]
-    const patiently = this.#patience()
+    const withRetries = this.#makeRetrier()
     const isContinued = stored.recalled !== undefined
     for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
-      const { after, known } = yield* patiently(this.#draft(process))
+      const { after, known } = yield* withRetries(this.#draft(process))
       if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
-      // the end of a registration without a life may be on its way to the record
+      // The record's claim may already have a tombstone: without a life, the deletion reaches the record only later.
       const ended = known?.claim?.registrations ?? []
-      const isFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
-      if (!isFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
+      const isNameFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
+      if (!isNameFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
       let row: ProcessRow | undefined
       if (reads > 0 || isContinued) {
-        row = yield* patiently(rows.read(process, base.over))
+        row = yield* withRetries(rows.read(process, base.over))
         if ((row?.head.id ?? "") !== stored.base.head.id) return "refused"
         if (reads > 0) base = rows.baseOf(process, row, base.over)
       }
       const record = after({ claim, ended, endedEpoch: 0 })
-      const begun = yield* patiently(this.#commitFirst(process, claim, base, record, isContinued ? row : undefined))
-      if (begun === undefined) continue
+      const firstBase = yield* withRetries(
+        this.#commitFirst(process, claim, base, record, isContinued ? row : undefined)
+      )
+      if (firstBase === undefined) continue
       this.#durable.noteWritten(record, claim)
-      return begun
+      return firstBase
     }
     return "refused"
   })
 
-  /** Returns the transaction that begins a life, with an empty row or the state of `continued`. It can be repeated. */
+  /** Returns the transaction that begins a life, with an empty row or the state of `continued`. It is safe to retry. */
   #commitFirst(
     process: LocalProcess,
     claim: Claim,
@@ -172,45 +184,53 @@ export class Lives {
     )
   }
 
-  /** Returns a function that repeats failed requests, for as long in all as a registration waits for the store. */
-  #patience(): <A>(request: Effect.Effect<A, Unstored>) => Effect.Effect<A, Unstored> {
+  /** Returns a function that retries failed requests. All retries share one deadline, `SETTLE_MS` from now. */
+  #makeRetrier(): <A>(request: Effect.Effect<A, Unstored>) => Effect.Effect<A, Unstored> {
     const { nowMs } = this.#core.parts
     const untilMs = nowMs() + SETTLE_MS
-    const mayPass = ({ isDamaged, refused }: Unstored): boolean =>
+    const isRetryable = ({ isDamaged, refused }: Unstored): boolean =>
       refused === undefined && isDamaged !== true && nowMs() < untilMs
     return (request) =>
-      Effect.catchIf(request, mayPass, () => Effect.retry(request, { while: mayPass, schedule: PAUSES }))
+      Effect.catchIf(
+        request,
+        isRetryable,
+        () => Effect.retry(request, { while: isRetryable, schedule: RETRY_SCHEDULE })
+      )
   }
 
   // ---- ending
 
   /**
-   * Commits an end that a copy has decided, over the row that it has read. Returns `undefined` if the store has another row, and
-   * `"outdated"` if the record has a later copy, whose lease may have been renewed without a commit.
+   * Commits a deletion that an instance has decided on, over the row that it has read. Returns `undefined` if the store
+   * has another row, and `"outdated"` if the record belongs to a later instance, whose lease may have been renewed
+   * without a commit.
    */
   endOver(process: LocalProcess, claim: Claim, base: RowBase): CommittedEnd {
     return Effect.flatMap(this.#draft(process), (draft): CommittedEnd => {
       const { known } = draft
       if (hasEndedIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
       if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
-      return commitEnd(this.#core, this.#rows!, process, base, claim, endIn(draft, claim))
+      return commitEnd(this.#core, this.#rows!, process, base, claim, recordAfterEnd(draft, claim))
     })
   }
 
-  /** Ends the life of a claim over whichever row it has. `isForced`: also if it may have sends. */
+  /**
+   * Ends the life of a claim, whatever its current row is. With `isForced`, the life ends even if it may have sends.
+   */
   end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, Unstored> {
     const record = Effect.flatMap(this.#draft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
       if (hasEndedIn(draft.known, claim.registrations)) return Exit.fail("over")
       const isBound = draft.known?.claim?.extras?.hasSends === true && !isForced
-      return isBound ? Exit.fail("bound") : Exit.succeed(endIn(draft, claim))
+      return isBound ? Exit.fail("bound") : Exit.succeed(recordAfterEnd(draft, claim))
     })
     const { name, sworm } = process
     const base = this.#core.parts.processes.get(sworm, name)?.snapshots?.row.base
     return Effect.matchEffect(erase(this.#core, this.#rows!, process, claim, base, record), {
-      onFailure: (why) => {
-        // the mark may only linger, or belong to a copy that this one has yet to learn of
-        if (why === "bound") this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
-        return typeof why === "string" ? Exit.succeed(why) : Exit.fail(why)
+      onFailure: (failure) => {
+        // The mark may be stale, or belong to an instance that this node doesn't know yet. Writing the claim resolves
+        // both.
+        if (failure === "bound") this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
+        return typeof failure === "string" ? Exit.succeed(failure) : Exit.fail(failure)
       },
       onSuccess: (after) => Exit.succeed<EndOfLife>(after === undefined ? "over" : "ended")
     })
@@ -230,6 +250,9 @@ const withFirstState = (process: LocalProcess, { continuity }: Claim, row: Proce
   return { ...row, continuity, isComplete: true, type: type.name, state, head }
 }
 
-/** The record after the end of a life. It may list registrations that this copy lacks. */
-const endIn = ({ after, known }: RecordDraft, { epoch, registrations }: Claim): WrittenName =>
+/**
+ * Returns the record after the end of a life. It also ends the stored claim's registrations, which this instance may
+ * lack.
+ */
+const recordAfterEnd = ({ after, known }: RecordDraft, { epoch, registrations }: Claim): WrittenName =>
   after({ claim: undefined, ended: [...known?.claim?.registrations ?? [], ...registrations], endedEpoch: epoch })

@@ -1,4 +1,4 @@
-/** Reads records of durable names: those that are asked for at the same time are read together. */
+/** Reads the records of durable names. Concurrent reads are combined into batches. */
 import { Deferred, Effect, Exit } from "effect"
 import type { StoredName } from "../../NameStore.ts"
 import type { LookUp, StoredParts } from "../../model/rows/transactions.ts"
@@ -9,14 +9,14 @@ import { getOrInsert } from "../../util/getOrInsert.ts"
 
 const MAX_BATCH = 1000
 
-type RecordAnswer = Deferred.Deferred<StoredName | undefined, string>
+type PendingRecord = Deferred.Deferred<StoredName | undefined, string>
 
 export class NameReader {
   readonly #access: StoreAccess
   readonly #recent: RecentRecords
   readonly #fork: (effect: Effect.Effect<unknown>) => void
-  /** Names to read next, by sworm. */
-  #asked = new Map<string, Map<string, RecordAnswer>>()
+  /** The names for the next batch, by sworm. */
+  #queuedReads = new Map<string, Map<string, PendingRecord>>()
 
   constructor(access: StoreAccess, recent: RecentRecords, fork: (effect: Effect.Effect<unknown>) => void) {
     this.#access = access
@@ -27,13 +27,15 @@ export class NameReader {
   /** Reads one record; the error says what has failed. */
   read(sworm: string, name: string): Effect.Effect<StoredName | undefined, string> {
     return Effect.suspend(() => {
-      if (this.#asked.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
-      const names = getOrInsert(this.#asked, sworm, () => new Map())
+      if (this.#queuedReads.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
+      const names = getOrInsert(this.#queuedReads, sworm, () => new Map())
       return Deferred.await(getOrInsert(names, name, () => Deferred.makeUnsafe()))
     })
   }
 
-  /** Reads the records with this name and with this alias: by `lookUp` if the store has one, which can add the row. */
+  /**
+   * Reads the record with this name and the record with this alias. The store's `lookUp`, if any, can also add the row.
+   */
   find(sworm: string, name: string, lookUp: LookUp | undefined, withRow: boolean): Effect.Effect<StoredParts, string> {
     if (lookUp === undefined) {
       const aliased = this.#access.use("read names", (store) => store.withAlias(sworm, name))
@@ -44,19 +46,19 @@ export class NameReader {
   }
 
   readonly #readAll = Effect.suspend(() => {
-    const asked = this.#asked
-    this.#asked = new Map()
-    const readAll = ([sworm, names]: readonly [string, Map<string, RecordAnswer>]) =>
+    const queuedReads = this.#queuedReads
+    this.#queuedReads = new Map()
+    const readAll = ([sworm, names]: readonly [string, Map<string, PendingRecord>]) =>
       Effect.forEach(inGroups([...names], MAX_BATCH), (batch) => this.#readBatch(sworm, batch), { discard: true })
-    return Effect.forEach(asked, readAll, { concurrency: "unbounded", discard: true })
+    return Effect.forEach(queuedReads, readAll, { concurrency: "unbounded", discard: true })
   })
 
-  #readBatch(sworm: string, batch: ReadonlyArray<readonly [string, RecordAnswer]>): Effect.Effect<void> {
+  #readBatch(sworm: string, batch: ReadonlyArray<readonly [string, PendingRecord]>): Effect.Effect<void> {
     const read = this.#access.use("read names", (store) => store.read(sworm, batch.map(([name]) => name)))
     return Effect.map(Effect.exit(read), (exit) => {
-      for (const [at, [name, answer]] of batch.entries()) {
+      for (const [at, [name, pendingRecord]] of batch.entries()) {
         if (exit._tag === "Success") this.#recent.note(sworm, name, exit.value[at])
-        Deferred.doneUnsafe(answer, Exit.map(exit, (found) => found[at]))
+        Deferred.doneUnsafe(pendingRecord, Exit.map(exit, (found) => found[at]))
       }
     })
   }

@@ -1,4 +1,4 @@
-/** What the services offer for sworms with durable names. */
+/** Implements the operations that the services offer for sworms with durable names. */
 import { Effect, Stream } from "effect"
 import { auditSworm } from "./audit.ts"
 import { BesideAuthority } from "./besideAuthority.ts"
@@ -16,7 +16,8 @@ import type * as Registry from "../../Registry.ts"
 import { InvalidInput } from "../../SwormError.ts"
 import { CronJobs } from "./cronJobs.ts"
 
-const NO_STORE = "its names are durable, and this node has no store for them. Provide one to the backend, such as " +
+const NO_STORE_REASON =
+  "its names are durable, and this node has no store for them. Provide one to the backend, such as " +
   "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or leave out the sworm's option names"
 
 /** Moves the processes of a sworm to other nodes. */
@@ -26,7 +27,7 @@ export class NamesInStore implements Registry.StoredNames {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: Waking
-  readonly #giveAway: MoveAway
+  readonly #moveAway: MoveAway
   readonly #paced: PacedWaking
   readonly due: DueNames
   readonly #jobs: CronJobs
@@ -35,9 +36,9 @@ export class NamesInStore implements Registry.StoredNames {
   /** `undefined` on gossip. */
   readonly besideAuthority: BesideAuthority | undefined
 
-  constructor(core: Core, durable: DurableNames, waking: Waking, giveAway: MoveAway, eraseRow: EraseRow) {
+  constructor(core: Core, durable: DurableNames, waking: Waking, moveAway: MoveAway, eraseRow: EraseRow) {
     this.#core = core
-    this.#giveAway = giveAway
+    this.#moveAway = moveAway
     this.#durable = durable
     this.#waking = waking
     this.#paced = new PacedWaking(core, waking)
@@ -56,26 +57,27 @@ export class NamesInStore implements Registry.StoredNames {
   }
 
   /**
-   * Stops hosting a sworm whose names another node keeps in another store: each of the two would know only some of them.
-   * The node that was started first goes on.
+   * Stops hosting a sworm if another host has its names in a different store, since each store would know only some of
+   * the names. The node that started first continues.
    */
   #compareStores(): void {
     const { directory, fork, node, sections } = this.#core.parts
     for (const sworm of this.#durable.sworms) {
-      const own = this.#durable.access.id
-      const first = this.#core.hosts.of(sworm).find(({ id, section }) => {
+      const ownStoreId = this.#durable.access.id
+      const olderHost = this.#core.hosts.of(sworm).find(({ id, section }) => {
         const store = directory.storeOf(sworm, section)
-        const isFirst = bootOf(section) - bootOf(node.section) || compareText(id, node.id)
-        return store !== undefined && store !== own && isFirst < 0
+        const startOrder = bootOf(section) - bootOf(node.section) || compareText(id, node.id)
+        return store !== undefined && store !== ownStoreId && startOrder < 0
       })
-      if (first === undefined) continue
-      const text = `This node runs no process of "${sworm}": it keeps the names in another store than "${first.id}". ` +
+      if (olderHost === undefined) continue
+      const text =
+        `This node runs no process of "${sworm}": it keeps the names in another store than "${olderHost.id}". ` +
         "Give all nodes that host a sworm the same store, and start this one again"
       this.#core.reports.warn(text, `store of ${sworm}`)
-      // `unhost` comes first: on a strict backend, the write calls this method again at once
+      // `unhost` comes first, because on a strict backend the write calls this method again synchronously.
       this.unhost(sworm)
       sections.write(swormKey(sworm), undefined)
-      fork(this.#giveAway(sworm))
+      fork(this.#moveAway(sworm))
     }
   }
 
@@ -85,10 +87,10 @@ export class NamesInStore implements Registry.StoredNames {
       if (names !== "durable") return Effect.void
       const { authority } = this.#core.parts
       if (!this.#durable.hasStore) {
-        // a strict backend keeps the names itself
+        // A strict backend without `sleepingNames` stores all names itself, and needs no name store.
         return authority?.letsSleep === false
           ? Effect.void
-          : Effect.die(new InvalidInput({ what: `sworm "${id}"`, detail: NO_STORE }))
+          : Effect.die(new InvalidInput({ what: `sworm "${id}"`, detail: NO_STORE_REASON }))
       }
       if (authority !== undefined) return this.besideAuthority!.host(id, authority.letsSleep)
       this.#durable.host(id)

@@ -1,6 +1,7 @@
 /**
- * Wakes many names, a bounded number at a time on this node: for due timers, and for messages to groups. A name has its
- * place until its process runs, and its time limit begins with the place. Calls wake their names without one.
+ * Wakes many processes, with bounded concurrency on this node, for due timers and for messages to groups. A name holds
+ * a permit until its process runs, and its time limit begins when it gets the permit. Ordinary calls wake their
+ * processes without a permit.
  */
 import { Effect, Exit, FiberSet } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -12,42 +13,46 @@ import { within } from "../../util/timeLimit.ts"
 import { UNREADABLE_RECORD } from "./storeAccess.ts"
 import type { Waking } from "./waking.ts"
 
-const PLACES = 256
+const MAX_CONCURRENT_WAKES = 256
 const STALL_MS = 1000
 /** Time limit of one attempt to wake a name. */
-const ATTEMPT_MS = 5000
-const LOOK_MS = 1000
+const ATTEMPT_TIMEOUT_MS = 5000
+const RECHECK_MS = 1000
 
 const RUNNING = Exit.succeed<WakeOutcome>({ _tag: "Running" })
 const ABSENT = Exit.succeed<WakeOutcome>({ _tag: "Absent" })
-const failed = (why: string, isLasting = false): Exit.Exit<WakeOutcome> =>
+const failedOutcome = (why: string, isLasting = false): Exit.Exit<WakeOutcome> =>
   Exit.succeed({ _tag: "Failed", why, isLasting })
 
 export class PacedWaking {
   readonly #core: Core
   readonly #waking: Waking
-  readonly #places: StallSemaphore
+  readonly #permits: StallSemaphore
   readonly #alarms: Alarms
 
   constructor(core: Core, waking: Waking) {
     this.#core = core
     this.#waking = waking
-    this.#places = new StallSemaphore(PLACES, STALL_MS, core.parts)
+    this.#permits = new StallSemaphore(MAX_CONCURRENT_WAKES, STALL_MS, core.parts)
     this.#alarms = new Alarms(core.parts.nowMs, (millis, run) => core.parts.fork(later(millis, run)))
   }
 
   /**
-   * Waits for a place, and returns the attempt to wake the name, which the caller must run. `isUrgent`: its home starts it
-   * before others, as for a call.
+   * Waits for a permit, and returns the attempt to wake the process, which the caller must run. With `isUrgent`, the
+   * name's home starts the process before others, as it does for a call.
    */
   admit(sworm: string, name: string, isUrgent = false): Effect.Effect<Effect.Effect<WakeOutcome>> {
     const { directory } = this.#core.parts
-    const late = () => failed(directory.whyNot(sworm, name) ?? `it has not started within ${ATTEMPT_MS} ms`)
-    return Effect.map(this.#places.take, (free) =>
-      Effect.suspend(() => this.#wake(sworm, name, isUrgent)).pipe(
-        Effect.timeoutOrElse({ duration: ATTEMPT_MS, orElse: late }),
-        Effect.ensuring(Effect.sync(free))
-      ))
+    const failAsLate = () =>
+      failedOutcome(directory.whyNot(sworm, name) ?? `it has not started within ${ATTEMPT_TIMEOUT_MS} ms`)
+    return Effect.map(
+      this.#permits.take,
+      (releasePermit) =>
+        Effect.suspend(() => this.#wake(sworm, name, isUrgent)).pipe(
+          Effect.timeoutOrElse({ duration: ATTEMPT_TIMEOUT_MS, orElse: failAsLate }),
+          Effect.ensuring(Effect.sync(releasePermit))
+        )
+    )
   }
 
   /** Wakes all names, and runs `use` with the outcome of each as soon as it is known. Ends with the first error. */
@@ -64,27 +69,30 @@ export class PacedWaking {
           this.admit(sworm, name, isUrgent),
           (attempt) => FiberSet.run(running, Effect.flatMap(attempt, (outcome) => use(name, outcome)))
         )
-      const all = Effect.andThen(Effect.forEach(names, begin, { discard: true }), FiberSet.awaitEmpty(running))
-      yield* Effect.raceFirst(FiberSet.join(running), all)
+      const wakeAll = Effect.andThen(Effect.forEach(names, begin, { discard: true }), FiberSet.awaitEmpty(running))
+      yield* Effect.raceFirst(FiberSet.join(running), wakeAll)
     }))
   }
 
   #wake(sworm: string, name: string, isUrgent: boolean): Effect.Effect<WakeOutcome> {
     const { hosts, parts: { directory }, wanted } = this.#core
     if (directory.find(sworm, name) !== undefined) return RUNNING
-    const again = Effect.suspend(() => this.#wake(sworm, name, isUrgent))
-    const changed = Effect.andThen(within(this.#alarms, LOOK_MS, directory.changed(sworm, name), Effect.void), again)
-    const arrived = Effect.suspend(() => {
+    const retry = Effect.suspend(() => this.#wake(sworm, name, isUrgent))
+    const retryAfterChange = Effect.andThen(
+      within(this.#alarms, RECHECK_MS, directory.changed(sworm, name), Effect.void),
+      retry
+    )
+    const awaitRunning = Effect.suspend(() => {
       if (directory.find(sworm, name) !== undefined) return RUNNING
       const why = whyNameHasNoHost(hosts, directory, sworm, name)
-      if (why !== undefined) return failed(why, true)
+      if (why !== undefined) return failedOutcome(why, true)
       if (isUrgent) wanted.note(sworm, name)
-      return changed
+      return retryAfterChange
     })
-    if (directory.isClaimed(sworm, name)) return arrived
+    if (directory.isClaimed(sworm, name)) return awaitRunning
     return Effect.flatMap(this.#waking.wake(sworm, name), (woken) => {
-      if (typeof woken === "object") return failed(woken.trouble, woken.trouble === UNREADABLE_RECORD)
-      return woken === "absent" ? ABSENT : arrived
+      if (typeof woken === "object") return failedOutcome(woken.trouble, woken.trouble === UNREADABLE_RECORD)
+      return woken === "absent" ? ABSENT : awaitRunning
     })
   }
 }

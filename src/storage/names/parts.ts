@@ -1,4 +1,4 @@
-/** Builds the parts that keep durable names. `DurableNames.onRefusal` reports the claims that the store refuses. */
+/** Builds the parts that store durable names. `DurableNames.onRefusal` reports the claims that the store rejects. */
 import type { NameStore } from "../../NameStore.ts"
 import type { Core } from "../../node/core.ts"
 import { DurableNames } from "./durableNames.ts"

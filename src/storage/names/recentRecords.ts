@@ -1,28 +1,28 @@
 /**
- * The records of names that this node has just read or written. Their next write needs no read before it: it is conditional,
- * so the store refuses it if the record has been replaced meanwhile.
+ * Caches the records that this node has just read or written, so that their next write needs no read. That is safe
+ * because the write is conditional: the store rejects it if the record has been replaced meanwhile.
  *
- * That needs a revision to identify its record, and revisions begin again once an ended name is forgotten. So ended records
- * are not remembered, and others for far less time than that takes.
+ * The condition relies on a revision identifying its record, but revisions start again once the record of a deleted
+ * process is purged. So such records aren't cached, and all others expire long before a purge could happen.
  */
 import type { StoredName } from "../../NameStore.ts"
 import { keyOf } from "../../util/keyOf.ts"
 
 const MAX_AGE_MS = 60 * 60_000
-/** Limit of each of the two generations. */
+/** The maximum number of records in each of the cache's two generations. */
 const MAX_RECORDS = 4096
 const MAX_RECORD_BYTES = 4096
 
 export interface RecentRecord {
-  /** `undefined`: the name had no record. */
+  /** The record, or `undefined` if the name had none. */
   readonly stored: StoredName | undefined
   readonly atMs: number
 }
 
 export class RecentRecords {
   readonly #nowMs: () => number
-  #newer = new Map<string, RecentRecord>()
-  #older = new Map<string, RecentRecord>()
+  #newerGeneration = new Map<string, RecentRecord>()
+  #olderGeneration = new Map<string, RecentRecord>()
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
@@ -30,21 +30,23 @@ export class RecentRecords {
 
   note(sworm: string, name: string, stored: StoredName | undefined): void {
     if (stored !== undefined && (stored.endedMs !== undefined || stored.data.byteLength > MAX_RECORD_BYTES)) return
-    if (this.#newer.size >= MAX_RECORDS) [this.#older, this.#newer] = [this.#newer, new Map()]
-    this.#newer.set(keyOf(sworm, name), { stored, atMs: this.#nowMs() })
+    if (this.#newerGeneration.size >= MAX_RECORDS) {
+      ;[this.#olderGeneration, this.#newerGeneration] = [this.#newerGeneration, new Map()]
+    }
+    this.#newerGeneration.set(keyOf(sworm, name), { stored, atMs: this.#nowMs() })
   }
 
   has(sworm: string, name: string): boolean {
     const key = keyOf(sworm, name)
-    return this.#newer.has(key) || this.#older.has(key)
+    return this.#newerGeneration.has(key) || this.#olderGeneration.has(key)
   }
 
-  /** Returns a record once: a write that is tried again reads it. */
+  /** Removes and returns a cached record, so that a retried write reads the record from the store. */
   take(sworm: string, name: string): RecentRecord | undefined {
     const key = keyOf(sworm, name)
-    const recent = this.#newer.get(key) ?? this.#older.get(key)
-    this.#newer.delete(key)
-    this.#older.delete(key)
+    const recent = this.#newerGeneration.get(key) ?? this.#olderGeneration.get(key)
+    this.#newerGeneration.delete(key)
+    this.#olderGeneration.delete(key)
     return recent !== undefined && this.#nowMs() - recent.atMs < MAX_AGE_MS ? recent : undefined
   }
 }

@@ -1,13 +1,14 @@
 /**
- * Whether all members can live with names that only the store of names has. On gossip all can. On a
- * strict backend only those with the option `sleepingNames` can: the programs of others count on a complete registry.
+ * Finds out whether all members support sleeping processes, whose names are only in the name store. On gossip, all do.
+ * On a strict backend, only those with the option `sleepingNames` do, because other programs rely on a complete
+ * registry.
  */
 import { Effect, Exit } from "effect"
 import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import { sectionOf } from "../../membership/views.ts"
 
-/** `undefined` while a member has not answered, and no other is known to be unable. */
+/** Returns `undefined` while a member has not responded, and no other member is known to lack the support. */
 export const allLetSleep = (
   { parts: { authority, members, node, requests: { peers } } }: Core
 ): Effect.Effect<boolean | undefined> =>

@@ -1,6 +1,7 @@
 /**
- * Stale claims in a strict backend: it keeps the names of a cluster that has stopped, and the cluster may have run on another
- * backend since. Only the store of names has followed that, so a failover compares the claim of a lost node with the record.
+ * Handles stale claims in a strict backend. The backend still has the names of a cluster that has stopped, and the
+ * cluster may have run on another backend since. Only the name store has seen those changes, so a failover compares the
+ * claim of a lost node with the record.
  */
 import { Effect } from "effect"
 import { union } from "../../protocol/rules/claims.ts"
@@ -11,31 +12,36 @@ import type { Slot } from "../../node/directory/nameEntries.ts"
 import type { DurableNames } from "./durableNames.ts"
 
 /**
- * Replaces a stale claim by that of the record, or ends it; returns whether it did. Fails if the record can't be read. This
- * node must own the name.
+ * Replaces a stale claim by the record's claim, or ends it, and returns whether it was stale. Fails if the record can't
+ * be read. This node must own the name.
  */
 export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Effect.Effect<boolean, string> => {
   const { name, sworm, view } = slot
   const { directory, wallMs } = core.parts
-  // a living node has made its claim from the record
+  // The claim of a live node isn't stale, since that node has built it from the record.
   if (!durable.storesNamesOf(sworm) || !view.claims.every(({ section }) => directory.isGone(section))) {
     return Effect.succeed(false)
   }
   return Effect.map(durable.read(sworm, name), (record) => {
     const { claims, highestEpoch } = directory.view(sworm, name)
     if (record === undefined || claims.length === 0) return false
-    const known = union(...claims.map(({ claim }) => claim.registrations))
-    const hasEnded = hasEndedIn(record, known)
+    const claimedRegistrations = union(...claims.map(({ claim }) => claim.registrations))
+    const hasEnded = hasEndedIn(record, claimedRegistrations)
     if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return false
-    if (record.claim === undefined || areDifferentLives(known, record.claim.registrations)) {
-      core.names.apply(sworm, name, { _tag: "End", registrations: known, epoch: highestEpoch, reason: "Unregistered" })
+    if (record.claim === undefined || areDifferentLives(claimedRegistrations, record.claim.registrations)) {
+      core.names.apply(sworm, name, {
+        _tag: "End",
+        registrations: claimedRegistrations,
+        epoch: highestEpoch,
+        reason: "Unregistered"
+      })
       return true
     }
     core.names.apply(sworm, name, {
       _tag: "Decline",
       from: claimToWake(record.claim, record.dueMs, wallMs()),
       epoch: Math.max(record.epoch + 1, core.names.nextEpoch(sworm, name)),
-      registrations: union(known, record.claim.registrations),
+      registrations: union(claimedRegistrations, record.claim.registrations),
       successor: undefined
     })
     return true

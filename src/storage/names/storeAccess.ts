@@ -1,4 +1,6 @@
-/** Operations of the store of names, with a time limit. Their errors are logged once in a while, and say what failed. */
+/**
+ * Runs operations of the name store with a time limit. Their errors say what failed, and are logged with a rate limit.
+ */
 import { Effect, Exit } from "effect"
 import type { CountQuery, NameCount, NameStore, StoredName } from "../../NameStore.ts"
 import type { Reports } from "../../node/reports.ts"
@@ -10,7 +12,7 @@ import { Patience } from "../../node/patience.ts"
 
 const TIMEOUT_MS = 5000
 
-/** This text is part of the wire format: released nodes answer `wake` with it, and compare it. */
+/** This string is part of the wire format: released nodes respond to `wake` with it, and compare it. */
 export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
   "release that has written it, or restore the record from a backup"
 
@@ -18,7 +20,7 @@ export class StoreAccess {
   readonly #store: NameStore
   readonly #reports: Reports
   readonly patience: Patience
-  #trouble: string | undefined
+  #lastFailure: string | undefined
 
   constructor(store: NameStore, reports: Reports, parts: Pick<CoreParts, "fork" | "nowMs" | "timings" | "workload">) {
     this.#store = store
@@ -30,9 +32,9 @@ export class StoreAccess {
     return this.#store.id
   }
 
-  /** Why the last operation failed; `undefined` if it did not. */
+  /** Why the last operation failed, or `undefined` if it succeeded. */
   get trouble(): string | undefined {
-    return this.#trouble
+    return this.#lastFailure
   }
 
   /** Runs an operation. `what` names it in errors, as in "read names". */
@@ -40,12 +42,12 @@ export class StoreAccess {
     return Effect.matchCauseEffect(this.patience.run({ begin: () => operation(this.#store) }), {
       onFailure: (cause) => {
         const failure = `${what}: ${describe(Exit.failCause(cause))}`
-        this.#trouble = `the store of names failed to ${failure}`
+        this.#lastFailure = `the store of names failed to ${failure}`
         this.#reports.storeFailures.report("names", `The store of names failed to ${failure}`, `names: ${what}`)
-        return Effect.fail(this.#trouble)
+        return Effect.fail(this.#lastFailure)
       },
       onSuccess: (value) => {
-        this.#trouble = undefined
+        this.#lastFailure = undefined
         return Effect.succeed(value)
       }
     })
@@ -60,7 +62,9 @@ export class StoreAccess {
     return this.#store.countPage && this.use("count names", (store) => store.countPage!(sworm, query))
   }
 
-  /** Decodes a record for a look-up, which fails if that is impossible: the name is not absent. */
+  /**
+   * Decodes a record for a lookup. An undecodable record is a failure, since the name must not be reported as absent.
+   */
   decodeFound(stored: StoredName): Exit.Exit<DurableName, string> {
     const decoded = this.decode(stored)
     return decoded === "undecodable" ? Exit.fail(UNREADABLE_RECORD) : Exit.succeed(decoded)

@@ -1,40 +1,52 @@
-/** Reads the stored names of a sworm for a node that has no store, by a request to a host. If that host fails, the next host is asked. */
+/**
+ * Reads the stored names of a sworm through a host, for a node that has no store. If a host fails, the next one is
+ * tried.
+ */
 import { Effect } from "effect"
 import type { RequestKind } from "../../messaging/requests/table.ts"
 import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 
-/** The number of hosts that one read asks. If the database is unavailable, every host fails, and a large cluster would take minutes. */
+/**
+ * The number of hosts that one read tries. If the database is unavailable, every host fails, and trying all hosts of a
+ * large cluster would take minutes.
+ */
 export const MAX_ASKED_HOSTS = 3
 
 export class StoreHosts {
   readonly #core: Core
-  /** By sworm, the host that follows the last one that has failed. Reads begin there, so that a silent host delays only one page. */
-  readonly #first = new Map<string, string>()
+  /**
+   * For each sworm, the host after the last one that failed. Reads begin there, so that a silent host delays only one
+   * page.
+   */
+  readonly #preferredHosts = new Map<string, string>()
 
   constructor(core: Core) {
     this.#core = core
   }
 
-  /** Fails with the reason of the last host. A reply that is a string says why a host can't read its store. `hosts` is not empty. */
+  /**
+   * Sends a request to one host after another, and fails with the last host's reason. A string reply says why a host
+   * can't read its store. `hosts` must not be empty.
+   */
   ask<Body extends { readonly sworm: string }, Reply>(
     hosts: ReadonlyArray<Host>,
     kind: RequestKind<Body, Reply | string>,
     body: NoInfer<Body>
   ): Effect.Effect<Reply, string> {
-    const first = Math.max(0, hosts.findIndex(({ id }) => id === this.#first.get(body.sworm)))
-    const idAt = (attempt: number): string => hosts[(first + attempt) % hosts.length]!.id
-    const askFrom = (attempt: number): Effect.Effect<Reply, string> => {
-      const failed = (why: string): Effect.Effect<Reply, string> => {
-        this.#first.set(body.sworm, idAt(attempt + 1))
-        return attempt + 1 < Math.min(hosts.length, MAX_ASKED_HOSTS) ? askFrom(attempt + 1) : Effect.fail(why)
+    const firstIndex = Math.max(0, hosts.findIndex(({ id }) => id === this.#preferredHosts.get(body.sworm)))
+    const idAt = (attempt: number): string => hosts[(firstIndex + attempt) % hosts.length]!.id
+    const requestFrom = (attempt: number): Effect.Effect<Reply, string> => {
+      const tryNextHost = (reason: string): Effect.Effect<Reply, string> => {
+        this.#preferredHosts.set(body.sworm, idAt(attempt + 1))
+        return attempt + 1 < Math.min(hosts.length, MAX_ASKED_HOSTS) ? requestFrom(attempt + 1) : Effect.fail(reason)
       }
       return Effect.matchEffect(this.#core.parts.requests.ask(idAt(attempt), kind, body, ASK_TIMEOUT_MS), {
-        onFailure: ({ detail }) => failed(`"${idAt(attempt)}" does not answer: ${detail}`),
-        onSuccess: (reply) => typeof reply === "string" ? failed(reply) : Effect.succeed(reply)
+        onFailure: ({ detail }) => tryNextHost(`"${idAt(attempt)}" does not answer: ${detail}`),
+        onSuccess: (reply) => typeof reply === "string" ? tryNextHost(reply) : Effect.succeed(reply)
       })
     }
-    return askFrom(0)
+    return requestFrom(0)
   }
 }

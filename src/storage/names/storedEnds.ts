@@ -1,6 +1,6 @@
 /**
- * Makes ends durable before `unregister` answers: otherwise the names would come back with the next cluster. Nodes that
- * don't host the sworm ask one that does.
+ * Makes deletions durable before `unregister` returns, or the names would come back with the next cluster. A node that
+ * doesn't host the sworm sends a request to a host.
  */
 import { Effect, Exit, Schedule } from "effect"
 import { asTombstoneEntries } from "../../protocol/rules/claims.ts"
@@ -22,17 +22,17 @@ import { orMissing } from "../snapshots/storeRequests.ts"
 /** A name with the registrations that have ended. */
 export type EndedName = readonly [name: string, registrations: ReadonlyArray<RegistrationId>]
 
-/** Names in one request, each with at most a few registrations. */
-const MAX_NAMES = 500
+/** The maximum number of names in one request, each with at most a few registrations. */
+const MAX_NAMES_PER_REQUEST = 500
 const RETRY_MS = 100
 const ERASE_RETRIES = 10
 /** The longest pause before a strict backend's decision is awaited again. */
 const ACCEPT_PAUSE_MS = 1000
 
-const NOT_ERASED = "it has ended, but the snapshot store has not recorded the deletion yet: until it does, " +
+const NOT_ERASED_REASON = "it has ended, but the snapshot store has not recorded the deletion yet: until it does, " +
   "an instance behind a network partition may answer calls"
 
-const notStored = (ended: ReadonlyArray<EndedName>): Unavailable =>
+const notStoredError = (ended: ReadonlyArray<EndedName>): Unavailable =>
   new Unavailable({
     operation: ended.length === 1 ? `unregister "${ended[0]![0]}"` : `unregister ${ended.length} names`,
     detail: "they have ended, but no node could store that: they may come back when all nodes restart"
@@ -48,7 +48,7 @@ export class StoredEnds {
     this.#core = core
     this.#durable = durable
     core.parts.requests.answer(Method.keepEnds, ({ ended, sworm }) => {
-      // a node that leaves finishes its writes, but begins none
+      // A leaving node finishes its pending writes, but accepts no new ones.
       const isRefused = !durable.storesNamesOf(sworm) && ended.some(([, registrations]) => registrations.length > 0)
       return isRefused ? Exit.succeed(false) : Effect.isSuccess(this.#storeEnds(sworm, ended))
     })
@@ -57,43 +57,50 @@ export class StoredEnds {
   /** Waits until the ends are durable, if the names of the sworm are. */
   awaitDurable(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> | undefined {
     if (this.#durable.storesNamesOf(sworm)) return this.#storeEnds(sworm, ended)
-    // the last host may have left while it was writing the end
+    // The last host may have left while it was writing the deletion, so this node writes it if it has a store.
     if (!this.#core.parts.directory.isStored(sworm)) {
       return this.#durable.hasStore ? this.#storeEnds(sworm, ended) : undefined
     }
-    if (this.#durable.storeHostsOf(sworm).length === 0) return Effect.fail(notStored(ended))
-    return Effect.forEach(inGroups(ended, MAX_NAMES), (batch) => this.#ask(sworm, batch), { discard: true })
+    if (this.#durable.storeHostsOf(sworm).length === 0) return Effect.fail(notStoredError(ended))
+    return Effect.forEach(inGroups(ended, MAX_NAMES_PER_REQUEST), (batch) => this.#storeThroughHost(sworm, batch), {
+      discard: true
+    })
   }
 
-  /** Returns whether the holder of a name has stored what it has written of it; `true` if it keeps no names. */
+  /** Returns whether the holder of a name has stored all its writes of that name, or `true` if it stores no names. */
   isStoredBy(holder: SectionId, sworm: string, name: string): Effect.Effect<boolean> {
     const { directory, node } = this.#core.parts
     if (directory.storeOf(sworm, holder) === undefined) return Exit.succeed(true)
     const ended: ReadonlyArray<EndedName> = [[name, []]]
     return holder === node.section
       ? Effect.isSuccess(this.#storeEnds(sworm, ended))
-      : Effect.map(tryAsk(this.#core, nodeOf(holder), Method.keepEnds, { sworm, ended }), (is) => is === true)
+      : Effect.map(tryAsk(this.#core, nodeOf(holder), Method.keepEnds, { sworm, ended }), (isStored) =>
+        isStored === true)
   }
 
   /**
-   * Waits until the end of a name up to this epoch is final: a strict backend and the store of names have the name until they
-   * have accepted the tombstone. Returns the epoch up to which states are to be removed; on gossip that is the record's,
-   * since an outdated copy may have ended the name. Returns `undefined` if the backend has refused the end, or if the stored state
-   * is of a later registration: a copy that has outlived its own behind a partition may end at a higher epoch.
+   * Waits until the deletion of a name up to this epoch is final. A strict backend and the name store still have the
+   * name until they have accepted the tombstone.
+   *
+   * Returns the epoch up to which states are to be removed. On gossip that is the record's epoch, since an outdated
+   * instance may have deleted the process. Returns `undefined` if the backend has rejected the deletion, or if the
+   * stored state belongs to a later registration: an instance that has outlived its own registration in a network
+   * partition may end at a higher epoch.
    */
   finalEpoch(sworm: string, name: string, epoch: number): Effect.Effect<number | undefined, Unavailable> {
     const { authority, directory } = this.#core.parts
     const operation = `unregister "${name}"`
-    // a node that leaves keeps no names any more, but may still be writing the end
+    // A leaving node no longer stores names, but may still be writing this deletion.
     const written = this.#durable.settled(sworm, name, operation)
     if (authority === undefined && !directory.isStored(sworm)) return Effect.as(written, epoch)
     return Effect.gen({ self: this }, function* () {
-      // listeners learn of an end just before its tombstone is written
+      // Listeners learn of a deletion just before its tombstone is written, so this fiber yields first.
       yield* Effect.yieldNow
       if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return undefined
       const view = directory.view(sworm, name)
       const ended: ReadonlyArray<EndedName> = [[name, asTombstoneEntries(view, view.tombed)]]
-      // the erasure that follows fences other copies, and needs no read for it
+      // Only the records are written here, because the erasure that follows fences other instances without an extra
+      // read.
       yield* this.#durable.storesNamesOf(sworm)
         ? this.#writeRecords(sworm, ended)
         : this.awaitDurable(sworm, ended) ?? written
@@ -104,7 +111,10 @@ export class StoredEnds {
     })
   }
 
-  /** A tombstone that is refused is reverted. One whose lease has ended is written again under the next lease. */
+  /**
+   * Waits for the strict backend's decision on a tombstone. A rejected tombstone is reverted, and a tombstone whose
+   * lease has ended is written again under the next lease.
+   */
   #isAccepted(sworm: string, name: string, epoch: number): Effect.Effect<boolean> {
     const { directory, sections } = this.#core.parts
     return Effect.gen(function* () {
@@ -118,7 +128,7 @@ export class StoredEnds {
   }
 
   #storeEnds(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
-    return Effect.flatMap(this.#writeRecords(sworm, ended), () => this.#fenceCopies(sworm, ended))
+    return Effect.flatMap(this.#writeRecords(sworm, ended), () => this.#fenceInstances(sworm, ended))
   }
 
   #writeRecords(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
@@ -129,15 +139,18 @@ export class StoredEnds {
     })
   }
 
-  /** A copy behind a partition acknowledges calls until its row has the end, whatever the record says. */
-  #fenceCopies(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
+  /**
+   * Erases the rows, because an instance on the other side of a network partition acknowledges calls until its row
+   * shows the deletion, whatever the record says.
+   */
+  #fenceInstances(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     const { authority, members, processes } = this.#core.parts
     const { rows, sharing } = this.#snapshots
     if (rows === undefined || authority !== undefined || isClusterWhole(members)) return Effect.void
     if (![...processes.hosted(sworm)?.types.values() ?? []].some((type) => sharing.canCache(type))) return Effect.void
     const fence = ([name, registrations]: EndedName) =>
       this.#durable.read(sworm, name).pipe(
-        // the row belongs to the next registration by now
+        // If the record has a claim again, the row belongs to the next registration, and must stay.
         Effect.flatMap((record) =>
           record?.claim === undefined ? orMissing(rows.read({ sworm, name })) : Effect.undefined
         ),
@@ -148,15 +161,15 @@ export class StoredEnds {
         ),
         Effect.retry({ times: ERASE_RETRIES, schedule: Schedule.spaced(RETRY_MS) }),
         Effect.timeout(CHANGE_TIMEOUT_MS),
-        Effect.mapError(() => new Unavailable({ operation: `unregister "${name}"`, detail: NOT_ERASED }))
+        Effect.mapError(() => new Unavailable({ operation: `unregister "${name}"`, detail: NOT_ERASED_REASON }))
       )
-    const all = ended.filter(([, registrations]) => registrations.length > 0)
-    return Effect.forEach(all, fence, { concurrency: MAX_NAMES, discard: true })
+    const namesToFence = ended.filter(([, registrations]) => registrations.length > 0)
+    return Effect.forEach(namesToFence, fence, { concurrency: MAX_NAMES_PER_REQUEST, discard: true })
   }
 
-  /** Asks one host after the other, for a limited time. */
-  #ask(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
-    const asked = Effect.gen({ self: this }, function* () {
+  /** Requests one store host after another to store the deletions, for a limited time. */
+  #storeThroughHost(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
+    const tryHosts = Effect.gen({ self: this }, function* () {
       for (let tries = 0;; tries++) {
         const hosts = this.#durable.storeHostsOf(sworm)
         const host = hosts[tries % Math.max(1, hosts.length)]
@@ -164,6 +177,9 @@ export class StoredEnds {
         yield* Effect.sleep(RETRY_MS)
       }
     })
-    return Effect.timeoutOrElse(asked, { duration: CHANGE_TIMEOUT_MS, orElse: () => Effect.fail(notStored(ended)) })
+    return Effect.timeoutOrElse(tryHosts, {
+      duration: CHANGE_TIMEOUT_MS,
+      orElse: () => Effect.fail(notStoredError(ended))
+    })
   }
 }

@@ -1,20 +1,21 @@
 /**
- * Wakes durable names that no node has in its registry: after a restart of the whole cluster, or because they left memory
- * while they were idle. A node that hosts the sworm reads the record and writes its claim, released without a successor,
- * into its own section. From there it is a failover: the home of the name starts the process from its stored state.
+ * Wakes durable names that no node has in its registry, after a restart of the whole cluster or because their processes
+ * fell asleep. A node that hosts the sworm reads the record, and writes its claim into its own section as released
+ * without a successor. The rest is an ordinary failover: the home of the name starts the process from its stored state.
  *
- * On a strict backend the node owns the name before it trusts the record: there the epoch of a start is above all earlier ones,
- * so the store would not refuse a copy that began from an outdated record. Each change of the owner takes a transaction, so the
- * node that is to run the process does all this itself: it releases the claim to itself, and starts the process at once.
+ * On a strict backend, the node must own the name before it trusts the record. There, the epoch of a start is above all
+ * earlier epochs, so the store would not reject an instance that began from an outdated record. Each change of the
+ * owner takes a transaction, so the node that will run the process does all this itself: it releases the claim to
+ * itself, and starts the process immediately.
  *
  * A call of `ensure` needs the name whether or not it has a record. So if the caller is on the name's home, and the process has
  * a life, the node acquires the name during the look-up, which saves a round trip. Other calls must not write for an absent name.
  *
- * Faults:
- * - Several nodes wake a name at once: they write the same claim, and the home starts one process.
- * - The claim of a running process has not arrived here yet: its holder is asked first.
- * - The store does not answer, or its record does not decode: nobody knows whether the name exists. Callers wait,
- *   and get the reason if they time out.
+ * Failures:
+ * - Several nodes wake a name concurrently: they write the same claim, and the home starts one process.
+ * - The claim of a running process has not arrived here yet: its holder is queried first.
+ * - The store doesn't respond, or its record can't be decoded: nobody knows whether the name exists. Callers wait, and
+ *   get the reason if they time out.
  */
 import { Cause, Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../../protocol/rules/claims.ts"
@@ -41,23 +42,24 @@ import { Port } from "../../util/port.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 
 /**
- * What became of a name that was unknown here. `"absent"`: no process has it. `"coming"`: one exists, and its claim is about
- * to arrive. Otherwise the reason why nobody can tell; `isRefused` if the store is overloaded, and was not asked.
+ * The result of waking a name that was unknown here. `"absent"` means that no process has the name, and `"coming"` that
+ * a process exists and its claim is about to arrive. Otherwise, `trouble` says why the result is unknown, and
+ * `isRefused` is set if the store was too overloaded to be queried.
  */
 export type Woken = "absent" | "coming" | { readonly trouble: string; readonly isRefused?: boolean | undefined }
 
-const absent = Exit.succeed<Woken>("absent")
-const coming = Exit.succeed<Woken>("coming")
-const troubled = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble })
+const absentResult = Exit.succeed<Woken>("absent")
+const comingResult = Exit.succeed<Woken>("coming")
+const failedResult = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble })
 
 /** Waits for a wake that runs in the node's scope. A shutdown interrupts that wake, but must not interrupt its callers. */
 const outcomeOf = (wake: Deferred.Deferred<Woken>): Effect.Effect<Woken> =>
   Effect.catchCause(
     Deferred.await(wake),
-    (cause) => Cause.hasInterruptsOnly(cause) ? troubled("this node is shutting down") : Exit.failCause(cause)
+    (cause) => Cause.hasInterruptsOnly(cause) ? failedResult("this node is shutting down") : Exit.failCause(cause)
   )
 
-/** Limit of remembered names with unreadable records. Callers that still wait find theirs again. */
+/** The maximum number of remembered names with unreadable records. After a reset, waiting callers add theirs again. */
 const MAX_UNREADABLE = 10_000
 
 /** A stored name whose process still exists. */
@@ -67,10 +69,10 @@ export interface Sleeping {
   readonly claim: Claim
 }
 
-/** What the store had of a name: a process, which is woken now, an end, or nothing. */
-type Earlier = "woken" | RowEnd | undefined
+/** What the store had for a name: a process, which is now woken, a deletion, or nothing. */
+type StoredOutcome = "woken" | RowEnd | undefined
 
-interface LookedUp extends Pick<StoredParts, "row"> {
+interface LookUpResult extends Pick<StoredParts, "row"> {
   /** The record under the name itself, which may have ended. */
   readonly record: DurableName | undefined
   /** On a strict backend, whether the name has had no owner since the look-up began. */
@@ -83,25 +85,28 @@ export class Waking {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #lives: Lives
-  readonly #underWay = new Map<string, Deferred.Deferred<Woken>>()
+  readonly #runningLookUps = new Map<string, Deferred.Deferred<Woken>>()
   /** Sworms whose names are durable, as programs on this node have declared them. */
-  readonly #declared = new Set<string>()
+  readonly #declaredSworms = new Set<string>()
   /** Why the last look-up of a sworm's names failed. */
-  readonly #troubles = new Map<string, string>()
-  /** Names whose records can't be read, as their last look-up has found. */
-  readonly #unreadable = new Set<string>()
+  readonly #lastFailures = new Map<string, string>()
+  /** The names whose last lookup found an unreadable record. */
+  readonly #unreadableNames = new Set<string>()
 
   readonly #recall: Recall
   readonly #rows: RowStore | undefined
-  /** Look-ups that have just begun. If one finds nothing, a registration is likely to follow, as that of `ensure`. */
-  readonly #ahead: ReadAhead<Effect.Effect<LookedUp, string>>
+  /**
+   * The lookups that have just begun. If one finds nothing, a registration such as that of `ensure` is likely to reuse
+   * it.
+   */
+  readonly #prefetchedLookUps: ReadAhead<Effect.Effect<LookUpResult, string>>
   /** Starts the process of a name that this node has locked, owns, and has released to itself. */
   readonly starter: Port<(sworm: string, name: string) => Effect.Effect<unknown>> = new Port()
 
   constructor(core: Core, durable: DurableNames, lives: Lives, recall: Recall, rows: RowStore | undefined) {
     this.#rows = rows
     this.#recall = recall
-    this.#ahead = new ReadAhead(core.parts.nowMs)
+    this.#prefetchedLookUps = new ReadAhead(core.parts.nowMs)
     this.#core = core
     this.#durable = durable
     this.#lives = lives
@@ -112,7 +117,7 @@ export class Waking {
       recall.readAhead(sworm, name, true)
       return this.#beginOwned(authority, sworm, name, core.parts.node.section)
     })
-    // a life is in the store before its claim is written
+    // A starting process counts as claimed, because its life is in the store before its claim is written.
     requests.answer(
       Method.claimed,
       ({ name, sworm }) =>
@@ -122,27 +127,27 @@ export class Waking {
     requests.answer(Method.letsSleep, () => Exit.succeed(authority?.letsSleep === true))
   }
 
-  /** A program on this node uses a sworm with durable names. */
+  /** Records that a program on this node uses a sworm with durable names. */
   declare(sworm: string): void {
-    if (this.#core.parts.authority?.letsSleep !== false) this.#declared.add(sworm)
+    if (this.#core.parts.authority?.letsSleep !== false) this.#declaredSworms.add(sworm)
   }
 
-  /** Whether the names of a sworm are known to be durable, and no node could store a change of them. */
+  /** Whether the names of a sworm are known to be durable, but no node can currently store a change of them. */
   lacksHost(sworm: string): boolean {
-    return this.#declared.has(sworm) && !this.#durable.storesNamesOf(sworm) &&
+    return this.#declaredSworms.has(sworm) && !this.#durable.storesNamesOf(sworm) &&
       this.#durable.storeHostsOf(sworm).length === 0
   }
 
-  /** Drops what was read ahead of a name that has started or ended since. */
+  /** Drops the prefetched data of a name that has started or ended since the prefetch. */
   nameChanged({ first, name, sworm }: Slot): void {
-    this.#ahead.take(sworm, name)
-    for (const alias of first?.extras?.aliases ?? []) this.#ahead.take(sworm, alias)
+    this.#prefetchedLookUps.take(sworm, name)
+    for (const alias of first?.extras?.aliases ?? []) this.#prefetchedLookUps.take(sworm, alias)
     if (first?.mode !== "released") this.#recall.ahead.take(sworm, name)
   }
 
-  /** Why nobody can tell whether a name exists. */
+  /** Returns why it is unknown whether a name exists, if its last lookup failed. */
   trouble(sworm: string, name: string): string | undefined {
-    return this.#unreadable.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#troubles.get(sworm)
+    return this.#unreadableNames.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#lastFailures.get(sworm)
   }
 
   /** The host that looks a name up for all nodes. */
@@ -152,92 +157,100 @@ export class Waking {
 
   /** Whether this node is reading the record of a name for a caller, or waking its process. */
   isLookingUp(sworm: string, name: string): boolean {
-    return this.#underWay.has(keyOf(sworm, name))
+    return this.#runningLookUps.has(keyOf(sworm, name))
   }
 
   /**
-   * Looks up a name that no node knows, and wakes it if it exists. `timeoutMs`: that of a call which may be refused. `ensures`: the
-   * process type that the call registers if the name is absent.
+   * Looks up a name that no node knows, and wakes its process if it exists. `timeoutMs` is the timeout of a call that
+   * may be rejected under overload. `ensuredType` is the process type that the call registers if the name is absent.
    */
-  wake(sworm: string, name: string, timeoutMs?: number, ensures?: string): Effect.Effect<Woken> {
+  wake(sworm: string, name: string, timeoutMs?: number, ensuredType?: string): Effect.Effect<Woken> {
     return Effect.suspend(() => {
       const { node, requests } = this.#core.parts
-      const home = this.wakerOf(sworm, name)
-      const woken = home === undefined
-        ? this.#declared.has(sworm) ? troubled(`no node that hosts "${sworm}" is there`) : absent
-        : home.id === node.id
-        ? this.#wakeHere(sworm, name, timeoutMs, ensures)
+      const waker = this.wakerOf(sworm, name)
+      const woken = waker === undefined
+        ? this.#declaredSworms.has(sworm) ? failedResult(`no node that hosts "${sworm}" is there`) : absentResult
+        : waker.id === node.id
+        ? this.#wakeHere(sworm, name, timeoutMs, ensuredType)
         : Effect.catch(
-          requests.ask(home.id, Method.wake, { sworm, name, timeoutMs }, ASK_TIMEOUT_MS),
-          // the node is about to answer, or to be declared dead
-          ({ detail }) => troubled(`"${home.id}" does not answer: ${detail}`)
+          requests.ask(waker.id, Method.wake, { sworm, name, timeoutMs }, ASK_TIMEOUT_MS),
+          // The caller retries later. By then, the node will have responded or have been declared dead.
+          ({ detail }) => failedResult(`"${waker.id}" does not answer: ${detail}`)
         )
-      return Effect.tap(woken, (result) => Effect.sync(() => this.#note(sworm, name, result)))
+      return Effect.tap(woken, (result) => Effect.sync(() => this.#recordOutcome(sworm, name, result)))
     })
   }
 
-  #note(sworm: string, name: string, woken: Woken): void {
+  #recordOutcome(sworm: string, name: string, woken: Woken): void {
     if (typeof woken === "object" && woken.isRefused) return
-    // an unreadable record says nothing about other names, nor do they about it
+    // An unreadable record says nothing about other names, so it is tracked by name instead of by sworm.
     if (typeof woken === "object" && woken.trouble === UNREADABLE_RECORD) {
-      if (this.#unreadable.size >= MAX_UNREADABLE) this.#unreadable.clear()
-      return void this.#unreadable.add(keyOf(sworm, name))
+      if (this.#unreadableNames.size >= MAX_UNREADABLE) this.#unreadableNames.clear()
+      return void this.#unreadableNames.add(keyOf(sworm, name))
     }
-    if (this.#unreadable.size > 0) this.#unreadable.delete(keyOf(sworm, name))
-    if (typeof woken === "object") this.#troubles.set(sworm, woken.trouble)
-    else if (this.#troubles.size > 0) this.#troubles.delete(sworm)
+    if (this.#unreadableNames.size > 0) this.#unreadableNames.delete(keyOf(sworm, name))
+    if (typeof woken === "object") this.#lastFailures.set(sworm, woken.trouble)
+    else if (this.#lastFailures.size > 0) this.#lastFailures.delete(sworm)
   }
 
-  /** Callers that ask for the same name at once share one look-up. `hasWaited`: any that is under way has begun after the call. */
+  /**
+   * Wakes a name on this node. Concurrent callers share one lookup. `hasWaited` means that any running lookup has begun
+   * after this call, so that its result is fresh.
+   */
   #wakeHere(
     sworm: string,
     name: string,
     timeoutMs?: number,
-    ensures?: string,
+    ensuredType?: string,
     hasWaited = false
   ): Effect.Effect<Woken> {
-    if (this.#core.parts.directory.isClaimed(sworm, name)) return coming
+    if (this.#core.parts.directory.isClaimed(sworm, name)) return comingResult
     if (!this.#durable.storesNamesOf(sworm)) {
-      return troubled(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
+      return failedResult(`"${this.#core.parts.node.id}" has stopped hosting "${sworm}"`)
     }
     const key = keyOf(sworm, name)
-    const before = this.#underWay.get(key)
-    if (before !== undefined) {
-      // the name may have been registered since that look-up has read its record
-      const unlessOld = (woken: Woken) =>
-        woken !== "absent" || hasWaited ? Exit.succeed(woken) : this.#wakeHere(sworm, name, undefined, ensures, true)
-      return Effect.flatMap(outcomeOf(before), unlessOld)
+    const runningLookUp = this.#runningLookUps.get(key)
+    if (runningLookUp !== undefined) {
+      // An "absent" result isn't reused, since the name may have been registered after that lookup read its record.
+      const retryIfStale = (woken: Woken) =>
+        woken !== "absent" || hasWaited
+          ? Exit.succeed(woken)
+          : this.#wakeHere(sworm, name, undefined, ensuredType, true)
+      return Effect.flatMap(outcomeOf(runningLookUp), retryIfStale)
     }
     const { nowMs, workload: { store } } = this.#core.parts
     const trouble = timeoutMs && store.whyStartRejected(timeoutMs)
     if (trouble) return Exit.succeed({ trouble, isRefused: true })
     const result = Deferred.makeUnsafe<Woken>()
-    this.#underWay.set(key, result)
+    this.#runningLookUps.set(key, result)
     store.startsInProgress++
-    const sinceMs = nowMs()
-    const unreserve = ensures === undefined ? undefined : this.#reserve(sworm, name, ensures)
-    const look = Effect.matchEffect(this.#readAndCache(sworm, name, false), {
-      onFailure: troubled,
+    const startMs = nowMs()
+    const unreserve = ensuredType === undefined ? undefined : this.#reserve(sworm, name, ensuredType)
+    const lookUpAndWake = Effect.matchEffect(this.#readAndCache(sworm, name, false), {
+      onFailure: failedResult,
       onSuccess: ({ found }) => {
-        if (found === undefined) return absent
+        if (found === undefined) return absentResult
         // The reservation would block the claim of an alias's process, or the start of another type on its own home.
-        if (found.name !== name || found.claim.spec?.type !== ensures) unreserve?.()
-        return this.#begin(sworm, found)
+        if (found.name !== name || found.claim.spec?.type !== ensuredType) unreserve?.()
+        return this.#beginWake(sworm, found)
       }
     })
-    // a caller that gives up does not stop it for the others
-    this.#core.parts.fork(Effect.onExit(look, (exit) => {
-      this.#underWay.delete(key)
+    // The lookup is forked, so that a caller that gives up doesn't cancel it for the other callers.
+    this.#core.parts.fork(Effect.onExit(lookUpAndWake, (exit) => {
+      this.#runningLookUps.delete(key)
       // The registration of an absent name takes the reservation over.
       if (!Exit.isSuccess(exit) || exit.value !== "absent") unreserve?.()
-      if (Exit.isSuccess(exit) && exit.value === "coming") store.recordWake(nowMs() - sinceMs)
+      if (Exit.isSuccess(exit) && exit.value === "coming") store.recordWake(nowMs() - startMs)
       store.startsInProgress--
       return Deferred.done(result, exit)
     }))
     return outcomeOf(result)
   }
 
-  /** Begins to acquire a name whose process is to run on this node, whatever the look-up finds. Returns the function that cancels that. */
+  /**
+   * Begins to acquire a name whose process will run on this node, whatever the lookup finds. Returns a function that
+   * cancels the acquisition.
+   */
   #reserve(sworm: string, name: string, type: string): (() => void) | undefined {
     const { names, operations, parts: { authority } } = this.#core
     const isNeeded = this.#lives.beginsHere(sworm, name, type) && !operations.isUnderWay(sworm, name) &&
@@ -250,19 +263,27 @@ export class Waking {
     return Effect.map(this.#read(sworm, name), ({ found }) => found)
   }
 
-  /** Begins the reads of a registration, unless a look-up has. On a strict backend they run while the name is acquired. */
+  /**
+   * Prefetches the data for a registration, unless a lookup already has. On a strict backend, the reads run while the
+   * name is being acquired.
+   */
   readAhead(sworm: string, name: string): void {
-    if (!this.#ahead.has(sworm, name)) this.#core.parts.fork(Effect.ignore(this.#readAndCache(sworm, name, true)))
+    if (!this.#prefetchedLookUps.has(sworm, name)) {
+      this.#core.parts.fork(Effect.ignore(this.#readAndCache(sworm, name, true)))
+    }
   }
 
-  /** Keeps the row for the start that may follow, and the records unless that has begun. `isHere`: it is on this node. */
-  #readAndCache(sworm: string, name: string, isHere: boolean, hasBegun = false): Effect.Effect<LookedUp, string> {
-    const result = Deferred.makeUnsafe<LookedUp, string>()
-    if (!hasBegun) this.#ahead.put(sworm, name, Deferred.await(result))
+  /**
+   * Reads a name, and caches its row for the start that may follow. The records are cached too, unless that start
+   * `hasBegun`. `isHere` means that the start would be on this node.
+   */
+  #readAndCache(sworm: string, name: string, isHere: boolean, hasBegun = false): Effect.Effect<LookUpResult, string> {
+    const result = Deferred.makeUnsafe<LookUpResult, string>()
+    if (!hasBegun) this.#prefetchedLookUps.put(sworm, name, Deferred.await(result))
     const transactions = this.#rows?.transactions
     const lookUp = this.#durable.isIn(transactions?.names) ? transactions!.lookUp : undefined
     const withRow = lookUp !== undefined && this.#recall.needsRow(sworm, name, isHere)
-    const load = (exit: Exit.Exit<LookedUp, string>) =>
+    const load = (exit: Exit.Exit<LookUpResult, string>) =>
       this.#rows!.load({ sworm, name }, Exit.isSuccess(exit) ? exit.value.row : undefined)
     if (withRow) this.#recall.ahead.put(sworm, name, Effect.flatMap(Effect.exit(Deferred.await(result)), load))
     else this.#recall.readAhead(sworm, name, isHere)
@@ -275,84 +296,95 @@ export class Waking {
     name: string,
     lookUp?: LookUp,
     withRow: boolean = false
-  ): Effect.fn.Return<LookedUp, string> {
+  ): Effect.fn.Return<LookUpResult, string> {
     const wasVacant = this.#core.parts.authority?.watchVacancy?.(sworm, name)
     const { aliased, own, row } = yield* this.#durable.find(sworm, name, lookUp, withRow)
     const record = yield* this.#durable.decode(own)
-    const found = this.#living(sworm, name, record) ??
-      (aliased && this.#living(sworm, aliased.name, yield* this.#durable.decode(aliased)))
+    const found = this.#sleepingProcessOf(sworm, name, record) ??
+      (aliased && this.#sleepingProcessOf(sworm, aliased.name, yield* this.#durable.decode(aliased)))
     return { record, wasVacant, found, row }
   })
 
-  /** The name if its process still exists, by the store and by the tombstones that this node has. */
-  #living(sworm: string, name: string, record: DurableName | undefined): Sleeping | undefined {
+  /**
+   * Returns the sleeping process if it still exists, according to the store and to the tombstones that this node has.
+   */
+  #sleepingProcessOf(sworm: string, name: string, record: DurableName | undefined): Sleeping | undefined {
     const claim = record?.claim
     if (record === undefined || claim === undefined) return undefined
     const { tombed } = this.#core.parts.directory.view(sworm, name)
     return areEnded(claim.registrations, tombed) ? undefined : { name, record, claim }
   }
 
-  #begin(sworm: string, sleeping: Sleeping): Effect.Effect<Woken> {
+  #beginWake(sworm: string, sleeping: Sleeping): Effect.Effect<Woken> {
     const { authority } = this.#core.parts
     if (authority !== undefined) return this.#beginAtTarget(authority, sworm, sleeping)
-    return Effect.map(this.#isKnownTo(sworm, sleeping.name, sleeping.record.holder), (isKnown): Woken => {
+    return Effect.map(this.#isClaimedByHolder(sworm, sleeping.name, sleeping.record.holder), (isKnown): Woken => {
       if (!isKnown) this.restore(sworm, sleeping)
       return "coming"
     })
   }
 
-  /** Leaves a wake to the node that placement selects. Without one that answers, the name is released, as for a failover. */
+  /**
+   * Delegates a wake to the node that placement selects. If no such node responds, the name is released, as for a
+   * failover.
+   */
   #beginAtTarget(authority: Authority, sworm: string, { claim, name }: Sleeping): Effect.Effect<Woken> {
     const { placing, parts: { node, processes, requests } } = this.#core
     const hosted = processes.hosted(sworm)
     const target = hosted && claim.spec && placing.target(hosted, name, claim.spec.type, node.id)?.id
-    const here = () => this.#beginOwned(authority, sworm, name, target === node.id ? node.section : undefined)
-    if (target === node.id || !this.#durable.storeHostsOf(sworm).some(({ id }) => id === target)) return here()
-    return Effect.catch(requests.ask(target!, Method.wakeOwn, { sworm, name }, ASK_TIMEOUT_MS), here)
+    const beginHere = () => this.#beginOwned(authority, sworm, name, target === node.id ? node.section : undefined)
+    if (target === node.id || !this.#durable.storeHostsOf(sworm).some(({ id }) => id === target)) return beginHere()
+    return Effect.catch(requests.ask(target!, Method.wakeOwn, { sworm, name }, ASK_TIMEOUT_MS), beginHere)
   }
 
-  /** `successor`: this node, if it is to start the process. The answer doesn't wait for `init`. */
+  /**
+   * Acquires a name and restores its claim. `successor` is this node if it will start the process. The result doesn't
+   * wait for `init`.
+   */
   #beginOwned(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
     const { names, operations, parts: { directory, fork } } = this.#core
     // The process may have started during the look-up. An acquisition would raise the name's epoch in the store above its claim.
-    if (directory.isClaimed(sworm, name)) return coming
-    const answer = Deferred.makeUnsafe<Woken>()
+    if (directory.isClaimed(sworm, name)) return comingResult
+    const outcome = Deferred.makeUnsafe<Woken>()
     const record = Effect.suspend(() => this.#readOwned(sworm, name))
-    const restored = Effect.matchEffect(Effect.suspend(() => this.#restoreIfStored(sworm, name, successor, record)), {
-      onFailure: troubled,
-      onSuccess: (found) => {
-        if (found !== "woken") return directory.isClaimed(sworm, name) ? coming : absent
-        queueMicrotask(() => Deferred.doneUnsafe(answer, coming))
-        return successor === undefined ? coming : Effect.andThen(this.starter.part(sworm, name), coming)
+    const restoreClaim = Effect.matchEffect(
+      Effect.suspend(() => this.#restoreIfStored(sworm, name, successor, record)),
+      {
+        onFailure: failedResult,
+        onSuccess: (found) => {
+          if (found !== "woken") return directory.isClaimed(sworm, name) ? comingResult : absentResult
+          queueMicrotask(() => Deferred.doneUnsafe(outcome, comingResult))
+          return successor === undefined ? comingResult : Effect.andThen(this.starter.part(sworm, name), comingResult)
+        }
       }
-    })
-    const owned = () =>
+    )
+    const acquireAndRestore = () =>
       Effect.catch(
-        authority.owning(sworm, name, names.nextEpoch(sworm, name), restored),
-        (error) => error._tag === "Refused" ? coming : troubled(error.detail)
+        authority.owning(sworm, name, names.nextEpoch(sworm, name), restoreClaim),
+        (error) => error._tag === "Refused" ? comingResult : failedResult(error.detail)
       )
-    fork(Deferred.into(operations.run(sworm, name, owned) ?? coming, answer))
-    return outcomeOf(answer)
+    fork(Deferred.into(operations.run(sworm, name, acquireAndRestore) ?? comingResult, outcome))
+    return outcomeOf(outcome)
   }
 
   /** Returns the record of a name that this node owns. The result of a look-up still holds if the name has had no owner since. */
   #readOwned(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
-    const ahead = this.#ahead.take(sworm, name)
+    const prefetched = this.#prefetchedLookUps.take(sworm, name)
     const readNow = () => this.#durable.read(sworm, name)
-    return ahead === undefined ? readNow() : Effect.matchEffect(ahead, {
+    return prefetched === undefined ? readNow() : Effect.matchEffect(prefetched, {
       onFailure: readNow,
       onSuccess: ({ record, wasVacant }) => wasVacant?.() === true ? Exit.succeed(record) : readNow()
     })
   }
 
   /** Whether the last holder still has a claim of the name, which has not arrived here yet. */
-  #isKnownTo(sworm: string, name: string, holder: SectionId): Effect.Effect<boolean> {
+  #isClaimedByHolder(sworm: string, name: string, holder: SectionId): Effect.Effect<boolean> {
     const { members, node, requests } = this.#core.parts
     const id = nodeOf(holder)
-    // an earlier run of a member has nothing any more, whatever the clocks say
-    const isThere = members.view().present.some((member) => sectionOf(member) === holder)
-    if (holder === node.section || !isThere) return Exit.succeed(false)
-    // after a failure the node answers, or is declared dead, before the caller looks again
+    // Sections are compared instead of node ids, since an earlier boot of a member has no claims any more.
+    const isPresent = members.view().present.some((member) => sectionOf(member) === holder)
+    if (holder === node.section || !isPresent) return Exit.succeed(false)
+    // A failure counts as "yes": before the caller retries, the holder either responds or is declared dead.
     return Effect.orElseSucceed(requests.ask(id, Method.claimed, { sworm, name }, ASK_TIMEOUT_MS), () => true)
   }
 
@@ -368,19 +400,19 @@ export class Waking {
   }
 
   /**
-   * Called before a name is started by a registration: wakes the process that has it as its name or as an alias.
-   * Otherwise returns its stored end, or `undefined` if it was never registered. `isConditional`: the store refuses the
-   * registration if the record has changed, so an earlier look-up will do.
+   * Runs before a registration starts a process. If a stored process has the name or alias, that process is woken.
+   * Otherwise, the result is the name's stored deletion, or `undefined` if it was never registered. `isConditional`
+   * means that the store rejects the registration if the record has changed, so that an earlier lookup is good enough.
    */
-  beforeStart(sworm: string, name: string, isConditional: boolean): Effect.Effect<Earlier, string> {
+  beforeStart(sworm: string, name: string, isConditional: boolean): Effect.Effect<StoredOutcome, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-    const ahead = this.#ahead.take(sworm, name)
-    const wakeFound = ({ found, record }: LookedUp): Effect.Effect<Earlier, string> =>
+    const prefetched = this.#prefetchedLookUps.take(sworm, name)
+    const wakeFound = ({ found, record }: LookUpResult): Effect.Effect<StoredOutcome, string> =>
       found === undefined || found.name === name
         ? this.#restoreIfStored(sworm, name, undefined, Exit.succeed(record))
-        : Effect.as(this.#begin(sworm, found), "woken")
+        : Effect.as(this.#beginWake(sworm, found), "woken")
     const readNow = () => Effect.flatMap(this.#readAndCache(sworm, name, true, true), wakeFound)
-    return ahead === undefined || !isConditional ? readNow() : Effect.matchEffect(ahead, {
+    return prefetched === undefined || !isConditional ? readNow() : Effect.matchEffect(prefetched, {
       onFailure: readNow,
       onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && endOf(record)) : readNow()
     })
@@ -391,14 +423,14 @@ export class Waking {
     name: string,
     successor: SectionId | undefined,
     read: Effect.Effect<DurableName | undefined, string>
-  ): Effect.Effect<Earlier, string> {
+  ): Effect.Effect<StoredOutcome, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
-    return Effect.flatMap(read, (record): Effect.Effect<Earlier> => {
-      const found = this.#living(sworm, name, record)
+    return Effect.flatMap(read, (record): Effect.Effect<StoredOutcome> => {
+      const found = this.#sleepingProcessOf(sworm, name, record)
       if (found === undefined) return Exit.succeed(record && endOf(record))
       this.restore(sworm, found, successor)
       if (successor !== undefined) return Exit.succeed("woken")
-      // a strict backend has to count the name as registered before anyone ends it
+      // A strict backend must have accepted the claim before anyone can delete the process.
       const { authority, sections: { replica } } = this.#core.parts
       return Effect.as(authority?.accepted(replica.version(replica.own)) ?? Effect.void, "woken")
     })
