@@ -35,7 +35,7 @@ import { type IndexUnavailable, InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { errorForMistakes } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
-import { rangeBehind } from "./storage/indexes/hostedIndex.ts"
+import { rangeAfter } from "./storage/indexes/hostedIndex.ts"
 
 export type { IndexEntry, IndexField }
 
@@ -126,7 +126,7 @@ export const find = <Service, Key extends IndexKey, const Prefix extends IndexKe
     if (detail !== undefined) return yield* new InvalidInput({ what, detail })
     const all = indexRange(hosted.index.prefix, prefix, after ?? undefined, before ?? undefined)
     const range = cursor
-      ? rangeBehind(all, encodeIndexEntry(hosted.index.prefix, cursor.key, cursor.name), isReversed)
+      ? rangeAfter(all, encodeIndexEntry(hosted.index.prefix, cursor.key, cursor.name), isReversed)
       : all
     return hosted.find({ ...range, isReversed, limit }) as Stream.Stream<IndexEntry<Key>, IndexUnavailable>
   }))

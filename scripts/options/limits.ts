@@ -166,9 +166,9 @@ const ofStores = (): ReadonlyArray<Limit> => [
   ],
   [
     "processes that a node wakes for timers and groups",
-    `${count("src/storage/names/pacedWaking.ts", "PLACES")} at a time`
+    `${count("src/storage/names/pacedWaking.ts", "MAX_CONCURRENT_WAKES")} at a time`
   ],
-  ["names that `stored` reads", `${count("src/storage/names/listing.ts", "MAX_PAGE")} at a time`],
+  ["names that `stored` reads", `${count("src/storage/names/listing.ts", "MAX_PAGE_SIZE")} at a time`],
   ["a wait for a lock in PostgreSQL", `${count("adapters/postgres/tables.ts", /lock_timeout = '(\d+)s'/)} s`]
 ]
 

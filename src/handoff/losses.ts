@@ -3,7 +3,7 @@ import { Effect, Ref } from "effect"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { type Loss, reportLoss } from "../storage/snapshots/backups.ts"
-import { LEFT } from "../storage/snapshots/exitPlans.ts"
+import { NODE_LEFT_REASON } from "../storage/snapshots/exitPlans.ts"
 import { describe } from "../util/describe.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { about, warn } from "../util/log.ts"
@@ -34,7 +34,7 @@ export const reportLosses = Effect.fnUntraced(function* (
   yield* inSlices(states, (state) => {
     const { name, sworm } = state.ref
     const loss = { ...state, ...isLast ? LAST_NODE_LEFT : obstacles.get(keyOf(sworm, name)) }
-    const isSummarized = loss.backup === "none" && (isLast || loss.why === LEFT)
+    const isSummarized = loss.backup === "none" && (isLast || loss.why === NODE_LEFT_REASON)
     if (isSummarized) lost.push(loss)
     const isExpected = isLast && (isOneProgram || processes.hosted(sworm)?.durable === false)
     reportLoss(core, loss, !isSummarized && !isExpected)

@@ -113,7 +113,7 @@ const encode = (
     declinedMove.add(process)
     return Exit.fail(handoffError(process, target, "Ignored", "its process type answered ignore"))
   }
-  // Unstored collection entries are not part of the image, so a move would lose them.
+  // StoreRequestFailure collection entries are not part of the image, so a move would lose them.
   if (answer._tag === "Resume" && isPending(process.image.parts.lastWrite)) {
     return Exit.fail(handoffError(process, target, "Busy", "a stream has unstored writes"))
   }

@@ -16,7 +16,7 @@ import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
 import { Method } from "../messaging/requests/table.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import type { RowStore } from "../storage/snapshots/rowStore.ts"
-import { orMissing, type Unstored } from "../storage/snapshots/storeRequests.ts"
+import { orMissing, type StoreRequestFailure } from "../storage/snapshots/storeRequests.ts"
 import { mayHaveRow } from "../storage/snapshots/rowEnds.ts"
 import { type ProcessRef, Unavailable } from "../SwormError.ts"
 import { inGroups } from "../util/slices.ts"
@@ -172,7 +172,7 @@ export class LivingNames {
    * Checks the store, where a lost node or the other side of a network partition may have stored an end or a `stop`. A
    * local instance learns of that end through a commit.
    */
-  #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, Unstored> {
+  #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, StoreRequestFailure> {
     if (this.#rows === undefined || !mayHaveRow(this.#core, sworm, claim)) return Exit.succeed(true)
     return Effect.map(orMissing(this.#rows.read({ sworm, name })), (row) => {
       const isOver = row !== undefined &&

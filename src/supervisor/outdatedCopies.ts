@@ -186,7 +186,10 @@ export class OutdatedInstances {
     const overtake = Effect.ignore(Effect.flatMap(
       Effect.suspend(() => this.#withLatestClaim(instance)),
       (latest) =>
-        Effect.map(this.#merger.takeIn(sworm, name, { holder, epoch, seq: 0 }), () => this.#raiseEpoch(latest))
+        Effect.map(
+          this.#merger.mergeDeadDuplicate(sworm, name, { holder, epoch, seq: 0 }),
+          () => this.#raiseEpoch(latest)
+        )
     ))
     // Conflict resolution merges an instance that is in the registry. A released claim doesn't count, because it has no
     // instance and remains for as long as a member is dead.

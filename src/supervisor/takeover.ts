@@ -34,7 +34,7 @@ import { hasEndOf, isEmptyRow, type ProcessRow, sharesRegistration, withDetails 
 import { withMergedStates } from "../protocol/rules/snapshots.ts"
 import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 import { startMillis } from "../registry/limits.ts"
-import { ofLastCopy, withTimersOf } from "../storage/commit/rowTimers.ts"
+import { rowOfLastInstance, withTimersOf } from "../storage/commit/rowTimers.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { replaceStale } from "../storage/names/staleClaims.ts"
 import type { UndecodableSnapshot } from "../storage/snapshots/gathering.ts"
@@ -432,10 +432,13 @@ export class Takeovers {
     if (rows === undefined || !durable.storesNamesOf(slot.sworm) || !hasLife(claim) || isUnstored(claim)) {
       return undefined
     }
-    return Effect.match(Effect.zipWith(orMissing(rows.load(slot)), durable.read(slot.sworm, slot.name), ofLastCopy), {
-      onFailure: (why) => ({ found: { unread: typeof why === "string" ? why : why.detail } }),
-      onSuccess: (row) => ({ found: undefined, row })
-    })
+    return Effect.match(
+      Effect.zipWith(orMissing(rows.load(slot)), durable.read(slot.sworm, slot.name), rowOfLastInstance),
+      {
+        onFailure: (why) => ({ found: { unread: typeof why === "string" ? why : why.detail } }),
+        onSuccess: (row) => ({ found: undefined, row })
+      }
+    )
   }
 
   /** Writes the claim of a process that has started from a snapshot or from its args. */

@@ -177,7 +177,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-starves",
     what: "a delivery never waits long enough for a mailbox that calls keep busy",
     rule: "sends: return",
-    edits: edit(lane, "return this.trouble !== undefined", "return false"),
+    edits: edit(lane, "return this.overdueMessage !== undefined", "return false"),
     test: ["test/engine/storage/sends/backlog.test.ts", "has a backlog"]
   },
   {
@@ -227,7 +227,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-returned-by-other",
     what: "a copy takes a send back that another has found undeliverable",
     rule: "sends: fencing",
-    edits: edit(outbox, " || copy !== this.copy", ""),
+    edits: edit(outbox, " || instanceId !== this.instanceId", ""),
     test: [repeated, "on the word of another copy"]
   },
   {
@@ -438,7 +438,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "stored-refusal-ignored",
     what: "a send is delivered again although its refusal is stored",
     rule: "sends: deletion",
-    edits: edit(lane, "if (refusal !== undefined) return this.#returnToSender(first, refusal, copy)", ""),
+    edits: edit(lane, "if (refusal !== undefined) return this.#returnToSender(first, refusal, instanceId)", ""),
     test: [busy, "comes back once after a kill"]
   },
   {

@@ -4,7 +4,7 @@ import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { withoutBusy } from "../../protocol/rules/timers.ts"
 import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
-import { ofLastCopy, withTimersOf } from "../../storage/commit/rowTimers.ts"
+import { rowOfLastInstance, withTimersOf } from "../../storage/commit/rowTimers.ts"
 import type { InspectedParts } from "./parts.ts"
 
 const REQUEST_TIMEOUT_MS = 3000
@@ -36,7 +36,7 @@ export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durab
   if (ownClaim?.mode === "live") return summaryOf(name, ownClaim)
   const stored = yield* waking.find(sworm, name)
   const row = stored && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: stored.name }), () => undefined))
-  return stored && summaryOf(stored.name, withTimersOf(ofLastCopy(row, stored.record), stored.claim))
+  return stored && summaryOf(stored.name, withTimersOf(rowOfLastInstance(row, stored.record), stored.claim))
 }, Effect.catch(Effect.succeed))
 
 /** Like `requestAsleep`, but returns `undefined` both if the name doesn't exist and if the read fails. */

@@ -25,7 +25,7 @@ import { hasLife } from "../../protocol/rules/lives.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { floorsFor } from "../snapshots/finalSnapshots.ts"
-import { RecordWriter, type RefusedCopies } from "./recordWriter.ts"
+import { RecordWriter, type RejectedInstances } from "./recordWriter.ts"
 import { logPartsIn } from "./rowItems.ts"
 import { type RowOutcome, RowWriter } from "./rowWriter.ts"
 import * as Plain from "../../util/plain.ts"
@@ -38,7 +38,7 @@ export type CommitterParts =
   & { readonly core: Core; readonly sends: StoredSends }
   & Pick<DurableParts, "durable" | "lives">
   & Pick<SnapshotParts, "merger" | "replication" | "rows" | "sharing">
-  & { readonly outdated: RefusedCopies; readonly snapshotQueue: SnapshotQueue }
+  & { readonly outdated: RejectedInstances; readonly snapshotQueue: SnapshotQueue }
 
 type CommitStep = Effect.Effect<CommitOutcome>
 
@@ -105,7 +105,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   #writeRecord(isMarked: boolean, commit: BegunCommit): CommitStep {
     const { process, taken } = commit
     if (!isMarked) return failedStep
-    if (this.#recordWriter.goesWithRow(process, taken)) return this.#store(commit, true)
+    if (this.#recordWriter.isWrittenWithRow(process, taken)) return this.#store(commit, true)
     return Plain.andThen(this.#recordWriter.writeBefore(process, taken), this, this.#afterRecord, commit)
   }
 
@@ -230,7 +230,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     if (rows === undefined || transactions === undefined || !sharing.canCache(process.type)) return undefined
     const { name, sworm } = process
     return {
-      isShared: sharing.takesEntries(process),
+      isShared: sharing.canStoreEntries(process),
       newId: () => rows.newId(),
       memory: this.#parts.core.parts.memory,
       cache: rows.cache,

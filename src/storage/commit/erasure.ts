@@ -18,7 +18,7 @@ import { areEnded, overlap } from "../../protocol/rules/lives.ts"
 import { sectionOfClaim } from "../../protocol/rules/ids.ts"
 import { isErasedBy, type RowEnd } from "../../protocol/rules/rows.ts"
 import { withMergedStates } from "../../protocol/rules/snapshots.ts"
-import { isClusterWhole, isStranger } from "../snapshots/formerHolders.ts"
+import { isClusterWhole, isUnknownBoot } from "../snapshots/formerHolders.ts"
 import { erase, itemsOf } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import { orMissing } from "../snapshots/storeRequests.ts"
@@ -128,7 +128,7 @@ export class Erasure {
     const base = rows.baseOf(pending, row)
     const mayRunElsewhere = !isClusterWhole(members) || base.head.ended.length > 0 ||
       (row !== undefined &&
-        withMergedStates(row.after, [row]).some((claim) => isStranger(members, sectionOfClaim(claim))))
+        withMergedStates(row.after, [row]).some((claim) => isUnknownBoot(members, sectionOfClaim(claim))))
     if (mayRunElsewhere && processes.hosted(sworm)?.names === "durable") {
       return yield* erase(this.#core, rows, pending, pending, base)
     }

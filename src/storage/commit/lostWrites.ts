@@ -14,13 +14,13 @@ import { commitId, firstRow, type ProcessRow, sharesRegistration } from "../../p
 import { directoryKey } from "../snapshots/housekeeping.ts"
 import { commitEmpty } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
-import type { Unstored } from "../snapshots/storeRequests.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
-import type { RefusedCopies } from "./recordWriter.ts"
+import type { RejectedInstances } from "./recordWriter.ts"
 
 interface LossParts {
   readonly core: Core
-  readonly outdated: RefusedCopies
+  readonly outdated: RejectedInstances
   readonly rows: RowStore
   readonly sharing: StoreSharing
 }
@@ -46,7 +46,7 @@ const isRowOlderThan = ({ head }: ProcessRow, version: number): boolean => head.
 /**
  * Warns if the row has an earlier state than the process has committed. A process with entries then reloads the row.
  */
-export const noteSetback = (
+export const handleOlderRow = (
   { core, sharing }: LossParts,
   process: LocalProcess,
   row: ProcessRow,
@@ -61,12 +61,12 @@ export const noteSetback = (
 }
 
 /** Whether overwriting this row would pair the state with collection entries from a different point in time. */
-export const wouldTear = (
+export const wouldMismatchEntries = (
   { rows, sharing }: LossParts,
   process: LocalProcess,
   row: ProcessRow | undefined,
   version: number
-): Effect.Effect<boolean, Unstored> => {
+): Effect.Effect<boolean, StoreRequestFailure> => {
   const { collections = NO_GENERATIONS, isAnew, isReset } = process.snapshots!.row
   // Expiring collections don't count: losing old responses to idempotent calls is better than losing the whole state.
   const hasEntries = ![...collections.keys()].every(isExpiring) || (row?.head.collections.size ?? 0) > 0
@@ -80,15 +80,15 @@ export const wouldTear = (
 }
 
 /**
- * Drops an instance for which `wouldTear` is true. If the store has no row of this process, an empty row is written, or
+ * Drops an instance for which `wouldMismatchEntries` is true. If the store has no row of this process, an empty row is written, or
  * else a replica's snapshot would take the place of the missing row.
  */
-export const startOver = Effect.fnUntraced(function* (
+export const dropAfterLostWrites = Effect.fnUntraced(function* (
   { core, outdated, rows }: LossParts,
   process: LocalProcess,
   claim: Claim,
   base: RowBase
-): Effect.fn.Return<void, Unstored> {
+): Effect.fn.Return<void, StoreRequestFailure> {
   process.snapshots!.row.base = undefined
   warnOfLostWrites(core, process)
   if (base.continuity !== claim.continuity && !overlap(base.head.registrations, claim.registrations)) {

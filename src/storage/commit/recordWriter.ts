@@ -18,10 +18,10 @@ import { isInUse } from "../../protocol/rules/sends.ts"
 import { areSameTimers, type TimerList } from "../../protocol/rules/timers.ts"
 import { hasLife } from "../../protocol/rules/lives.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
-import { movesRecord, storesTimersInRow } from "./rowTimers.ts"
+import { changesRecordDueTime, storesTimersInRow } from "./rowTimers.ts"
 
 /** The instances whose writes a store has rejected. The supervisor tracks them in `supervisor/outdatedCopies.ts`. */
-export interface RefusedCopies {
+export interface RejectedInstances {
   has(process: LocalProcess): boolean
   refusedByRow(process: LocalProcess, row: ProcessRow): void
   endedElsewhere(process: LocalProcess): void
@@ -32,7 +32,7 @@ export type RecordWriterParts =
   & { readonly core: Core }
   & Pick<DurableParts, "durable" | "lives">
   & Pick<SnapshotParts, "replication" | "rows">
-  & { readonly outdated: RefusedCopies }
+  & { readonly outdated: RejectedInstances }
 
 const storedExit = Exit.succeed(STORED)
 
@@ -56,7 +56,7 @@ export class RecordWriter {
   }
 
   /** Whether the record changes, and can be written in the transaction of the row. */
-  goesWithRow(process: LocalProcess, taken: Taken): boolean {
+  isWrittenWithRow(process: LocalProcess, taken: Taken): boolean {
     const { core, durable, lives, replication, rows } = this.#parts
     const { name, snapshots, sworm } = process
     if (!durable.isIn(rows?.transactions?.names) || !durable.storesNamesOf(sworm) || !snapshots!.isAtomic) {
@@ -68,7 +68,8 @@ export class RecordWriter {
     const before = extrasOf(claim).timers
     const after = timersOf(claim, taken)
     const isChanged = isUnstored(claim) ||
-      (!areSameTimers(before, after) && (movesRecord(process, before, after) || !storesTimersInRow(lives, process)))
+      (!areSameTimers(before, after) &&
+        (changesRecordDueTime(process, before, after) || !storesTimersInRow(lives, process)))
     return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
   }
 

@@ -11,7 +11,7 @@ import { type InstanceFacts, type ProcessRow, sharesRegistration } from "../../p
 import { includesState } from "../../protocol/rules/snapshots.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { areSame } from "../../protocol/wire/patches.ts"
-import { isLeft } from "../snapshots/formerHolders.ts"
+import { hasHolderStopped } from "../snapshots/formerHolders.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
@@ -57,6 +57,6 @@ export const resolutionOf = (
   const isAlreadyIncluded = includesState([...ancestry.after, ...claim.merged], row) ||
     isStartingStateOf(snapshots, row)
   // A live instance delivers its own state through conflict resolution, so only an orphaned row is merged.
-  const isOrphan = isLeft(view, row.holder, members.isGone(row.holder) || row.holder === node.section)
+  const isOrphan = hasHolderStopped(view, row.holder, members.isGone(row.holder) || row.holder === node.section)
   return isOrphan && !isAlreadyIncluded && !mayBeOld ? "merge" : "replace"
 }

@@ -14,7 +14,7 @@ import { queryAfter } from "../../model/rows/pages.ts"
 import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
 import type { RowChange, RowStore } from "../snapshots/rowStore.ts"
 import { sweepAnswers } from "../snapshots/housekeeping.ts"
-import type { Unstored } from "../snapshots/storeRequests.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { blockKey, type BlockRef, encodeBlock, type NamedProcess, newBlockRef } from "../snapshots/storedAnswers.ts"
 import {
   entryPrefix,
@@ -26,7 +26,7 @@ import {
   withoutExpired
 } from "../../protocol/rules/collections.ts"
 
-export interface DividedImage extends Pick<RowChange, "items" | "parts" | "unused"> {
+export interface SplitImage extends Pick<RowChange, "items" | "parts" | "unused"> {
   readonly state: Uint8Array
   readonly collections: Generations
   /** The items that the row will own once it is committed. */
@@ -89,18 +89,18 @@ const withoutKeys = (keys: ReadonlyArray<string>, excluded: ReadonlyArray<string
   return keys.filter((key) => !excludedKeys.has(key))
 }
 
-export const divide = (
+export const splitImage = (
   rows: RowStore,
   process: LocalProcess,
   base: RowBase,
   taken: Taken
-): DividedImage => {
+): SplitImage => {
   const answers = responseItemsOf(rows, process, base, taken.state)
   const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views) ? logsOf(base, taken.image) : NO_LOGS
   const entries = entriesOf(process, taken.image)
-  const hasAnswers = (taken.image.answers?.bytes ?? 0) > 0 ||
+  const hasResponses = (taken.image.answers?.bytes ?? 0) > 0 ||
     (entries.collections.size > 0 && [...entries.collections.keys()].some(isExpiring))
-  const expiry = hasAnswers && rows.transactions !== undefined
+  const expiry = hasResponses && rows.transactions !== undefined
     ? sweepAnswers(process, taken.takenMs, process.type.options.rememberKeysMs)
     : undefined
   const { isAnew } = process.snapshots!.row
@@ -138,8 +138,8 @@ export const withdrawBlocks = (
 }
 
 export const logPartsIn = (rows: RowStore): LogParts => {
-  const withStoreError = Effect.mapError(({ detail }: Unstored) => new SnapshotStoreError({ detail }))
-  const read = (query: ItemQuery | undefined): Effect.Effect<ReadonlyArray<RangeEntry>, Unstored> => {
+  const withStoreError = Effect.mapError(({ detail }: StoreRequestFailure) => new SnapshotStoreError({ detail }))
+  const read = (query: ItemQuery | undefined): Effect.Effect<ReadonlyArray<RangeEntry>, StoreRequestFailure> => {
     const { requests, transactions } = rows
     if (transactions === undefined || query === undefined) return Effect.succeed([])
     // A log part never changes, so it doesn't matter which commit its row is at.

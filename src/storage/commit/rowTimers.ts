@@ -19,7 +19,7 @@ export const storesTimersInRow = (lives: Lives, process: LocalProcess): boolean 
  * stay overdue, since each search for due names would read it. The first condition uses the previous timers, from which
  * another instance may have written the record.
  */
-export const movesRecord = (process: LocalProcess, before: TimerList, after: TimerList): boolean => {
+export const changesRecordDueTime = (process: LocalProcess, before: TimerList, after: TimerList): boolean => {
   const [dueMs, { recordedTimerMs }] = [earliestMs(after), process.snapshots!.row]
   return dueMs < earliestMs(before) || (recordedTimerMs <= process.wallMs() && recordedTimerMs < dueMs)
 }
@@ -28,8 +28,10 @@ export const movesRecord = (process: LocalProcess, before: TimerList, after: Tim
  * Returns the row unless a later instance has written the record. Such a stale row remains when a type loses its
  * snapshot option.
  */
-export const ofLastCopy = <Row extends ProcessRow>(row?: Row, record?: { readonly epoch: number }): Row | undefined =>
-  row !== undefined && row.epoch >= (record?.epoch ?? 0) ? row : undefined
+export const rowOfLastInstance = <Row extends ProcessRow>(
+  row?: Row,
+  record?: { readonly epoch: number }
+): Row | undefined => row !== undefined && row.epoch >= (record?.epoch ?? 0) ? row : undefined
 
 /**
  * Returns the claim with the timers of its row. Timers from `init` exist only in the claim until a turn changes a

@@ -37,11 +37,11 @@ import { nameKey } from "../../protocol/wire/entries.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { commitEnd } from "../snapshots/rowEnds.ts"
 import type { Committed, RowChange, RowStore } from "../snapshots/rowStore.ts"
-import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
-import { noteSetback, startOver, wouldTear } from "./lostWrites.ts"
-import type { RecordWriter, RefusedCopies } from "./recordWriter.ts"
+import { orMissing, type StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { dropAfterLostWrites, handleOlderRow, wouldMismatchEntries } from "./lostWrites.ts"
+import type { RecordWriter, RejectedInstances } from "./recordWriter.ts"
 import { resolutionOf } from "./resolution.ts"
-import { divide, type DividedImage, withdrawBlocks } from "./rowItems.ts"
+import { type SplitImage, splitImage, withdrawBlocks } from "./rowItems.ts"
 import * as Plain from "../../util/plain.ts"
 import { isDone } from "../../util/done.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
@@ -53,7 +53,7 @@ export type RowWriterParts =
   & { readonly core: Core; readonly rows: RowStore; readonly records: RecordWriter }
   & Pick<DurableParts, "durable" | "lives">
   & Pick<SnapshotParts, "merger" | "sharing">
-  & { readonly outdated: RefusedCopies }
+  & { readonly outdated: RejectedInstances }
 
 /**
  * The outcome of a row's write. `"without the record"` means that the store has rejected a joint write of the row and
@@ -78,19 +78,19 @@ interface SentRow {
   readonly attempt: RowAttempt
   readonly base: RowBase
   readonly change: RowChange
-  readonly owned: DividedImage["owned"]
+  readonly owned: SplitImage["owned"]
   /** The orders that the row includes. */
   readonly orders: ReadonlyArray<Order>
 }
 
-type RowStep = Effect.Effect<RowOutcome, Unstored>
+type RowStep = Effect.Effect<RowOutcome, StoreRequestFailure>
 
 const storedExit = Exit.succeed(STORED)
 
-const outcomeOf = ({ refused }: Unstored): Effect.Effect<CommitOutcome> =>
+const outcomeOf = ({ refused }: StoreRequestFailure): Effect.Effect<CommitOutcome> =>
   Exit.succeed(refused === undefined ? FAILED : { _tag: "Refused", detail: refused })
 
-const outcomeOfCause = (cause: Cause.Cause<Unstored>): Effect.Effect<RowOutcome> =>
+const outcomeOfCause = (cause: Cause.Cause<StoreRequestFailure>): Effect.Effect<RowOutcome> =>
   Effect.catch(Exit.failCause(cause), outcomeOf)
 
 const returningLentRecord = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
@@ -126,7 +126,7 @@ export class RowWriter {
     const base = claim === undefined || taken.isVoid() ? undefined : this.#baseFor(process, claim)
     if (claim === undefined || base === undefined) return this.#onRejection(attempt)
     const { orders } = cursor
-    const { collections, items, owned, parts, state, unused } = divide(rows, process, base, taken)
+    const { collections, items, owned, parts, state, unused } = splitImage(rows, process, base, taken)
     const details = storage.storesOrders(process) ? this.#detailsOf(process, claim, base) : undefined
     const indexed = indexEntriesOf(process, process.type, state)
     const { registrations } = claim
@@ -250,7 +250,7 @@ export class RowWriter {
     this: RowWriter,
     process: LocalProcess,
     taken: Taken | undefined
-  ): Effect.fn.Return<CommitOutcome | undefined, Unstored> {
+  ): Effect.fn.Return<CommitOutcome | undefined, StoreRequestFailure> {
     const { core, merger, outdated, rows, sharing } = this.#parts
     const cursor = process.snapshots!.row
     const { base: previousBase, version } = cursor
@@ -258,12 +258,12 @@ export class RowWriter {
       ? aboveEpoch(previousBase?.over ?? preconditionAfter(NO_HEAD), cursor.fence)
       : previousBase?.over
     const row = yield* orMissing(rows.read(process, over))
-    if (row !== undefined && cursor.base === previousBase) noteSetback(this.#parts, process, row, version)
+    if (row !== undefined && cursor.base === previousBase) handleOlderRow(this.#parts, process, row, version)
     const isUnchanged = previousBase?.over.id === (row?.head.id ?? "")
     if (taken !== undefined && !isUnchanged) yield* withdrawBlocks(rows, process, taken, row)
     const verdict = yield* row === undefined ? this.#verdictOnMissing(process) : this.#verdictOn(process, row)
     const hasLostEntries = verdict === "replace" && taken !== undefined &&
-      (yield* wouldTear(this.#parts, process, row, version))
+      (yield* wouldMismatchEntries(this.#parts, process, row, version))
     const claim = core.names.claimOf(process)
     if (verdict === undefined || claim === undefined || cursor.base !== previousBase || taken?.isVoid() === true) {
       return FAILED
@@ -275,7 +275,7 @@ export class RowWriter {
     cursor.fence = isRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
     if (row === undefined || verdict === "replace") {
       const base = rows.baseOf(process, row, over)
-      if (hasLostEntries) return yield* Effect.as(startOver(this.#parts, process, claim, base), SUPERSEDED)
+      if (hasLostEntries) return yield* Effect.as(dropAfterLostWrites(this.#parts, process, claim, base), SUPERSEDED)
       const hasForeignChange = row !== undefined && !isUnchanged &&
         (isAmendment(row.head) || !cursor.includes(row.head))
       if (hasForeignChange && sharing.isCached(process)) this.#adoptDetails(process, claim, row)
@@ -286,7 +286,7 @@ export class RowWriter {
       // The reload is forked, because it waits for the turn, and the turn waits for this outcome.
       core.parts.fork(merger.reload(process, row, verdict))
     } else if (verdict === "yield") {
-      const refused = yield* rows.requests.use.refusalNow
+      const refused = yield* rows.requests.use.freshLockoutReason
       if (refused !== undefined) return { _tag: "Refused", detail: refused }
       outdated.refusedByRow(process, row)
     } else if (taken === undefined) return STORED
@@ -349,7 +349,7 @@ export class RowWriter {
     process: LocalProcess,
     claim: Claim,
     firstRow: ProcessRow
-  ): Effect.fn.Return<void, Unstored> {
+  ): Effect.fn.Return<void, StoreRequestFailure> {
     const { rows } = this.#parts
     const cursor = process.snapshots!.row
     const { orders } = cursor

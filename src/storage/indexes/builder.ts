@@ -18,13 +18,13 @@ import { amendmentId, isEmptyRow, type ProcessRow } from "../../protocol/rules/r
 import type { DurableParts } from "../names/parts.ts"
 import { MAX_READS } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
-import { orMissing, type Unstored } from "../snapshots/storeRequests.ts"
-import { nextFrom, scanned, type ScannedRow, stateIn } from "../snapshots/storeScan.ts"
+import { orMissing, type StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { nextPageKey, scanned, type ScannedRow, stateIn } from "../snapshots/storeScan.ts"
 import { type Build, failureOf, readItems, writeBuild } from "./builds.ts"
 
-export const PAGE = 100
+export const BUILD_PAGE_SIZE = 100
 /** The number of rows that are read concurrently. It is small, since each row is read in full for its head. */
-export const READS = 16
+export const MAX_CONCURRENT_READS = 16
 
 export interface BuiltIndex extends Pick<DurableParts, "durable" | "waking"> {
   readonly rows: RowStore
@@ -37,13 +37,13 @@ export interface BuiltIndex extends Pick<DurableParts, "durable" | "waking"> {
 export const removeOrphans = Effect.fnUntraced(function* (
   { prefix, rows, sworm }: BuiltIndex,
   build: Build
-): Effect.fn.Return<Build, Unstored> {
-  const page = yield* readItems(rows, build.from || prefix, endOfPrefix(prefix), PAGE)
+): Effect.fn.Return<Build, StoreRequestFailure> {
+  const page = yield* readItems(rows, build.from || prefix, endOfPrefix(prefix), BUILD_PAGE_SIZE)
   const orphans = yield* Effect.filter(page, ([entry]) => {
     const read = orMissing(rows.read({ sworm, name: decodeIndexEntry(prefix, entry).name }))
     return Effect.map(read, (row) => row?.head.indexed.includes(entry) !== true)
-  }, { concurrency: READS })
-  const next = nextFrom(page, PAGE)
+  }, { concurrency: MAX_CONCURRENT_READS })
+  const next = nextPageKey(page, BUILD_PAGE_SIZE)
   // A commit may be replayed until the next commit, so a step with removals never ends the phase.
   const isPhaseDone = next._tag === "None" && orphans.length === 0
   const from = next._tag === "Some" ? next.value : build.from
@@ -67,7 +67,7 @@ const entryOf = (index: BuiltIndex, name: string, row: ProcessRow): Result.Resul
 const amendRow = Effect.fnUntraced(function* (
   index: BuiltIndex,
   { name, row: scannedRow }: ScannedRow
-): Effect.fn.Return<string | null, Unstored> {
+): Effect.fn.Return<string | null, StoreRequestFailure> {
   if (scannedRow === undefined) return "its snapshot is damaged"
   const { prefix, rows, sworm, type } = index
   let base: RowBase | undefined
@@ -103,14 +103,16 @@ const amendRow = Effect.fnUntraced(function* (
 
 /** Amends the next page of rows, and returns the build's new progress. */
 export const amendRows = Effect.fnUntraced(
-  function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, Unstored> {
+  function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, StoreRequestFailure> {
     const { rows, sworm } = index
-    const range = { sworm, from: build.from, to: undefined, limit: build.failure === null ? PAGE : 1 }
+    const range = { sworm, from: build.from, to: undefined, limit: build.failure === null ? BUILD_PAGE_SIZE : 1 }
     const page = yield* rows.requests.run("build an index", () => rows.transactions!.range(range))
-    const failures = yield* Effect.forEach(page, (entry) => amendRow(index, scanned(entry)), { concurrency: PAGE })
+    const failures = yield* Effect.forEach(page, (entry) => amendRow(index, scanned(entry)), {
+      concurrency: BUILD_PAGE_SIZE
+    })
     const at = failures.findIndex((failure) => failure !== null)
     if (at >= 0) return { ...build, from: page[at]![0], failure: failureOf(page[at]![0], failures[at]!) }
-    const next = nextFrom(page, range.limit)
+    const next = nextPageKey(page, range.limit)
     const progress = next._tag === "Some" ? { from: next.value } : { from: "", phase: "names" as const }
     return { ...build, ...progress, failure: null }
   }
@@ -124,7 +126,7 @@ const SAMPLE_SIZE = 50
  * The sample of rows finds missing entries. The sample of entries finds wrong ones, also if the first rows are of other types.
  */
 export const findMismatch = Effect.fnUntraced(
-  function* (index: BuiltIndex): Effect.fn.Return<string | undefined, Unstored> {
+  function* (index: BuiltIndex): Effect.fn.Return<string | undefined, StoreRequestFailure> {
     const { prefix, rows, sworm, type } = index
     const differs = (name: string, row: ProcessRow | undefined): boolean => {
       if (row?.type !== type.name || stateIn(row, type)._tag === "Failure") return false

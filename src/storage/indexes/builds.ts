@@ -7,7 +7,7 @@ import { ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transac
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
 import { indexesPrefix } from "../../protocol/rules/indexes.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
-import type { Unstored } from "../snapshots/storeRequests.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 
 export interface Build {
   readonly version: number
@@ -43,11 +43,14 @@ export const readItems = (
   to: string | undefined,
   limit: number,
   isReversed?: boolean
-): Effect.Effect<ReadonlyArray<RangeEntry>, Unstored> =>
+): Effect.Effect<ReadonlyArray<RangeEntry>, StoreRequestFailure> =>
   requests.run("read an index", () => transactions!.range({ sworm: ITEMS, from, to, limit, isReversed }))
 
 /** The builds of a sworm, by the prefix of their index. */
-export const readBuilds = (rows: RowStore, sworm: string): Effect.Effect<ReadonlyMap<string, Build>, Unstored> => {
+export const readBuilds = (
+  rows: RowStore,
+  sworm: string
+): Effect.Effect<ReadonlyMap<string, Build>, StoreRequestFailure> => {
   const from = BUILD_KEY_PREFIX + indexesPrefix(sworm)
   const decode = ([key, bytes]: RangeEntry) =>
     [key.slice(BUILD_KEY_PREFIX.length), Schema.decodeSync(StoredBuild)(new TextDecoder().decode(bytes))] as const
@@ -63,7 +66,7 @@ export const writeBuild = (
   prefix: string,
   changedBuild: Build,
   items: ReadonlyArray<ItemWrite> = []
-): Effect.Effect<Build, Unstored> => {
+): Effect.Effect<Build, StoreRequestFailure> => {
   const build = { ...changedBuild, version: changedBuild.version + 1 }
   const data = new TextEncoder().encode(JSON.stringify(build))
   const place = {
@@ -81,5 +84,5 @@ export const writeBuild = (
 
 export const failureOf = (name: string, why: string): string => `"${name}" can't be indexed: ${why}`
 
-export const voidBuild = (rows: RowStore, prefix: string, build: Build): Effect.Effect<Build, Unstored> =>
+export const voidBuild = (rows: RowStore, prefix: string, build: Build): Effect.Effect<Build, StoreRequestFailure> =>
   build.phase === "void" ? Effect.succeed(build) : writeBuild(rows, prefix, { ...NO_BUILD, version: build.version })

@@ -4,8 +4,8 @@
  */
 import { Effect, Predicate, Schedule } from "effect"
 import type { StoredName } from "../../NameStore.ts"
-import type { Unstored } from "../snapshots/storeRequests.ts"
-import { type BuiltIndex, PAGE, READS } from "./builder.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { BUILD_PAGE_SIZE, type BuiltIndex, MAX_CONCURRENT_READS } from "./builder.ts"
 import { type Build, failureOf } from "./builds.ts"
 
 /** A step waits about five seconds for a first state. */
@@ -18,7 +18,7 @@ const awaitState = Effect.fnUntraced(
   function* (
     { durable, rows, sworm, type, waking }: BuiltIndex,
     stored: StoredName
-  ): Effect.fn.Return<void, Unstored | string> {
+  ): Effect.fn.Return<void, StoreRequestFailure | string> {
     const record = durable.access.decode(stored)
     if (record === "undecodable" || record.claim?.spec?.type !== type.name) return
     const isSettled = Effect.gen(function* () {
@@ -33,20 +33,21 @@ const awaitState = Effect.fnUntraced(
 
 /** Wakes the stateless processes of the next page of names, and returns the build's new progress. */
 export const awaitFirstStates = Effect.fnUntraced(
-  function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, Unstored> {
+  function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, StoreRequestFailure> {
     const { durable, sworm } = index
-    const query = { after: build.from || undefined, limit: PAGE }
+    const query = { after: build.from || undefined, limit: BUILD_PAGE_SIZE }
     const listNames = durable.hasStore
       ? durable.access.use("list names", (store) => store.list(sworm, query))
       : Effect.succeed([])
     const page = yield* Effect.mapError(listNames, (detail) => ({ detail }))
-    const progress = page.length < PAGE ? { from: "", phase: "whole" as const } : { from: page.at(-1)!.name }
-    return yield* Effect.forEach(page, (stored) => awaitState(index, stored), { concurrency: READS }).pipe(
-      Effect.as({ ...build, ...progress, failure: null }),
-      Effect.catchIf(
-        Predicate.isString,
-        (name) => Effect.succeed({ ...build, failure: failureOf(name, NO_STATE_REASON) })
+    const progress = page.length < BUILD_PAGE_SIZE ? { from: "", phase: "whole" as const } : { from: page.at(-1)!.name }
+    return yield* Effect.forEach(page, (stored) => awaitState(index, stored), { concurrency: MAX_CONCURRENT_READS })
+      .pipe(
+        Effect.as({ ...build, ...progress, failure: null }),
+        Effect.catchIf(
+          Predicate.isString,
+          (name) => Effect.succeed({ ...build, failure: failureOf(name, NO_STATE_REASON) })
+        )
       )
-    )
   }
 )

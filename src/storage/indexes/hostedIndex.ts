@@ -18,8 +18,8 @@ import { IndexUnavailable } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { areMarkedAfter, readStoreLog } from "../snapshots/storeLog.ts"
-import type { Unstored } from "../snapshots/storeRequests.ts"
-import { nextFrom } from "../snapshots/storeScan.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { nextPageKey } from "../snapshots/storeScan.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { amendRows, type BuiltIndex, findMismatch, removeOrphans } from "./builder.ts"
 import { type Build, failureOf, NO_BUILD, readBuilds, readItems, voidBuild, writeBuild } from "./builds.ts"
@@ -28,7 +28,7 @@ import { awaitFirstStates } from "./firstStates.ts"
 const QUERY_PAGE_SIZE = 500
 const RETRY_MS = 1000
 /** How often a complete index is checked even if no member has changed. */
-export const LOOK_MS = 60_000
+export const INDEX_CHECK_MS = 60_000
 /** The pause after a page, as a multiple of the time that the page took, so that a slow store gets longer pauses. */
 const PAUSE_FACTOR = 3
 /** The number of build steps that a query runs itself. They suffice for an index of a few names, as in a new store. */
@@ -44,7 +44,7 @@ interface IndexScan extends ItemRange {
 }
 
 /** Returns the part of a range that a query has yet to read after `entry`, which may be outside the range. */
-export const rangeBehind = ({ from, to }: ItemRange, entry: string, isReversed = false): ItemRange => {
+export const rangeAfter = ({ from, to }: ItemRange, entry: string, isReversed = false): ItemRange => {
   const [, bound] = [from, isReversed ? entry : keyAfter(entry), to].sort(compareUtf8)
   return compareUtf8(from, to) >= 0 ? { from, to } : isReversed ? { from, to: bound! } : { from: bound!, to }
 }
@@ -94,7 +94,7 @@ export class HostedIndex {
   })
 
   /** Voids the build if it is no longer valid, and then takes the next step if `isWanted` agrees. */
-  #step(isWanted: (build: Build) => boolean): Effect.Effect<Build, Unstored> {
+  #step(isWanted: (build: Build) => boolean): Effect.Effect<Build, StoreRequestFailure> {
     const { prefix, rows, sworm } = this.index
     return this.#stepLock.withPermit(Effect.gen({ self: this }, function* () {
       const { build: storedBuild, isValid, tickets } = yield* this.#readBuild
@@ -139,7 +139,7 @@ export class HostedIndex {
     if (build.phase === "whole" && build.generation !== this.#verifiedGeneration) {
       yield* Effect.ignore(this.#verify(build))
     }
-    const idleMs = this.index.durable.isPrivate ? Infinity : LOOK_MS
+    const idleMs = this.index.durable.isPrivate ? Infinity : INDEX_CHECK_MS
     if (build.phase === "whole") return yield* Effect.timeoutOption(this.#checkRequested.await, idleMs)
     const canContinue = build.phase !== "void" && build.failure === null && this.#isBuilder()
     yield* Effect.sleep(canContinue ? PAUSE_FACTOR * (nowMs() - startMs) : RETRY_MS)
@@ -148,7 +148,7 @@ export class HostedIndex {
   /**
    * Warns if the entries come from another function. The warning is repeated with each check, until the sample matches.
    */
-  #verify({ generation }: Build): Effect.Effect<void, Unstored> {
+  #verify({ generation }: Build): Effect.Effect<void, StoreRequestFailure> {
     const { declared, prefix, sworm } = this.index
     return Effect.map(findMismatch(this.index), (name) => {
       if (name === undefined) this.#verifiedGeneration = generation
@@ -176,23 +176,26 @@ export class HostedIndex {
   }
 
   /** Returns the generation of the index, and fails unless the index is complete. */
-  readonly #generation: Effect.Effect<number, IndexUnavailable | Unstored> = Effect.gen({ self: this }, function* () {
-    const { prefix, rows } = this.index
-    const readInvalidEntry = readItems(rows, invalidFrom(prefix), endOfPrefix(prefix), 1)
-    for (let steps = 0;; steps++) {
-      const [{ build, isValid }, [entry]] = yield* Effect.all([this.#readBuild, readInvalidEntry], { concurrency: 2 })
-      if (isValid && build.phase === "whole") {
-        if (entry === undefined) return build.generation
-        const { name } = decodeIndexEntry(prefix, entry[0])
-        return yield* this.#unavailableError({ ...build, failure: failureOf(name, "its state has no valid key") })
+  readonly #generation: Effect.Effect<number, IndexUnavailable | StoreRequestFailure> = Effect.gen(
+    { self: this },
+    function* () {
+      const { prefix, rows } = this.index
+      const readInvalidEntry = readItems(rows, invalidFrom(prefix), endOfPrefix(prefix), 1)
+      for (let steps = 0;; steps++) {
+        const [{ build, isValid }, [entry]] = yield* Effect.all([this.#readBuild, readInvalidEntry], { concurrency: 2 })
+        if (isValid && build.phase === "whole") {
+          if (entry === undefined) return build.generation
+          const { name } = decodeIndexEntry(prefix, entry[0])
+          return yield* this.#unavailableError({ ...build, failure: failureOf(name, "its state has no valid key") })
+        }
+        this.look()
+        if (steps === MAX_STEPS_PER_QUERY || !isAtStart(build) || this.#missingHostReason !== undefined) {
+          return yield* this.#unavailableError(build)
+        }
+        yield* Effect.ignore(this.#step(isAtStart))
       }
-      this.look()
-      if (steps === MAX_STEPS_PER_QUERY || !isAtStart(build) || this.#missingHostReason !== undefined) {
-        return yield* this.#unavailableError(build)
-      }
-      yield* Effect.ignore(this.#step(isAtStart))
     }
-  })
+  )
 
   /**
    * Streams the entries of a range. A page is valid only if the same generation was complete before and after its read.
@@ -204,9 +207,9 @@ export class HostedIndex {
         const { from, isReversed, limit, to } = scan
         const page = yield* readItems(rows, from, to, Math.min(QUERY_PAGE_SIZE, limit), isReversed)
         if ((yield* this.#generation) !== generation) return yield* this.#unavailableError(NO_BUILD)
-        const hasMore = page.length < limit && Option.isSome(nextFrom(page, QUERY_PAGE_SIZE))
+        const hasMore = page.length < limit && Option.isSome(nextPageKey(page, QUERY_PAGE_SIZE))
         const next = () => ({
-          ...rangeBehind(scan, page.at(-1)![0], isReversed),
+          ...rangeAfter(scan, page.at(-1)![0], isReversed),
           isReversed,
           limit: limit - page.length
         })

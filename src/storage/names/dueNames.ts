@@ -19,7 +19,7 @@ import type { RowEnd } from "../../protocol/rules/rows.ts"
 import { repeatWhile } from "../../util/loops.ts"
 import { MAX_SKEW_MS, whySkipping } from "../../process/timers/cron.ts"
 
-export const LOOK_MS = 1000
+export const SCAN_INTERVAL_MS = 1000
 /** The hosts other than the scanner search at this interval, and leave a due name to the scanner for this long. */
 export const BACKSTOP_MS = 5000
 /** The longest time between two searches of a store that only this node uses. */
@@ -75,7 +75,7 @@ interface DueSearch {
    */
   readonly wakers: string | undefined
   /** When the last pass over the due records began. */
-  lookedMs: number
+  lastScanMs: number
   cursor: Cursor
   readonly clocks: HostClocks
   readonly pending: Map<string, PendingName>
@@ -139,14 +139,14 @@ export class DueNames {
    * test clock passes quickly.
    */
   #pause(sworm: string): Effect.Effect<void> {
-    if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(LOOK_MS)
+    if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(SCAN_INTERVAL_MS)
     const { wallMs } = this.#core.parts
     const query = { after: { dueMs: wallMs() - OVERLAP_MS, name: "" }, untilMs: Number.MAX_SAFE_INTEGER, limit: 1 }
     const due = Effect.flatMap(
       this.#durable.access.due(sworm, query),
       ([next]) => Effect.sleep(Math.max(0, Math.min(MAX_IDLE_MS, (next?.dueMs ?? Infinity) - wallMs())))
     )
-    return Effect.delay(Effect.raceFirst(this.#durable.nextChange(), Effect.ignore(due)), LOOK_MS)
+    return Effect.delay(Effect.raceFirst(this.#durable.nextChange(), Effect.ignore(due)), SCAN_INTERVAL_MS)
   }
 
   #purgeDeletedRecords(wallMs: number): Effect.Effect<void, string> {
@@ -166,7 +166,7 @@ export class DueNames {
     if (currentSearch !== undefined && currentSearch.wakers === wakers) return currentSearch
     const search: DueSearch = {
       wakers,
-      lookedMs: -Infinity,
+      lastScanMs: -Infinity,
       clocks: new HostClocks(this.#core, () => this.#durable.storeHostsOf(sworm)),
       cursor: START_CURSOR,
       pending: new Map(),
@@ -183,8 +183,8 @@ export class DueNames {
     const { node } = this.#core.parts
     const nowMs = this.#core.parts.nowMs()
     const isScanner = search.wakers === undefined
-    if (!isScanner && nowMs - search.lookedMs < BACKSTOP_MS) return Effect.void
-    search.lookedMs = nowMs
+    if (!isScanner && nowMs - search.lastScanMs < BACKSTOP_MS) return Effect.void
+    search.lastScanMs = nowMs
     const untilMs = this.#core.parts.wallMs() - (isScanner ? 0 : BACKSTOP_MS)
     // A cursor in the future shows that the clock has been set back.
     if (search.cursor.dueMs > untilMs) search.ahead = undefined

@@ -268,7 +268,7 @@ export class DurableNames {
   #settled(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
-    const failAsLate = Effect.failSync(() => this.#access?.trouble ?? "the store of names has not answered yet")
+    const failAsLate = Effect.failSync(() => this.#access?.lastFailure ?? "the store of names has not answered yet")
     return within(this.#deadlines, Math.max(SETTLE_MS, 1.5 * this.#access!.patience.limitMs), outcome, failAsLate)
   }
 

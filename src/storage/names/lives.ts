@@ -31,7 +31,7 @@ import type { StoredState } from "../snapshots/recall.ts"
 import { commitEmpty, commitEnd, erase, MAX_READS } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { NamedProcess } from "../snapshots/storedAnswers.ts"
-import type { Unstored } from "../snapshots/storeRequests.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { type DurableNames, type RecordDraft, SETTLE_MS } from "./durableNames.ts"
 import { indexesOf } from "../../model/hosted/indexes.ts"
@@ -51,7 +51,7 @@ export type Beginning = RowBase | "refused" | "over"
  */
 export type EndOfLife = "ended" | "over" | "bound"
 
-type CommittedEnd = Effect.Effect<RowBase | "outdated" | undefined, Unstored>
+type CommittedEnd = Effect.Effect<RowBase | "outdated" | undefined, StoreRequestFailure>
 
 const RETRY_SCHEDULE = Schedule.exponential(50, 1.5)
 
@@ -136,7 +136,7 @@ export class Lives {
     process: LocalProcess,
     claim: Claim,
     stored: StoredState
-  ): Effect.fn.Return<Beginning, Unstored> {
+  ): Effect.fn.Return<Beginning, StoreRequestFailure> {
     const [rows, { directory }] = [this.#rows!, this.#core.parts]
     const withRetries = this.#makeRetrier()
     const isContinued = stored.recalled !== undefined
@@ -171,7 +171,7 @@ export class Lives {
     base: RowBase,
     record: WrittenName,
     continued: ProcessRow | undefined
-  ): Effect.Effect<RowBase | undefined, Unstored> {
+  ): Effect.Effect<RowBase | undefined, StoreRequestFailure> {
     const [rows, { node, wallMs }] = [this.#rows!, this.#core.parts]
     const stamp = { holder: node.section, id: commitId(rows.newId(), 0), wallMs: wallMs() }
     const row = firstRow(base.head, continued, claim, stamp)
@@ -185,10 +185,10 @@ export class Lives {
   }
 
   /** Returns a function that retries failed requests. All retries share one deadline, `SETTLE_MS` from now. */
-  #makeRetrier(): <A>(request: Effect.Effect<A, Unstored>) => Effect.Effect<A, Unstored> {
+  #makeRetrier(): <A>(request: Effect.Effect<A, StoreRequestFailure>) => Effect.Effect<A, StoreRequestFailure> {
     const { nowMs } = this.#core.parts
     const untilMs = nowMs() + SETTLE_MS
-    const isRetryable = ({ isDamaged, refused }: Unstored): boolean =>
+    const isRetryable = ({ isDamaged, refused }: StoreRequestFailure): boolean =>
       refused === undefined && isDamaged !== true && nowMs() < untilMs
     return (request) =>
       Effect.catchIf(
@@ -217,7 +217,7 @@ export class Lives {
   /**
    * Ends the life of a claim, whatever its current row is. With `isForced`, the life ends even if it may have sends.
    */
-  end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, Unstored> {
+  end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, StoreRequestFailure> {
     const record = Effect.flatMap(this.#draft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
       if (hasEndedIn(draft.known, claim.registrations)) return Exit.fail("over")
       const isBound = draft.known?.claim?.extras?.hasSends === true && !isForced
@@ -236,7 +236,7 @@ export class Lives {
     })
   }
 
-  #draft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, Unstored> {
+  #draft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, StoreRequestFailure> {
     return Effect.mapError(Effect.suspend(() => this.#durable.draft(sworm, name)), (detail) => ({ detail }))
   }
 }

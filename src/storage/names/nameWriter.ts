@@ -66,7 +66,7 @@ export interface NameWriterParts {
   readonly hasRow?: ((sworm: string, claim: Claim) => boolean) | undefined
   readonly access: StoreAccess
   readonly recent: RecentRecords
-  readonly fork: (effect: Effect.Effect<uncached>) => void
+  readonly fork: (effect: Effect.Effect<unknown>) => void
   /** Is called if the store keeps a claim other than this node's. */
   readonly refused: (
     sworm: string,

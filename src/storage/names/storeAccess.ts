@@ -33,7 +33,7 @@ export class StoreAccess {
   }
 
   /** Why the last operation failed, or `undefined` if it succeeded. */
-  get trouble(): string | undefined {
+  get lastFailure(): string | undefined {
     return this.#lastFailure
   }
 

@@ -77,7 +77,7 @@ export class SendLane {
   }
 
   /** Describes the first send if it has been pending for a long time. */
-  get trouble(): string | undefined {
+  get overdueMessage(): string | undefined {
     const { name, sworm } = this.#outbox.process
     const attempts = this.#attempts
     if (attempts?.why === undefined || this.#outbox.process.nowMs() - attempts.sinceMs < REPORT_AFTER_MS) {
@@ -88,7 +88,7 @@ export class SendLane {
   }
 
   get #isLate(): boolean {
-    return this.trouble !== undefined
+    return this.overdueMessage !== undefined
   }
 
   /** Why the last attempt with this send has failed. */
@@ -114,11 +114,11 @@ export class SendLane {
           this.#attempts = new Attempts(first, this.#outbox.process.nowMs())
         }
         const attempts = this.#attempts
-        const why = yield* post.inLine(this.#to, Effect.suspend(() => this.#attempt(attempts)))
+        const why = yield* post.withDeliveryPermit(this.#to, Effect.suspend(() => this.#attempt(attempts)))
         if (why === undefined) continue
         attempts.why = why
-        if (this.trouble !== undefined) {
-          reports.warnAbout(this.#outbox.process, this.trouble, `pending send ${this.#to.sworm}`)
+        if (this.overdueMessage !== undefined) {
+          reports.warnAbout(this.#outbox.process, this.overdueMessage, `pending send ${this.#to.sworm}`)
         }
         yield* post.pause(attempts.failures++)
         attempts.starts = attempts.doubts = 0
@@ -141,11 +141,11 @@ export class SendLane {
     const sends = Rules.nextBatch(this.#deliverableSends)
     const [first] = sends
     if (first === undefined || !Rules.isSameSend(first, attempts.send)) return proceed
-    const { copy, process: { name, sworm } } = outbox
+    const { instanceId, process: { name, sworm } } = outbox
     const openReturn = outbox.openReturnOf(first)
     if (openReturn !== undefined) return this.#returnToSender(first, openReturn.refusal, openReturn.copy)
     const refusal = outbox.refusalOf(first)
-    if (refusal !== undefined) return this.#returnToSender(first, refusal, copy)
+    if (refusal !== undefined) return this.#returnToSender(first, refusal, instanceId)
     const ownSends = sends.flatMap((send) => outbox.own(send) ?? [])
     for (const ownSend of ownSends) ownSend.isTried = true
     const continuity = outbox.own(first)?.continuity
@@ -164,32 +164,37 @@ export class SendLane {
       attempts.wait = Rules.NO_WAIT
       switch (outcome._tag) {
         case "Absent":
-          return this.#handleAbsentReceiver(attempts, first, copy, outcome.isAdopted)
+          return this.#handleAbsentReceiver(attempts, first, instanceId, outcome.isAdopted)
         case "Unknown":
           for (const ownSend of ownSends) ownSend.mayHaveArrived = true
           return wait(outcome.detail)
         case "Replied": {
           const { handled, obstacle } = outcome.reply
-          outbox.noteHandled(sends.slice(0, handled))
+          outbox.recordReceipts(sends.slice(0, handled))
           const next = sends[handled]
           if (obstacle === undefined || next === undefined) return proceed
           if (handled > 0) this.#attempts = new Attempts(next, outbox.process.nowMs())
-          return this.#handleObstacle(this.#attempts!, next, obstacle, copy)
+          return this.#handleObstacle(this.#attempts!, next, obstacle, instanceId)
         }
       }
     })
   }
 
-  #handleObstacle(attempts: Attempts, send: Rules.StoredSend, obstacle: Rules.SendObstacle, copy: string): LaneStep {
+  #handleObstacle(
+    attempts: Attempts,
+    send: Rules.StoredSend,
+    obstacle: Rules.SendObstacle,
+    instanceId: string
+  ): LaneStep {
     const returnAsNotRegistered = (detail: string): LaneStep =>
-      this.#returnToSender(send, { reason: "NotRegistered", detail }, copy)
+      this.#returnToSender(send, { reason: "NotRegistered", detail }, instanceId)
     switch (obstacle._tag) {
       case "Refused":
         if (obstacle.refusal.reason === "NotRegistered") {
-          return this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered(obstacle.refusal.detail))
+          return this.#unlessOutcomeUnknown(send, instanceId, () => returnAsNotRegistered(obstacle.refusal.detail))
         }
-        this.#outbox.noteRefused(send, obstacle.refusal, copy)
-        return this.#returnToSender(send, obstacle.refusal, copy)
+        this.#outbox.recordRejection(send, obstacle.refusal, instanceId)
+        return this.#returnToSender(send, obstacle.refusal, instanceId)
       case "Died":
         // A death counts as progress towards `MAX_TRIES`, so the pause is reset. Long pauses would starve a send whose
         // receiver is often replaced.
@@ -202,8 +207,8 @@ export class SendLane {
         return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
         const isRepeatedDoubt = attempts.doubts++ > 1
-        this.#parts.post.noteLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)
-        return this.#unlessOutcomeUnknown(send, copy, () => {
+        this.#parts.post.recordLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)
+        return this.#unlessOutcomeUnknown(send, instanceId, () => {
           this.#proof = obstacle.proof
           this.#isProofConfirmed = false
           // The retry keeps its place in the receiver's queue, or the ticket would expire.
@@ -213,26 +218,27 @@ export class SendLane {
       case "Alias":
         return send.pinned === undefined
           ? this.#callSender(PinAlias, { ...this.#to, pinned: obstacle.name })
-          : this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered(`"${send.pinned}" has become an alias`))
+          : this.#unlessOutcomeUnknown(send, instanceId, () =>
+            returnAsNotRegistered(`"${send.pinned}" has become an alias`))
       case "Ending":
         if (send.start === undefined) {
-          return this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered("it has called stop"))
+          return this.#unlessOutcomeUnknown(send, instanceId, () => returnAsNotRegistered("it has called stop"))
         }
-        if (this.#outbox.process.image.isStopping && Rules.mayWaitFor(obstacle.wait, copy)) {
+        if (this.#outbox.process.image.isStopping && Rules.mayWaitFor(obstacle.wait, instanceId)) {
           const detail = "it has called stop, and its deletion may be waiting for the deletion of the sender"
-          return this.#unlessOutcomeUnknown(send, copy, () => returnAsNotRegistered(detail))
+          return this.#unlessOutcomeUnknown(send, instanceId, () => returnAsNotRegistered(detail))
         }
         attempts.wait = obstacle.wait ?? Rules.NO_WAIT
         return wait("its receiver is ending, and is started again after that")
     }
   }
 
-  #handleAbsentReceiver(attempts: Attempts, send: Rules.StoredSend, copy: string, isAdopted: boolean): LaneStep {
-    return this.#unlessOutcomeUnknown(send, copy, () => {
+  #handleAbsentReceiver(attempts: Attempts, send: Rules.StoredSend, instanceId: string, isAdopted: boolean): LaneStep {
+    return this.#unlessOutcomeUnknown(send, instanceId, () => {
       const mayStart = send.start !== undefined && send.pinned === undefined && !isAdopted
       if (!mayStart || attempts.failedStarts >= MAX_TRIES) {
         const detail = mayStart ? attempts.why ?? "" : "no process has this name"
-        return this.#returnToSender(send, { reason: "NotRegistered", detail }, copy)
+        return this.#returnToSender(send, { reason: "NotRegistered", detail }, instanceId)
       }
       return Effect.matchEffect(this.#parts.post.start(send), {
         onSuccess: () => ++attempts.starts === 1 ? proceed : wait("its receiver ends before it gets the send"),
@@ -251,13 +257,15 @@ export class SendLane {
    * Calls `proceedWith` for a receiver that has no record of this sender. If an earlier process with that name may have
    * handled the send, the send is returned with `OutcomeUnknown` instead.
    */
-  #unlessOutcomeUnknown(send: Rules.StoredSend, copy: string, proceedWith: () => LaneStep): LaneStep {
+  #unlessOutcomeUnknown(send: Rules.StoredSend, instanceId: string, proceedWith: () => LaneStep): LaneStep {
     if (this.#outbox.own(send)?.mayHaveArrived === false) return proceedWith()
     const detail = "the receiver was deleted or reset, and this send may have arrived before that"
-    return Effect.matchEffect(this.#parts.post.mayHaveEndedWith(send), {
+    return Effect.matchEffect(this.#parts.post.mayHaveBeenDeletedSince(send), {
       onFailure: wait,
       onSuccess: (mayHaveBeenHandled) =>
-        mayHaveBeenHandled ? this.#returnToSender(send, { reason: "OutcomeUnknown", detail }, copy) : proceedWith()
+        mayHaveBeenHandled
+          ? this.#returnToSender(send, { reason: "OutcomeUnknown", detail }, instanceId)
+          : proceedWith()
     })
   }
 

@@ -36,7 +36,7 @@ export class Marks {
    * Whether the record may have a mark that the claim lacks, because an earlier instance moved or died while it was
    * removing both. A deletion would then count as forced, and senders couldn't know the outcome of their sends.
    */
-  mayLinger(process: LocalProcess): boolean {
+  mayRemainInRecord(process: LocalProcess): boolean {
     return process.image.parts.ledger !== undefined && process.isServing &&
       this.#durable.storesNamesOf(process.sworm) &&
       this.#unmarkedEpochs.get(process) !== process.epoch

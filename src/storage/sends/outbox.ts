@@ -49,7 +49,7 @@ export class Outbox {
   /** The ids of the sends that have a receipt, but are still in some image of the process. */
   readonly #confirmedIds = new Set<number | string>()
   /** The sends that their receivers have rejected, each with the `instanceId` under which the rejection arrived. */
-  readonly #rejections = new Map<number | string, { readonly refusal: Rules.Refusal; readonly copy: string }>()
+  readonly #rejections = new Map<number | string, { readonly refusal: Rules.Refusal; readonly instanceId: string }>()
   /**
    * The requests to return a send that have had no response. Their turns may still commit, so these sends must not be
    * delivered.
@@ -69,7 +69,7 @@ export class Outbox {
   }
 
   /** Identifies this instance at its current epoch. */
-  get copy(): string {
+  get instanceId(): string {
     return `${this.#series}@${this.process.epoch}`
   }
 
@@ -140,12 +140,12 @@ export class Outbox {
     return Fiber.join(this.#nextConfirm ??= Effect.runForkWith(type.context)(sharedConfirm))
   })
 
-  noteHandled(sends: ReadonlyArray<Rules.StoredSend>): void {
+  recordReceipts(sends: ReadonlyArray<Rules.StoredSend>): void {
     for (const send of sends) this.#confirmedIds.add(this.#idOf(send))
   }
 
-  noteRefused(send: Rules.StoredSend, refusal: Rules.Refusal, copy: string): void {
-    this.#rejections.set(this.#idOf(send), { refusal, copy })
+  recordRejection(send: Rules.StoredSend, refusal: Rules.Refusal, instanceId: string): void {
+    this.#rejections.set(this.#idOf(send), { refusal, instanceId })
   }
 
   /**
@@ -154,7 +154,8 @@ export class Outbox {
    */
   readonly refusalOf = (send: Rules.StoredSend): Rules.Refusal | undefined => {
     const rejection = this.#rejections.get(this.#idOf(send))
-    return send.refusal ?? (rejection !== undefined && rejection.copy === this.copy ? rejection.refusal : undefined)
+    return send.refusal ??
+      (rejection !== undefined && rejection.instanceId === this.instanceId ? rejection.refusal : undefined)
   }
 
   beginReturn(request: Return): void {
@@ -214,7 +215,7 @@ export class Outbox {
    * Like `isDone`, but needs no turn. It responds from the stored image, after storing the receipts that this image
    * lacks.
    */
-  isDoneBesideTurns(query: DoneQuery): Effect.Effect<boolean> {
+  isDoneOutsideTurn(query: DoneQuery): Effect.Effect<boolean> {
     const { image, snapshots } = this.process
     const stored = (): Rules.Ledger => image.stored?.image.ledger ?? Rules.EMPTY_LEDGER
     const isDone = (ledger: Rules.Ledger): boolean => Rules.isDoneWith(ledger, query.to, query)
@@ -251,12 +252,12 @@ export class Outbox {
    */
   takeBack(
     turn: Turn,
-    { copy, refusal, ...id }: Return,
+    { copy: instanceId, refusal, ...id }: Return,
     onRefund: ((send: Rules.StoredSend) => void) | undefined
   ): Effect.Effect<string | undefined> {
     const { process } = this
     const send = process.image.parts.ledger?.pending.find((other) => Rules.isSameSend(other, id))
-    if (send === undefined || copy !== this.copy) return Exit.succeed("another copy of the sender has it")
+    if (send === undefined || instanceId !== this.instanceId) return Exit.succeed("another copy of the sender has it")
     const returned = process.type.implementation?.returned
     const decoded = returned === undefined
       ? Exit.fail("this program has none")

@@ -32,7 +32,7 @@ const MAX_LINEAGES = 50_000
 const MAX_CONCURRENT_DELIVERIES = 128
 
 /** The outcome of a call. `Absent` means that no process has the name. */
-export type Reached<Reply> =
+export type LedgerCallOutcome<Reply> =
   | { readonly _tag: "Replied"; readonly reply: Reply }
   | { readonly _tag: "Absent"; readonly isAdopted: boolean }
   | { readonly _tag: "Unknown"; readonly detail: string }
@@ -61,16 +61,16 @@ export class Post {
    */
   lineageOf(receiver: SendAddress): number | undefined {
     const continuity = this.#lineages.get(keyOf(receiver.sworm, receiver.name))
-    if (continuity !== undefined) this.noteLineage(receiver, continuity)
+    if (continuity !== undefined) this.recordLineage(receiver, continuity)
     return continuity
   }
 
-  noteLineage({ name, sworm }: SendAddress, continuity: number): void {
+  recordLineage({ name, sworm }: SendAddress, continuity: number): void {
     this.#lineages.set(keyOf(sworm, name), continuity)
   }
 
   /** Runs a lane's attempt within the concurrency limit of its receiver. */
-  inLine<A>({ name, sworm }: SendAddress, attempt: Effect.Effect<A>): Effect.Effect<A> {
+  withDeliveryPermit<A>({ name, sworm }: SendAddress, attempt: Effect.Effect<A>): Effect.Effect<A> {
     return this.#deliveryPermits.withPermits(keyOf(sworm, name), 1, attempt)
   }
 
@@ -83,13 +83,13 @@ export class Post {
     message: LedgerMessage<Payload, Reply>,
     payload: Payload,
     isLate = false
-  ): Effect.Effect<Reached<Reply>> {
+  ): Effect.Effect<LedgerCallOutcome<Reply>> {
     const { core, waking } = this.#parts
     // Once the sworm is declared, its names don't count as absent merely because no node hosts the sworm.
     waking.declare(sworm)
     const timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, isLate ? core.parts.dispatch.timeoutMs ?? 0 : 0)
     const call = core.parts.dispatch.call({ sworm, name, timeoutMs }, message, payload)
-    return Effect.flatMap(Effect.exit(call), (exit): Effect.Effect<Reached<Reply>> => {
+    return Effect.flatMap(Effect.exit(call), (exit): Effect.Effect<LedgerCallOutcome<Reply>> => {
       if (exit._tag === "Success") return Exit.succeed({ _tag: "Replied", reply: exit.value as Reply })
       const [first] = exit.cause.reasons
       const reason = first?._tag === "Fail" && first.error instanceof CallError ? first.error.reason : undefined
@@ -100,7 +100,7 @@ export class Post {
   }
 
   /** Confirms a name's absence with the strict backend, if there is one, since this node's registry may be behind. */
-  #confirmAbsent(sworm: string, name: string): Effect.Effect<Reached<never>> {
+  #confirmAbsent(sworm: string, name: string): Effect.Effect<LedgerCallOutcome<never>> {
     const { authority, directory } = this.#parts.core.parts
     const isAdopted = directory.resolve(sworm, name)?.view.claims[0]?.claim.mode === "adopted"
     if (authority === undefined || isAdopted) return Exit.succeed({ _tag: "Absent", isAdopted })
@@ -122,7 +122,7 @@ export class Post {
    * requires a network partition, or a process that no node can start. Otherwise, a deletion waits until all senders
    * are done.
    */
-  mayHaveEndedWith(send: StoredSend): Effect.Effect<boolean, string> {
+  mayHaveBeenDeletedSince(send: StoredSend): Effect.Effect<boolean, string> {
     const { core: { parts: { directory } }, durable } = this.#parts
     if (!durable.hasStore) return Exit.succeed(false)
     const { name, pinned = name, sworm } = send

@@ -25,7 +25,7 @@ export interface ReceiverFacts {
   /** Why the process can't take part in sends. */
   readonly unfit: string | undefined
   /** Identifies this instance of the process. */
-  readonly copy: () => string
+  readonly instanceId: () => string
   /** Returns the obstacles of each of the receiver's own pending sends. */
   readonly waits: () => ReadonlyArray<Rules.SendWait>
   readonly deaths: SendDeaths
@@ -36,7 +36,7 @@ const retryLater = (detail: string): Rules.SendObstacle => ({ _tag: "Later", det
 /** Returns why a process accepts no new send of this delivery, or `undefined` if it accepts them. */
 const obstacleOf = (
   process: LocalProcess,
-  { continuity, copy, unfit, waits }: ReceiverFacts,
+  { continuity, instanceId, unfit, waits }: ReceiverFacts,
   { series, name, proof, sends, to, type }: Rules.SendBatch
 ): Rules.SendObstacle | undefined => {
   const ledger = process.image.parts.ledger ?? Rules.EMPTY_LEDGER
@@ -49,7 +49,7 @@ const obstacleOf = (
     const detail = `it is a "${process.type.name}", not a "${type}"`
     return isOtherType
       ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } }
-      : { _tag: "Ending", wait: Rules.waitOfEnd(copy(), waits()) }
+      : { _tag: "Ending", wait: Rules.waitOfEnd(instanceId(), waits()) }
   }
   if (unfit !== undefined) return retryLater(`it can't receive sends: ${unfit}`)
   // A draining process with pending sends still accepts deliveries, since their receivers may be waiting for it in the

@@ -24,7 +24,7 @@ const whyTypeIsUnfit = (sworm: string, isDurable: boolean, type: HostedType): st
 }
 
 /** Returns why a running process can't send or receive. */
-export const whyUnfit = ({ hosted, options, type }: LocalProcess, isFenced: boolean): string | undefined =>
+export const whyCannotUseSends = ({ hosted, options, type }: LocalProcess, isFenced: boolean): string | undefined =>
   whyTypeIsUnfit(hosted.id, hosted.names === "durable", { ...type, options }) ??
     (isFenced ? undefined : NOT_FENCED_REASON)
 

@@ -49,7 +49,7 @@ export class Senders {
     return this.#process.image.stored?.image.ledger?.senders ?? []
   }
 
-  get areFew(): boolean {
+  get hasFewSenders(): boolean {
     return this.#records.length <= MANY_SENDERS
   }
 
@@ -61,7 +61,7 @@ export class Senders {
   due(isUrgent: boolean): ReadonlyArray<Effect.Effect<void>> {
     const nowMs = this.#process.nowMs()
     const records = this.#records
-    const delayMs = isUrgent ? 0 : this.areFew ? QUERY_DELAY_MS : CROWDED_QUERY_DELAY_MS
+    const delayMs = isUrgent ? 0 : this.hasFewSenders ? QUERY_DELAY_MS : CROWDED_QUERY_DELAY_MS
     const previousInquiries = this.#inquiries
     this.#inquiries = new Map()
     return records.flatMap((record, at) => {
@@ -95,14 +95,14 @@ export class Senders {
     })
   }
 
-  get hasAnswers(): boolean {
+  get hasDoneSenders(): boolean {
     return this.#process.image.parts.ledger?.senders.some(this.#isDone) === true
   }
 
   readonly #isDone = (record: KnownSender): boolean => this.#inquiries.get(idOf(record))?.state === "done"
 
   /** Removes the senders that are done from the current image. */
-  applyAnswers(): void {
+  removeDoneSenders(): void {
     if (this.#hasUnappliedResponses) this.#process.image.changeLedger((ledger) => withoutRecords(ledger, this.#isDone))
     this.#hasUnappliedResponses = false
   }

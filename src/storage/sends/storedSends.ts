@@ -35,7 +35,7 @@ import { Outbox } from "./outbox.ts"
 import { encodeSend, invalidSend } from "./payloads.ts"
 import { Post, type PostParts } from "./post.ts"
 import { receive } from "./receiving.ts"
-import { whyLogsAreRefused, whySendsAreRefused, whyUnfit } from "./requirements.ts"
+import { whyCannotUseSends, whyLogsAreRefused, whySendsAreRefused } from "./requirements.ts"
 import { Senders } from "./senders.ts"
 import { polling } from "../../util/loops.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -160,7 +160,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (!this.#nextTendMs.has(process) || process.status === "closed") return undefined
     const { lanes, outbox } = this.#sendStateOf(process)
     const why = (send: Rules.StoredSend): string | undefined =>
-      whyUnfit(process, this.#parts.isFenced) ??
+      whyCannotUseSends(process, this.#parts.isFenced) ??
         (process.isServing
           ? lanes.get(keyOf(send.sworm, send.name))?.whyPending(send)
           : "its sender is moving, restarting or paused")
@@ -182,7 +182,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       if (writer?.isVoid === true) return Exit.succeed(writer.write(() => {}))
       const turn = process.image.ifOpen(writer)
       const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
-      const unfit = whyUnfit(process, this.#parts.isFenced)
+      const unfit = whyCannotUseSends(process, this.#parts.isFenced)
       if (unfit !== undefined) throw invalidSend(unfit)
       if (turn === undefined) {
         const why = "only a handler that may change the state can send, and only until it ends"
@@ -211,13 +211,13 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   handle(process: LocalProcess, envelope: Envelope): Effect.Effect<unknown> {
     const { message, payload, turn } = envelope
-    const unfit = whyUnfit(process, this.#parts.isFenced)
+    const unfit = whyCannotUseSends(process, this.#parts.isFenced)
     if (unfit === undefined) beginLedger(process)
     if (message === Deliver) {
       const continuity = this.#parts.core.names.entry(process.sworm, process.name)?.claim?.continuity ?? 0
-      const copy = (): string => this.#sendStateOf(process).outbox.copy
+      const instanceId = (): string => this.#sendStateOf(process).outbox.instanceId
       const waits = (): ReadonlyArray<Rules.SendWait> => this.#sendStateOf(process).waits
-      const facts = { continuity, unfit, copy, waits, deaths: this.#deaths }
+      const facts = { continuity, unfit, instanceId, waits, deaths: this.#deaths }
       return receive(process, facts, envelope, payload as Rules.SendBatch)
     }
     if (message === IsDone) {
@@ -246,7 +246,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const sendState = this.#sendStateOf(process)
     sendState.pendingQueryCount++
     this.#parts.core.parts.fork(
-      Effect.map(sendState.outbox.isDoneBesideTurns(envelope.payload as DoneQuery), (isDone) => {
+      Effect.map(sendState.outbox.isDoneOutsideTurn(envelope.payload as DoneQuery), (isDone) => {
         sendState.pendingQueryCount--
         envelope.answer(Exit.succeed(isDone))
       })
@@ -255,7 +255,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   #needsNoTurn(process: LocalProcess, { message }: Envelope): boolean {
-    return message === IsDone && takesLedger(process) && whyUnfit(process, this.#parts.isFenced) === undefined &&
+    return message === IsDone && takesLedger(process) &&
+      whyCannotUseSends(process, this.#parts.isFenced) === undefined &&
       this.#sendStateOf(process).pendingQueryCount < Rules.MAX_PENDING_SENDS
   }
 
@@ -266,7 +267,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   beforeCommit(process: LocalProcess): void {
     const sendState = this.#sendStates.get(process)
     sendState?.outbox.applyReceipts()
-    sendState?.senders.applyAnswers()
+    sendState?.senders.removeDoneSenders()
   }
 
   /** Called before a snapshot with a ledger that is in use is stored. */
@@ -315,7 +316,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   #deliver({ lanes, outbox }: SendState): void {
     const { core, isFenced } = this.#parts
     const { deliverable } = outbox
-    if (deliverable.length === 0 || whyUnfit(outbox.process, isFenced) !== undefined) return
+    if (deliverable.length === 0 || whyCannotUseSends(outbox.process, isFenced) !== undefined) return
     for (const send of deliverable) {
       const key = keyOf(send.sworm, send.name)
       if (lanes.has(key)) continue
@@ -333,7 +334,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   isBound(process: LocalProcess): boolean {
-    return this.#hasWork(process) || this.#marks.mayLinger(process)
+    return this.#hasWork(process) || this.#marks.mayRemainInRecord(process)
   }
 
   delaysEnd(process: LocalProcess): boolean {
@@ -406,7 +407,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const { core, isFenced } = this.#parts
     const sendState = this.#sendStateOf(process)
     const { outbox, senders } = sendState
-    const unfit = Rules.isInUse(process.image.parts.ledger) ? whyUnfit(process, isFenced) : undefined
+    const unfit = Rules.isInUse(process.image.parts.ledger) ? whyCannotUseSends(process, isFenced) : undefined
     if (unfit !== undefined) {
       const text =
         `"${process.name}" of "${process.sworm}" keeps its sends and senders, and can't go on with them: ${unfit}`
@@ -420,10 +421,10 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     // Sends are delivered, and the mark is removed, only after a write in the current epoch.
     if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) return snapshots.schedule(STORE_AFTER_MS)
     const quietMs = process.isDraining ? Infinity : process.nowMs() - sendState.storedMs
-    if (quietMs + STEADY_TEND_INTERVAL_MS < WRITE_AFTER_MS && senders.areFew) {
+    if (quietMs + STEADY_TEND_INTERVAL_MS < WRITE_AFTER_MS && senders.hasFewSenders) {
       this.#nextTendMs.set(process, process.nowMs() + STEADY_TEND_INTERVAL_MS)
     }
-    if (outbox.hasReceipts || senders.hasAnswers) {
+    if (outbox.hasReceipts || senders.hasDoneSenders) {
       if (quietMs < WRITE_AFTER_MS) return
       const ledgerBefore = process.image.parts.ledger
       this.beforeCommit(process)

@@ -15,7 +15,7 @@ export interface ExitPlan {
   readonly why?: string
 }
 
-export const LEFT = "its node left before another node had taken it"
+export const NODE_LEFT_REASON = "its node left before another node had taken it"
 const NO_QUORUM = "its sworm has lost its quorum"
 const STALLED = "its node was stalled or cut off"
 
@@ -24,9 +24,9 @@ export const EXIT_PLANS = {
   /** The target may be lost before it has replicas of its own. */
   moved: { reason: "Moved", commits: false, image: "retained", claim: "released after the close" },
   /** The node stops hosting the sworm, and no other node has taken the process. */
-  leaving: { reason: "Shutdown", commits: true, image: "dropped", claim: "released after the close", why: LEFT },
+  leaving: { reason: "Shutdown", commits: true, image: "dropped", claim: "released after the close", why: NODE_LEFT_REASON },
   /** The node has used up its `shutdownTimeout`. */
-  outOfTime: { reason: "Shutdown", commits: false, image: "dropped", claim: "released", why: LEFT },
+  outOfTime: { reason: "Shutdown", commits: false, image: "dropped", claim: "released", why: NODE_LEFT_REASON },
   /** The quorum was lost because nodes left gracefully, so no other side can start the process yet. */
   deserted: { reason: "Shutdown", commits: true, image: "parked", claim: "released after the close", why: NO_QUORUM },
   noQuorum: { reason: "Shutdown", commits: false, image: "parked", claim: "released after the close", why: NO_QUORUM },

@@ -11,14 +11,14 @@ import { amendmentId, isEmptyRow } from "../../protocol/rules/rows.ts"
 import { ANSWER_MARGIN_MS, sweepAnswers } from "./housekeeping.ts"
 import type { RowStore } from "./rowStore.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
-import { orMissing, type Unstored } from "./storeRequests.ts"
+import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
 
 /** Returns `false` if the sweeper's task must stay queued, for another node or for a later attempt. */
 export const dropExpiredAnswers = (
   { parts }: Core,
   rows: RowStore,
   process: NamedProcess
-): Effect.Effect<boolean, Unstored> =>
+): Effect.Effect<boolean, StoreRequestFailure> =>
   Effect.gen(function* () {
     const { name, sworm } = process
     // If the process runs on another node, that node decides, with its own `rememberKeys` and its own clock.

@@ -9,7 +9,7 @@ import type { Core } from "../../node/core.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 
 /** Whether the former holder is gone, or no longer runs the process, and so will not merge its state itself. */
-export const isLeft = (view: NameView, holder: SectionId, isGone: boolean): boolean => {
+export const hasHolderStopped = (view: NameView, holder: SectionId, isGone: boolean): boolean => {
   const claim = view.claims.find(({ section }) => section === holder)?.claim
   return isGone || claim === undefined || claim.mode === "released"
 }
@@ -24,7 +24,7 @@ export const mayReturn = (members: Members, section: SectionId): boolean => {
  * Whether this node has never seen this boot of a node. A boot that began on the other side of a network partition is
  * unknown even if an earlier boot of the same node id is still a member.
  */
-export const isStranger = (members: Members, section: SectionId): boolean =>
+export const isUnknownBoot = (members: Members, section: SectionId): boolean =>
   (members.member(nodeOf(section))?.boot ?? -Infinity) < bootOf(section)
 
 /**

@@ -24,7 +24,7 @@ import { withProgressTimeout } from "../../membership/strict/progressTimeout.ts"
 import { Alarms, later } from "../../util/alarms.ts"
 import { type FinalStates, isParkable } from "./finalStates.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
-import type { Unstored } from "./storeRequests.ts"
+import type { StoreRequestFailure } from "./storeRequests.ts"
 
 /** The request timeout for members that are not listed as replicas. */
 const MEMBER_TIMEOUT_MS = 1000
@@ -50,7 +50,7 @@ export interface Gathered {
   readonly found: Snapshots
   readonly stored?: LoadedRow | undefined
   /** Why the store's row couldn't be read, and is therefore missing from `found`. */
-  readonly failure?: Unstored | undefined
+  readonly failure?: StoreRequestFailure | undefined
 }
 
 /** The result when a state exists, but can't be decoded on this node. `undecodable` is the reason. */
@@ -60,7 +60,7 @@ export interface UndecodableSnapshot {
   readonly found?: { readonly after: ReadonlyArray<ClaimId>; readonly epoch: number }
 }
 
-export type RowLoad = Effect.Effect<LoadedRow | undefined, Unstored>
+export type RowLoad = Effect.Effect<LoadedRow | undefined, StoreRequestFailure>
 
 export class Gathering {
   readonly #core: Core
@@ -261,7 +261,7 @@ export class Gathering {
 }
 
 /** Yields the states that an instance includes once it has merged these snapshots and the states of these claims. */
-export function* accountedBy(snapshots: Snapshots, held: ReadonlyArray<Held>): Generator<HolderState> {
+export function* includedStatesOf(snapshots: Snapshots, held: ReadonlyArray<Held>): Generator<HolderState> {
   yield* snapshots
   for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }
 }

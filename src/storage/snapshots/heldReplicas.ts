@@ -14,7 +14,7 @@ import { keyOf } from "../../util/keyOf.ts"
 import { makeRescan } from "../../util/slices.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
-import { isLeft } from "./formerHolders.ts"
+import { hasHolderStopped } from "./formerHolders.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 
 /** The delay before a holder is notified of an unmerged snapshot, since its claim is updated shortly after a merge. */
@@ -139,7 +139,7 @@ export class HeldReplicas {
     if (topClaim?.claim.mode !== "live" || topClaim.section === holder || directory.isGone(topClaim.section)) {
       return false
     }
-    return isLeft(view, holder, directory.isGone(holder))
+    return hasHolderStopped(view, holder, directory.isGone(holder))
   }
 
   #notifySoon({ name, sworm }: Slot): void {

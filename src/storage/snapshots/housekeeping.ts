@@ -14,7 +14,7 @@ import { keyOf } from "../../util/keyOf.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
 /** The name of the queue for tasks that any node can run. */
-export const SWEEP = "sweep"
+export const SWEEP_QUEUE = "sweep"
 
 /** Each sworm has its own queue for expiring responses, since only its hosts know its `rememberKeys`. */
 export const answerQueue = (sworm: string): string => `expiry ${JSON.stringify(sworm)}`
@@ -23,7 +23,7 @@ export const answerQueue = (sworm: string): string => `expiry ${JSON.stringify(s
 const MAX_KEY_TIME_MS = 10 ** 15 - 1
 
 /** Returns the item key of a task. The keys of a queue sort by their due time. */
-export const sweepKey = (atMs: number, id = "", queue: string = SWEEP): string =>
+export const sweepKey = (atMs: number, id = "", queue: string = SWEEP_QUEUE): string =>
   `${queue} ${String(Math.floor(atMs)).padStart(15, "0")} ${id}`
 
 /** Expired responses stay for at least this long, since the sweeper's clock may be ahead. */

@@ -36,7 +36,7 @@ export const requireOneBackend = Effect.fnUntraced(function* (store: SnapshotSto
   // The write is conditional, so if two backends start at the same moment, only one of them wins.
   const ownMark = Mark.encodeMark({ cluster, node: id, atMs, backend: name })
   const write = store.fenced.put(...Mark.MARK_KEY, ownMark, { epoch: lastMark?.atMs ?? 0, copy: name })
-  if ((yield* orUnknown(() => write)) === false) yield* waitOutOtherBackends(store)
+  if ((yield* undefinedOnFailure(() => write)) === false) yield* waitOutOtherBackends(store)
 })
 
 /** Waits until the mark doesn't belong to another backend, or hasn't been renewed for too long, and returns it. */
@@ -44,7 +44,7 @@ const waitOutOtherBackends = Effect.fnUntraced(function* (store: SnapshotStore) 
   const ownBackend = yield* OwnBackend
   const seenMarks: Array<Mark.StoreMark> = []
   for (let silentMs = 0;; silentMs += POLL_MS) {
-    const mark = yield* orUnknown(() => Mark.readMark(store))
+    const mark = yield* undefinedOnFailure(() => Mark.readMark(store))
     if (mark === undefined || silentMs > MAX_RENEWAL_GAP_MS || !(yield* isIncompatible(mark))) return mark
     if (mark.atMs !== seenMarks.at(-1)?.atMs) {
       // A single write by a second node proves nothing: it may be that node's last write, after giving up its lease.
@@ -62,15 +62,15 @@ const isIncompatible = Effect.fnUntraced(function* (mark: Mark.StoreMark) {
   return mark.backend === undefined ? mark.cluster === (yield* Node).cluster : mark.backend !== (yield* OwnBackend)
 })
 
-export const orUnknown = <A>(request: () => Effect.Effect<A, unknown>): Effect.Effect<A | undefined> =>
+export const undefinedOnFailure = <A>(request: () => Effect.Effect<A, unknown>): Effect.Effect<A | undefined> =>
   Effect.catchCause(Effect.timeout(Effect.suspend(request), Mark.MARK_TIMEOUT_MS), () => Effect.undefined)
 
-export const twoBackends = (ownBackend: string, otherBackend: string, node: string): string =>
+export const twoBackendsMessage = (ownBackend: string, otherBackend: string, node: string): string =>
   `"${node}" uses the same store with another backend: it runs on ${otherBackend}, and this node on ${ownBackend}. As two clusters, ` +
   "they can run each name twice. Give all nodes the same backend; to change it, stop all nodes first"
 
 const incompatibilityError = (ownBackend: string, { backend, node }: Mark.StoreMark): InvalidInput =>
   new InvalidInput({
     what: "backend",
-    detail: backend === undefined ? olderReleaseReason(node) : twoBackends(ownBackend, backend, node)
+    detail: backend === undefined ? olderReleaseReason(node) : twoBackendsMessage(ownBackend, backend, node)
   })

@@ -40,7 +40,11 @@ export const makeSnapshots = (core: Core, store: SnapshotStore | undefined): Sna
     gathering,
     recall: new Recall(core, gathering, sharing, rows),
     merger,
-    heldReplicas: new HeldReplicas(core, table, (sworm, name, unmerged) => merger.takeIn(sworm, name, unmerged)),
+    heldReplicas: new HeldReplicas(
+      core,
+      table,
+      (sworm, name, unmerged) => merger.mergeDeadDuplicate(sworm, name, unmerged)
+    ),
     replication: new SnapshotReplication(core, sharing)
   }
 }

@@ -16,10 +16,10 @@ import type { Core } from "../../node/core.ts"
 import { reportDropped } from "./droppedStates.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 import {
-  accountedBy,
   decodeSide,
   type Gathered,
   type Gathering,
+  includedStatesOf,
   isUndecodableSide,
   type RowLoad,
   type Snapshots,
@@ -46,7 +46,7 @@ import { isClusterWhole } from "./formerHolders.ts"
 import { erase } from "./rowEnds.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import { setAside } from "./setAside.ts"
-import type { Unstored } from "./storeRequests.ts"
+import type { StoreRequestFailure } from "./storeRequests.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
 import { NO_GENERATIONS } from "../../protocol/rules/collections.ts"
@@ -175,7 +175,7 @@ export class Recall {
   /** Starts to prefetch the row while the name's record is being read, if this node `needsRow`. */
   readAhead(sworm: string, name: string, isHere: boolean): void {
     if (!this.needsRow(sworm, name, isHere)) return
-    const loaded = Deferred.makeUnsafe<LoadedRow | undefined, Unstored>()
+    const loaded = Deferred.makeUnsafe<LoadedRow | undefined, StoreRequestFailure>()
     this.ahead.put(sworm, name, Deferred.await(loaded))
     this.#core.parts.fork(Deferred.into(this.#rows!.load({ sworm, name }), loaded))
   }
@@ -347,7 +347,7 @@ export class Recall {
    * record of a durable name contains, if any.
    */
   stored(sworm: string, name: string, spec: Spec, storedEnd?: RowEnd): Effect.Effect<StoredState, Unavailable> {
-    const unavailable = ({ detail, isDamaged }: Unstored): Unavailable =>
+    const unavailable = ({ detail, isDamaged }: StoreRequestFailure): Unavailable =>
       new Unavailable({
         operation: `register "${name}"`,
         detail: isDamaged === true ? `${detail}. ${DAMAGED_STATE_ADVICE}` : detail
@@ -357,7 +357,7 @@ export class Recall {
       const prefetchedRow = this.ahead.take(sworm, name)
       return prefetchedRow !== undefined && this.#isCached(sworm, spec) ? prefetchedRow : rows.load(process)
     })
-    return Effect.flatMap(read, (found): Effect.Effect<StoredState, Unstored> => {
+    return Effect.flatMap(read, (found): Effect.Effect<StoredState, StoreRequestFailure> => {
       const freshStart: StoredState = {
         epoch: found?.epoch ?? 0,
         recalled: undefined,
@@ -452,7 +452,7 @@ export class Recall {
     }
     const [newest] = usable
     if (newest === undefined) return undefined
-    const after = withMergedStates(newest.after, accountedBy(usable, held))
+    const after = withMergedStates(newest.after, includedStatesOf(usable, held))
     if (undecodable !== undefined && (!skipUndecodable || merged === undefined)) {
       return { ...undecodable, found: { after, epoch: newest.epoch } }
     }

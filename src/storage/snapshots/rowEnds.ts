@@ -8,7 +8,7 @@ import { partKeysOf } from "../../protocol/rules/logs.ts"
 import * as Rows from "../../protocol/rules/rows.ts"
 import { decodeRow } from "../../protocol/wire/rows.ts"
 import type { RowChange, RowStore } from "./rowStore.ts"
-import { orMissing, type Unstored } from "./storeRequests.ts"
+import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 import type { Generations } from "../../protocol/rules/collections.ts"
 import { sweepRow } from "./housekeeping.ts"
@@ -31,7 +31,7 @@ type OwnedItems = { readonly keys: ReadonlyArray<string>; readonly collections: 
 
 /** Returns the items of a row, including those of the states that `reset` has set aside. */
 export const itemsOf = Effect.fnUntraced(
-  function* (rows: RowStore, process: NamedProcess, base: RowBase): Effect.fn.Return<OwnedItems, Unstored> {
+  function* (rows: RowStore, process: NamedProcess, base: RowBase): Effect.fn.Return<OwnedItems, StoreRequestFailure> {
     const bases = [base]
     for (const key of base.head.setAside) {
       const bytes = yield* orMissing(rows.item(key))
@@ -55,7 +55,7 @@ export const commitEmpty = Effect.fnUntraced(function* (
   base: RowBase,
   row: Rows.ProcessRow,
   { items, record }: Pick<RowChange, "items" | "record">
-): Effect.fn.Return<RowBase | undefined, Unstored> {
+): Effect.fn.Return<RowBase | undefined, StoreRequestFailure> {
   const { collections, keys: unused } = yield* itemsOf(rows, process, base)
   const baseWithAllCollections = { ...base, head: { ...base.head, collections } }
   const change = { snapshot: row, head: row.head, items, parts: [], unused, record }
@@ -81,7 +81,7 @@ export const commitEnd = (
   base: RowBase,
   end: Rows.RowEnd,
   record?: WrittenName
-): Effect.Effect<RowBase | undefined, Unstored> =>
+): Effect.Effect<RowBase | undefined, StoreRequestFailure> =>
   Effect.suspend(() => {
     const id = Rows.commitId(rows.newId(), 0)
     const row = Rows.endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
@@ -101,7 +101,7 @@ export const erase = <E = never>(
   end: Rows.RowEnd,
   knownBase?: RowBase,
   record?: Effect.Effect<WrittenName, E>
-): Effect.Effect<RowBase | undefined, E | Unstored> =>
+): Effect.Effect<RowBase | undefined, E | StoreRequestFailure> =>
   Effect.gen(function* () {
     for (let base = knownBase, epoch = end.epoch, fence = 0, reads = 0; reads < MAX_READS; reads++) {
       const nextBase = base &&

@@ -36,7 +36,7 @@ import {
   transactionsOf
 } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
-import { type DescribedOperation, orMissing, StoreRequests, type Unstored } from "./storeRequests.ts"
+import { type DescribedOperation, orMissing, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
 import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
@@ -78,8 +78,8 @@ export interface LoadedRow extends ProcessRow {
   readonly blocks: ReadonlyArray<string>
 }
 
-type RowRead<Row> = Effect.Effect<Row | undefined, Unstored>
-type RowCommitted = Effect.Effect<Committed | undefined, Unstored>
+type RowRead<Row> = Effect.Effect<Row | undefined, StoreRequestFailure>
+type RowCommitted = Effect.Effect<Committed | undefined, StoreRequestFailure>
 
 /** Returns an empty list if `read` throws, since a damaged state refers to no items. */
 const orEmpty = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefined(read) ?? NONE
@@ -175,11 +175,12 @@ export class RowStore {
   /** The sweeper tasks that this node's commits have stored. This queue saves the sweeper from searching for them. */
   readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(TRASH_MAX))
   /** Opens when the store may have tasks for the sweeper that are not in `trash`. */
-  readonly hasTrash: Latch.Latch = Latch.makeUnsafe(false)
+  readonly hasSweepTasks: Latch.Latch = Latch.makeUnsafe(false)
   /** Is called with the sworm of each damaged row. */
   readonly onDamaged: Port<(sworm: string) => void> = new Port()
   /** Returns an effect that must succeed before a row with this head is replaced, or `undefined` if none is needed. */
-  readonly beforeCommit: Port<(sworm: string, head: RowHead) => Effect.Effect<void, Unstored> | undefined> = new Port()
+  readonly beforeCommit: Port<(sworm: string, head: RowHead) => Effect.Effect<void, StoreRequestFailure> | undefined> =
+    new Port()
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
@@ -218,7 +219,7 @@ export class RowStore {
     const readBytes = (store: SnapshotStore) =>
       (over?.fence === "due" ? store.fenced?.fence(sworm, name, over.version) : undefined) ?? store.get(sworm, name)
     return Effect.flatMap(
-      requests.unlessRefused(
+      requests.unlessLockedOut(
         prefetched === undefined ? requests.run(`read "${name}"`, readBytes) : Exit.succeed(prefetched.data)
       ),
       (bytes) =>
@@ -244,7 +245,7 @@ export class RowStore {
   withCollections<Row extends Pick<ProcessRow, "continuity" | "head">>(
     process: NamedProcess,
     row: Row
-  ): Effect.Effect<Row, Unstored> {
+  ): Effect.Effect<Row, StoreRequestFailure> {
     if (this.transactions === undefined) return Exit.succeed(row)
     return Effect.flatMap(
       this.item(directoryKey(process)),
@@ -268,7 +269,7 @@ export class RowStore {
     process: NamedProcess,
     row: ProcessRow,
     attemptsLeft: number
-  ): Effect.fn.Return<LoadedRow | undefined, Unstored> {
+  ): Effect.fn.Return<LoadedRow | undefined, StoreRequestFailure> {
     const what = `the answers of "${process.name}"`
     const refs = yield* this.requests.decoded(what, () => blockRefsIn(row.state), process)
     if (refs.length === 0) return { ...row, blocks: NONE }
@@ -289,7 +290,7 @@ export class RowStore {
     return { ...row, state: completed(row.state, decodedBlocks), blocks }
   })
 
-  item(key: string): Effect.Effect<Uint8Array | undefined, Unstored> {
+  item(key: string): Effect.Effect<Uint8Array | undefined, StoreRequestFailure> {
     return this.requests.run("read an item", (store) => store.get(ITEMS, key))
   }
 
@@ -322,7 +323,7 @@ export class RowStore {
     const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...trash] })
     return trash.length === 0 ? committed : Effect.onExit(committed, (exit) => {
       const isStored = Exit.isSuccess(exit) && exit.value !== undefined
-      return isStored && Queue.offerAllUnsafe(this.trash, trash).length === 0 ? Effect.void : this.hasTrash.open
+      return isStored && Queue.offerAllUnsafe(this.trash, trash).length === 0 ? Effect.void : this.hasSweepTasks.open
     })
   }
 
@@ -332,12 +333,12 @@ export class RowStore {
     if (this.transactions === undefined) {
       const steps = this.#commitInSteps(process, base.over, change, write)
       // The grace period lets the commit finish, since items whose row is never written would stay forever.
-      return this.requests.unlessRefused(change.items.length > 0 ? withGrace(steps, GRACE_MS) : steps)
+      return this.requests.unlessLockedOut(change.items.length > 0 ? withGrace(steps, GRACE_MS) : steps)
     }
     const written = this.requests.send(write)
     const guardedWrite = this.beforeCommit.connected?.(process.sworm, base.head)?.pipe(Effect.andThen(written)) ??
       written
-    return Plain.andThen(this.requests.unlessRefused(guardedWrite), undefined, toCommitResult, write)
+    return Plain.andThen(this.requests.unlessLockedOut(guardedWrite), undefined, toCommitResult, write)
   }
 
   readonly #commitInSteps = Effect.fnUntraced({ self: this }, function* (
@@ -346,7 +347,7 @@ export class RowStore {
     over: Precondition,
     change: RowChange,
     write: RowWrite
-  ): Effect.fn.Return<Committed | undefined, Unstored> {
+  ): Effect.fn.Return<Committed | undefined, StoreRequestFailure> {
     const { head } = write
     if (!this.isFenced && ((yield* orMissing(this.read(process)))?.head.id ?? "") !== over.id) return undefined
     yield* this.writeItems(change.items)
@@ -357,8 +358,8 @@ export class RowStore {
     return { head: isDone ? { ...head, garbage: NONE } : head, hasParts: isDone }
   })
 
-  writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, Unstored> {
-    const write = ([key, value]: ItemWrite): Effect.Effect<void, Unstored> =>
+  writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, StoreRequestFailure> {
+    const write = ([key, value]: ItemWrite): Effect.Effect<void, StoreRequestFailure> =>
       value === undefined
         ? this.requests.run("remove an item", (store) => store.remove(ITEMS, key))
         : this.requests.run("write an item", (store) => store.put(ITEMS, key, value))

@@ -8,7 +8,7 @@ import { keyedHash } from "../../protocol/table/keyedHash.ts"
 import { encodeRow } from "../../protocol/wire/rows.ts"
 import { ITEMS } from "../../model/rows/transactions.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
-import { orMissing, type Unstored } from "./storeRequests.ts"
+import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
 /** The key contains a hash of the bytes, so a retry writes the same key, and a different state never overwrites it. */
@@ -23,7 +23,7 @@ export const setAside = (
   { requests }: RowStore,
   process: NamedProcess,
   row: LoadedRow | undefined
-): Effect.Effect<string | undefined, Unstored> =>
+): Effect.Effect<string | undefined, StoreRequestFailure> =>
   Effect.gen(function* () {
     const description = `keep a copy of "${process.name}" for its reset`
     // A store returns no bytes for a record with a wrong checksum, so such a record can't be copied.

@@ -19,11 +19,17 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
 import { applyHandled, decodeHandled } from "../../process/image/handled.ts"
 import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
-import { accountedBy, decodeSide, type Gathering, isUndecodableSide, type UndecodableSnapshot } from "./gathering.ts"
+import {
+  decodeSide,
+  type Gathering,
+  includedStatesOf,
+  isUndecodableSide,
+  type UndecodableSnapshot
+} from "./gathering.ts"
 import { mergeInto } from "./mergeInto.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
-import { isLeft } from "./formerHolders.ts"
+import { hasHolderStopped } from "./formerHolders.ts"
 import type { FinalStates } from "./finalStates.ts"
 import {
   claimAfter,
@@ -63,7 +69,10 @@ export class SnapshotMerger {
     this.#core = core
     this.#finalStates = finalStates
     this.#gathering = gathering
-    core.parts.requests.answer(Method.owed, ({ name, sworm, ...unmerged }) => this.takeIn(sworm, name, unmerged))
+    core.parts.requests.answer(
+      Method.owed,
+      ({ name, sworm, ...unmerged }) => this.mergeDeadDuplicate(sworm, name, unmerged)
+    )
   }
 
   /** Returns the claims of dead duplicates whose states have not been merged into the instance on this node. */
@@ -86,7 +95,7 @@ export class SnapshotMerger {
   }
 
   /** Merges the changes that a dead duplicate had acknowledged. Returns whether this instance includes them now. */
-  takeIn(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
+  mergeDeadDuplicate(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
     const { directory, processes } = this.#core.parts
     const slot = directory.slot(sworm, name)
     const process = processes.get(sworm, name)
@@ -119,7 +128,11 @@ export class SnapshotMerger {
       const others = lineages(found).filter((snapshot) =>
         snapshot.holder !== node.section && snapshot.type === process.type.name &&
         snapshot.epoch > slot.view.endedEpoch &&
-        isLeft(slot.view, snapshot.holder, snapshot.holder === unableSender || members.isGone(snapshot.holder)) &&
+        hasHolderStopped(
+          slot.view,
+          snapshot.holder,
+          snapshot.holder === unableSender || members.isGone(snapshot.holder)
+        ) &&
         !includesState(after, snapshot)
       )
       const ahead = others.filter((other) =>
@@ -130,7 +143,7 @@ export class SnapshotMerger {
         ? this.#loadFromRow(process, claim, stored)
         : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
       if (undecodable !== undefined) return undecodable
-      snapshots.ancestry.comesAfter(withMergedStates([], accountedBy(others, unmergedStates)), false)
+      snapshots.ancestry.comesAfter(withMergedStates([], includedStatesOf(others, unmergedStates)), false)
       if (!snapshots.isAtomic) {
         for (const held of unmergedStates) reportClaimedTimers(this.#core, process, claim, held)
       }

@@ -6,7 +6,7 @@
 import { Effect } from "effect"
 import { ITEMS } from "../../model/rows/transactions.ts"
 import type { RowStore } from "./rowStore.ts"
-import type { Unstored } from "./storeRequests.ts"
+import type { StoreRequestFailure } from "./storeRequests.ts"
 
 const STORE_LOG_KEY = "store id"
 const MAX_TICKETS = 128
@@ -40,14 +40,14 @@ export const areMarkedAfter = (log: StoreLog | undefined, count: number): boolea
     log!.tickets.slice(0, laterCount).filter((ticket) => ticket.endsWith(TICKET_MARK)).length === laterCount
 }
 
-export const readStoreLog = ({ requests }: RowStore): Effect.Effect<StoreLog | undefined, Unstored> =>
+export const readStoreLog = ({ requests }: RowStore): Effect.Effect<StoreLog | undefined, StoreRequestFailure> =>
   Effect.map(
     requests.run("read its id", (store) => store.get(ITEMS, STORE_LOG_KEY)),
     (bytes) => bytes && parseStoreLog(new TextDecoder().decode(bytes))
   )
 
 /** Adds a ticket to the log unless it is already there, and returns the log up to that ticket. */
-export const drawTicket = (rows: RowStore, ticket: string): Effect.Effect<StoreLog, Unstored> =>
+export const drawTicket = (rows: RowStore, ticket: string): Effect.Effect<StoreLog, StoreRequestFailure> =>
   Effect.gen(function* () {
     for (let rejectedCount = -1;;) {
       const { count, id, tickets } = (yield* readStoreLog(rows)) ??

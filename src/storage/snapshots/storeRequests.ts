@@ -13,7 +13,7 @@ import type { LogSubject } from "../../util/log.ts"
 const TIMEOUT_MS = 2000
 
 /** The failure of a request to the store. What the store contains afterwards is unknown. */
-export interface Unstored {
+export interface StoreRequestFailure {
   readonly detail: string
   /** The reason for the lockout, if another cluster uses the store. */
   readonly refused?: string
@@ -24,7 +24,9 @@ export interface Unstored {
 }
 
 /** Treats a damaged row as missing. That is safe if the process is running with its state in memory, or was reset. */
-export const orMissing = <A>(read: Effect.Effect<A, Unstored>): Effect.Effect<A | undefined, Unstored> =>
+export const orMissing = <A>(
+  read: Effect.Effect<A, StoreRequestFailure>
+): Effect.Effect<A | undefined, StoreRequestFailure> =>
   Effect.catch(read, (failure) => failure.isDamaged === true ? Effect.undefined : Effect.fail(failure))
 
 /** A request to the store, with the words that describe it in the log. */
@@ -46,15 +48,21 @@ export class StoreRequests {
   }
 
   /** Runs a request that needn't wait for any other request, and fails when the time limit has passed. */
-  run<A, E>(what: string, operation: (store: SnapshotStore) => Effect.Effect<A, E>): Effect.Effect<A, Unstored> {
+  run<A, E>(
+    what: string,
+    operation: (store: SnapshotStore) => Effect.Effect<A, E>
+  ): Effect.Effect<A, StoreRequestFailure> {
     return this.send({ what, begin: () => operation(this.#store) })
   }
 
-  send<A, E>(request: DescribedOperation<A, E>): Effect.Effect<A, Unstored> {
+  send<A, E>(request: DescribedOperation<A, E>): Effect.Effect<A, StoreRequestFailure> {
     return Plain.orElse(this.patience.run(request), this, this.#reportFailure, request)
   }
 
-  #reportFailure(cause: Cause.Cause<unknown>, { what }: { readonly what: string }): Effect.Effect<never, Unstored> {
+  #reportFailure(
+    cause: Cause.Cause<unknown>,
+    { what }: { readonly what: string }
+  ): Effect.Effect<never, StoreRequestFailure> {
     const { reports } = this.#core
     const detail = failureMessage(what, describe(Exit.failCause(cause)))
     const error = Cause.squash(cause)
@@ -70,9 +78,9 @@ export class StoreRequests {
   }
 
   /** Fails instead of running `use` while another cluster uses the store. */
-  unlessRefused<A>(use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> {
+  unlessLockedOut<A>(use: Effect.Effect<A, StoreRequestFailure>): Effect.Effect<A, StoreRequestFailure> {
     return Plain.andThen(
-      this.use.refusal as Effect.Effect<string | undefined, Unstored>,
+      this.use.lockoutReason as Effect.Effect<string | undefined, StoreRequestFailure>,
       undefined,
       failIfLockedOut<A>,
       use
@@ -80,7 +88,7 @@ export class StoreRequests {
   }
 
   /** Decodes a response of the store. If `decode` throws, the data counts as damaged. */
-  decoded<A>(what: string, decode: () => A, process?: Omit<LogSubject, "node">): Effect.Effect<A, Unstored> {
+  decoded<A>(what: string, decode: () => A, process?: Omit<LogSubject, "node">): Effect.Effect<A, StoreRequestFailure> {
     try {
       return Exit.succeed(decode())
     } catch (error) {
@@ -92,7 +100,9 @@ export class StoreRequests {
   }
 }
 
-const failIfLockedOut = <A>(refused: string | undefined, use: Effect.Effect<A, Unstored>): Effect.Effect<A, Unstored> =>
-  refused ? Effect.fail({ detail: refused, refused }) : use
+const failIfLockedOut = <A>(
+  refused: string | undefined,
+  use: Effect.Effect<A, StoreRequestFailure>
+): Effect.Effect<A, StoreRequestFailure> => refused ? Effect.fail({ detail: refused, refused }) : use
 
 const failureMessage = (what: string, reason: string): string => `The snapshot store failed to ${what}: ${reason}`

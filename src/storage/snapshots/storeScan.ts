@@ -29,7 +29,7 @@ export interface ScannedRow {
 }
 
 /** Returns the key at which the next page begins, or `None` if this page is the last. */
-export const nextFrom = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
+export const nextPageKey = (page: ReadonlyArray<RangeEntry>, limit: number): Option.Option<string> =>
   page.length < limit && !isFullPage(page) ? Option.none() : Option.some(keyAfter(page.at(-1)![0]))
 
 const scan = (store: SnapshotStore, sworm: string, prefix: string): StoreScan<RangeEntry> => {
@@ -38,7 +38,7 @@ const scan = (store: SnapshotStore, sworm: string, prefix: string): StoreScan<Ra
   return Stream.paginate(prefix, (from) =>
     Effect.map(
       transactions.range({ sworm, from, to: endOfPrefix(prefix), limit: ROWS_PER_PAGE }),
-      (page) => [page, nextFrom(page, ROWS_PER_PAGE)] as const
+      (page) => [page, nextPageKey(page, ROWS_PER_PAGE)] as const
     ))
 }
 
@@ -100,7 +100,7 @@ export const scanEntries = (
         return yield* new SnapshotStoreError({ detail })
       }
       const page = items.map(([key, value]): RangeEntry => [key.slice(prefix.length), value])
-      return [page, Option.map(nextFrom(page, ENTRIES_PER_PAGE), (from) => ({ head, from, restarts }))]
+      return [page, Option.map(nextPageKey(page, ENTRIES_PER_PAGE), (from) => ({ head, from, restarts }))]
     })
   )
 }

@@ -18,7 +18,7 @@ import { collectionsOf } from "../../model/hosted/collections.ts"
 import * as Tickets from "./storeLog.ts"
 import { isPending } from "../../protocol/rules/collections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import type { Unstored } from "./storeRequests.ts"
+import type { StoreRequestFailure } from "./storeRequests.ts"
 
 const RETRY_MS = 1000
 /**
@@ -66,7 +66,7 @@ export class StoreSharing {
     return Deferred.await(firstAttempt)
   })
 
-  #draw(): Effect.Effect<void, Unstored> {
+  #draw(): Effect.Effect<void, StoreRequestFailure> {
     const { sections } = this.#core.parts
     return Effect.map(Tickets.drawTicket(this.#rows!, this.#rows!.newId() + Tickets.TICKET_MARK), (log) => {
       this.#log = log
@@ -203,7 +203,7 @@ export class StoreSharing {
   }
 
   /** Whether all present hosts could read the entries that a process writes. */
-  takesEntries(process: LocalProcess): boolean {
+  canStoreEntries(process: LocalProcess): boolean {
     return this.isCached(process) && this.#isSharedNow(process.sworm, [])
   }
 }

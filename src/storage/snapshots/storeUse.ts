@@ -9,7 +9,7 @@ import type { Core } from "../../node/core.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { info } from "../../util/log.ts"
 import { isTestClock } from "../../util/clocks.ts"
-import { orUnknown, twoBackends } from "./oneBackend.ts"
+import { twoBackendsMessage, undefinedOnFailure } from "./oneBackend.ts"
 import { ageOfMark, encodeMark, EXPIRY_MS, MARK_KEY, readMark, RENEW_MS } from "./storeMark.ts"
 
 const MAX_RENEWALS_IN_TESTS = 120
@@ -36,14 +36,14 @@ export class StoreUse {
   /** Sets the backend name for the mark. With `shouldMarkNow`, renewal starts immediately instead of on first use. */
   markAs(backend: string, shouldMarkNow: boolean): void {
     this.#backend = backend
-    if (shouldMarkNow) this.#core.parts.fork(this.refusal)
+    if (shouldMarkNow) this.#core.parts.fork(this.lockoutReason)
   }
 
   /**
    * Returns why this cluster must not use the store, or `undefined` if it may. This runs before each use of the store,
    * so the usual case returns a finished `Exit`.
    */
-  get refusal(): Effect.Effect<string | undefined> {
+  get lockoutReason(): Effect.Effect<string | undefined> {
     if (!this.#isRenewing) this.#startRenewing()
     const ms = this.#lockoutReason === undefined ? 2 * RENEW_MS : RECHECK_MS
     return this.#lockoutReason === undefined && this.#wasCheckedWithin(ms)
@@ -52,9 +52,9 @@ export class StoreUse {
   }
 
   /**
-   * Like `refusal`, but demands a fresh check, since another cluster may have taken the store while this node stalled.
+   * Like `lockoutReason`, but demands a fresh check, since another cluster may have taken the store while this node stalled.
    */
-  get refusalNow(): Effect.Effect<string | undefined> {
+  get freshLockoutReason(): Effect.Effect<string | undefined> {
     return this.#lockoutReasonWithin(RECHECK_MS)
   }
 
@@ -70,7 +70,7 @@ export class StoreUse {
         // The previous holder of the lock may have just read the mark.
         if (this.#wasCheckedWithin(ms)) return Effect.succeed(this.#lockoutReason)
         // Errors are ignored here, because the request that uses the store next will report them.
-        return Effect.map(orUnknown(() => this.#checkAndRenewMark), () => {
+        return Effect.map(undefinedOnFailure(() => this.#checkAndRenewMark), () => {
           this.#lastCheckMs = this.#core.parts.nowMs()
           return this.#lockoutReason
         })
@@ -91,7 +91,7 @@ export class StoreUse {
       this.#isUsedByOwnCluster = true
       const backend = this.#backend
       if (ageMs < 2 * RENEW_MS && backend !== undefined && mark?.backend !== undefined && mark.backend !== backend) {
-        this.#core.reports.warn(twoBackends(backend, mark.backend, mark.node), "two backends")
+        this.#core.reports.warn(twoBackendsMessage(backend, mark.backend, mark.node), "two backends")
       }
       // One renewal is enough for the whole cluster, so this node skips its own if the mark is fresh.
       if (ageMs < RENEW_MS && mark?.backend === backend) return Effect.void
@@ -118,7 +118,7 @@ export class StoreUse {
 
   #startRenewing(): void {
     this.#isRenewing = true
-    const renew = Effect.andThen(Effect.sleep(RENEW_MS), this.refusalNow)
+    const renew = Effect.andThen(Effect.sleep(RENEW_MS), this.freshLockoutReason)
     // Renewals are limited under a test clock, where advancing by a month would take half a million of them.
     const limitedRenewals = Effect.repeat(renew, { times: MAX_RENEWALS_IN_TESTS })
     this.#core.parts.fork(Effect.clockWith((clock) => isTestClock(clock) ? limitedRenewals : Effect.forever(renew)))
@@ -130,7 +130,7 @@ export class StoreUse {
       const { members, node } = this.#core.parts
       const isLast = !members.view().present.some(({ id, status }) => id !== node.id && status === "alive")
       if (!this.#isUsedByOwnCluster || !isLast || this.#lockoutReason !== undefined) return Effect.void
-      return orUnknown(() => this.#store.remove(...MARK_KEY))
+      return undefinedOnFailure(() => this.#store.remove(...MARK_KEY))
     })
   }
 }

@@ -14,9 +14,9 @@ import { asTexts } from "../../protocol/wire/reading.ts"
 import { ITEMS, type RangeEntry, type RowRange, type Transactions } from "../../model/rows/transactions.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
 import { dropExpiredAnswers } from "./expiredAnswers.ts"
-import { answerQueue, SWEEP, sweepKey, sweepRow } from "./housekeeping.ts"
+import { answerQueue, SWEEP_QUEUE, sweepKey, sweepRow } from "./housekeeping.ts"
 import type { RowStore } from "./rowStore.ts"
-import { orMissing, type Unstored } from "./storeRequests.ts"
+import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
 const SWEEP_INTERVAL_MS = 60 * 60_000
@@ -42,7 +42,7 @@ export class Sweeper {
   }
 
   begin({ id, types }: Hosted): void {
-    const { hasTrash, transactions, trash } = this.#rows
+    const { hasSweepTasks, transactions, trash } = this.#rows
     if (transactions === undefined) return
     const startSweeping = (queue: string, beforeSweep: Effect.Effect<unknown>, hasWork: Effect.Effect<void>): void => {
       this.#startedQueues.add(queue)
@@ -58,16 +58,20 @@ export class Sweeper {
     if (hasKeys && !this.#startedQueues.has(answerQueue(id))) {
       startSweeping(answerQueue(id), Effect.sleep(RESPONSE_SWEEP_DELAY_MS), Effect.never)
     }
-    if (this.#startedQueues.has(SWEEP)) return
-    startSweeping(SWEEP, hasTrash.close, hasTrash.await)
+    if (this.#startedQueues.has(SWEEP_QUEUE)) return
+    startSweeping(SWEEP_QUEUE, hasSweepTasks.close, hasSweepTasks.await)
     const runLocalTasks = Effect.flatMap(
       Queue.takeBetween(trash, 1, TASKS_PER_PAGE),
       (tasks) => this.#runTasks(transactions, tasks)
     )
-    this.#core.parts.fork(Effect.forever(Effect.catch(runLocalTasks, () => hasTrash.open)))
+    this.#core.parts.fork(Effect.forever(Effect.catch(runLocalTasks, () => hasSweepTasks.open)))
   }
 
-  #sweep(transactions: Transactions, queue: string, from = sweepKey(0, "", queue)): Effect.Effect<void, Unstored> {
+  #sweep(
+    transactions: Transactions,
+    queue: string,
+    from = sweepKey(0, "", queue)
+  ): Effect.Effect<void, StoreRequestFailure> {
     const dueTasks = this.#rows.requests.run(
       "look for what has ended or expired",
       () =>
@@ -84,7 +88,7 @@ export class Sweeper {
     )
   }
 
-  #runTasks(transactions: Transactions, tasks: ReadonlyArray<RangeEntry>): Effect.Effect<unknown, Unstored> {
+  #runTasks(transactions: Transactions, tasks: ReadonlyArray<RangeEntry>): Effect.Effect<unknown, StoreRequestFailure> {
     return Effect.forEach(tasks, (task) => this.#runTask(transactions, task), { concurrency: "unbounded" })
   }
 
@@ -92,7 +96,11 @@ export class Sweeper {
    * Deletes the row of a deleted process. If a node was killed before it stored the deletion in the name's record, the
    * row stays, because the process learns of its deletion from that row when it next wakes.
    */
-  #removeRow({ names, removeRow }: Transactions, process: NamedProcess, id: string): Effect.Effect<void, Unstored> {
+  #removeRow(
+    { names, removeRow }: Transactions,
+    process: NamedProcess,
+    id: string
+  ): Effect.Effect<void, StoreRequestFailure> {
     const [rows, { name, sworm }] = [this.#rows, process]
     return Effect.gen({ self: this }, function* () {
       const [record] = names === undefined
@@ -106,7 +114,7 @@ export class Sweeper {
     })
   }
 
-  #runTask(transactions: Transactions, [key, task]: RangeEntry): Effect.Effect<void, Unstored> {
+  #runTask(transactions: Transactions, [key, task]: RangeEntry): Effect.Effect<void, StoreRequestFailure> {
     const { requests } = this.#rows
     return Effect.gen({ self: this }, function* () {
       const fields = yield* orMissing(requests.decoded("a task of the sweeper", () => asTexts(msgpack.decode(task))))
