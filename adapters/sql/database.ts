@@ -48,7 +48,9 @@ export interface Database {
   readonly send?: (statement: Statement) => Effect.Effect<SqlRows, SnapshotStoreError>
 }
 
-/** The column type for bytes. Names are bytes, too: PostgreSQL's `text` can't hold NUL, and bytes sort as UTF-8 does. */
+/**
+ * The column type for bytes. Names are bytes, too: PostgreSQL's `text` can't hold NUL, and bytes sort as UTF-8 does.
+ */
 export const BYTES: Readonly<Record<Dialect, string>> = { sqlite: "BLOB", pg: "BYTEA" }
 
 /**

@@ -16,7 +16,10 @@ export interface EncodedName {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
   readonly record: WrittenName
-  /** Identifies this write in the stored record, so that a repeated attempt recognizes an earlier one that has succeeded. */
+  /**
+   * Identifies this write in the stored record, so that a repeated attempt recognizes an earlier one that has
+   * succeeded.
+   */
   readonly writer: number
   /** The id of the commit that must have written the name's row, or else the record is not written. */
   readonly id?: Uint8Array

@@ -1,6 +1,6 @@
 /**
- * Reads rows whose column `data` may have any size. Drivers for PostgreSQL limit the rows that they read, `@effect/sql-pg` to
- * 16 MiB, but not those that they write. So large values are read in slices.
+ * Reads rows whose column `data` may have any size. Drivers for PostgreSQL limit the rows that they read,
+ * `@effect/sql-pg` to 16 MiB, but not those that they write. So large values are read in slices.
  */
 import { Effect } from "effect"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"

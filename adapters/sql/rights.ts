@@ -1,6 +1,6 @@
 /**
- * Finds the rights that a role in PostgreSQL lacks. The server's own error names only the table, and only when the right is
- * used, which may be hours after the start.
+ * Finds the rights that a role in PostgreSQL lacks. The server's own error names only the table, and only when the
+ * right is used, which may be hours after the start.
  */
 import type { SqlRows } from "./database.ts"
 
@@ -46,8 +46,8 @@ export const missingRightsWarning = (missingRights: string): string =>
   `Requests to PostgreSQL will fail, since ${missingRights}`
 
 /**
- * Selects a `policy` for each table that looks empty to this role: row-level security without a policy hides all rows, and raises no
- * error. The parameter is a list of tables in JSON. The role 0 is `PUBLIC`.
+ * Selects a `policy` for each table that looks empty to this role: row-level security without a policy hides all rows,
+ * and raises no error. The parameter is a list of tables in JSON. The role 0 is `PUBLIC`.
  */
 export const MISSING_POLICIES_SQL =
   `SELECT format('CREATE POLICY %I ON %s TO %I USING (true);', current_user, name, current_user) AS policy

@@ -1,7 +1,7 @@
 /**
- * The frequent writes to PostgreSQL, each as one statement that commits by itself. The text of a statement does not depend on the
- * number of its rows, so a session plans it once. A batch that does not fit these statements, or whose statement fails, is written
- * by a transaction (`commits.ts`, `names.ts`), which has the same conditions.
+ * The frequent writes to PostgreSQL, each as one statement that commits by itself. The text of a statement does not
+ * depend on the number of its rows, so a session plans it once. A batch that does not fit these statements, or whose
+ * statement fails, is written by a transaction (`commits.ts`, `names.ts`), which has the same conditions.
  */
 import { Effect } from "effect"
 import type { WrittenName } from "../../src/NameStore.ts"
@@ -32,7 +32,10 @@ const RECORD_TYPES = ["BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA", "BIGINT", "B
 /** The parameters of an item: the sworm and name of its row, its key and its value. */
 const ITEM_TYPES = ["BYTEA", "BYTEA", "BYTEA", "BYTEA"]
 
-/** `IS TRUE` makes the planner hash the written rows, instead of choosing a join for a number of rows that it cannot know. */
+/**
+ * `IS TRUE` makes the planner hash the written rows, instead of choosing a join for a number of rows that it cannot
+ * know.
+ */
 const HAS_WRITTEN_ROW = "((v.column1, v.column2) IN (SELECT sworm, name FROM written)) IS TRUE"
 
 /** Whether a record is not a tombstone, and needs no change in the table of aliases and groups. */
@@ -87,7 +90,10 @@ const commitText = (tables: Tables, hasRecords: boolean, hasItems: boolean): str
     SELECT ${PLACE.pg} FROM written WHERE (SELECT coalesce(${WAIT_FOR_DISK}, '') IS NOT NULL)`
 }
 
-/** Returns a function that makes the statement for a batch of commits. The statement returns the rows that it has written. */
+/**
+ * Returns a function that makes the statement for a batch of commits. The statement returns the rows that it has
+ * written.
+ */
 export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCommit>) => Statement | undefined => {
   const update = `UPDATE ${tables.snapshots} SET data = ?, epoch = ?, copy = ?
     WHERE sworm = ? AND name = ? AND copy IN (?, ?) AND ${SET_LOCK_TIMEOUT} RETURNING ${WAIT_FOR_DISK}`

@@ -12,7 +12,9 @@ import { type PackedStatements, packStatements, program } from "./thread.ts"
 
 const RESPONSE_MS_MAX = 15_000
 
-/** Only the owner may read the file, since it contains process states. SQLite gives the files beside it the same mode. */
+/**
+ * Only the owner may read the file, since it contains process states. SQLite gives the files beside it the same mode.
+ */
 export const FILE_MODE = 0o600
 const DIRECTORY_MODE = 0o700
 

@@ -1,6 +1,6 @@
 /**
- * The tables of a store, and their version. Nodes of several releases may use them at the same time: a later release adds
- * to them, and raises `neededVersion` only if earlier releases can't work with the result.
+ * The tables of a store, and their version. Nodes of several releases may use them at the same time: a later release
+ * adds to them, and raises `neededVersion` only if earlier releases can't work with the result.
  */
 import { Context, Effect } from "effect"
 import { SnapshotStoreError } from "../../src/SwormError.ts"

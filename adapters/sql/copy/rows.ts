@@ -1,4 +1,6 @@
-/** The rows of a store's tables in a form that is the same in both dialects, read in the order of their primary keys. */
+/**
+ * The rows of a store's tables in a form that is the same in both dialects, read in the order of their primary keys.
+ */
 import { Effect } from "effect"
 import { Buffer } from "node:buffer"
 import type { SnapshotStoreError } from "../../../src/SwormError.ts"

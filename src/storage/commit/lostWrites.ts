@@ -80,8 +80,8 @@ export const wouldMismatchEntries = (
 }
 
 /**
- * Drops an instance for which `wouldMismatchEntries` is true. If the store has no row of this process, an empty row is written, or
- * else a replica's snapshot would take the place of the missing row.
+ * Drops an instance for which `wouldMismatchEntries` is true. If the store has no row of this process, an empty row is
+ * written, or else a replica's snapshot would take the place of the missing row.
  */
 export const dropAfterLostWrites = Effect.fnUntraced(function* (
   { core, outdated, rows }: LossParts,

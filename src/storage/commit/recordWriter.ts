@@ -89,7 +89,10 @@ export class RecordWriter {
     })
   }
 
-  /** Waits for the record where the row depends on it: for timers, for sends, and before the first row of a registration. */
+  /**
+   * Waits for the record where the row depends on it: for timers, for sends, and before the first row of a
+   * registration.
+   */
   writeBefore(process: LocalProcess, taken: Taken): Effect.Effect<CommitOutcome> {
     const { core, durable } = this.#parts
     const { name, sworm } = process

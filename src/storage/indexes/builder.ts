@@ -122,8 +122,9 @@ export const amendRows = Effect.fnUntraced(
 const SAMPLE_SIZE = 50
 
 /**
- * Returns a name whose stored entry differs from the one that this program computes, which shows that the function has changed.
- * The sample of rows finds missing entries. The sample of entries finds wrong ones, also if the first rows are of other types.
+ * Returns a name whose stored entry differs from the one that this program computes, which shows that the function has
+ * changed. The sample of rows finds missing entries. The sample of entries finds wrong ones, also if the first rows are
+ * of other types.
  */
 export const findMismatch = Effect.fnUntraced(
   function* (index: BuiltIndex): Effect.fn.Return<string | undefined, StoreRequestFailure> {

@@ -130,7 +130,9 @@ export class Lives {
 
   // ---- beginning
 
-  /** Begins the life of a claim, if the name is free, and its row is still the one from which the process has started. */
+  /**
+   * Begins the life of a claim, if the name is free, and its row is still the one from which the process has started.
+   */
   readonly begin = Effect.fnUntraced({ self: this }, function* (
     this: Lives,
     process: LocalProcess,

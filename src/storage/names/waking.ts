@@ -8,8 +8,9 @@
  * owner takes a transaction, so the node that will run the process does all this itself: it releases the claim to
  * itself, and starts the process immediately.
  *
- * A call of `ensure` needs the name whether or not it has a record. So if the caller is on the name's home, and the process has
- * a life, the node acquires the name during the look-up, which saves a round trip. Other calls must not write for an absent name.
+ * A call of `ensure` needs the name whether or not it has a record. So if the caller is on the name's home, and the
+ * process has a life, the node acquires the name during the look-up, which saves a round trip. Other calls must not
+ * write for an absent name.
  *
  * Failures:
  * - Several nodes wake a name concurrently: they write the same claim, and the home starts one process.
@@ -52,7 +53,9 @@ const absentResult = Exit.succeed<Woken>("absent")
 const comingResult = Exit.succeed<Woken>("coming")
 const failedResult = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble })
 
-/** Waits for a wake that runs in the node's scope. A shutdown interrupts that wake, but must not interrupt its callers. */
+/**
+ * Waits for a wake that runs in the node's scope. A shutdown interrupts that wake, but must not interrupt its callers.
+ */
 const outcomeOf = (wake: Deferred.Deferred<Woken>): Effect.Effect<Woken> =>
   Effect.catchCause(
     Deferred.await(wake),
@@ -343,7 +346,8 @@ export class Waking {
    */
   #beginOwned(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
     const { names, operations, parts: { directory, fork } } = this.#core
-    // The process may have started during the look-up. An acquisition would raise the name's epoch in the store above its claim.
+    // The process may have started during the look-up. An acquisition would raise the name's epoch in the store above
+    // its claim.
     if (directory.isClaimed(sworm, name)) return comingResult
     const outcome = Deferred.makeUnsafe<Woken>()
     const record = Effect.suspend(() => this.#readOwned(sworm, name))
@@ -367,7 +371,10 @@ export class Waking {
     return outcomeOf(outcome)
   }
 
-  /** Returns the record of a name that this node owns. The result of a look-up still holds if the name has had no owner since. */
+  /**
+   * Returns the record of a name that this node owns. The result of a look-up still holds if the name has had no owner
+   * since.
+   */
   #readOwned(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
     const prefetched = this.#prefetchedLookUps.take(sworm, name)
     const readNow = () => this.#durable.read(sworm, name)

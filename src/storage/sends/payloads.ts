@@ -52,7 +52,10 @@ const payloadOf = (message: Message, input: unknown): unknown => {
   }
 }
 
-/** Encodes the arguments of `self.send`. Throws `InvalidInput` if they can't be sent, since that is a bug in the program. */
+/**
+ * Encodes the arguments of `self.send`. Throws `InvalidInput` if they can't be sent, since that is a bug in the
+ * program.
+ */
 export const encodeSend = (
   sender: HostedType,
   { key, options, payload: input, tag, to }: SendArguments

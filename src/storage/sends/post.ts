@@ -134,7 +134,10 @@ export class Post {
     )
   }
 
-  /** Waits after a failure. All pauses of one length end together, so that the retries of a process share a fenced write. */
+  /**
+   * Waits after a failure. All pauses of one length end together, so that the retries of a process share a fenced
+   * write.
+   */
   pause(failures: number): Effect.Effect<void> {
     const pauseMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(failures, 16))
     return Effect.sleep(pauseMs - this.#parts.core.parts.nowMs() % pauseMs)

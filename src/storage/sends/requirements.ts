@@ -1,6 +1,6 @@
 /**
- * The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process. Logs and
- * collections have the same ones.
+ * The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process.
+ * Logs and collections have the same ones.
  */
 import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
 import { hasCollections } from "../../model/hosted/collections.ts"

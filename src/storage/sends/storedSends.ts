@@ -47,7 +47,10 @@ const TEND_INTERVAL_MS = 250
 const STEADY_TEND_INTERVAL_MS = 1000
 /** How often a process is tended while its deletion waits for its sends. */
 const URGENT_TEND_INTERVAL_MS = 20
-/** How long receipts and forgotten senders wait for the next change of their process, before they get a write of their own. */
+/**
+ * How long receipts and forgotten senders wait for the next change of their process, before they get a write of their
+ * own.
+ */
 const WRITE_AFTER_MS = 3000
 /** A process whose epoch has changed is stored after this delay, unless another commit comes first. */
 const STORE_AFTER_MS = 1000

@@ -35,7 +35,10 @@ export const EXIT_PLANS = {
   unreadable: { reason: "Shutdown", commits: false, image: "retained", claim: "released after the close", why: "its state is invalid" },
   /** An operator has replaced the row, from which a failover starts the process. */
   corrected: { reason: "Superseded", commits: false, image: "dropped", claim: "released after the close" },
-  /** The instance has been merged into another instance, or overruled by the store. The surviving side reports any dropped changes. */
+  /**
+   * The instance has been merged into another instance, or overruled by the store. The surviving side reports any
+   * dropped changes.
+   */
   superseded: { reason: "Superseded", commits: false, image: "dropped", claim: "released" },
   refused: { reason: "Superseded", commits: false, image: "dropped", claim: "released", why: "the backend has refused its claim" },
   /** The stores have the state and the claim of an idle process. */

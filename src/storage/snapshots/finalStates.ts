@@ -194,7 +194,8 @@ export class FinalStates {
     if (authority?.holds() === false && (processes.get(sworm, name)?.status ?? "closed") !== "closed") changed.emit()
     const state = this.#states.get(keyOf(sworm, name))
     if (state?.snapshot === undefined || state.snapshot.epoch < epoch) return []
-    // The state of a prepared instance is the last resort, since its source may have resumed, or have chosen another target.
+    // The state of a prepared instance is the last resort, since its source may have resumed, or have chosen another
+    // target.
     const isRival = ({ section }: Held): boolean => section !== node.section && !directory.isGone(section)
     if ((state.source ?? node.section) !== node.section && directory.view(sworm, name).claims.some(isRival)) return []
     state.wasFetched = true

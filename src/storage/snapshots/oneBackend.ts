@@ -56,7 +56,10 @@ const waitOutOtherBackends = Effect.fnUntraced(function* (store: SnapshotStore) 
   }
 })
 
-/** Whether a recent mark comes from another backend, or from an older release in this cluster, whose marks name no backend. */
+/**
+ * Whether a recent mark comes from another backend, or from an older release in this cluster, whose marks name no
+ * backend.
+ */
 const isIncompatible = Effect.fnUntraced(function* (mark: Mark.StoreMark) {
   if (Mark.ageOfMark(mark, yield* Clock.currentTimeMillis) >= Mark.EXPIRY_MS) return false
   return mark.backend === undefined ? mark.cluster === (yield* Node).cluster : mark.backend !== (yield* OwnBackend)

@@ -206,8 +206,8 @@ export class SnapshotMerger {
   }
 
   /**
-   * Freezes the process while `find` and `change` run, and replicates its state afterwards. If `change` needs a state that
-   * can't be decoded, the process steps down.
+   * Freezes the process while `find` and `change` run, and replicates its state afterwards. If `change` needs a state
+   * that can't be decoded, the process steps down.
    */
   #whileFrozen<A>(
     process: LocalProcess,

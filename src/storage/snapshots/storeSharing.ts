@@ -87,7 +87,10 @@ export class StoreSharing {
     return !this.isDivided(sworm) && this.#isSharedNow(sworm, held)
   }
 
-  /** Whether a host is known to have had another store. While tickets are missing, a sworm is neither shared nor divided. */
+  /**
+   * Whether a host is known to have had another store. While tickets are missing, a sworm is neither shared nor
+   * divided.
+   */
   isDivided(sworm: string): boolean {
     const foreignHosts = this.#foreignTickets.get(sworm)
     if (foreignHosts === undefined) return false

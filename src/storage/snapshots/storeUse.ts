@@ -52,7 +52,8 @@ export class StoreUse {
   }
 
   /**
-   * Like `lockoutReason`, but demands a fresh check, since another cluster may have taken the store while this node stalled.
+   * Like `lockoutReason`, but demands a fresh check, since another cluster may have taken the store while this node
+   * stalled.
    */
   get freshLockoutReason(): Effect.Effect<string | undefined> {
     return this.#lockoutReasonWithin(RECHECK_MS)
