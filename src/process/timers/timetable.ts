@@ -226,9 +226,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
     const process = this.process
     const { payload: encoded, tag } = timer
     const message = process.type.messages.get(tag)
-    // The timer belongs to a module that the program has removed, such as `Room.from`, and must not keep the process
-    // awake.
-    if (message === undefined && tag.startsWith("~")) {
+    // A deploy that removes `Room.from` leaves the room's sweep behind, which must not keep the process awake.
+    if (message === undefined && tag === "~Sweep") {
       Retries.pause(process, timer, process.wallMs())
       this.cancel(undefined, timer.id)
       onEnded?.()
