@@ -104,7 +104,14 @@ export class Closer {
       yield* setSweep(self, due.length > 0 ? Math.min(nextMs, RETRY_MS) : nextMs)
       if (due.length === 0 || this.#isClosing) return
       const closeOne = (record: ConnectionRecord) =>
-        Effect.exit(Process.commit(self, this.#closeIfDue(self, record, hook)))
+        Process.commit(self, this.#closeIfDue(self, record, hook)).pipe(
+          // An invalid event or write interrupts the hook instead of making it die, and the turn fails with this reason.
+          Effect.catchIf(
+            ({ reason }) => reason === "Encoding",
+            (error) => this.#postpone(self, record, record.closing ?? "Lost", Cause.fail(error))
+          ),
+          Effect.exit
+        )
       const closes = Effect.forEach(due, closeOne, { concurrency: CONCURRENT_CLOSES, discard: true })
       const fiber = yield* Effect.forkScoped(closes)
       this.#isClosing = true

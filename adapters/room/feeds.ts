@@ -5,7 +5,7 @@
 import { type Cause, type Context, Effect, Function, Metric, Queue, Stream } from "effect"
 import { Process } from "../../mod.ts"
 import { roomCloses, roomEvents } from "./metrics.ts"
-import type { FeedItem, RoomEntry } from "./protocol.ts"
+import { audienceBytes, type FeedItem, type RoomEntry } from "./protocol.ts"
 import type { RoomImage, RoomSelf } from "./records.ts"
 
 /** A feed whose reader falls this far behind is ended. The server then reopens the feed at its position. */
@@ -14,7 +14,8 @@ const MAX_UNREAD_BYTES = 32 * 1024 * 1024
 const ITEM_BYTES = 128
 
 const weightOf = (item: FeedItem): number =>
-  ITEM_BYTES + ("presence" in item ? item.presence.length : "event" in item ? item.event.length : 0)
+  ITEM_BYTES +
+  ("presence" in item ? item.presence.length : "event" in item ? item.event.length + audienceBytes(item) : 0)
 
 export class Feed {
   /** The connections whose sockets the feed's server has, and the version of that claim. */

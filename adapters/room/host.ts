@@ -1,11 +1,11 @@
 /** The side of a room that runs in its process: the operations of the user's code, and the handlers of the hidden messages. */
 import { Cause, Effect, Function, HashMap, Option, Schedule, Stream } from "effect"
-import { Process } from "../../mod.ts"
+import { Process, SwormError } from "../../mod.ts"
 import { conversionOf } from "../remote/sending.ts"
 import { type CloseHook, Closer, type ClosingSelf, sweepWithin } from "./closer.ts"
 import { NotConnected, RoomFull } from "./errors.ts"
 import { Feed, Feeds } from "./feeds.ts"
-import type { RoomSettings } from "./options.ts"
+import type { AnyStruct, RoomSettings } from "./options.ts"
 import * as Protocol from "./protocol.ts"
 import {
   connectionOf,
@@ -36,7 +36,13 @@ type Encoder = (self: RoomSelf, value: unknown) => Effect.Effect<string>
 const REVIEW_RETRIES = { schedule: /* @__PURE__ */ Schedule.spaced("5 seconds"), times: 10 }
 
 /** The key covers the owner, so a secret that another user presents finds no connection. */
-const keyOf = (owner: string, token: string): string => sha256(JSON.stringify([owner, token]))
+const keyOf = (owner: string, token: string): Effect.Effect<string> => sha256(JSON.stringify([owner, token]))
+
+/** Returns the fields of a value that a struct declares. Decoding doesn't suffice, since an empty struct keeps all fields. */
+const declaredFields = ({ fields }: AnyStruct, value: unknown): object => {
+  const given = Object(value) as Readonly<Record<string, unknown>>
+  return Object.fromEntries(Object.keys(fields).filter((key) => key in given).map((key) => [key, given[key]]))
+}
 
 /** A broadcast with one event for each connection asks for the same list in every turn. */
 const listOf = /* @__PURE__ */ Function.memoize((open: RoomImage["open"]): ReadonlyArray<RoomConnection<unknown>> =>
@@ -48,6 +54,7 @@ export class RoomHost {
   readonly #settings: RoomSettings
   readonly #records: RoomRecords
   readonly #owner: Effect.Effect<string>
+  readonly #ownPresence: AnyStruct
   readonly #encodeEvent: Encoder
   readonly #encodeSnapshot: Encoder
   readonly #encodePresence: ReturnType<typeof conversionOf>
@@ -63,6 +70,7 @@ export class RoomHost {
       })
     this.#settings = settings
     this.#owner = settings.owner ?? Effect.succeed("")
+    this.#ownPresence = ownPresence
     this.#encodeEvent = encoderOf(conversionOf("encode", settings.event, "event: "))
     this.#encodeSnapshot = encoderOf(conversionOf("encode", settings.join.successSchema, "snapshot: "))
     this.#encodePresence = conversionOf("encode", settings.presence ?? ownPresence, "presence: ")
@@ -111,9 +119,9 @@ export class RoomHost {
 
   #findOpen(self: RoomSelf, token: string): Effect.Effect<ConnectionRecord | undefined> {
     return Effect.zipWith(
-      this.#owner,
+      Effect.flatMap(this.#owner, (owner) => keyOf(owner, token)),
       this.#records.read(self),
-      (owner, { open }) => Option.getOrUndefined(HashMap.get(open, keyOf(owner, token)))
+      (key, { open }) => Option.getOrUndefined(HashMap.get(open, key))
     )
   }
 
@@ -154,13 +162,15 @@ export class RoomHost {
     return Effect.gen({ self: this }, function* () {
       const { after, input, token } = request
       const [closer, owner] = [yield* this.#closer(self), yield* this.#owner]
-      const key = keyOf(owner, token)
+      const key = yield* keyOf(owner, token)
       const resumed = Option.getOrUndefined(HashMap.get((yield* this.#records.read(self)).open, key))
       const record = resumed ?? (yield* this.#connect(self, key, input, hooks))
       const { id } = record
       yield* closer.joined(self, id)
-      // The client chooses `after`, and must not get the events from before its connection.
-      const mayReplay = resumed !== undefined && after !== undefined && after >= resumed.since
+      // The client chooses `after`, and must not get the events from before its connection. A client whose user has
+      // changed has the state of another connection.
+      const mayReplay = resumed !== undefined && (request.id ?? id) === id && after !== undefined &&
+        after >= resumed.since
       const missed = mayReplay ? yield* this.#records.entriesAfter(self, after) : undefined
       const snapshot = missed === undefined
         ? `,"snapshot":${yield* this.#encodeSnapshot(self, yield* hooks.snapshot(connectionOf(record), self))}`
@@ -196,16 +206,21 @@ export class RoomHost {
 
   #setPresence(self: RoomSelf, { token, value, version }: Protocol.PresenceRequest): Effect.Effect<void, unknown> {
     return Effect.gen({ self: this }, function* () {
-      const own = JSON.stringify(yield* Effect.orDie(this.#encodeOwnPresence(self.name, value)))
-      const oversized = Protocol.oversizedPresence(own, this.#settings.maxPresenceBytes)
+      const { connection, maxPresenceBytes, presence } = this.#settings
+      if (presence === undefined) {
+        return yield* new SwormError.InvalidInput({ what: "presence", detail: "give Room.from the option presence" })
+      }
+      const own = declaredFields(this.#ownPresence, value)
+      const json = JSON.stringify(yield* Effect.orDie(this.#encodeOwnPresence(self.name, own)))
+      const oversized = Protocol.oversizedPresence(json, maxPresenceBytes)
       if (oversized !== undefined) return yield* oversized
-      const [feeds, key] = [yield* Feeds.of(self), keyOf(yield* this.#owner, token)]
+      const [feeds, key] = [yield* Feeds.of(self), yield* keyOf(yield* this.#owner, token)]
       // The lookup and the change are one step, so that no close is published between them. A room that has just moved
       // has no memo yet. Its clients resend their presence once their feed is open, which loads the memo.
       const open = Process.memo<RoomImage>(self).get()?.open
       const record = open && Option.getOrUndefined(HashMap.get(open, key))
       if (record === undefined) return yield* new NotConnected({ name: self.name })
-      const encoded = this.#encodePresence(self.name, { ...value, ...record.data as object })
+      const encoded = this.#encodePresence(self.name, { ...own, ...declaredFields(connection, record.data) })
       if (encoded._tag === "Success") return feeds.setPresence(record.id, version, JSON.stringify(encoded.value))
       yield* Effect.logWarning(
         `A presence in the room "${self.name}" is not shown, since the connection's data doesn't fit the schema of presence: ` +

@@ -232,7 +232,7 @@ class Hub {
     this.#last = this.#last.next = {
       text,
       entry,
-      offset: this.#last.offset + text.length + FRAME_BYTES,
+      offset: this.#last.offset + text.length + FRAME_BYTES + Protocol.audienceBytes(entry ?? {}),
       next: undefined
     }
   }
@@ -312,10 +312,20 @@ class Hub {
   #join(request: Protocol.JoinRequest, stream: PushedStream): Effect.Effect<void, unknown> {
     // The feed is open before the turn of the welcome, so all that follows the welcome also follows this position.
     const [position, head] = [this.#last, this.#head!]
-    return Effect.flatMap(this.#room["~Join"](request), (welcome) => {
+    return Effect.flatMap(this.#welcome(request), (welcome) => {
       if (welcome.seq < head) return this.#mustResume("an outdated instance of the room has responded")
       return this.#failure ?? this.#admit({ welcome, position, stream })
     })
+  }
+
+  /** A replay can be larger than a frame between nodes. The client then gets a snapshot instead. */
+  #welcome(request: Protocol.JoinRequest): Effect.Effect<Protocol.Welcome, unknown> {
+    const { after, ...withoutPosition } = request
+    return Effect.catchIf(
+      this.#room["~Join"](request),
+      (error) => after !== undefined && error instanceof SwormError.CallError && error.reason === "Encoding",
+      () => this.#room["~Join"](withoutPosition)
+    )
   }
 
   /** Waits until the member ends. The wait must not keep the welcome or the first position, which keeps all later frames. */

@@ -11,7 +11,7 @@ import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, SwormError } from "../../mod.ts"
 import { NotConnected, RoomFull } from "./errors.ts"
-import type { RoomSettings } from "./options.ts"
+import type { AnyStruct, RoomSettings } from "./options.ts"
 
 /** The header in which a client's call carries the secret of its connection. */
 export const CONNECTION_HEADER = "sworm-connection"
@@ -80,6 +80,13 @@ export type ClientFrame =
   | { readonly reachable: boolean }
   | { readonly closed: CloseReason }
 
+/** The bytes that an entry needs for each id of its audience. */
+const ID_BYTES = 9
+
+/** Returns the size of an entry's audience, which can far exceed the size of its event. */
+export const audienceBytes = ({ except, to }: Audience): number =>
+  ID_BYTES * ((to?.length ?? 0) + (except?.length ?? 0))
+
 export const eventFrame = ({ event, seq }: RoomEntry): string => `{"seq":${seq},"event":${event}}`
 
 export interface JoinRequest {
@@ -87,6 +94,8 @@ export interface JoinRequest {
   readonly token: string
   /** The position of the client's last frame. A client without one gets a snapshot. */
   readonly after?: number
+  /** The connection from which the client has its state and `after`. */
+  readonly id?: number
   readonly input?: unknown
 }
 
@@ -118,8 +127,8 @@ export interface ClaimRequest {
 }
 
 export interface RoomMessages {
-  /** The fields of presence that a client sets. The others are not part of any request, so nobody can forge them. */
-  readonly ownPresence: Schema.Top
+  /** The fields of presence that a client sets. The room ignores all other fields, so nobody can forge them. */
+  readonly ownPresence: AnyStruct
   /** The messages that clients send to a web server. `allow` sees their tags. */
   readonly exposed: Readonly<Record<"join" | "presence" | "leave", Rpc.AnyWithProps>>
   /** The messages that web servers and the timer send to the room. */
@@ -135,7 +144,7 @@ export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMe
   const token = Schema.String.check(Schema.isMinLength(20), Schema.isMaxLength(64))
   const after = Schema.optionalKey(Schema.Int)
   const joining = {
-    payload: { token, after, input: Schema.optional(join.payloadSchema) },
+    payload: { token, after, id: Schema.optionalKey(Schema.Int), input: Schema.optional(join.payloadSchema) },
     error: Schema.Union([RoomFull, join.errorSchema])
   }
   const showing = {

@@ -5,7 +5,7 @@
 import { Effect, HashMap, Iterable, Random, Schema } from "effect"
 import { Collection, Process } from "../../mod.ts"
 import type { RoomSettings } from "./options.ts"
-import { bytesIn, CloseReason, RoomEntry } from "./protocol.ts"
+import { audienceBytes, bytesIn, CloseReason, RoomEntry } from "./protocol.ts"
 
 /** The `self` of a handler, of a hook or of `run`. */
 export type RoomSelf = Collection.CollectionOwner<unknown>
@@ -73,7 +73,7 @@ const readAll = Effect.fnUntraced(function* <Value>(table: Table<Value>, self: R
   return all
 })
 
-const sizeOf = ({ event = "" }: RoomEntry): number => bytesIn(event)
+const sizeOf = (entry: RoomEntry): number => bytesIn(entry.event ?? "") + audienceBytes(entry)
 
 /** Returns the lowest position after which an open connection can replay. It stops looking at `floor`. */
 const oldestPosition = ({ head, open }: RoomImage, floor: number): number => {

@@ -240,7 +240,11 @@ export class RoomSession {
           const misfit = this.#take(elements as ReadonlyArray<ClientFrame>)
           return misfit === undefined ? Effect.void : Effect.fail(misfit)
         }
-        const request = { token, input: this.#payload, ...after !== undefined && { after } }
+        const request = {
+          token,
+          input: this.#payload,
+          ...after !== undefined && { after, id: this.#snapshot.value!.id }
+        }
         const error = yield* Effect.match(send.join(this.name, request, take), {
           onFailure: (error) => error,
           onSuccess: () => new NotConnected({ name: this.name })

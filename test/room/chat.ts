@@ -15,7 +15,10 @@ const Lines = Schema.Array(Schema.String)
 const Ids = Schema.optionalKey(Schema.Array(Schema.Int))
 const role = Schema.optionalKey(Schema.String)
 
-/** A login is `user` or `user:anything`. The user "banned" can't connect, and the hook `close` dies for the users in `buggy`. */
+/**
+ * A login is `user` or `user:anything`. The user "banned" can't connect. The hook `close` dies for the users in `buggy`,
+ * or emits an oversized event if that user is "verbose".
+ */
 export const makeChat = (limits: Room.RoomLimits = {}) => {
   const Chat = Room.from(
     Process.make("Chat", {
@@ -53,8 +56,11 @@ export const makeChat = (limits: Room.RoomLimits = {}) => {
           return { user }
         }),
         snapshot: (_, self) => Effect.map(Ref.get(self.state), ({ said }) => said),
-        close: ({ data: { user }, reason }, self) =>
-          Effect.andThen(note(self, `close ${user} ${reason}`), buggy.has(user) ? Effect.die("a bug") : Effect.void)
+        close: Effect.fnUntraced(function* ({ data: { user }, reason }, self) {
+          yield* note(self, `close ${user} ${reason}`)
+          if (!buggy.has(user)) return
+          yield* user === "verbose" ? Chat.emit(self, "x".repeat(200_000)) : Effect.die("a bug")
+        })
       }),
       Say: Effect.fnUntraced(function* ({ except, hangs, lines, to }, self) {
         yield* Ref.update(self.state, (state) => ({ ...state, said: state.said + lines.length }))

@@ -14,12 +14,17 @@ const [V1, V2] = [Schema.Struct({ user: Schema.String }), Schema.Struct({ name: 
 const Say = Rpc.make("Say", { payload: { text: Schema.String } })
 const Audit = Rpc.make("Audit", { success: Schema.Struct({ said: Schema.Int, timers: Lines }) })
 
-/** Returns a deployment: without rooms, or with the first or second version of `connection`. */
-const deployment = (version: 0 | 1 | 2, closes: Array<string> = []) => {
-  const Plain = Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit] })
+/**
+ * Returns a deployment: without rooms, or with the first or second version of `connection`. With `reminds`, a deployment
+ * without rooms sets a timer of its own.
+ */
+const deployment = (version: 0 | 1 | 2, closes: Array<string> = [], reminds = false) => {
+  const own = reminds ? [Rpc.make("~Remind")] : []
+  const Plain = Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit, ...own as []] })
   const Talk = Room.from(Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit] }), {
     join: Rpc.make("Join", { payload: V1.fields }),
     event: Schema.String,
+    maxReplayBytes: 4 * 1024 * 1024,
     connection: (version === 2 ? V2 : V1) as typeof V1,
     versions: version === 2 ? Versions.from(V1).to(V2, ({ user }) => ({ name: user })) as never : undefined
   })
@@ -34,8 +39,12 @@ const deployment = (version: 0 | 1 | 2, closes: Array<string> = []) => {
     init: () => Effect.succeed(0),
     handlers: {
       ...(version === 0 ? {} : hooks) as typeof hooks,
-      Say: ({ text }, self) =>
-        Effect.andThen(Ref.update(self.state, (said) => said + 1), version === 0 ? Effect.void : Talk.emit(self, text)),
+      ...(reminds ? { "~Remind": () => Effect.void } : {}) as object,
+      Say: Effect.fnUntraced(function* ({ text }, self) {
+        yield* Ref.update(self.state, (said) => said + 1)
+        if (version > 0) yield* Talk.emit(self, text)
+        if (reminds) yield* self.timers.after("~Remind" as "Audit", "1 minute")
+      }),
       Audit: (_, self) =>
         Effect.all({
           said: Ref.get(self.state),
@@ -66,8 +75,8 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
   }
   await run(ids[0]!, Effect.flatMap(app.service, (talks) => talks.register("r", app.Talk, {})))
   let users = 0
-  /** Starts a hub with clients on a node, and returns the frames of each client. */
-  const join = async (id: string, count = 1) => {
+  /** Starts a hub with clients on a node, and returns the frames of each client. `resume` replaces fields of the request. */
+  const join = async (id: string, count = 1, resume: object = {}) => {
     const frames = Array.from({ length: count }, (): Array<string> => [])
     cluster.world.run(
       id,
@@ -76,7 +85,7 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
         const [{ join }, client] = [(app.extension as unknown as ServedExtension).serve(host), yield* clientOf]
         yield* Effect.forEach(frames, (own) => {
           const write = (text: string, done: () => void): void => (own.push(text), done())
-          const payload = { token: `a-secret-of-twenty-chars-${++users}`, input: { user: `u${users}` } }
+          const payload = { token: `a-secret-of-twenty-chars-${++users}`, input: { user: `u${users}` }, ...resume }
           return join!({
             name: "r",
             client,
@@ -151,6 +160,15 @@ it("keeps a stored process when a deploy adds Room.from, and when a deploy remov
   assert.deepStrictEqual(await audit("a"), { said: 3, timers: [] })
 })
 
+it("keeps a program's own timer whose tag begins with ~, while a deploy lacks its message", async () => {
+  const { audit, cluster, replace, say } = await start(deployment(0, [], true), ["a"])
+  await say("a", "sets the timer")
+  await replace(deployment(0))
+  await audit("a")
+  await cluster.pass(70_000)
+  assert.deepStrictEqual((await audit("a")).timers, ["~Remind"])
+})
+
 it("sends an event once to each node, with 10 clients and with 100", async () => {
   for (const count of [10, 100]) {
     const { cluster, host, join, others: [web], say } = await start(deployment(1))
@@ -192,4 +210,13 @@ it("erases the events that no connection can replay", async () => {
     await run("a", Effect.flatMap(hidden, (room) => room["~Leave"]({ token: `a-secret-of-twenty-chars-${at + 1}` })))
     assert.deepStrictEqual(await firstAfter(ids[at]!), [{ gap: true }])
   }
+})
+
+it("gives a snapshot to a client whose replay is larger than a frame", async () => {
+  const { join, others: [web, other], say } = await start(deployment(1))
+  const [before] = await join(web!)
+  const { id, seq } = JSON.parse(before![0]!)
+  for (let count = 0; count < 12; count++) await say(web!, "x".repeat(100_000))
+  const [after] = await join(other!, 1, { token: "a-secret-of-twenty-chars-1", after: seq })
+  assert.deepStrictEqual(JSON.parse(after![0]!), { id, seq: seq + 12, snapshot: null })
 })

@@ -1,6 +1,6 @@
 // The life of a connection: who owns it, how it closes, and its presence.
 import { assert } from "@effect/vitest"
-import { Effect, Metric, Stream } from "effect"
+import { Effect, Metric, Schema, Stream } from "effect"
 import * as Web from "@sworm/sworm/web"
 import * as Metrics from "../../adapters/room/metrics.ts"
 import { itVirtual } from "../support/virtualTime.ts"
@@ -184,4 +184,44 @@ itVirtual("A call that is made during a long outage waits for the new connection
     const restore = Effect.delay(Effect.sync(() => void (wire.server = server)), "1 second")
     const [user] = yield* Effect.all([ada.call.Who(), restore], { concurrency: "unbounded" })
     assert.deepStrictEqual([user, yield* untilHooks(3)], ["ada", ["connect ada", "close ada Lost", "connect ada"]])
+  }))
+
+itVirtual(
+  "A client can't forge an absent field if all fields of presence are the server's",
+  () =>
+    Effect.gen(function* () {
+      const presence = Schema.Struct({ user: Schema.String, role: Schema.optionalKey(Schema.String) })
+      const { join, raw } = yield* serveChat({ presence } as object)
+      const [ada, eve] = [yield* join("ada"), raw("eve")]
+      yield* eve.send("join", { token: TOKEN })
+      assert.include(yield* eve.send("presence", { token: TOKEN, version: 1, value: "no object" }), "Success")
+      yield* eve.send("presence", { token: TOKEN, version: 2, value: { role: "admin" } })
+      yield* Effect.sleep("1 second")
+      assert.deepStrictEqual(Object.values((yield* ada.value).peers), [{ user: "ada" }, { user: "eve" }])
+    })
+)
+
+itVirtual("A room without presence rejects a client's presence", () =>
+  Effect.gen(function* () {
+    const { join, raw } = yield* serveChat({ presence: undefined } as object)
+    const [ada, eve] = [yield* join("ada"), raw("eve")]
+    yield* eve.send("join", { token: TOKEN })
+    const response = yield* eve.send("presence", { token: TOKEN, version: 1, value: { any: "text" } })
+    yield* Effect.sleep("1 second")
+    assert.deepStrictEqual((yield* ada.value).peers, {})
+    assert.include(response, "InvalidInput")
+  }))
+
+itVirtual("A close hook whose turn is rejected is treated like one that dies", () =>
+  Effect.gen(function* () {
+    const { buggy, logs, raw, room, untilHooks } = yield* serveChat({ grace: "2 seconds" })
+    buggy.add("verbose")
+    const socket = raw("verbose")
+    yield* socket.send("join", { token: TOKEN })
+    socket.close()
+    yield* Effect.sleep(2500)
+    assert.deepStrictEqual(yield* room.Audit(), { hooks: ["connect verbose"], open: [] })
+    assert.match(logs.at(-1)!, /^The close hook of the room "r" .* maxEventBytes allows/s)
+    buggy.clear()
+    assert.deepStrictEqual(yield* untilHooks(2), ["connect verbose", "close verbose Lost"])
   }))

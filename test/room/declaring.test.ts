@@ -2,7 +2,8 @@
 import { Effect, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { createHash } from "node:crypto"
-import { assert, it } from "vitest"
+import process from "node:process"
+import { assert, it, vi } from "vitest"
 import { Process } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Room from "@sworm/sworm/room"
@@ -45,9 +46,11 @@ it("hidden tags, the tags of rooms, and a type that is no room can't be exposed"
   assert.throws(() => Web.served(Chats, exposed as never, { allow: allowAll } as never), "the result of Room.from")
 })
 
-it("hashes as node:crypto does, at each length around the ends of blocks", () => {
-  for (let length = 0; length < 200; length++) {
-    const text = "é" + "x".repeat(length)
-    assert.strictEqual(sha256(text), createHash("sha256").update(text).digest("hex"))
-  }
+it("hashes alike with and without getBuiltinModule, since all nodes must find the same connection", async () => {
+  const expected = createHash("sha256").update("é").digest("hex")
+  assert.strictEqual(Effect.runSync(sha256("é")), expected)
+  const missing = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined)
+  const withWebCrypto = sha256("é")
+  missing.mockRestore()
+  assert.strictEqual(await Effect.runPromise(withWebCrypto), expected)
 })

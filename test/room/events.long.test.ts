@@ -86,6 +86,19 @@ itVirtual("An event past maxEventBytes rolls its turn back, and the room goes on
     assert.deepStrictEqual([ada.seen, (yield* join("bob")).seen], [["snapshot 0", "12345678"], ["snapshot 1"]])
   }))
 
+itVirtual(
+  "An event of the default maxEventBytes is stored, and so is an audience of maxConnections",
+  () =>
+    Effect.gen(function* () {
+      const { join, room } = yield* serveChat()
+      const ada = yield* join("ada")
+      yield* room.Say({ lines: ['"'.repeat(60 * 1024 - 1)] })
+      yield* room.Say({ lines: ["for many"], to: Array.from({ length: 10_000 }, (_, at) => ada.id + at) })
+      yield* until(() => ada.seen.length === 3)
+      assert.strictEqual(ada.seen.at(-1), "for many")
+    })
+)
+
 itVirtual("A slow client delays nobody, and resumes with a snapshot", () =>
   Effect.gen(function* () {
     const { join, room, wire } = yield* serveChat({ maxLagBytes: 20_000, maxReplayBytes: 20_000 })
@@ -128,4 +141,32 @@ itVirtual("Events replace heartbeats, which resume when the room is quiet", () =
     assert.strictEqual(heartbeats(), 1)
     yield* Effect.sleep(HEARTBEAT_MS + 100)
     assert.strictEqual(heartbeats(), 2)
+  }))
+
+itVirtual("A client that changes back to an earlier user gets that user's snapshot", () =>
+  Effect.gen(function* () {
+    const { join, room, wire } = yield* serveChat()
+    const { id, login, seen, value, values } = yield* join("ada")
+    const logIn = (user: string) =>
+      Effect.suspend(() => {
+        login.authorization = user
+        wire.cut()
+        return Stream.runHead(Stream.filter(values, (value) => (value.id === id) === (user === "ada")))
+      })
+    yield* logIn("bob")
+    yield* room.Say({ lines: ["for ada"], to: [id] })
+    yield* room.Say({ lines: ["for all"] })
+    yield* until(() => seen.includes("for all"))
+    yield* logIn("ada")
+    assert.strictEqual((yield* value).state, 2)
+  }))
+
+itVirtual("The ids of an event's audience count toward maxReplayBytes", () =>
+  Effect.gen(function* () {
+    const { join, room, wire } = yield* serveChat({ maxReplayBytes: 1000 })
+    const ada = yield* join("ada")
+    wire.cut()
+    yield* room.Say({ lines: ["one", "two"], except: Array.from({ length: 100 }, (_, at) => -at) })
+    yield* until(() => ada.seen.length > 1)
+    assert.deepStrictEqual(ada.seen, ["snapshot 0", "snapshot 2"])
   }))
