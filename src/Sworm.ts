@@ -16,7 +16,7 @@ import { warn } from "./util/log.ts"
 import { atLeast, check, type Rules } from "./util/numericOptions.ts"
 import type { ErasedImplementation, Hosted, HostedReceiver, HostedType, Message } from "./model/hosted/hosted.ts"
 import { compileType, copyForNode } from "./process/compile.ts"
-import { withoutEffect } from "./process/annotations.ts"
+import { ineffectiveDeclarations } from "./process/annotations.ts"
 import { viewMessage } from "./process/views/viewMessages.ts"
 import { missingMiddleware } from "./process/middleware.ts"
 import { withoutSpan } from "./util/traceContext.ts"
@@ -264,7 +264,7 @@ const warnOfDeclaration = (message: Message, context: Context.Context<never>): E
   const missing = missingMiddleware(message, context).map((key) =>
     `it is refused on this node: provide the layer of its middleware "${key}" to the layer of "${type}"`
   )
-  const found = [...missing, ...rpc === undefined ? [] : withoutEffect(rpc)]
+  const found = [...missing, ...rpc === undefined ? [] : ineffectiveDeclarations(rpc)]
   return Effect.forEach(found, (text) => warn(`Message "${tag}" of "${type}": ${text}`), { discard: true })
 }
 

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { sectionOf } from "../membership/views.ts"
 import type { Core } from "../node/core.ts"
-import type { Late } from "../process/arrival.ts"
+import type { DeferredStart } from "../process/arrival.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { HandoffError } from "../SwormError.ts"
 import { about, debug, info } from "../util/log.ts"
@@ -15,21 +15,21 @@ const NEXT_MOVE_DELAY_MS = 50
  * Moves the process back to its source, or to a third node. Returns `false` if no node is left, in which case the
  * process has to retry its start here.
  */
-export const moveOn = (core: Core, mover: Mover, process: LocalProcess, late: Late): boolean => {
+export const moveOn = (core: Core, mover: Mover, process: LocalProcess, deferredStart: DeferredStart): boolean => {
   const { hosted, name, type } = process
   const { fork, members, node, nowMs, options } = core.parts
-  const tried = late.tried.includes(node.id) ? late.tried : [...late.tried, node.id]
-  const source = members.view().present.find((member) => sectionOf(member) === late.from)?.id
+  const tried = deferredStart.tried.includes(node.id) ? deferredStart.tried : [...deferredStart.tried, node.id]
+  const source = members.view().present.find((member) => sectionOf(member) === deferredStart.from)?.id
   const to = source !== undefined && !tried.includes(source)
     ? source
     : core.placing.elsewhere(hosted, name, type.name, tried)?.id
   if (to === undefined) return false
-  const untilMs = late.untilMs ?? nowMs() + options.handoffTimeoutMs
-  process.arrival.triedAt(tried, untilMs)
+  const untilMs = deferredStart.untilMs ?? nowMs() + options.handoffTimeoutMs
+  process.arrival.recordFailedStart(tried, untilMs)
   const onMoveFailed = ({ message, reason }: HandoffError): Effect.Effect<void> => {
     // A busy node is tried again until the deadline, because the previous move may not have finished there.
     const isTargetRuledOut = reason !== "Busy" || nowMs() >= untilMs
-    if (isTargetRuledOut) process.arrival.triedAt([...tried, to], untilMs)
+    if (isTargetRuledOut) process.arrival.recordFailedStart([...tried, to], untilMs)
     process.lifecycle.resume()
     return about(process, debug(message))
   }

@@ -135,7 +135,7 @@ const encode = (
 
 /** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
 export const isBatchable = (core: Core, process: LocalProcess): boolean =>
-  process.isMovable && packsSynchronously(core, process) && process.lifecycle.closesAtOnce &&
+  process.isMovable && packsSynchronously(core, process) && process.lifecycle.closesImmediately &&
   !core.launcher.asyncInitTypes.has(process.type)
 
 /** Whether the state is too large for a batch. This is an estimate, made without encoding it. */
@@ -144,20 +144,20 @@ export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProc
 
 /** Whether packing has nothing to wait for, and so needs no timer and no fiber. That is true of most processes. */
 const packsSynchronously = (core: Core, process: LocalProcess): boolean =>
-  usableHandoffHook(process) === undefined && process.lifecycle.freezesAtOnce(freezeCauseOf(core, process))
+  usableHandoffHook(process) === undefined && process.lifecycle.freezesImmediately(freezeCauseOf(core, process))
 
 /** The type's `beginHandoff`, if the process has what that hook may use: its state, and the result of `acquire`. */
 const usableHandoffHook = (
-  { code, late, type: { implementation: hooks } }: LocalProcess
+  { code, deferredStart, type: { implementation: hooks } }: LocalProcess
 ): ErasedImplementation["beginHandoff"] => {
-  const hasState = late === undefined || late.state !== undefined
-  const hasResource = hooks?.acquire === undefined || (code.isResident && late === undefined)
+  const hasState = deferredStart === undefined || deferredStart.state !== undefined
+  const hasResource = hooks?.acquire === undefined || (code.isResident && deferredStart === undefined)
   return hasState && hasResource ? hooks?.beginHandoff : undefined
 }
 
 /** The answer for types without `beginHandoff`. */
-const defaultAnswer = ({ late, options, state, type }: LocalProcess): HandoffAnswer<unknown> =>
-  type.hasState && options.handoff && (late === undefined || late.state !== undefined)
+const defaultAnswer = ({ deferredStart, options, state, type }: LocalProcess): HandoffAnswer<unknown> =>
+  type.hasState && options.handoff && (deferredStart === undefined || deferredStart.state !== undefined)
     ? { _tag: "Resume", state: Ref.getUnsafe(state) }
     : { _tag: "Restart" }
 

@@ -42,7 +42,7 @@ export class Closings {
   mark(process: LocalProcess): void {
     const takesTime = process.status === "closed"
       ? this.#closingProcesses.has(process)
-      : !process.lifecycle.closesAtOnce
+      : !process.lifecycle.closesImmediately
     if (!takesTime) return
     const key = closingKey(process.sworm, process.name)
     this.#markedKeys.add(key)

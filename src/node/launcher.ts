@@ -7,7 +7,7 @@ import { isDone } from "../util/done.ts"
 import { countProcess, onExitOfBegun } from "../util/effectInternals.ts"
 import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
 import type { Attachments, GivenState } from "../process/image/image.ts"
-import type { Late } from "../process/arrival.ts"
+import type { DeferredStart } from "../process/arrival.ts"
 import { LocalProcess } from "../process/localProcess.ts"
 import { type ProcessRef, StartFailed, TooManyProcesses, type Unavailable } from "../SwormError.ts"
 import type { Quorum } from "./placement/quorum.ts"
@@ -102,7 +102,7 @@ export class Launcher {
     epoch: number,
     handoff: GivenState | undefined,
     timers?: TimerList,
-    move?: { readonly attachments: Attachments | undefined; readonly late: Late | undefined }
+    move?: { readonly attachments: Attachments | undefined; readonly deferredStart: DeferredStart | undefined }
   ): Effect.Effect<LocalProcess, StartFailed | TooManyProcesses> {
     const { closings, parts: { node, owner, processes }, quorum } = this.#core
     const hosted = processes.hosted(sworm)
@@ -138,7 +138,9 @@ export class Launcher {
     processes.add(process)
     this.#core.parts.listener.part.onCreated(process)
     const { isBusy } = this.#core.parts.workload.pacer
-    const initialization = move?.late === undefined ? process.code.start(handoff) : process.arrival.startLate(move.late)
+    const initialization = move?.deferredStart === undefined
+      ? process.code.start(handoff)
+      : process.arrival.deferStart(move.deferredStart)
     if (!isDone(initialization)) {
       if (!isBusy) this.asyncInitTypes.add(hostedType)
       return this.#removeOnFailure(process, Effect.flatMap(initialization, () => this.#completeStart(process, handoff)))

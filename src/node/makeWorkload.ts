@@ -1,6 +1,6 @@
 /** Connects a node's pacer and its stall detector to the clock and the scheduler. */
 import { Clock, Effect, type Scope } from "effect"
-import { LOOK_MS, Workload } from "../process/workload.ts"
+import { STALL_CHECK_MS, Workload } from "../process/workload.ts"
 import { afterInScope, later } from "../util/alarms.ts"
 import { exactMs, isTestClock } from "../util/clocks.ts"
 import { rareWarnings } from "../util/log.ts"
@@ -37,6 +37,6 @@ export const makeWorkload = Effect.fnUntraced(function* (
     warn: rareWarnings(nowMs, forkInScope)
   })
   if (isTestClock(clock)) return workload
-  changed.listen(yield* ticking({ everyMs: LOOK_MS, tick: () => workload.look(!isIdle()), isIdle }))
+  changed.listen(yield* ticking({ everyMs: STALL_CHECK_MS, tick: () => workload.checkPeriodically(!isIdle()), isIdle }))
   return workload
 })

@@ -114,7 +114,7 @@ export class Names {
     const version = this.#write(sworm, name, before, after)
     const output = outputOf(event)
     if (output === "serve") this.#parts.processes.get(sworm, name)?.serve(after.claim!.epoch)
-    else if (output === "rise") this.#parts.processes.get(sworm, name)?.rise(after.claim!.epoch)
+    else if (output === "rise") this.#parts.processes.get(sworm, name)?.raiseEpoch(after.claim!.epoch)
     return version
   }
 
@@ -123,7 +123,10 @@ export class Names {
    * image.
    */
   withEarlyChanges(process: LocalProcess, claim: Claim): Claim {
-    const [changedClaim, timers] = [process.takeEarly().reduce(applyChange, claim), process.timetable.forNewClaim()]
+    const [changedClaim, timers] = [
+      process.takeEarlyChanges().reduce(applyChange, claim),
+      process.timetable.forNewClaim()
+    ]
     return areSameTimers(timers, extrasOf(changedClaim).timers) ? changedClaim : withExtras(changedClaim, { timers })
   }
 

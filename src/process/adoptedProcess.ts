@@ -39,11 +39,11 @@ const noop = (): void => {}
 /** The services that an adopted object needs from its node. The object has no restarts, timers, snapshots or moves. */
 type NodeServices = Pick<
   ProcessOwner,
-  "maxAnswerBytes" | "node" | "nowMs" | "remembers" | "timings" | "wallMs" | "workload"
+  "maxAnswerBytes" | "node" | "nowMs" | "onResponseRemembered" | "timings" | "wallMs" | "workload"
 >
 
 const ownerOf = (
-  { maxAnswerBytes, node, nowMs, remembers, timings, wallMs, workload }: NodeServices
+  { maxAnswerBytes, node, nowMs, onResponseRemembered, timings, wallMs, workload }: NodeServices
 ): ProcessOwner => ({
   workload,
   node,
@@ -51,7 +51,7 @@ const ownerOf = (
   wallMs,
   timings,
   maxAnswerBytes,
-  remembers,
+  onResponseRemembered,
   renew: () => undefined,
   crashed: noop,
   ended: noop,
@@ -59,9 +59,9 @@ const ownerOf = (
   armTimers: noop,
   timerFailed: noop,
   warn: noop,
-  serves: noop,
+  onServingChanged: noop,
   moveOn: () => false,
-  used: noop
+  markUsed: noop
 })
 
 /** The process that runs the handlers of an adopted object. A handler that dies is only logged. */

@@ -29,7 +29,7 @@ export class Ancestry {
   }
 
   /** Records that the states of these claims were merged. With `isAncestor`, this instance also descends from them. */
-  comesAfter(claims: ReadonlyArray<ClaimId>, isAncestor: boolean): void {
+  recordMerge(claims: ReadonlyArray<ClaimId>, isAncestor: boolean): void {
     const wereListsSame = this.#ancestorClaims === this.#mergedClaims
     this.#mergedClaims = withMergedStates([...this.#mergedClaims, ...claims], [])
     if (isAncestor) {
@@ -43,9 +43,9 @@ export class Ancestry {
    * Records the merge of a running instance. Only that instance's last snapshot counts as an ancestor, since the
    * instance may have dropped the states that it has merged, and its node may have stored other states later.
    */
-  comesAfterCopy(holder: SectionId, claim: InstanceHistory, isAncestor: boolean): void {
-    this.comesAfter(withMergedInstance([], holder, claim), false)
+  recordMergeOfInstance(holder: SectionId, claim: InstanceHistory, isAncestor: boolean): void {
+    this.recordMerge(withMergedInstance([], holder, claim), false)
     const epoch = claim.extras?.replicas?.epoch ?? 0
-    if (isAncestor) this.comesAfter(withMergedInstance([], holder, { ...claim, epoch, merged: [] }), true)
+    if (isAncestor) this.recordMerge(withMergedInstance([], holder, { ...claim, epoch, merged: [] }), true)
   }
 }

@@ -43,7 +43,7 @@ const NEEDS_KEY =
   "has no effect: it needs a message with a primaryKey that is not read-only and does not return a stream"
 
 /** Describes the parts of a declaration that have no effect, one line each. */
-export const withoutEffect = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
+export const ineffectiveDeclarations = (rpc: Rpc.AnyWithProps): ReadonlyArray<string> => [
   ...ignoredAnnotations.flatMap(([name, alternative]) =>
     Context.getOrUndefined<never, unknown, never>(rpc.annotations, ClusterSchema[name])
       ? [`its annotation ${name} has no effect here: ${alternative}`]

@@ -18,7 +18,7 @@ const COMMIT_PART_TIMEOUT_MS = 2000
  * A start that is deferred after a move, because `acquire` or `init` needs what the old instance releases or saves when
  * it closes.
  */
-export interface Late {
+export interface DeferredStart {
   readonly from: SectionId
   readonly state: GivenState | undefined
   /** The nodes on which the process has failed to start. */
@@ -28,7 +28,7 @@ export interface Late {
 }
 
 interface ArrivingProcess extends ProcessBasics {
-  readonly code: { rest(state: GivenState | undefined): Effect.Effect<void, StartFailed> }
+  readonly code: { startWithoutInit(state: GivenState | undefined): Effect.Effect<void, StartFailed> }
 }
 
 export class Arrival {
@@ -40,7 +40,7 @@ export class Arrival {
   #lastCommitEpoch = 0
   #lastCommitPart = 0
   #nextPartDeadlineMs = 0
-  #deferredStart: Late | undefined
+  #deferredStart: DeferredStart | undefined
 
   constructor(process: ArrivingProcess) {
     this.#process = process
@@ -68,13 +68,13 @@ export class Arrival {
   }
 
   /** Called when the process begins to serve. If it was `prepared`, the source's queued messages have yet to arrive. */
-  serves(isPrepared: boolean): void {
+  onServing(isPrepared: boolean): void {
     if (isPrepared) this.#nextPartDeadlineMs = this.#process.nowMs() + COMMIT_PART_TIMEOUT_MS
     this.#source = undefined
   }
 
   /** Records a part of the move's commit. Returns `false` if this part, or a later part, has already arrived. */
-  takesPart(epoch: number, part: number): boolean {
+  acceptCommitPart(epoch: number, part: number): boolean {
     if (this.#lastCommitEpoch > epoch || (this.#lastCommitEpoch === epoch && this.#lastCommitPart >= part)) return false
     this.#lastCommitEpoch = epoch
     this.#lastCommitPart = part
@@ -82,7 +82,7 @@ export class Arrival {
   }
 
   /** Called when the messages of a part of the commit are in the mailbox. No more are expected after the last part. */
-  partReceived(isLast: boolean): void {
+  onCommitPartReceived(isLast: boolean): void {
     this.#nextPartDeadlineMs = isLast ? 0 : this.#process.nowMs() + COMMIT_PART_TIMEOUT_MS
   }
 
@@ -94,23 +94,23 @@ export class Arrival {
   // ---- deferred start
 
   /** Called instead of `start` if the old instance has to close first. */
-  startLate(deferredStart: Late): Effect.Effect<void, StartFailed> {
+  deferStart(deferredStart: DeferredStart): Effect.Effect<void, StartFailed> {
     this.#deferredStart = deferredStart
-    return this.#process.code.rest(deferredStart.state)
+    return this.#process.code.startWithoutInit(deferredStart.state)
   }
 
   /** The deferred start, until the process has started here. */
-  get late(): Late | undefined {
+  get deferredStart(): DeferredStart | undefined {
     return this.#deferredStart
   }
 
   /** Called when the process has started, or restarts from another state. */
-  endLate(): void {
+  clearDeferredStart(): void {
     this.#deferredStart = undefined
   }
 
   /** Records the nodes on which the process has failed to start, and the deadline for retrying a busy node. */
-  triedAt(tried: ReadonlyArray<string>, untilMs: number): void {
+  recordFailedStart(tried: ReadonlyArray<string>, untilMs: number): void {
     if (this.#deferredStart !== undefined) this.#deferredStart = { ...this.#deferredStart, tried, untilMs }
   }
 }

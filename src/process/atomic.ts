@@ -13,7 +13,7 @@ import type { Envelope } from "./envelope.ts"
 import { type Agenda, type Image, NO_AGENDA } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import { ProcessImage, type StoredImage, type Turn, type Writer } from "./processImage.ts"
-import { endsName } from "./status.ts"
+import { deletesProcess } from "./status.ts"
 import { type ImageOrigin, isMessageOf, type TimedProcess, Timetable } from "./timers/timetable.ts"
 
 export class AtomicImage extends ProcessImage {
@@ -88,7 +88,7 @@ export class AtomicImage extends ProcessImage {
   #warnOfClose(): void {
     const { stopReason } = this.process.lifecycle
     // No warning is needed if the process is deleted, since that deletes its data anyway.
-    if (!endsName(stopReason)) this.warnOfLoss(`its process was closed (${stopReason})`)
+    if (!deletesProcess(stopReason)) this.warnOfLoss(`its process was closed (${stopReason})`)
   }
 
   // ---- crashes and merges
@@ -136,9 +136,9 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   }
 
   /** A replaced timer counts only if its own handler has replaced it. A queued message is dropped with its timer. */
-  protected isOwed(replaced: Timer, writer: Writer | undefined): boolean {
-    const { atHand } = this.process
-    return writer === atHand?.turn && isMessageOf(atHand, replaced)
+  protected mustStillFire(replaced: Timer, writer: Writer | undefined): boolean {
+    const { currentEnvelope } = this.process
+    return writer === currentEnvelope?.turn && isMessageOf(currentEnvelope, replaced)
   }
 
   protected get isMerged(): boolean {

@@ -6,7 +6,7 @@ import { Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../protocol/rules/sends.ts"
-import { callError, type Envelope, refusedCall } from "./envelope.ts"
+import { callError, type Envelope, rejectedCall } from "./envelope.ts"
 import { ownEnvelope } from "./ownTurns.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Attachments } from "./image/image.ts"
@@ -20,10 +20,10 @@ export interface Attempt {
   /** Whether the work is a `run` that reports no progress and is not expected to end. */
   readonly isEndless?: boolean
   /**
-   * Runs the work, and calls `onEnded` afterwards. `isUntried` says that no user code has run, so that the attempt
+   * Runs the work, and calls `onEnded` afterwards. `hasRunNoCode` says that no user code has run, so that the attempt
    * doesn't prove the work harmless.
    */
-  readonly begin: (onEnded: (isUntried?: boolean) => void) => void
+  readonly begin: (onEnded: (hasRunNoCode?: boolean) => void) => void
   /** Called if the attempt never begins, because its process has stopped serving or a retry has replaced it. */
   readonly dropped?: () => void
   /**
@@ -44,8 +44,8 @@ export interface Probation {
   /** Ends the quarantine. */
   release(): void
   stored(): void
-  ceased(): void
-  serves(): void
+  onStoppedServing(): void
+  onServing(): void
 }
 
 /** Returns the attempt for the delivery or the return of a send, or `undefined` if the message runs no user code. */
@@ -69,7 +69,7 @@ export const attemptOfSend = (
       }
       receive({ ...envelope, answer, forward: () => envelope.forward(), isAdmitted: true })
     },
-    dropped: () => envelope.answer(refusedCall(process, "Stopped", "Superseded")),
+    dropped: () => envelope.answer(rejectedCall(process, "Stopped", "Superseded")),
     quarantined: (quarantineReason) =>
       envelope.answer(callError(process, "Crashed", `it is in quarantine: ${quarantineReason}`))
   }

@@ -20,6 +20,6 @@ export interface ProcessBasics extends SnapshottedProcess {
   receive(envelope: Envelope): void
   pump(): void
   touch(): void
-  readersLeft(): void
+  onLastReaderLeft(): void
   crash(exit: Failed, envelope?: Envelope): void
 }

@@ -11,7 +11,7 @@ import { keyOf } from "../util/keyOf.ts"
 export type { Parts }
 
 /** Totals of the calls with one message, or to one process. */
-export interface Sum {
+export interface CallTotals {
   readonly sworm: string
   readonly type: string
   /** Absent in the totals of a process. */
@@ -26,26 +26,26 @@ export interface Sum {
 }
 
 /** The totals of the recent calls, by message and by process. */
-export interface Recent {
+export interface RecentCallTotals {
   /** The length of the period: 60 s at most. */
   readonly forMs: number
-  readonly messages: ReadonlyArray<Sum>
+  readonly messages: ReadonlyArray<CallTotals>
   /** The processes with the greatest total time of their calls. */
-  readonly processes: ReadonlyArray<Sum>
+  readonly processes: ReadonlyArray<CallTotals>
 }
 
 /** A call that is being timed. */
 export interface Timing {
   /** The number of calls that this sample represents. */
   readonly weight: number
-  readonly isOfTimer: boolean
+  readonly isTimerMessage: boolean
   readonly sinceMs: number
   beganMs: number | undefined
   handledMs: number | undefined
   /** The value that `BlockedTime.begin` has returned for this call, while that measurement runs. */
   blockedFrom: number | undefined
   /** The number of requests and replies that were waiting for the store when this call's reply began to wait. */
-  ahead: number
+  waitingAhead: number
   hasEnded: boolean
 }
 
@@ -67,14 +67,14 @@ const HALF_PERIOD_MS = 30_000
 /** Maximum number of processes with totals, for each half of the recent period. */
 const MAX_PROCESSES = 64
 
-interface MutableSum extends Sum {
+interface MutableSum extends CallTotals {
   calls: number
   longest: number
   totalMs: number
   readonly parts: PartSums
 }
 
-const emptySum = (subject: Pick<Sum, "sworm" | "type" | "message" | "name">): MutableSum => ({
+const emptySum = (subject: Pick<CallTotals, "sworm" | "type" | "message" | "name">): MutableSum => ({
   ...subject,
   calls: 0,
   longest: 0,
@@ -101,14 +101,14 @@ interface HalfPeriod {
   readonly messages: Map<string, MutableSum>
   readonly processes: Map<string, MutableSum>
   /** A lower bound of the total time of each process, once there are `MAX_PROCESSES`. */
-  leastMs: number
+  minTotalMs: number
 }
 
 const newHalfPeriod = (sinceMs: number): HalfPeriod => ({
   sinceMs,
   messages: new Map(),
   processes: new Map(),
-  leastMs: 0
+  minTotalMs: 0
 })
 
 /** The latency statistics of the calls to this node's processes. */
@@ -142,18 +142,18 @@ export class Timings {
   }
 
   /** Begins to time a call that has waited for `waitedMs` already. */
-  begin(message: Message, waitedMs: number, isOfTimer = false): Timing {
+  begin(message: Message, waitedMs: number, isTimerMessage = false): Timing {
     const weight = 1 + uncountedCallsOf(message)
     message.untimed = message.untimedFrom = (message.timedEvery ?? 1) - 1
     const sinceMs = this.#nowMs() - waitedMs
     return {
       weight,
-      isOfTimer,
+      isTimerMessage,
       sinceMs,
       beganMs: undefined,
       handledMs: undefined,
       blockedFrom: undefined,
-      ahead: 0,
+      waitingAhead: 0,
       hasEnded: false
     }
   }
@@ -163,7 +163,7 @@ export class Timings {
    * the event loop is blocked, so blocked time is measured separately.
    */
   awaitsSnapshot(timing: Timing): void {
-    timing.ahead = this.blocked.measurements
+    timing.waitingAhead = this.blocked.measurements
     // The call may have ended already, if its snapshot needed no other node.
     if (!timing.hasEnded) timing.blockedFrom ??= this.blocked.begin()
   }
@@ -172,7 +172,7 @@ export class Timings {
    * Ends the timing of a call that has been answered or abandoned. `storeMs` is the time that the snapshot store took.
    */
   end(timing: Timing, target: TimedTarget, message: Message, storeMs: number): void {
-    const { beganMs, blockedFrom, handledMs, isOfTimer, sinceMs, weight } = timing
+    const { beganMs, blockedFrom, handledMs, isTimerMessage, sinceMs, weight } = timing
     timing.blockedFrom = undefined
     timing.hasEnded = true
     const now = this.#nowMs()
@@ -183,7 +183,7 @@ export class Timings {
     const store = Math.min(now - handlerEndMs - blockedMs, storeMs)
     const isQuick = tookMs < SLOW_MS
     const sharesCommit = handlerEndMs - sinceMs < SLOW_MS && tookMs < SLOW_COMMIT_MS &&
-      Math.max(timing.ahead, this.blocked.measurements) >= SAMPLED_COMMITS
+      Math.max(timing.waitingAhead, this.blocked.measurements) >= SAMPLED_COMMITS
     message.timedEvery = isQuick ? SAMPLE_EVERY : sharesCommit ? SAMPLED_COMMITS : 1
     if (message.timedEvery === 1) timeNextCall(message)
     const { name, sworm, type } = target
@@ -197,7 +197,7 @@ export class Timings {
       store,
       busy: blockedMs
     }
-    const sample = { kind, isOfTimer, tookMs, parts }
+    const sample = { kind, isTimerMessage, tookMs, parts }
     this.#lastSamples.set(message, sample)
     this.#addCalls(weight, sample, now)
     const half = this.#halfPeriodAt(now)
@@ -213,8 +213,8 @@ export class Timings {
   }
 
   /** Counts a call that failed with an error that its message doesn't declare. */
-  failed(sworm: string, { tag, type }: Message, isOfTimer = false): void {
-    this.recorded.failed(withKey({ sworm, type, message: tag }), isOfTimer)
+  failed(sworm: string, { tag, type }: Message, isTimerMessage = false): void {
+    this.recorded.failed(withKey({ sworm, type, message: tag }), isTimerMessage)
   }
 
   /** Counts a call that a full mailbox has rejected. Its timing is discarded, since no handler has run. */
@@ -244,15 +244,15 @@ export class Timings {
   }
 
   /** The sums since the node started, by message. */
-  get totals(): ReadonlyArray<Sum> {
+  get totals(): ReadonlyArray<CallTotals> {
     return [...this.#totals.values()]
   }
 
   /** The sums of the last 30 to 60 s, the greatest first. */
-  get recent(): Recent {
+  get recent(): RecentCallTotals {
     const now = this.#nowMs()
     const half = this.#halfPeriodAt(now)
-    const sumBothHalves = (grouping: "messages" | "processes"): ReadonlyArray<Sum> => {
+    const sumBothHalves = (grouping: "messages" | "processes"): ReadonlyArray<CallTotals> => {
       const sums = new Map<string, MutableSum>()
       for (const [key, halfSum] of [...this.#previousHalf[grouping], ...half[grouping]]) {
         const sum = sums.get(key) ?? emptySum(halfSum)
@@ -291,10 +291,10 @@ const startProcessSum = (
 ): MutableSum | undefined => {
   const { processes } = half
   if (processes.size >= MAX_PROCESSES) {
-    if (totalMs <= half.leastMs) return undefined
+    if (totalMs <= half.minTotalMs) return undefined
     const smallestSum = [...processes.values()].reduce((a, b) => b.totalMs < a.totalMs ? b : a)
-    half.leastMs = smallestSum.totalMs
-    if (totalMs <= half.leastMs) return undefined
+    half.minTotalMs = smallestSum.totalMs
+    if (totalMs <= half.minTotalMs) return undefined
     processes.delete(keyOf(smallestSum.sworm, smallestSum.name!))
   }
   const processSum = emptySum({ sworm, type, name })

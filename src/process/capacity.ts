@@ -9,8 +9,11 @@ import type { ProcessBasics } from "./basics.ts"
  * Returns how many messages may be queued. While no handler runs, there is always room for one message, which may have
  * to wait for its process to wake.
  */
-export const mailboxLimit = ({ atHand, options }: ProcessBasics, extraRoom = 0): number =>
-  Math.max(atHand === undefined || atHand.message === OwnTurn ? 1 : 0, options.mailboxCapacity + extraRoom)
+export const mailboxLimit = ({ currentEnvelope, options }: ProcessBasics, extraRoom = 0): number =>
+  Math.max(
+    currentEnvelope === undefined || currentEnvelope.message === OwnTurn ? 1 : 0,
+    options.mailboxCapacity + extraRoom
+  )
 
 /** Returns how many read-only messages, or reentrant calls, may run concurrently. */
 export const concurrencyLimit = ({ options }: ProcessBasics): number => Math.max(1, options.mailboxCapacity)

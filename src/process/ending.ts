@@ -46,7 +46,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
       if (process.type.hasState) process.owner.droppedState?.(process)
       return process.lifecycle.startOver()
     }
-    if (!this.staysForSends()) {
+    if (!this.delayEndForSends()) {
       const commitEnd = this.#hasStoredStop && !process.owner.storage!.hasLife(process) ? undefined : this.commit()
       if (commitEnd === undefined) return process.owner.ended(process, "Ended", "")
       if (this.#commitFiber === undefined) this.#endAfterCommit(commitEnd)
@@ -59,7 +59,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
    * Cancels a `stop` after the process has loaded the row of another instance, since the `stop` was based on outdated
    * data.
    */
-  annul(): void {
+  invalidate(): void {
     this.#process.image.setStopDue(false)
     this.#commitFiber?.interruptUnsafe()
   }
@@ -100,7 +100,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
    * Delays the end of a process that has unsettled sends, and returns whether the end is delayed. The `stop` is stored,
    * so the process ends after those sends on whichever node runs it.
    */
-  staysForSends(): boolean {
+  delayEndForSends(): boolean {
     const process = this.#process
     if (!process.isAtomic || process.owner.sends?.delaysEnd(process) !== true) return false
     this.drain(true)
@@ -142,11 +142,11 @@ export class OwnEnd<P extends EndingProcess<P>> {
    * The reply that waits until the end is stored. Each write of the row includes it, or a failover would repeat its
    * call.
    */
-  get waitingAnswer(): MovedCall | undefined {
+  get heldResponse(): MovedCall | undefined {
     return this.#heldResponse
   }
 
-  holdAnswer(answer: MovedCall | undefined): void {
+  holdResponse(answer: MovedCall | undefined): void {
     this.#heldResponse = answer
   }
 

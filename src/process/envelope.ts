@@ -106,16 +106,16 @@ export const callError = (
 ): Exit.Exit<never, CallError> => Exit.fail(new CallError({ name: process.name, reason, detail }))
 
 /** The reply to a message whose handler has not begun. */
-export const refusedCall: typeof callError = ({ name }, reason, detail) => Exit.fail(notRun(name, reason, detail))
+export const rejectedCall: typeof callError = ({ name }, reason, detail) => Exit.fail(notRun(name, reason, detail))
 
 /** Fails a message in its turn, in place of its handler. */
-export const refuseInTurn = (envelope: Envelope, error: CallError): Exit.Exit<never, CallError> => {
+export const rejectInTurn = (envelope: Envelope, error: CallError): Exit.Exit<never, CallError> => {
   envelope.refusal = error
   return Exit.fail(error)
 }
 
 /** The error detail for the retry of a call that was interrupted after some of its changes had been committed. */
-export const HALF_DONE =
+export const HALF_DONE_DETAIL =
   "its handler was cut short after a reentrant call or a stream had committed some of its changes"
 
 /**

@@ -10,7 +10,7 @@ import type { StateView, StopReason } from "../Process.ts"
 import { PublishedViews, type ReadState } from "./views/publishedViews.ts"
 import { openStream } from "../util/openStream.ts"
 import type { ProcessBasics } from "./basics.ts"
-import { type Envelope, refusedCall } from "./envelope.ts"
+import { type Envelope, rejectedCall } from "./envelope.ts"
 import { protectView } from "./middleware.ts"
 
 interface FollowedProcess extends ProcessBasics {
@@ -55,13 +55,13 @@ export class Followers {
   /** Responds to a follower's request with a stream of the view's frames. */
   show(envelope: Envelope, view: StateView): void {
     const process = this.#process
-    if (process.status === "closed") return envelope.answer(refusedCall(process, "Stopped", ""))
+    if (process.status === "closed") return envelope.answer(rejectedCall(process, "Stopped", ""))
     if (!process.type.hasState) {
-      return envelope.answer(refusedCall(process, "UnknownMessage", "it has no state that can be followed"))
+      return envelope.answer(rejectedCall(process, "UnknownMessage", "it has no state that can be followed"))
     }
     const frames = openStream((onEnd) => {
       // The process may have been closed before the stream is read.
-      if (process.status === "closed") return Stream.fromEffect(refusedCall(process, "Stopped", ""))
+      if (process.status === "closed") return Stream.fromEffect(rejectedCall(process, "Stopped", ""))
       if (process.isAtomic && !process.snapshots!.isStoredInEpoch) {
         // The present value is withdrawn, since the new reader may have seen a later state of another instance.
         this.#published?.withdraw()
@@ -72,7 +72,7 @@ export class Followers {
       return this.#published.open(view, envelope.payload as number, (leave) =>
         onEnd(() => {
           leave()
-          if (!this.hasAny) process.readersLeft()
+          if (!this.hasAny) process.onLastReaderLeft()
         }))
     })
     envelope.answer(Exit.succeed(view.middleware === undefined ? frames : protectView(process, envelope, view, frames)))

@@ -24,8 +24,8 @@ import {
   callError,
   type Envelope,
   type Failed,
-  HALF_DONE,
-  refusedCall,
+  HALF_DONE_DETAIL,
+  rejectedCall,
   type WaitingProcess
 } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
@@ -63,13 +63,13 @@ const crashOf = (exit: HandlerOutcome): Failed | undefined =>
 /** The messages that run concurrently with the current message. Only processes that get such messages allocate this. */
 class ConcurrentHandlers {
   /** The number of replies that wait for a commit while later messages are handled. */
-  held = 0
+  heldReplies = 0
   /** The running reentrant calls. */
   nested: Map<Envelope, RunningHandler> | undefined
   /** The fibers of the running read-only messages. */
   reads: Map<Envelope, HandlerFiber> | undefined
   /** Crash of a reentrant call, which takes effect when the waiting handler has ended. */
-  crashAfter: Failed | undefined
+  pendingCrash: Failed | undefined
   /** The callbacks that roll back interrupted turns, once the reentrant calls within those turns have ended. */
   postponed: Array<() => void> = []
 }
@@ -93,7 +93,7 @@ export class ProcessHandlers {
 
   // ---- what runs
 
-  get atHand(): Envelope | undefined {
+  get currentEnvelope(): Envelope | undefined {
     return this.#current
   }
 
@@ -137,7 +137,7 @@ export class ProcessHandlers {
   get settledState(): unknown {
     // A middleware may still be running after the response of a turn has been remembered.
     const hasEnded = this.#settledState === USE_WORKING_STATE ||
-      this.#current?.turn?.isCutShort(Exit.interrupt()) === false
+      this.#current?.turn?.needsRollback(Exit.interrupt()) === false
     return hasEnded ? Ref.getUnsafe(this.#process.state) : this.#settledState
   }
 
@@ -163,7 +163,7 @@ export class ProcessHandlers {
     if (this.#concurrent?.nested === undefined) return []
     const halfDone = this.running.filter(({ envelope }) => envelope.turn?.isHalfDone === true)
     return halfDone.flatMap(({ envelope }) =>
-      envelope.record?.(callError(this.#process, "OutcomeUnknown", HALF_DONE)) ?? []
+      envelope.record?.(callError(this.#process, "OutcomeUnknown", HALF_DONE_DETAIL)) ?? []
     )
   }
 
@@ -171,7 +171,7 @@ export class ProcessHandlers {
    * Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held.
    */
   get heldTurns(): Effect.Effect<boolean> | undefined {
-    return (this.#concurrent?.held ?? 0) === 0 ? undefined : this.#process.snapshots?.commits?.earlier
+    return (this.#concurrent?.heldReplies ?? 0) === 0 ? undefined : this.#process.snapshots?.commits?.earlier
   }
 
   /**
@@ -179,7 +179,7 @@ export class ProcessHandlers {
    * changes.
    */
   #postponeRollback(envelope: Envelope, exit: HandlerOutcome, onEnded: AfterHandler): boolean {
-    if (this.#concurrent?.nested === undefined || envelope.turn?.isCutShort(exit) !== true) return false
+    if (this.#concurrent?.nested === undefined || envelope.turn?.needsRollback(exit) !== true) return false
     // A call that only waits for its commit is part of this turn's checkpoint already.
     const innermost = this.running.findLast(({ envelope: { turn }, fiber, hasBegun }) =>
       turn === undefined
@@ -197,11 +197,11 @@ export class ProcessHandlers {
     const process = this.#process
     const { image, status } = process
     // If a nested call has died, its partial changes are in the state, so the outer turn must not commit.
-    const crash = this.#concurrent?.crashAfter
+    const crash = this.#concurrent?.pendingCrash
     const exit = crash ?? handlerExit
     let reply: HandlerOutcome | undefined = crash
     const isServing = status === "running" || status === "frozen"
-    if (isServing && turn !== undefined && (turn.isVoid || turn.isCutShort(exit))) {
+    if (isServing && turn !== undefined && (turn.isVoid || turn.needsRollback(exit))) {
       reply = this.#rollBack(envelope, exit)
     }
     if (turn !== undefined) image.endTurn(turn)
@@ -220,7 +220,7 @@ export class ProcessHandlers {
     // A void turn was rolled back already, but its handler may have mutated the state since.
     if (isVoid) turn!.advance()
     process.image.rollBack(turn!)
-    process.snapshots?.undone()
+    process.snapshots?.onRolledBack()
     if (!process.isAtomic) process.timetable.publish()
     if (isVoid) return callError(process, "OutcomeUnknown", "its process has restarted before its changes were stored")
     if (isAnswered === false && error?.reason === "OutcomeUnknown") {
@@ -251,14 +251,14 @@ export class ProcessHandlers {
     const concurrent = this.#concurrent
     if (this.#current !== undefined || concurrent === undefined) return this.#current === undefined
     return (concurrent.nested?.size ?? 0) === 0 &&
-      (concurrent.held === 0 || (next !== undefined && this.#mayShareCommit(next)))
+      (concurrent.heldReplies === 0 || (next !== undefined && this.#mayShareCommit(next)))
   }
 
   /** Whether the turn of a message may share a commit with the turns before and after it. */
   #mayShareCommit({ message }: Envelope): boolean {
     const { mailboxCapacity, snapshot } = this.#process.options
     return (snapshot?.groupCommit === true || message.isOfSends === true) && !message.isStream &&
-      !this.#process.isStopDue && (this.#concurrent?.held ?? 0) < mailboxCapacity
+      !this.#process.isStopDue && (this.#concurrent?.heldReplies ?? 0) < mailboxCapacity
   }
 
   begin(envelope: Envelope): void {
@@ -285,7 +285,7 @@ export class ProcessHandlers {
       envelope.timer === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
     if (isHeld) {
       envelope.isHeld = true
-      ;(this.#concurrent ??= new ConcurrentHandlers()).held++
+      ;(this.#concurrent ??= new ConcurrentHandlers()).heldReplies++
       this.#current = undefined
       this.#process.pump()
     }
@@ -293,7 +293,7 @@ export class ProcessHandlers {
 
   #finish(envelope: Envelope, exit: HandlerOutcome): void {
     const process = this.#process
-    if (envelope.isHeld === true) this.#concurrent!.held--
+    if (envelope.isHeld === true) this.#concurrent!.heldReplies--
     else this.#current = undefined
     envelope.isHeld &&= false
     const pendingCrash = this.takeCrash()
@@ -337,7 +337,7 @@ export class ProcessHandlers {
     const reads = (this.#concurrent ??= new ConcurrentHandlers()).reads ??= new Map()
     if (reads.size >= concurrencyLimit(this.#process)) {
       return envelope.answer(
-        refusedCall(this.#process, "MailboxFull", `${reads.size} read-only messages are already running`)
+        rejectedCall(this.#process, "MailboxFull", `${reads.size} read-only messages are already running`)
       )
     }
     if (isStackDeep()) return queueMicrotask(() => this.#process.receive(envelope))
@@ -350,7 +350,7 @@ export class ProcessHandlers {
     // An interrupted read has changed nothing, so its sender may retry it on another instance.
     const wasInterrupted = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)
     envelope.answer(
-      wasInterrupted ? refusedCall(this.#process, "Stopped", "Superseded") : replyOf(this.#process, envelope, exit)
+      wasInterrupted ? rejectedCall(this.#process, "Stopped", "Superseded") : replyOf(this.#process, envelope, exit)
     )
   }
 
@@ -361,16 +361,16 @@ export class ProcessHandlers {
     const process = this.#process
     const nested = (this.#concurrent ??= new ConcurrentHandlers()).nested ??= new Map()
     if (nested.size >= concurrencyLimit(process)) {
-      return envelope.answer(refusedCall(process, "MailboxFull", `${nested.size} reentrant calls are already running`))
+      return envelope.answer(rejectedCall(process, "MailboxFull", `${nested.size} reentrant calls are already running`))
     }
     // A restart would drop the changes of this call, and its commit would include those of a failed turn.
     const isRestartPending = process.status === "restarting" && !process.isFree
     if (isRestartPending || process.image.history.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(
-        refusedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")
+        rejectedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")
       )
     }
-    if (!process.isResident) return envelope.answer(refusedCall(process, "Stopped", ""))
+    if (!process.isResident) return envelope.answer(rejectedCall(process, "Stopped", ""))
     if (isStackDeep()) return queueMicrotask(() => this.beginNested(envelope, ready))
     if (process.isFree) this.#settledState = Ref.getUnsafe(process.state)
     callStack.depth++
@@ -413,9 +413,9 @@ export class ProcessHandlers {
     concurrent.nested!.delete(envelope)
     // A reentrant call that dies crashes the process too, after the waiting handler has been interrupted.
     const isOutermost = this.#current === undefined
-    if (!isOutermost) concurrent.crashAfter ??= crashOf(exit)
+    if (!isOutermost) concurrent.pendingCrash ??= crashOf(exit)
     answer(process, envelope, exit, isOutermost ? crashOf(exit) : undefined)
-    if (concurrent.crashAfter !== undefined) this.#fiber?.interruptUnsafe()
+    if (concurrent.pendingCrash !== undefined) this.#fiber?.interruptUnsafe()
     this.#endPostponedTurns()
     process.existing.followers?.handled()
     this.#continueMailbox()
@@ -423,8 +423,8 @@ export class ProcessHandlers {
 
   /** Returns and clears the pending crash of a reentrant call. */
   takeCrash(): Failed | undefined {
-    const crash = this.#concurrent?.crashAfter
-    if (crash !== undefined) this.#concurrent!.crashAfter = undefined
+    const crash = this.#concurrent?.pendingCrash
+    if (crash !== undefined) this.#concurrent!.pendingCrash = undefined
     return crash
   }
 
@@ -452,7 +452,7 @@ export class ProcessHandlers {
       const fiber = isOver(effect)
         ? undefined
         : this.#fork(reads === undefined ? this.#asCurrentHandler(effect) : effect)
-      if (beganMs !== UNMEASURED) process.workload.ran(beganMs, process, envelope.message.tag)
+      if (beganMs !== UNMEASURED) process.workload.endMeasurement(beganMs, process, envelope.message.tag)
       const exit = fiber === undefined ? effect as HandlerOutcome : fiber.pollUnsafe()
       if (exit !== undefined) return onEnded.call(this, envelope, exit)
       if (reads === undefined) envelope.from?.waits.waitFor(process)
@@ -488,7 +488,7 @@ export class ProcessHandlers {
     fiber.addObserver((exit) => {
       if (!isInterrupted(exit)) {
         workload.pacer.onResumedHandlerEnded(envelope.message)
-        workload.resumed(this.#process, envelope.message.tag)
+        workload.onAsyncCodeEnded(this.#process, envelope.message.tag)
       }
       this.#replyFromObserver(() => onEnded.call(this, envelope, exit))
     })

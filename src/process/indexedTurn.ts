@@ -9,7 +9,7 @@ import { CurrentWriter, type Writer } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
 /** Aborts a writer if its changes have made the key of an index invalid. */
-export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | undefined): void => {
+export const rejectIfUnindexable = (process: ProcessBasics, writer: Writer | undefined): void => {
   const { image, name, state, sworm, type } = process
   const wasInvalid = (index: DeclaredIndex): boolean => {
     // The changes of a handler that waits for a nested call count as new, too.
@@ -28,5 +28,5 @@ export const refuseIfUnindexable = (process: ProcessBasics, writer: Writer | und
 export const withIndexCheck = <A, E>(process: ProcessBasics, handler: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   !process.isAtomic || indexesOf(process.type).length === 0 ? handler : Effect.onExit(
     handler,
-    (exit) => Exit.hasDies(exit) ? Effect.void : Effect.map(CurrentWriter, (turn) => refuseIfUnindexable(process, turn))
+    (exit) => Exit.hasDies(exit) ? Effect.void : Effect.map(CurrentWriter, (turn) => rejectIfUnindexable(process, turn))
   )

@@ -8,22 +8,22 @@ import type { Self } from "../Process.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { hasTracer } from "../util/traceContext.ts"
 import { checkForMutation, stateToRead } from "./codeMistakes.ts"
-import { callError, type Envelope, isRead, NO_CHAIN, refuseInTurn } from "./envelope.ts"
+import { callError, type Envelope, isRead, NO_CHAIN, rejectInTurn } from "./envelope.ts"
 import { withIndexCheck } from "./indexedTurn.ts"
-import { handleOnce, type Remembering } from "./keyedCalls.ts"
-import { protect } from "./middleware.ts"
+import { handleOnce, type KeyedProcess } from "./keyedCalls.ts"
+import { runInMiddleware } from "./middleware.ts"
 import type { OwnerOf } from "./owner.ts"
 import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
 import { asReader } from "./readers.ts"
 import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
 import type { Timetable } from "./timers/timetable.ts"
-import { handling } from "./tracing.ts"
+import { inHandlerSpan } from "./tracing.ts"
 import { notRun } from "./untaken.ts"
 
 type InvocationEffect = Effect.Effect<unknown, unknown>
 
-export interface InvokedProcess extends StreamingProcess, Remembering {
+export interface InvokedProcess extends StreamingProcess, KeyedProcess {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
   readonly self: Self<unknown, never>
   readonly code: Pick<ProcessCode, "context" | "openStream">
@@ -51,7 +51,7 @@ export const invokeSent = (
 }
 
 const inSpan = (process: InvokedProcess, envelope: Envelope): InvocationEffect =>
-  handling(process, envelope, () => inTurn(process, envelope))
+  inHandlerSpan(process, envelope, () => inTurn(process, envelope))
 
 const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
   const { message, span } = envelope
@@ -60,7 +60,7 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect =
     const isUnchecked = process.isAtomic && message.isOfSends !== true && envelope.firing === undefined
     const nestingError = isUnchecked ? nestingOf(envelope.payload) : undefined
     if (nestingError !== undefined) {
-      return refuseInTurn(envelope, notRun(process.name, "Encoding", `its payload ${nestingError}`))
+      return rejectInTurn(envelope, notRun(process.name, "Encoding", `its payload ${nestingError}`))
     }
     envelope.turn = process.image.beginTurn()
     // `run` shares the objects of the state by design, and a rollback leaves its mutations in place.
@@ -85,7 +85,7 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect =
 const inMiddleware = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
   if (envelope.message.middleware === undefined) return callWatchedHandler(process, envelope)
   const scope = Context.get(process.code.context! as Context.Context<Scope.Scope>, Scope.Scope)
-  return protect(process, envelope, scope, () => callWatchedHandler(process, envelope))
+  return runInMiddleware(process, envelope, scope, () => callWatchedHandler(process, envelope))
 }
 
 const callWatchedHandler = (process: InvokedProcess, envelope: Envelope): InvocationEffect => {
@@ -103,7 +103,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
     }
     if (message === OwnTurn) return withIndexCheck(process, (payload as () => InvocationEffect)())
     const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
-    return refuseInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
+    return rejectInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
   // The messages of a timer are not deduplicated, since each firing counts even if it has the same payload.
   if (message.hasKey === true && timer === undefined) {

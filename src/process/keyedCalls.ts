@@ -29,7 +29,7 @@ import { CallError, KeyReused, Overloaded } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { polling } from "../util/loops.ts"
 import type { ProcessBasics } from "./basics.ts"
-import { callError, type Envelope, HALF_DONE, refuseInTurn } from "./envelope.ts"
+import { callError, type Envelope, HALF_DONE_DETAIL, rejectInTurn } from "./envelope.ts"
 import { decodeSpilled } from "./image/formats.ts"
 import { ProcessEntries } from "./processEntries.ts"
 import { CurrentWriter } from "./processImage.ts"
@@ -49,13 +49,13 @@ interface SpilledAnswers {
 }
 
 /** A process that remembers the responses to messages with an idempotency key. */
-export interface Remembering extends ProcessBasics {
+export interface KeyedProcess extends ProcessBasics {
   /** The node limits the total size of the responses, since a move transfers them in one request with the state. */
   readonly owner: { readonly maxAnswerBytes: number }
 }
 
 /** Deletes the expired responses of a process, and returns whether any responses remain. */
-export const expireAnswers = (process: Remembering): boolean => {
+export const expireResponses = (process: KeyedProcess): boolean => {
   const remembered = process.image.parts.answers
   remembered?.expire(process.nowMs())
   return remembered !== undefined && remembered.size > 0
@@ -65,7 +65,7 @@ const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
   PrimaryKey.isPrimaryKey(payload) ? `${message.tag}\n${PrimaryKey.value(payload)}` : undefined
 
 /** Runs the handler of a message with an idempotency key, unless a response is remembered for that key. */
-export const handleOnce = (process: Remembering, envelope: Envelope, handle: () => KeyedResult): KeyedResult => {
+export const handleOnce = (process: KeyedProcess, envelope: Envelope, handle: () => KeyedResult): KeyedResult => {
   const { keyCaller, tag } = envelope.message
   const id = idOfKeyed(envelope)
   if (id === undefined) return handle()
@@ -85,7 +85,7 @@ export const handleOnce = (process: Remembering, envelope: Envelope, handle: () 
 }
 
 const handleForCaller = (
-  process: Remembering,
+  process: KeyedProcess,
   envelope: Envelope,
   id: string,
   caller: string | undefined,
@@ -111,7 +111,7 @@ const handleForCaller = (
   }
   if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
     const detail = `"${message.tag}" is being handled, and waits for this call with the same key`
-    return refuseInTurn(envelope, notRun(process.name, "Reentrant", detail))
+    return rejectInTurn(envelope, notRun(process.name, "Reentrant", detail))
   }
   const responseInMemory = replayResponse(process.image.parts.answers)
   if (responseInMemory !== undefined) return responseInMemory
@@ -123,20 +123,20 @@ const handleForCaller = (
 }
 
 const handleFirst = (
-  process: Remembering,
+  process: KeyedProcess,
   envelope: Envelope,
   id: string,
   origin: Origin | undefined,
   handle: () => KeyedResult
 ): KeyedResult => {
-  const [{ message }, caller, remembered] = [envelope, origin?.caller, process.image.openAnswers()]
+  const [{ message }, caller, remembered] = [envelope, origin?.caller, process.image.openResponses()]
   const callerScopedId = scopedId(id, caller)
   const isFull = remembered.isFull(process.nowMs(), process.owner.maxAnswerBytes)
   let spilled = isFull ? spilledAnswersOf(process) : undefined
   if (isFull && spilled?.hasRoom !== true) return rejectMessage(process, envelope, overloadedError(process, remembered))
   envelope.turn?.whenHalfDone(() => {
     if (!remembered.running.has(callerScopedId)) return
-    remember(process, remembered, id, [CALL_ERROR, HALF_DONE], origin)
+    remember(process, remembered, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)
     // The final response has to replace this provisional response, so it must be remembered in memory, too.
     spilled = undefined
   })
@@ -152,7 +152,7 @@ const handleFirst = (
       if (response === undefined || turn?.error !== undefined) return
       const answers = spilled === undefined ? remembered : new KeyedAnswers()
       remember(process, answers, id, response, origin)
-      envelope.turn?.noteAnswered()
+      envelope.turn?.markResponseRemembered()
       if (turn?.isVoid !== true) spilled?.add(id, caller, answers)
     }))
 }
@@ -169,13 +169,13 @@ const fingerprintOf = (message: Message, payload: unknown): Exit.Exit<string, un
 }
 
 /** Fails a message without running its handler. The rejection of a cast is logged, since no caller gets the error. */
-const rejectMessage = (process: Remembering, envelope: Envelope, error: CallError): KeyedResult => {
+const rejectMessage = (process: KeyedProcess, envelope: Envelope, error: CallError): KeyedResult => {
   const { isAnswered, message } = envelope
   if (isAnswered === false) {
     const text = `The cast "${message.tag}" to "${process.name}" of "${process.sworm}" was refused: ${error.detail}`
     process.warn(text, "cast with a key")
   }
-  return refuseInTurn(envelope, error)
+  return rejectInTurn(envelope, error)
 }
 
 const unsendableResponse = (reason: string): PlainResponse => [
@@ -184,7 +184,7 @@ const unsendableResponse = (reason: string): PlainResponse => [
 ]
 
 const remember = (
-  process: Remembering,
+  process: KeyedProcess,
   remembered: KeyedAnswers,
   id: string,
   answer: PlainResponse,
@@ -198,11 +198,11 @@ const remember = (
     // A value that its schema accepts may still be impossible to encode, such as a cyclic object or a symbol.
     add(unsendableResponse(textOf(error)))
   }
-  if (remembered.size === 1) process.remembers()
+  if (remembered.size === 1) process.onResponseRemembered()
 }
 
 const overloadedError = (
-  { name, type: { options: { rememberKeysMs } } }: Remembering,
+  { name, type: { options: { rememberKeysMs } } }: KeyedProcess,
   { bytes, size }: KeyedAnswers
 ): Overloaded => {
   const kilobytes = Math.ceil(bytes / 1024)
@@ -236,11 +236,13 @@ const encodeResponse = ({ error, success }: Message, exit: Exit.Exit<unknown, un
 }
 
 const decodeResponse = (
-  process: Remembering,
+  process: KeyedProcess,
   message: Message,
   [kind, value]: PlainResponse
 ): Exit.Exit<unknown, unknown> => {
-  if (kind === CALL_ERROR) return callError(process, value === HALF_DONE ? "OutcomeUnknown" : "Encoding", String(value))
+  if (kind === CALL_ERROR) {
+    return callError(process, value === HALF_DONE_DETAIL ? "OutcomeUnknown" : "Encoding", String(value))
+  }
   const decoded = (kind === SUCCESS ? message.success : message.error).decode(value)
   if (decoded._tag === "Failure") return callError(process, "Encoding", describe(decoded))
   return kind === SUCCESS ? decoded : Exit.fail(decoded.value)
@@ -253,11 +255,11 @@ const decodeResponse = (
 const EXPIRY_CHECK_MS = 60_000
 
 /** Returns a function that adds a process to the periodic expiry of its responses. */
-export const makeAnswerExpiry = (fork: (effect: Effect.Effect<void>) => void): (process: Remembering) => void => {
-  const processes = new Set<Remembering>()
+export const makeResponseExpiry = (fork: (effect: Effect.Effect<void>) => void): (process: KeyedProcess) => void => {
+  const processes = new Set<KeyedProcess>()
   const poll = polling(EXPIRY_CHECK_MS, () => processes.size > 0, () => {
     for (const process of processes) {
-      if (process.status === "closed" || !expireAnswers(process)) processes.delete(process)
+      if (process.status === "closed" || !expireResponses(process)) processes.delete(process)
     }
   })
   return (process) => {

@@ -18,11 +18,11 @@ import type { CallError } from "../SwormError.ts"
 import { describe } from "../util/describe.ts"
 import { isDone } from "../util/done.ts"
 import { fault } from "../util/log.ts"
-import type { Arrival, Late } from "./arrival.ts"
+import type { Arrival, DeferredStart } from "./arrival.ts"
 import type { Probation } from "./attempts.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { OwnEnd } from "./ending.ts"
-import { type Envelope, type Failed, refusedCall } from "./envelope.ts"
+import { type Envelope, type Failed, rejectedCall } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
 import type { GivenState } from "./image/image.ts"
@@ -48,7 +48,7 @@ const PENDING_WRITE_TIMEOUT_MS = 1000
 
 interface ManagedProcess<P> extends ProcessBasics {
   readonly owner: OwnerOf<P>
-  readonly late: Late | undefined
+  readonly deferredStart: DeferredStart | undefined
   readonly isYetToStart: boolean
   readonly probation: Probation | undefined
   readonly code: ProcessCode
@@ -57,7 +57,7 @@ interface ManagedProcess<P> extends ProcessBasics {
   readonly timetable: Omit<Timetable<never>, never>
   readonly arrival: Arrival
   readonly existing: { readonly arrival: Arrival | undefined; readonly followers: Followers | undefined }
-  rise(epoch: number): void
+  raiseEpoch(epoch: number): void
   beginProbation(isMoved: boolean): void
   markAsUsed(): void
   takeWaiting(): ReadonlyArray<Envelope>
@@ -170,7 +170,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const crashDetail = this.#restartBudget?.pausedBy
     if (crashDetail === undefined || this.#status !== "restarting") return undefined
     const detail = `it has crashed too often, and pauses. This message was not handled. Its last crash: ${crashDetail}`
-    return refusedCall(this.#process, "Crashed", detail)
+    return rejectedCall(this.#process, "Crashed", detail)
   }
 
   // ---- serving
@@ -182,7 +182,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   /** Handles messages from now on, queued ones first. During a restart or wake-up, only the epoch is set. */
   serve(epoch: number): void {
-    if (this.#status === "restarting" || this.#status === "waking") this.#process.rise(epoch)
+    if (this.#status === "restarting" || this.#status === "waking") this.#process.raiseEpoch(epoch)
     else if (this.#process.owner.admits?.(this.#process, epoch) !== false) this.#beginServing(epoch)
   }
 
@@ -194,26 +194,26 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   #beginServing(epoch: number): void {
     if (this.#status === "closed") return
     const process = this.#process
-    const { code, late: deferredStart, owner, snapshots } = process
+    const { code, deferredStart, owner, snapshots } = process
     const arrivalKind = this.#status === "starting" ? "started" : this.#status === "prepared" ? "moved" : undefined
-    process.rise(epoch)
-    process.existing.arrival?.serves(arrivalKind === "moved")
+    process.raiseEpoch(epoch)
+    process.existing.arrival?.onServing(arrivalKind === "moved")
     if (arrivalKind !== undefined) process.beginProbation(arrivalKind === "moved")
     if (deferredStart !== undefined) {
       if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
       // `acquire` may take long, and the source may be gone by then, so the state is stored first.
-      if (deferredStart.state !== undefined) snapshots?.serves()
+      if (deferredStart.state !== undefined) snapshots?.onServing()
       return this.wake()
     }
     // A process that was frozen while passive stays passive.
     this.#setStatus(code.isResident ? "running" : "passive")
     if (!process.isAtomic || !process.image.isStopping) code.startRun()
-    else if (process.spec.restart === "permanent" || !process.ending.staysForSends()) return process.ending.stop()
+    else if (process.spec.restart === "permanent" || !process.ending.delayEndForSends()) return process.ending.stop()
     process.existing.followers?.publish()
     if (process.image.parts.agenda !== undefined) process.timetable.publish()
-    owner.serves(process, true)
-    if (arrivalKind === undefined) process.probation?.serves()
-    snapshots?.serves()
+    owner.onServingChanged(process, true)
+    if (arrivalKind === undefined) process.probation?.onServing()
+    snapshots?.onServing()
     process.markAsUsed()
     if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
     if (this.#status !== "passive") return process.pump()
@@ -239,7 +239,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   /** Whether `freeze` would have nothing to wait for. */
-  freezesAtOnce(cause: Status.FreezeCause): boolean {
+  freezesImmediately(cause: Status.FreezeCause): boolean {
     const plan = Status.STOP_PLANS[cause]
     return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#awaitsClosing(plan) &&
       !this.#needsCommit(plan) && this.#awaitPendingWrite(plan) === undefined
@@ -282,8 +282,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   /** Whether `close` would have nothing to wait for. */
-  get closesAtOnce(): boolean {
-    return this.#process.code.endsAtOnce && (this.#process.options.shutdownTimeoutMs === 0 || !this.#isAcquiring)
+  get closesImmediately(): boolean {
+    return this.#process.code.endsImmediately && (this.#process.options.shutdownTimeoutMs === 0 || !this.#isAcquiring)
   }
 
   /** Restarts the process from its last snapshot. `envelope` is the message whose handler has died. */
@@ -296,7 +296,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   /** Restarts the process because a linked process has crashed, if this process is running or passive. */
-  follow(): void {
+  restartForLink(): void {
     if (this.#process.isMovable) this.#restart(this.#beginStop("crash", "Followed"), "", false)
   }
 
@@ -337,17 +337,17 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     this.#setStatus(plan.status, stop)
     if (overtakenWait !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtakenWait, Exit.void))
     if (plan.messages === "wake") return stop
-    process.snapshots?.settleAwaited(false)
+    process.snapshots?.notifyFirstWrite(false)
     const recalledMessages = process.queued.filter(({ firing, message }) => firing !== undefined || message === OwnTurn)
     for (const envelope of recalledMessages) {
       if (process.cancel(envelope) && envelope.message === OwnTurn) envelope.answer(Exit.succeed(RECALLED))
     }
-    process.owner.serves(process, false)
-    process.probation?.ceased()
+    process.owner.onServingChanged(process, false)
+    process.probation?.onStoppedServing()
     if (plan.messages === "queue") return stop
     // Finalizers that call each other would otherwise wait until they time out.
     if (plan.status === "frozen") process.ending.drain(true)
-    for (const envelope of process.takeWaiting()) envelope.answer(refusedCall(process, "Stopped", reason))
+    for (const envelope of process.takeWaiting()) envelope.answer(rejectedCall(process, "Stopped", reason))
     return stop
   }
 
@@ -394,8 +394,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   #rollBack(stop: Stop): Effect.Effect<void> {
     const process = this.#process
     const { snapshots } = process
-    for (const turn of process.image.history.turns) turn.annul()
-    if (process.late !== undefined) process.arrival.endLate()
+    for (const turn of process.image.history.turns) turn.invalidate()
+    if (process.deferredStart !== undefined) process.arrival.clearDeferredStart()
     process.image.setStopDue(false)
     process.handlers.takeCrash()
     const pendingWrites = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
@@ -424,9 +424,9 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   #cancelHandlers(stop: Stop): Effect.Effect<void> {
     const process = this.#process
-    const { atHand, ending, isAtomic, name, sworm } = process
+    const { currentEnvelope, ending, isAtomic, name, sworm } = process
     // The outermost handler goes first, or it would commit with the error of an interrupted nested call.
-    if (isAtomic && atHand !== undefined) process.cancel(atHand)
+    if (isAtomic && currentEnvelope !== undefined) process.cancel(currentEnvelope)
     return Effect.gen({ self: this }, function* () {
       // Periodic snapshots have no rollback, so the handlers of such a process get time to finish.
       if (isAtomic) yield* process.code.interruptHandlers()
@@ -464,7 +464,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     if (image !== "commit if needed") return image === "commit"
     // Until the instance's first commit, its claim doesn't list its predecessors, so the target would mistake their row
     // for the row of a conflicting instance.
-    if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstDue && snapshots.storage.hasStore)) return true
+    if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstWriteDue && snapshots.storage.hasStore)) return true
     // Changes outside turns are transferred with the image, but the collection entries that a stream has written are
     // not.
     return history.hasChangeOfWriter
@@ -503,7 +503,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       code.abandonClosing()
       const mayEnd = stop.mustNotEnd !== true
       const isTemporary = process.spec.restart === "temporary"
-      if (mayEnd && isTemporary && stop.reason === "Crashed" && !process.ending.staysForSends()) {
+      if (mayEnd && isTemporary && stop.reason === "Crashed" && !process.ending.delayEndForSends()) {
         if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", crashDetail)
       }
       for (let isFollowing = stop.reason === "Followed";; countsTowardsLimit = true, isFollowing = false) {
@@ -514,7 +514,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
         }
         const epoch = this.#stop === stop ? owner.renew(process, isFollowing) : undefined
         if (epoch === undefined) return
-        process.rise(epoch)
+        process.raiseEpoch(epoch)
         const exit = yield* Effect.exit(code.start(stop.restartsFrom))
         if (this.#stop !== stop) return yield* code.closeNow("Superseded")
         if (exit._tag === "Success") {
@@ -550,15 +550,15 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const epoch = this.refusal === undefined ? undefined : process.owner.renew(process, false)
     if (epoch === undefined) return false
     this.#startFiber?.interruptUnsafe()
-    process.rise(epoch)
-    process.arrival.startLate({ from: process.owner.node.section, state: this.#stop!.restartsFrom, tried: [] })
+    process.raiseEpoch(epoch)
+    process.arrival.deferStart({ from: process.owner.node.section, state: this.#stop!.restartsFrom, tried: [] })
     this.#beginStop("move", "Moved")
     return true
   }
 
   wake(): void {
     const process = this.#process
-    const { code, late: deferredStart, owner } = process
+    const { code, deferredStart, owner } = process
     this.#setStatus("waking")
     const interrupted = this.#interruptStart()
     this.#fork(Effect.gen({ self: this }, function* () {
@@ -577,13 +577,13 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       const exit = yield* Effect.exit(code.start(image))
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
       if (exit._tag === "Success") {
-        process.existing.arrival?.endLate()
+        process.existing.arrival?.clearDeferredStart()
         process.snapshots?.initialized()
         return this.#beginServing(process.epoch)
       }
-      // `late` is read again, since its list of tried nodes may have grown.
-      const isMoved = process.late !== undefined && process.late.from !== owner.node.section
-      const movesOn = isMoved && owner.moveOn(process, process.late!, describe(exit))
+      // `deferredStart` is read again, since its list of tried nodes may have grown.
+      const isMoved = process.deferredStart !== undefined && process.deferredStart.from !== owner.node.section
+      const movesOn = isMoved && owner.moveOn(process, process.deferredStart!, describe(exit))
       owner.crashed(process, exit, movesOn)
       if (movesOn) return
       const stop = Object.assign(this.#beginStop("failedWake", "Crashed"), { restartsFrom: image })

@@ -58,13 +58,13 @@ export class LocalProcesses {
   }
 
   /** Returns the process or adopted object that handles messages to this name. */
-  answering(sworm: string, name: string): LocalProcess | undefined {
+  getProcessOrAdopted(sworm: string, name: string): LocalProcess | undefined {
     return this.get(sworm, name) ?? (this.#adopted.size === 0 ? undefined : this.adopted(sworm, name))
   }
 
   /** Whether the name has either a running process on this node, or no process at all. */
   isSettled(sworm: string, name: string): boolean {
-    const process = this.answering(sworm, name)
+    const process = this.getProcessOrAdopted(sworm, name)
     return process === undefined || process.status === "running"
   }
 
@@ -72,11 +72,11 @@ export class LocalProcesses {
     return this.#adopted.get(keyOf(sworm, name))
   }
 
-  welcome(adopted: AdoptedProcess): void {
+  addAdopted(adopted: AdoptedProcess): void {
     this.#adopted.set(adopted.key, adopted)
   }
 
-  dismiss(adopted: AdoptedProcess): void {
+  removeAdopted(adopted: AdoptedProcess): void {
     if (this.#adopted.get(adopted.key) === adopted) this.#adopted.delete(adopted.key)
   }
 

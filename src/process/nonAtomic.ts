@@ -60,7 +60,7 @@ export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> 
   }
 
   /** A replaced timer still fires once if its message is already queued or being handled. */
-  protected isOwed(replaced: Timer): boolean {
+  protected mustStillFire(replaced: Timer): boolean {
     return this.hasMessageOf(replaced)
   }
 

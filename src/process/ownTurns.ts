@@ -7,12 +7,12 @@ import type { Message, PlainCodec } from "../model/hosted/hosted.ts"
 import { type CallError, InvalidInput } from "../SwormError.ts"
 import type { Alarms } from "../util/alarms.ts"
 import { within } from "../util/timeLimit.ts"
-import { callError, type Envelope, NO_CHAIN, refusedCall } from "./envelope.ts"
+import { callError, type Envelope, NO_CHAIN, rejectedCall } from "./envelope.ts"
 import { CurrentWriter } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
 /** The interval at which waits within a process check their condition, such as whether a commit can begin. */
-export const LOOK_MS = 10
+export const POLL_MS = 10
 
 const NOT_ENCODED: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
 
@@ -29,7 +29,7 @@ export const OwnTurn: Message = {
 }
 
 /** A process that can run turns of its own. */
-export interface TurnTaker extends ProcessBasics {
+export interface CommittingProcess extends ProcessBasics {
   readonly owner: { readonly deadlines?: Alarms | undefined }
 }
 
@@ -53,7 +53,7 @@ export const ownEnvelope = (change: () => Effect.Effect<unknown, unknown>, answe
 })
 
 const requestTurn = (
-  process: TurnTaker,
+  process: CommittingProcess,
   change: () => Effect.Effect<unknown, unknown>,
   isOfStream: boolean,
   deliver = (envelope: Envelope): void => process.receive(envelope)
@@ -63,9 +63,9 @@ const requestTurn = (
     // A stop waits for the finalizers of streams and then for those of `run`, so their commits can't wait for the stop.
     const mayBeAwaited = isOfStream ? lifecycle.step === "streams" : !hasRun
     if (status === "closed" || (status === "frozen" && mayBeAwaited)) {
-      return refusedCall(process, "Stopped", "it moves or ends")
+      return rejectedCall(process, "Stopped", "it moves or ends")
     }
-    const retryLater = () => Effect.delay(requestTurn(process, change, isOfStream, deliver), LOOK_MS)
+    const retryLater = () => Effect.delay(requestTurn(process, change, isOfStream, deliver), POLL_MS)
     if (!isServing) return retryLater()
     const awaitReply = Effect.callback<unknown, unknown>((answer) => {
       const envelope = ownEnvelope(change, answer)
@@ -77,7 +77,7 @@ const requestTurn = (
 
 /** Runs `change` as a turn, and waits until it is stored. A stream passes `deliver` to replace the usual admission. */
 export const commitOwnTurn = <A, E, R>(
-  process: TurnTaker,
+  process: CommittingProcess,
   change: Effect.Effect<A, E, R>,
   timeoutMs: number,
   deliver?: (envelope: Envelope) => void

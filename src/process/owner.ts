@@ -6,7 +6,7 @@ import type { Timer } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
-import type { Late } from "./arrival.ts"
+import type { DeferredStart } from "./arrival.ts"
 import type { Envelope, Failed } from "./envelope.ts"
 import type { Timings } from "./callLatency.ts"
 import type { Alarms } from "../util/alarms.ts"
@@ -33,7 +33,7 @@ export interface SendsOwner<P> {
    * Responds to an internal message without queueing it, if the message needs no turn. Returns whether it has
    * responded.
    */
-  answersBesideTurns(process: P, envelope: Envelope): boolean
+  respondWithoutTurn(process: P, envelope: Envelope): boolean
   /** Repeats the changes of the ledger that a rollback has removed, since they may be stored already. */
   rolledBack(process: P): void
   /** Adds changes of the ledger to a turn that is about to be stored. */
@@ -108,22 +108,22 @@ export interface OwnerOf<P> {
   /** Logs a warning, rate-limited by kind. */
   readonly warn: (text: string, kind: string, subject: LogSubject) => void
   /** Called when the process starts or stops handling messages. Stopping cancels its alarms. */
-  readonly serves: (process: P, isServing: boolean) => void
+  readonly onServingChanged: (process: P, isServing: boolean) => void
   /** Called when the process serves on this node for the first time. */
   readonly arrived?: ((process: P, how: "started" | "moved") => void) | undefined
   /** Moves a process that failed to start here back, or to a third node; `false` if no node is left to try. */
-  readonly moveOn: (process: P, late: Late, detail: string) => boolean
+  readonly moveOn: (process: P, deferredStart: DeferredStart, detail: string) => boolean
   /**
    * Returns the probation of a process before it first serves on this node. This is absent if processes are never taken
    * over.
    */
   readonly probationOf?: ((process: P, isMoved: boolean) => Probation | undefined) | undefined
   /** Called on each use of a process that becomes passive when idle. */
-  readonly used: (process: P) => void
+  readonly markUsed: (process: P) => void
   /**
    * Called when the last open stream or the last follower of a process ends. This is absent if processes never sleep.
    */
-  readonly readersLeft?: ((process: P) => void) | undefined
+  readonly onLastReaderLeft?: ((process: P) => void) | undefined
   /** The storage for snapshots. This is absent if the owner's processes have no snapshots. */
   readonly storage?: StorageOwner<P> | undefined
   /** Waits until the end of a durable name is stored; `undefined` for other names. */
@@ -134,7 +134,7 @@ export interface OwnerOf<P> {
    * Called when the process begins to remember responses, so that they expire on time. Without this function, they
    * expire only when later messages arrive.
    */
-  readonly remembers?: ((process: P) => void) | undefined
+  readonly onResponseRemembered?: ((process: P) => void) | undefined
   /** The node's implementation of sends. This is absent if the owner's processes neither make nor receive sends. */
   readonly sends?: SendsOwner<P> | undefined
   /** The alarms for the timeouts of `Process.commit`. This is absent if the owner's processes have no snapshots. */

@@ -88,14 +88,14 @@ export class Residency {
   }
 
   /** Records that a process is used now. */
-  used(process: LocalProcess): void {
+  markUsed(process: LocalProcess): void {
     let residents = this.#sworms.get(process.sworm)
     if (residents === undefined) this.#sworms.set(process.sworm, residents = new Residents())
     if (residents.use(process, this.#nowMs())) this.#ticker.wake()
   }
 
   /** Resumes the sweeps for a process that an open stream may have kept resident. */
-  readersLeft(process: LocalProcess): void {
+  onLastReaderLeft(process: LocalProcess): void {
     const residents = this.#sworms.get(process.sworm)
     if (residents === undefined) return
     const usedAtMs = residents.streaming.get(process)
@@ -158,7 +158,7 @@ export class Residency {
       if (usedAtMs > untilMs) return
       if (this.#passivate(process)) continue
       busyCount++
-      if (process.timetable.isBusy) this.used(process)
+      if (process.timetable.isBusy) this.markUsed(process)
       else {
         const targetList = process.code.hasReadStreams ? residents.streaming : residents.overdue
         if (list !== targetList) residents.delete(process)

@@ -37,7 +37,7 @@ export interface ImageOwner {
   readonly isResident: boolean
   readonly snapshots: { readonly isStoredInEpoch: boolean; scheduleLooseChange(): void } | undefined
   /** Called when the process has remembered responses, so that they expire even without further messages. */
-  remembers(): void
+  onResponseRemembered(): void
   /** Called when the working image has gone back to a checkpoint. */
   rolledBack(): void
   /** Called when the code has set a watched state. */
@@ -328,7 +328,7 @@ export abstract class ProcessImage {
   }
 
   /** Returns the remembered responses, to which a turn adds its response. The table is created on first use. */
-  openAnswers(): KeyedAnswers {
+  openResponses(): KeyedAnswers {
     if (this.#parts.answers === undefined) this.set({ answers: new KeyedAnswers() })
     return this.#parts.answers!
   }
@@ -485,7 +485,7 @@ export abstract class ProcessImage {
   /** Rolls back all changes that are not stored, after the store has rejected them. */
   rollBackUnstored(): void {
     const checkpoint = this.stored ?? this.#history.initial!
-    for (const turn of this.#history.turns) turn.annul()
+    for (const turn of this.#history.turns) turn.invalidate()
     this.replaceStored(this.stored)
     this.#restoreCheckpoint(checkpoint, this.decode(checkpoint.packed) ?? checkpoint.image)
   }
@@ -531,7 +531,7 @@ export abstract class ProcessImage {
   /** Rolls back the running turns, and ignores their later changes. Returns whether any turn was rolled back. */
   rollBackTurns(): boolean {
     const outermost = this.#history.turns.find((turn) => !turn.isVoid)
-    for (const turn of this.#history.turns) turn.annul()
+    for (const turn of this.#history.turns) turn.invalidate()
     if (outermost !== undefined) this.rollBack(outermost)
     return outermost !== undefined
   }
@@ -618,7 +618,7 @@ export abstract class ProcessImage {
 
   protected set(parts: Omit<WorkingImage, "state">): void {
     this.#parts = { ...this.#parts, ...parts }
-    if (parts.answers !== undefined && parts.answers.size > 0) this.process.remembers()
+    if (parts.answers !== undefined && parts.answers.size > 0) this.process.onResponseRemembered()
   }
 
   /** Voids the sealed images, and replaces the stored image. */
@@ -638,7 +638,7 @@ export abstract class ProcessImage {
     for (const author of this.#history.authorsSince(version)) {
       const { first, repeat } = journal!.get(author)!
       journal!.set(author, { first, last: first > version ? 0 : version, repeat })
-      if (typeof author !== "string") author === cause || author.undone(version)
+      if (typeof author !== "string") author === cause || author.onRolledBack(version)
       else if (repeat !== undefined && mayRepeat) this.#recordChange(author, repeat, repeat)
       else this.warnOfLoss(reason)
     }
@@ -719,7 +719,7 @@ export abstract class Writer {
   /** Makes a change, or ignores it and returns `undefined` if the writer's changes no longer count. */
   abstract write<A>(change: () => A): A | undefined
   /** Called when a rollback to a version has removed a change of this writer. */
-  abstract undone(version: number): void
+  abstract onRolledBack(version: number): void
 
   /** The image before the writer's pending changes. */
   get checkpoint(): Checkpoint {
@@ -784,7 +784,7 @@ export class Turn extends Writer {
     return this.#isVoid
   }
 
-  annul(): void {
+  invalidate(): void {
     this.#isVoid = true
   }
 
@@ -792,7 +792,7 @@ export class Turn extends Writer {
     return this.#isVoid ? undefined : change()
   }
 
-  undone(): void {
+  onRolledBack(): void {
     this.fail(
       "a reentrant call was rolled back, together with the concurrent changes of a fiber that this handler had forked"
     )
@@ -827,7 +827,7 @@ export class Turn extends Writer {
    * Called when the response is remembered for the turn's idempotency key. A later interruption must not roll back the
    * changes that this response reports.
    */
-  noteAnswered(): void {
+  markResponseRemembered(): void {
     this.#phase = "answered"
   }
 
@@ -837,7 +837,7 @@ export class Turn extends Writer {
   }
 
   /** Whether the turn has to be rolled back, given the exit of its fiber. */
-  isCutShort(exit: Exit.Exit<unknown, unknown>): boolean {
+  needsRollback(exit: Exit.Exit<unknown, unknown>): boolean {
     if (this.error !== undefined) return true
     return this.#phase === "running" ? isInterrupted(exit) : this.#phase === "interrupted" && !Exit.hasDies(exit)
   }

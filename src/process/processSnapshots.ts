@@ -27,7 +27,7 @@ import { checkFields } from "./codeMistakes.ts"
 import { CommitLock } from "./commitLock.ts"
 import { callError, type Envelope } from "./envelope.ts"
 import { decodeImage, packSavepoint, savepointOf, withLedger } from "./image/formats.ts"
-import { equal, type PackedState, unpackState } from "./image/packedState.ts"
+import { arePackedStatesEqual, type PackedState, unpackState } from "./image/packedState.ts"
 import type { ImageOwner, ProcessImage, SealedImage, StoredImage } from "./processImage.ts"
 import {
   type CommitOutcome,
@@ -39,7 +39,7 @@ import {
   type StorageOwner,
   STORED,
   SUPERSEDED,
-  type Taken
+  type TakenSnapshot
 } from "./storage.ts"
 import type { Workload } from "./workload.ts"
 
@@ -59,7 +59,7 @@ const OVERLOADED_FIRST_MS = 10_000
  * How long an order (a change of metadata, groups, aliases or a lease) waits for its commit. After that time, the order
  * succeeds anyway, and is committed later.
  */
-export const ORDER_MS = 2000
+export const ORDER_TIMEOUT_MS = 2000
 
 const NONE: ReadonlyArray<never> = []
 
@@ -67,7 +67,7 @@ const NONE: ReadonlyArray<never> = []
 export interface SnapshottedProcess extends ImageOwner {
   readonly node: string
   readonly image: ProcessImage
-  readonly atHand: Envelope | undefined
+  readonly currentEnvelope: Envelope | undefined
   readonly epoch: number
   readonly workload: Workload
   readonly isFree: boolean
@@ -79,11 +79,11 @@ export interface SnapshottedProcess extends ImageOwner {
 }
 
 /** Whether `commitLedger` may write. A freeze takes the image only after the handlers have ended. */
-export const takesLedger = ({ lifecycle, status }: ImageOwner): boolean =>
+export const mayCommitLedger = ({ lifecycle, status }: ImageOwner): boolean =>
   status === "running" || lifecycle.step === "handlers"
 
 /** A snapshot whose write has begun, with the values to record once that write has succeeded. */
-class PendingSnapshot implements Taken {
+class PendingSnapshot implements TakenSnapshot {
   readonly #processImage: ProcessImage
   readonly next: StoredImage
   readonly seq: number
@@ -92,7 +92,7 @@ class PendingSnapshot implements Taken {
   /** The epoch of the process when the write began. */
   epoch = 0
   /** The number of calls of `expire` when the write began. */
-  expired = 0
+  expiryCount = 0
   /** Whether this snapshot differs from the stored image. */
   isChanged = false
 
@@ -103,7 +103,7 @@ class PendingSnapshot implements Taken {
     this.answered = answered
   }
 
-  get image(): Taken["image"] {
+  get image(): TakenSnapshot["image"] {
     return this.next.image
   }
 
@@ -185,7 +185,7 @@ export class ProcessSnapshots {
   }
 
   /** Returns the recorded callers that are still known, and drops the others. */
-  callersAmong(isKnown: (caller: SectionId) => boolean): ReadonlyArray<SectionId> {
+  pruneCallers(isKnown: (caller: SectionId) => boolean): ReadonlyArray<SectionId> {
     return this.#callers.every(isKnown) ? this.#callers : this.#callers = this.#callers.filter(isKnown)
   }
 
@@ -208,7 +208,7 @@ export class ProcessSnapshots {
   }
 
   /** Whether the process has started from a given image, and has not written that image yet. */
-  get isFirstDue(): boolean {
+  get isFirstWriteDue(): boolean {
     return this.packed !== undefined && !this.isStored
   }
 
@@ -263,7 +263,9 @@ export class ProcessSnapshots {
   get current(): SnapshotId | undefined {
     // A running turn may yet put back a struct that it has removed, so `image.save` must not forget its unknown fields.
     const saved = this.packed && savepointOf(this.#process.type, this.#process.image.capture(), this.packed)
-    return typeof saved === "object" && equal(packSavepoint(saved), this.packed!) ? this.#lastSnapshotId : undefined
+    return typeof saved === "object" && arePackedStatesEqual(packSavepoint(saved), this.packed!)
+      ? this.#lastSnapshotId
+      : undefined
   }
 
   /** The earliest time at which a timer or a `stop` is due, in any image that the store may have. */
@@ -292,10 +294,10 @@ export class ProcessSnapshots {
    */
   get onceStored(): (settle: (isStored: boolean) => void) => void {
     return (settle) =>
-      this.isAtomic && this.isFirstDue ? void (this.#firstWriteCallbacks ??= []).push(settle) : settle(true)
+      this.isAtomic && this.isFirstWriteDue ? void (this.#firstWriteCallbacks ??= []).push(settle) : settle(true)
   }
 
-  settleAwaited(isStored: boolean): void {
+  notifyFirstWrite(isStored: boolean): void {
     const callbacks = this.#firstWriteCallbacks ?? NONE
     this.#firstWriteCallbacks = undefined
     for (const settle of callbacks) settle(isStored)
@@ -449,7 +451,7 @@ export class ProcessSnapshots {
     const write = (): Effect.Effect<unknown> => {
       const base = image.stored ?? (image.history.first && this.#toStoredImage(image.history.first))
       // An image that is already sealed may lack the change, and would be written after this write.
-      if (base === undefined || !takesLedger(process) || image.history.isSealedSince(base.version)) return Exit.void
+      if (base === undefined || !mayCommitLedger(process) || image.history.isSealedSince(base.version)) return Exit.void
       image.changeLedger(change)
       const ledger = base.image.ledger && change(base.image.ledger)
       const next = ledger === undefined || ledger === base.image.ledger
@@ -487,7 +489,7 @@ export class ProcessSnapshots {
     const { isMovable, status, type } = this.#process
     if (status === "closed") return Effect.void
     const commit: Effect.Effect<unknown> = isMovable ? this.confirm : this.#commitStored()
-    return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_MS))
+    return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_TIMEOUT_MS))
   }
 
   /**
@@ -505,7 +507,8 @@ export class ProcessSnapshots {
     const { packed: state, version } = next
     if (image.history.isVoid(version)) return Exit.succeed(FAILED)
     if (stored !== undefined && version < stored.version) return Exit.succeed(STORED)
-    const isChanged = stored === undefined || !equal(state, stored.packed) || isPending(next.image.lastWrite)
+    const isChanged = stored === undefined || !arePackedStatesEqual(state, stored.packed) ||
+      isPending(next.image.lastWrite)
     if (!isChanged && this.#isCurrent && !this.#isStoreInDoubt) {
       image.markStored({ ...stored, image: next.image, version })
       return Exit.succeed(STORED)
@@ -515,7 +518,7 @@ export class ProcessSnapshots {
     pending.before = stored && this.#lastSnapshotId &&
       { epoch: this.#lastSnapshotId.epoch, seq: this.#lastSnapshotId.seq, state: stored.packed }
     pending.epoch = epoch
-    pending.expired = this.#expiryCount
+    pending.expiryCount = this.#expiryCount
     pending.isChanged = isChanged
     return Plain.andThen(this.storage.commit(this.#process, pending), this, this.#onWritten, pending)
   }
@@ -523,17 +526,17 @@ export class ProcessSnapshots {
   #onWritten(outcome: CommitOutcome, pending: PendingSnapshot): Effect.Effect<CommitOutcome> {
     if (outcome !== STORED) return Exit.succeed(outcome)
     if (pending.isVoid()) return Exit.succeed(FAILED)
-    const { answered, epoch, expired, isChanged, next, seq } = pending
+    const { answered, epoch, expiryCount, isChanged, next, seq } = pending
     this.#process.image.markStored(next)
     this.commits?.noteStored(answered)
     this.#lastSnapshotId = { epoch, seq }
     this.#uncertainDueMs = Infinity
-    this.#confirmedExpiryCount = expired
+    this.#confirmedExpiryCount = expiryCount
     if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId
     this.#isChangeDue = this.#isStoreInDoubt = false
     if (this.#isRefused) this.schedule(0)
     this.#process.stored()
-    this.settleAwaited(true)
+    this.notifyFirstWrite(true)
     return Exit.succeed(STORED)
   }
 
@@ -552,12 +555,12 @@ export class ProcessSnapshots {
    * Called when the process begins to serve. The state of `init` needs no snapshot, since the next instance would begin
    * with the same state.
    */
-  serves(): void {
+  onServing(): void {
     const { hasRun, image, type, workload } = this.#process
     const isChanged = image.history.hasUnstored || image.history.hasInheritedChange || image.isStopping ||
       image.timers !== image.committedTimers
     if (this.packed !== undefined || isChanged || this.row.orders.length > 0) {
-      const mayWait = this.isAtomic && this.isFirstDue && !hasRun && workload.store.isOverloaded &&
+      const mayWait = this.isAtomic && this.isFirstWriteDue && !hasRun && workload.store.isOverloaded &&
         !image.history.hasInheritedChange
       this.schedule(mayWait ? OVERLOADED_FIRST_MS : 0)
     } else if (type.implementation?.run !== undefined) this.scheduleLooseChange()
@@ -567,8 +570,8 @@ export class ProcessSnapshots {
    * Called when a turn is rolled back. A snapshot may have become due during the turn, and no commit follows that would
    * take it.
    */
-  undone(): void {
-    if (this.isAtomic) this.serves()
+  onRolledBack(): void {
+    if (this.isAtomic) this.onServing()
     else this.schedule(0)
   }
 
@@ -645,7 +648,7 @@ type HandlerExit = Exit.Exit<unknown, unknown>
 interface EndedTurn {
   readonly envelope: Envelope
   readonly exit: HandlerExit
-  readonly goOn: (reply: HandlerExit) => void
+  readonly sendReply: (reply: HandlerExit) => void
   readonly hasDied: boolean
   /** Whether the turn has written entries, or its image differs from the image of the previous waiting turn. */
   readonly isChange: boolean
@@ -656,12 +659,12 @@ interface EndedTurn {
 }
 
 /** The number of turns that a commit has stored, or the reason why the commit has stored no turn. */
-type Settlement = number | { readonly why: string; readonly isUndone: boolean }
+type Settlement = number | { readonly why: string; readonly isRolledBack: boolean }
 
-const PROCESS_ENDED = { why: "its process ended before its changes were stored", isUndone: false }
+const PROCESS_ENDED = { why: "its process ended before its changes were stored", isRolledBack: false }
 
 const rejectedSettlement = (why: string): Effect.Effect<Settlement> =>
-  Exit.succeed({ why: `its change is not stored: ${why}`, isUndone: true })
+  Exit.succeed({ why: `its change is not stored: ${why}`, isRolledBack: true })
 
 /** The commit of the turns that wait. */
 interface RunningCommit {
@@ -730,7 +733,7 @@ export class TurnCommits {
         : Exit.die(sealed)
       const exit = hasDied ? handlerExit : failure
       if (this.#turns.length === 0) sendReply(exit)
-      else this.#enqueue({ envelope, exit, goOn: sendReply, hasDied: true, isChange: false, answered: undefined })
+      else this.#enqueue({ envelope, exit, sendReply, hasDied: true, isChange: false, answered: undefined })
       return false
     }
     const answered = envelope.record?.(handlerExit)
@@ -739,7 +742,7 @@ export class TurnCommits {
     const isChange = isPending(sealed.image.lastWrite) && sealed.image.lastWrite !== before?.image.lastWrite ||
       before !== undefined && (before.image.agenda !== sealed.image.agenda || !areSame(before.state, sealed.state))
     this.#latestImage = sealed
-    this.#enqueue({ envelope, exit: handlerExit, goOn: sendReply, hasDied: false, isChange, answered })
+    this.#enqueue({ envelope, exit: handlerExit, sendReply, hasDied: false, isChange, answered })
     this.#write()
     return true
   }
@@ -802,12 +805,12 @@ export class TurnCommits {
     // A frozen instance doesn't retry, since conflict resolution waits for its replies. The turns are left out of the
     // merge, because their callers may have retried them at the surviving instance. Without a store they are not rolled
     // back, since the survivor may have started from them, and would lose them in the merge.
-    if (this.#process.status === "frozen") return Exit.succeed({ ...PROCESS_ENDED, isUndone: storage.hasStore })
+    if (this.#process.status === "frozen") return Exit.succeed({ ...PROCESS_ENDED, isRolledBack: storage.hasStore })
     return Effect.flatMap(storage.isOutdated(this.#process), (isOutdated) => {
       if (!isOutdated) return retryLater
       // An outdated instance runs until the partition heals, and answers calls that change nothing.
       const isUnchanged = before !== undefined && this.#turns.every(({ isChange }) => !isChange) &&
-        equal(packSavepoint(this.#latestImage!), before)
+        arePackedStatesEqual(packSavepoint(this.#latestImage!), before)
       return isUnchanged ? Exit.succeed(this.#turns.length) : rejectedSettlement(
         "the store rejected the write, because another instance behind a network partition owns this process"
       )
@@ -825,18 +828,20 @@ export class TurnCommits {
   #settle(settlement: Settlement): void {
     const isStored = typeof settlement === "number"
     // The current turn builds on the rejected turns, so it is void, too.
-    const voidedMessage = !isStored && settlement.isUndone ? this.#process.atHand : undefined
-    if (!isStored && settlement.isUndone) this.#snapshots.refused()
+    const voidedMessage = !isStored && settlement.isRolledBack ? this.#process.currentEnvelope : undefined
+    if (!isStored && settlement.isRolledBack) this.#snapshots.refused()
     const turns = this.#takeTurns(isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
     if (this.#turns.length === 0) this.#latestImage = this.#lastStoredResponses = undefined
     this.#runningCommit = undefined
     let remainingReplies = turns.length
-    for (const { exit, goOn, hasDied } of turns) {
+    for (const { exit, sendReply, hasDied } of turns) {
       // The next commit waits until the last reply, so that callers that call again immediately can share it.
       this.#isReplying = --remainingReplies > 0
-      goOn(isStored || hasDied ? exit : callError(this.#process, "OutcomeUnknown", settlement.why))
+      sendReply(isStored || hasDied ? exit : callError(this.#process, "OutcomeUnknown", settlement.why))
     }
-    if (voidedMessage !== undefined && this.#process.atHand === voidedMessage) this.#process.cancel(voidedMessage)
+    if (voidedMessage !== undefined && this.#process.currentEnvelope === voidedMessage) {
+      this.#process.cancel(voidedMessage)
+    }
     for (const { stored } of turns) if (stored !== undefined) Deferred.doneUnsafe(stored, Exit.succeed(isStored))
     this.#write()
   }

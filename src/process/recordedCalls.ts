@@ -61,7 +61,7 @@ type KeyedKind = MessageKind & { readonly key: string }
 export interface Sample {
   readonly kind: KeyedKind
   /** The messages of timers are not among the node's calls, since nobody waits for them. */
-  readonly isOfTimer: boolean
+  readonly isTimerMessage: boolean
   readonly tookMs: number
   readonly parts: Parts
 }
@@ -112,7 +112,7 @@ export const withKey = (kind: MessageKind): KeyedKind => ({ ...kind, key: keyOf(
 
 export class RecordedCalls {
   /** This signal is emitted just before calls are added to the totals. */
-  readonly worked: Signal = new Signal()
+  readonly onCallsAdded: Signal = new Signal()
   readonly #nowMs: () => number
   /** The minutes that are over, oldest first. */
   readonly #pastMinutes: Array<{ readonly at: number; readonly messages: ReadonlyArray<RecordedMessage> }> = []
@@ -124,9 +124,9 @@ export class RecordedCalls {
   }
 
   /** Adds a number of calls that have the same latency as the sample. */
-  add({ isOfTimer, kind, parts, tookMs }: Sample, calls: number, nowMs: number): void {
-    if (!isOfTimer) {
-      this.worked.emit()
+  add({ isTimerMessage, kind, parts, tookMs }: Sample, calls: number, nowMs: number): void {
+    if (!isTimerMessage) {
+      this.onCallsAdded.emit()
       this.#countsSinceTake.calls += calls
       addLatency(this.#countsSinceTake.latencies, tookMs, calls)
     }
@@ -137,8 +137,8 @@ export class RecordedCalls {
     addParts(counts.parts, parts, calls)
   }
 
-  failed(kind: KeyedKind, isOfTimer: boolean): void {
-    if (!isOfTimer) this.#countsSinceTake.errors++
+  failed(kind: KeyedKind, isTimerMessage: boolean): void {
+    if (!isTimerMessage) this.#countsSinceTake.errors++
     const counts = this.#countsFor(kind, this.#nowMs())
     if (counts !== undefined) counts.errors++
   }
@@ -172,7 +172,7 @@ export class RecordedCalls {
   }
 
   /** Returns the calls of the last `minutes` minutes and of the current minute, sorted by descending total time. */
-  lately(minutes: number): ReadonlyArray<RecordedMessage> {
+  recentMinutes(minutes: number): ReadonlyArray<RecordedMessage> {
     const firstMinute = Math.floor(this.#nowMs() / MINUTE_MS) - minutes
     const sums = new Map<string, MessageLatencyCounts>()
     for (

@@ -4,10 +4,10 @@ import { describe } from "../util/describe.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Timing, Timings } from "./callLatency.ts"
 import type { OwnEnd } from "./ending.ts"
-import { callError, type Envelope, type Failed, refusedCall } from "./envelope.ts"
+import { callError, type Envelope, type Failed, rejectedCall } from "./envelope.ts"
 import { exitForCaller } from "./untaken.ts"
 import { repeatWhile } from "../util/loops.ts"
-import { LOOK_MS } from "./ownTurns.ts"
+import { POLL_MS } from "./ownTurns.ts"
 
 /** How long a reply waits for an end that a move has delayed. */
 const END_AFTER_MOVE_MS = 2000
@@ -19,31 +19,31 @@ const DRAINING_DETAIL =
 
 type ReplyExit = Exit.Exit<unknown, unknown>
 
-export interface RefusingProcess extends ProcessBasics {
+export interface RejectingProcess extends ProcessBasics {
   readonly owner: { readonly timings: Timings }
   readonly awaitsShutdown: boolean
 }
 
-export interface ReplyingProcess extends RefusingProcess {
-  readonly ending: Pick<OwnEnd<never>, "awaitStored" | "holdAnswer" | "stop">
+export interface ReplyingProcess extends RejectingProcess {
+  readonly ending: Pick<OwnEnd<never>, "awaitStored" | "holdResponse" | "stop">
 }
 
 /** Begins to time a call, or the message of a timer. Casts are not timed: they may queue for long by design. */
-export const beginTiming = (process: RefusingProcess, envelope: Envelope): void => {
+export const beginTiming = (process: RejectingProcess, envelope: Envelope): void => {
   const { isAnswered, message, timer, timing, waitedMs = 0 } = envelope
   if ((isAnswered === false && timer === undefined) || timing !== undefined) return
   envelope.timing = process.owner.timings.begin(message, waitedMs, timer !== undefined)
 }
 
-export const endTiming = (process: RefusingProcess, { message }: Envelope, timing: Timing): void => {
+export const endTiming = (process: RejectingProcess, { message }: Envelope, timing: Timing): void => {
   const { name, owner, snapshots, sworm } = process
   owner.timings.end(timing, { sworm, type: message.type, name }, message, snapshots?.row.storeMs ?? 0)
 }
 
 /** Rejects a message because the process is draining, is shutting down, or has lost its quorum or lease. */
-export const refuse = (process: RefusingProcess, envelope: Envelope): void =>
+export const rejectAsStopped = (process: RejectingProcess, envelope: Envelope): void =>
   envelope.answer(
-    refusedCall(
+    rejectedCall(
       process,
       "Stopped",
       process.isDraining ? DRAINING_DETAIL : process.awaitsShutdown ? "Shutdown" : FENCED_DETAIL
@@ -55,9 +55,9 @@ export const replyOf = (process: ReplyingProcess, envelope: Envelope, exit: Repl
   if (exit._tag === "Success") return exit
   const hasDied = Cause.hasDies(exit.cause)
   if (!hasDied && Cause.hasFails(exit.cause)) return exitForCaller(exit, envelope.refusal)
-  const isOfTimer = envelope.timer !== undefined
-  const isTimed = envelope.isAnswered !== false || isOfTimer
-  if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isOfTimer)
+  const isTimerMessage = envelope.timer !== undefined
+  const isTimed = envelope.isAnswered !== false || isTimerMessage
+  if (isTimed) process.owner.timings.failed(process.sworm, envelope.message, isTimerMessage)
   if (hasDied) return callError(process, "Crashed", describe(exit))
   const isRunning = process.status === "running" || (process.status === "frozen" && !process.isDraining)
   return callError(process, isRunning && !process.awaitsShutdown ? "Timeout" : "OutcomeUnknown", "it was interrupted")
@@ -93,7 +93,7 @@ export const answer = (
  * on this node. The `stop` is stored, so the reply is valid in any case.
  */
 const awaitEndAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
-  repeatWhile(() => process.isStopDue && process.status !== "closed", () => Effect.sleep(LOOK_MS)).pipe(
+  repeatWhile(() => process.isStopDue && process.status !== "closed", () => Effect.sleep(POLL_MS)).pipe(
     Effect.andThen(() => process.ending.awaitStored() ?? Effect.void),
     Effect.timeoutOption(END_AFTER_MOVE_MS),
     Effect.as(true),
@@ -107,9 +107,9 @@ const replyAfterEnd = (
   envelope: Envelope,
   reply: ReplyExit
 ): void => {
-  process.ending.holdAnswer(envelope.record?.(reply))
+  process.ending.holdResponse(envelope.record?.(reply))
   Effect.runFork(end).addObserver((exit) => {
-    process.ending.holdAnswer(undefined)
+    process.ending.holdResponse(undefined)
     const isStored = exit._tag === "Success" && exit.value
     envelope.answer(isStored ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))
   })

@@ -5,13 +5,13 @@ import { INTERNALS } from "../model/hosted/ownCode.ts"
 import type { FencingToken, Self, Timers } from "../Process.ts"
 import type { Declared, SendOptions } from "../Sends.ts"
 import { type CallError, InvalidInput } from "../SwormError.ts"
-import { refusedCall } from "./envelope.ts"
+import { rejectedCall } from "./envelope.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn } from "./ownTurns.ts"
 import { ProcessEntries } from "./processEntries.ts"
 import { CurrentWriter } from "./processImage.ts"
 import { StreamWriter } from "./streamWriter.ts"
-import { OVERDUE_HOOK, ProcessTimers, type TimerOwner } from "./timers/api.ts"
+import { OVERDUE_HOOK_DETAIL, ProcessTimers, type TimerOwner } from "./timers/api.ts"
 
 interface OwnProcess extends TimerOwner, Pick<Self<unknown, never>, "node" | "token"> {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "sends">
@@ -96,7 +96,7 @@ export class ProcessSelf implements Self<unknown, never> {
   get stop(): Effect.Effect<void> {
     const process = this.#process
     return Effect.flatMap(CurrentWriter, (writer) => {
-      if (this.#retiredMembers !== undefined) return Exit.succeed(process.image.warnOfLoss(OVERDUE_HOOK))
+      if (this.#retiredMembers !== undefined) return Exit.succeed(process.image.warnOfLoss(OVERDUE_HOOK_DETAIL))
       if (writer instanceof StreamWriter && writer.isOpen) return writer.commitStop(this.stop)
       return Exit.succeed(process.image.write(writer, "stop", () => process.ending.stopSoon()))
     })
@@ -127,10 +127,10 @@ export class ProcessSelf implements Self<unknown, never> {
       return retired === undefined ? change : Effect.ensuring(change, Effect.sync(() => this.#retiredMembers = retired))
     })
     return Effect.flatMap(CurrentWriter, (writer) => {
-      if (this.#retiredMembers !== undefined) return refusedCall(process, "Stopped", OVERDUE_HOOK)
+      if (this.#retiredMembers !== undefined) return rejectedCall(process, "Stopped", OVERDUE_HOOK_DETAIL)
       if (writer instanceof StreamWriter) writer.noteCommit()
       else if (process.isAtomic && process.image.ifOpen(writer) !== undefined) {
-        return refusedCall(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
+        return rejectedCall(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
       }
       return commitOwnTurn(process, turn, timeoutMs)
     })

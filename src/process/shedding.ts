@@ -5,7 +5,7 @@
 import { collectionsOf } from "../model/hosted/collections.ts"
 import { Backlog, type Deadline } from "../util/backlog.ts"
 import { type Envelope, isRead } from "./envelope.ts"
-import type { RefusingProcess } from "./replies.ts"
+import type { RejectingProcess } from "./replies.ts"
 import { shedCall } from "./untaken.ts"
 import type { ProcessBasics } from "./basics.ts"
 
@@ -18,13 +18,13 @@ const deadlineOf = (envelope: Envelope): Deadline | undefined =>
     ? undefined
     : envelope as Deadline
 
-export interface StoringProcess extends RefusingProcess {
+export interface StoringProcess extends RejectingProcess {
   readonly waiting: number
   readonly handlers: { readonly hasBegunAny: boolean }
 }
 
 /** Rejects a call if the overloaded store would make it miss its deadline. Returns whether the call was rejected. */
-export const shedsForStore = (process: StoringProcess, envelope: Envelope): boolean => {
+export const shedIfStoreIsSlow = (process: StoringProcess, envelope: Envelope): boolean => {
   const { chain, deadlineMs, message, timeoutMs, timing } = envelope
   const remainingMs = deadlineMs === undefined ? timeoutMs : deadlineMs - process.nowMs()
   if (remainingMs === undefined || !process.isAtomic || message.isOfSends === true || message.view !== undefined) {

@@ -147,4 +147,5 @@ export interface LifecycleFacts {
 }
 
 /** Whether a reason to stop deletes the process, rather than only closing this instance. */
-export const endsName = (reason: StopReason | undefined): boolean => reason === "Ended" || reason === "Unregistered"
+export const deletesProcess = (reason: StopReason | undefined): boolean =>
+  reason === "Ended" || reason === "Unregistered"

@@ -27,7 +27,7 @@ export const SUPERSEDED: CommitOutcome = { _tag: "Superseded" }
 export const RETRY_MS = 100
 
 /** A snapshot that is to be committed. */
-export interface Taken {
+export interface TakenSnapshot {
   readonly image: Image
   /** The bytes of the image. */
   readonly state: PackedState
@@ -60,7 +60,7 @@ export interface StorageOwner<P> {
   /** The node's implementation of logs, or `undefined` without a snapshot store. */
   readonly logParts: LogParts | undefined
   readonly hasStore: boolean
-  commit(process: P, taken: Taken): Effect.Effect<CommitOutcome>
+  commit(process: P, taken: TakenSnapshot): Effect.Effect<CommitOutcome>
   schedule(process: P, inMs: number): void
   /** Whether the process's row stores its metadata, groups, aliases and lease renewals. */
   storesOrders(process: P): boolean
@@ -82,8 +82,10 @@ export interface StorageOwner<P> {
 }
 
 /** How long after a stored `stop` the name's record wakes the process, unless it has ended by then. */
-export const END_MS = 10_000
+export const WAKE_AFTER_STOP_MS = 10_000
 
 /** Returns the time at which a process has to be awake, given an agenda that was stored at `atMs`. */
 export const dueMsOf = (agenda: Agenda | undefined, atMs: number): number =>
-  agenda === undefined ? Infinity : Math.min(earliestMs(agenda.timers), agenda.isStopping ? atMs + END_MS : Infinity)
+  agenda === undefined
+    ? Infinity
+    : Math.min(earliestMs(agenda.timers), agenda.isStopping ? atMs + WAKE_AFTER_STOP_MS : Infinity)

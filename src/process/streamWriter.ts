@@ -8,7 +8,7 @@ import { CallError } from "../SwormError.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
 import type { ProcessBasics } from "./basics.ts"
 import { afterChange, callError, type Envelope } from "./envelope.ts"
-import { refuseIfUnindexable } from "./indexedTurn.ts"
+import { rejectIfUnindexable } from "./indexedTurn.ts"
 import type { OwnerOf } from "./owner.ts"
 import { commitOwnTurn } from "./ownTurns.ts"
 import { type ProcessImage, STATE, Writer } from "./processImage.ts"
@@ -46,7 +46,7 @@ export class ImmediateWriter extends Writer {
     return result
   }
 
-  undone(): void {}
+  onRolledBack(): void {}
 }
 
 export class StreamWriter extends Writer {
@@ -66,7 +66,7 @@ export class StreamWriter extends Writer {
   constructor(process: StreamingProcess, envelope: Envelope) {
     super(process.image)
     this.#process = process
-    this.#reentrantCaller = process.atHand === envelope ? undefined : process.atHand
+    this.#reentrantCaller = process.currentEnvelope === envelope ? undefined : process.currentEnvelope
     this.#stateAtStart = process.state
   }
 
@@ -119,7 +119,7 @@ export class StreamWriter extends Writer {
     return result
   }
 
-  undone(version: number): void {
+  onRolledBack(version: number): void {
     if (this.#pendingChanges !== "none") this.#pendingChanges = "discarded"
     if (this.#versionBeforeChanges >= version) this.#versionBeforeChanges = Infinity
   }
@@ -138,7 +138,7 @@ export class StreamWriter extends Writer {
     if (image.history.authorsSince(version).some((author) => author !== this)) return
     image.rollBack(this)
     this.#pendingChanges = "none"
-    this.undone(version)
+    this.onRolledBack(version)
   }
 
   /**
@@ -162,7 +162,7 @@ export class StreamWriter extends Writer {
       return isDiscarded ? callError(process, "OutcomeUnknown", DISCARDED_DETAIL) : stop ?? Effect.void
     })
     const committed = commitOwnTurn(process, turn, COMMIT_MS, (envelope) => {
-      if (this.#reentrantCaller !== undefined && process.atHand === this.#reentrantCaller) {
+      if (this.#reentrantCaller !== undefined && process.currentEnvelope === this.#reentrantCaller) {
         process.handlers.beginNested(envelope)
       } // A `stop` goes first, or it would delete changes that the waiting calls have reported as stored.
       else if (process.status === "running") process.mailbox.addCommit(envelope, isStop)
@@ -184,7 +184,7 @@ export class StreamWriter extends Writer {
 
   /** Holds back the outcome of a step of the stream until its changes are stored. */
   stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
-    if (this.#pendingChanges !== "none") refuseIfUnindexable(this.#process, this)
+    if (this.#pendingChanges !== "none") rejectIfUnindexable(this.#process, this)
     const outcome: Effect.Effect<A, unknown> = this.error === undefined ? exit : Exit.fail(this.error)
     return this.#pendingChanges === "none" ? outcome : Effect.andThen(this.#commit(), outcome)
   }

@@ -44,7 +44,7 @@ const recordOutcome = <A, E>(span: Tracer.Span, effect: Effect.Effect<A, E>): Ef
  * Runs a call in a client span, or a cast in a producer span. The handler of a cast starts a new trace that links to
  * this span, since no sender waits for it.
  */
-export const sending = <A, E>(
+export const inSenderSpan = <A, E>(
   kind: "client" | "producer",
   subject: ProcessName,
   message: Message,
@@ -72,7 +72,7 @@ export const borrowSpan = (fiber: Fiber.Fiber<unknown, unknown>): Tracer.AnySpan
 }
 
 /** Runs a request to the cluster, such as a registration, in a client span if its caller is traced. */
-export const asking = <A, E>(
+export const inRequestSpan = <A, E>(
   operation: string,
   subject: ProcessName | { readonly sworm: string; readonly names: number },
   effect: Effect.Effect<A, E>
@@ -90,7 +90,7 @@ export const asking = <A, E>(
 /**
  * Runs an operation of the node, such as a failover. If `isTraced`, it starts a trace, unless it runs within a span.
  */
-export const doing = <A, E>(
+export const inOperationSpan = <A, E>(
   isTraced: boolean,
   operation: string,
   subject: ProcessName | { readonly names: number },
@@ -127,7 +127,7 @@ export const inOwnSpan = (
   })
 
 /** Runs the handler of a call in its caller's trace. A cast and a timer each begin a new trace. */
-export const handling = (
+export const inHandlerSpan = (
   subject: ProcessName,
   { isAnswered, message, span }: Envelope,
   handle: () => TracedEffect

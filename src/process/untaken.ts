@@ -34,7 +34,7 @@ export const wasUntaken = (exit: CallOutcome): boolean => isUntaken(errorOf(exit
  * Converts an error that the user's code passes on to its own caller. A nested call may be safe to retry while the
  * outer call is not.
  */
-export const passedOn = (error: unknown): unknown => {
+export const errorForCaller = (error: unknown): unknown => {
   if (!(error instanceof Repeatable)) return asMayHaveRun(error)
   const { code, detail, name, reason } = error
   if (error.constructor === Repeatable) return new CallError({ name, reason, detail, code })
@@ -50,6 +50,6 @@ export const exitForCaller = (exit: CallOutcome, refusal: CallError | undefined)
   const { reasons } = exit.cause
   const failure = reasons.find(({ _tag }) => _tag === "Fail")
   if (failure?._tag !== "Fail") return exit
-  const error = failure.error === refusal ? refusal : passedOn(failure.error)
+  const error = failure.error === refusal ? refusal : errorForCaller(failure.error)
   return error === failure.error && failure === reasons[0] ? exit : Exit.fail(error)
 }

@@ -4,7 +4,7 @@
  */
 import { Effect, type Fiber } from "effect"
 import type { Envelope, WaitingProcess } from "./envelope.ts"
-import { LOOK_MS } from "./ownTurns.ts"
+import { POLL_MS } from "./ownTurns.ts"
 import { isUninterruptible } from "../util/effectInternals.ts"
 import { repeatWhile } from "../util/loops.ts"
 
@@ -38,7 +38,7 @@ interface ChainedProcess {
 const isExecuting = ({ fiber, hasBegun }: RunningHandler): boolean =>
   hasBegun && fiber !== undefined && fiber.pollUnsafe() === undefined
 
-const waitWhile = (condition: () => boolean): Effect.Effect<void> => repeatWhile(condition, () => Effect.sleep(LOOK_MS))
+const waitWhile = (condition: () => boolean): Effect.Effect<void> => repeatWhile(condition, () => Effect.sleep(POLL_MS))
 
 export class WaitGraph {
   readonly #process: ChainedProcess
@@ -120,13 +120,13 @@ export class WaitGraph {
    * Completes when each running handler waits for a call. A handler whose caller has left may still be executing, or
    * running a finalizer.
    */
-  get allWaiting(): Effect.Effect<void> {
+  get untilAllWaiting(): Effect.Effect<void> {
     return waitWhile(() => this.#process.handlers.running.filter(isExecuting).length > this.#outgoingCalls)
   }
 
   /** Whether this process waits, directly or through others, for the process that calls it. */
   isCycle({ chain, from }: Envelope): boolean {
-    if (chain.length > 0 && this.#outgoingCalls > 0 && this.isIn(chain)) return true
+    if (chain.length > 0 && this.#outgoingCalls > 0 && this.hasHandlerIn(chain)) return true
     if (from === undefined) return false
     // Two calls with separate chains can also close a cycle. Such a cycle is detected only among the processes of this
     // node.
@@ -142,7 +142,7 @@ export class WaitGraph {
    * Whether the chain contains a message that is being handled here. An earlier message of this process doesn't count,
    * since its handler has ended.
    */
-  isIn(chain: ReadonlyArray<string>): boolean {
+  hasHandlerIn(chain: ReadonlyArray<string>): boolean {
     const links = this.#process.handlers.running.map((handler) => this.#linkOf(handler))
     return links.some((link) => chain.includes(link) || chain.includes(link + UNINTERRUPTIBLE))
   }

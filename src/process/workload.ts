@@ -9,7 +9,7 @@ import { Overloaded, type ProcessRef } from "../SwormError.ts"
 /** The shortest stall that is reported. From about this length on, other nodes suspect that this node has died. */
 export const STALL_MS = 2000
 /** The interval at which the node checks for stalls of its event loop. */
-export const LOOK_MS = 500
+export const STALL_CHECK_MS = 500
 const REJECTION_REPORT_MS = 250
 
 /** The metric of the calls that were rejected for overload. */
@@ -58,7 +58,7 @@ export class Workload {
   /**
    * Ends a measurement of the pacer, and reports a stall. `tag` is the tag of the message, or `undefined` for `init`.
    */
-  ran(beganMs: number, process: BlamedProcess, tag?: string): void {
+  endMeasurement(beganMs: number, process: BlamedProcess, tag?: string): void {
     const tookMs = this.pacer.end(beganMs)
     // A stall that has been reported already is skipped, since the handler that has called the slow handler took just
     // as long.
@@ -67,24 +67,25 @@ export class Workload {
   }
 
   /** Called when an asynchronous handler or `init` has ended, so that a stall just before can be attributed to it. */
-  resumed(process: BlamedProcess, tag?: string): void {
+  onAsyncCodeEnded(process: BlamedProcess, tag?: string): void {
     if (this.#nextCheckMs !== Infinity) this.#checkForStall(process, tag)
   }
 
   /**
-   * Checks for a stall, and is called every `LOOK_MS`. `willCheckAgain` says that the next call is certain to follow on
+   * Checks for a stall, and is called every `STALL_CHECK_MS`. `willCheckAgain` says that the next call is certain to
+   * follow on
    * time.
    */
-  look(willCheckAgain: boolean): void {
+  checkPeriodically(willCheckAgain: boolean): void {
     this.#checkForStall()
-    this.#nextCheckMs = willCheckAgain ? this.#parts.nowMs() + LOOK_MS : Infinity
+    this.#nextCheckMs = willCheckAgain ? this.#parts.nowMs() + STALL_CHECK_MS : Infinity
   }
 
   #checkForStall(process?: BlamedProcess, tag?: string): void {
     const lateMs = this.#parts.nowMs() - this.#nextCheckMs
     if (lateMs < STALL_MS) return
     this.#reportStall(
-      lateMs + LOOK_MS / 2,
+      lateMs + STALL_CHECK_MS / 2,
       process === undefined ? "" : `, and then ${describeCode(process, tag)} ended`
     )
   }

@@ -20,7 +20,7 @@ import type { Registration } from "../messaging/requests/messages/registration.t
 import { NameTaken, type ProcessRef, type RegisterError, Unavailable, Unregistered } from "../SwormError.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { about, type LogSubject, warn } from "../util/log.ts"
-import { checkData, registerMillis } from "./limits.ts"
+import { checkData, registerTimeoutMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
 import { endEarlierAdoption } from "./replacing.ts"
 import type { Ends } from "./ends.ts"
@@ -131,7 +131,7 @@ class Adoption implements Adopted {
     const { name, sworm } = this.#registration
     return Effect.gen({ self: this }, function* () {
       if (this.#process?.status === "starting") yield* Effect.orDie(this.#process.code.start(undefined))
-      for (const untilMs = nowMs() + registerMillis(undefined); nowMs() < untilMs;) {
+      for (const untilMs = nowMs() + registerTimeoutMillis(undefined); nowMs() < untilMs;) {
         if (this.#status === "over") return yield* new Unregistered({ sworm, name })
         const earliestAdoption = adopted.get(this.#key) ?? this
         adopted.set(this.#key, earliestAdoption)
@@ -190,7 +190,7 @@ class Adoption implements Adopted {
   accept(reg: RegistrationId): boolean {
     if (reg !== this.#requestedId) return false
     this.#isClaimed = true
-    if (this.#process !== undefined) this.#parts.core.parts.processes.welcome(this.#process)
+    if (this.#process !== undefined) this.#parts.core.parts.processes.addAdopted(this.#process)
     return true
   }
 
@@ -216,14 +216,14 @@ class Adoption implements Adopted {
     this.#status = "over"
     this.#isClaimed = false
     if (adopted.get(this.#key) === this) adopted.delete(this.#key)
-    if (this.#process !== undefined) processes.dismiss(this.#process)
+    if (this.#process !== undefined) processes.removeAdopted(this.#process)
     const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false, isReplaced })
     this.settled.openUnsafe()
     this.over.openUnsafe()
     // Callers retry the waiting calls of a superseded process at its successor.
     const closed = this.#process?.close(isReplaced ? "Superseded" : "Unregistered") ?? Effect.void
     // An `adopt` that has timed out must not wait for the store once more.
-    return version !== undefined && hasBegun ? Effect.ensuring(ends.published(name, version), closed) : closed
+    return version !== undefined && hasBegun ? Effect.ensuring(ends.awaitPublished(name, version), closed) : closed
   }
 
   ended(): void {

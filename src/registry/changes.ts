@@ -24,13 +24,13 @@ import type { Lookups } from "./lookups.ts"
 import { isOrder, type Order } from "../protocol/rules/rows.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
 import { outputGate } from "../process/outputGate.ts"
-import { ORDER_MS } from "../process/processSnapshots.ts"
+import { ORDER_TIMEOUT_MS } from "../process/processSnapshots.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
-import { endsName } from "../process/status.ts"
+import { deletesProcess } from "../process/status.ts"
 import { WaitingStarts } from "./waitingStarts.ts"
 
 /** Returns the output gate for a change of the registry, or `undefined` if the code on this fiber needn't wait. */
-export const gateOf = (
+export const outputGateOf = (
   fiber: Fiber.Fiber<unknown, unknown> | undefined,
   operation: string
 ): Effect.Effect<void, Unavailable> | undefined =>
@@ -38,16 +38,16 @@ export const gateOf = (
   outputGate(fiber, fiber.getRef(CurrentProcess), CHANGE_TIMEOUT_MS, (detail) => new Unavailable({ operation, detail }))
 
 /** Waits at the output gate, if the calling handler has seen changes that are not stored yet. */
-export const gated = (operation: string): Effect.Effect<void, Unavailable> =>
-  Effect.withFiber((fiber) => gateOf(fiber, operation) ?? Exit.void)
+export const awaitOutputGate = (operation: string): Effect.Effect<void, Unavailable> =>
+  Effect.withFiber((fiber) => outputGateOf(fiber, operation) ?? Exit.void)
 
 /** Runs a batch after the output gate has opened. If the gate times out, each item of the batch fails. */
-export const gatedAll = <A, E>(
+export const afterOutputGateAll = <A, E>(
   operation: string,
   items: ReadonlyArray<unknown>,
   batch: () => Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>>
 ): Effect.Effect<ReadonlyArray<Exit.Exit<A, E | Unavailable>>> =>
-  Effect.matchEffect(gated(operation), {
+  Effect.matchEffect(awaitOutputGate(operation), {
     onSuccess: batch,
     onFailure: (error) => Exit.succeed(items.map(() => Exit.fail(error)))
   })
@@ -81,8 +81,8 @@ export class Changes {
       // `init` can't wait for its own claim, so its changes are added to that claim. Other callers must wait, since the
       // start may fail.
       const isInit = process?.status === "starting" && fiber.getRef(CurrentProcess) === process
-      if (isInit) return Effect.sync(() => process.changeEarly(change))
-      return this.starts.unlessCycle(sworm, name, Effect.asVoid(this.changed(sworm, name, change)))
+      if (isInit) return Effect.sync(() => process.addEarlyChange(change))
+      return this.starts.unlessCycle(sworm, name, Effect.asVoid(this.changeAndLocate(sworm, name, change)))
     })
   }
 
@@ -90,7 +90,12 @@ export class Changes {
    * Rejects a process's change of its own name if the start, move or end that has locked the name waits for the calling
    * code. `isEnd` marks an `unregister`, which is also rejected in a finalizer of `run`.
    */
-  refuseOwn(sworm: string, name: string, operation: string, isEnd = false): Exit.Exit<never, Unavailable> | undefined {
+  rejectOwnChange(
+    sworm: string,
+    name: string,
+    operation: string,
+    isEnd = false
+  ): Exit.Exit<never, Unavailable> | undefined {
     const ownProcess = this.#core.operations.isUnderWay(sworm, name)
       ? this.#core.parts.processes.get(sworm, name)
       : undefined
@@ -99,12 +104,12 @@ export class Changes {
       (ownProcess.status === "starting" || (isEnd && !ownProcess.hasRun))
     const detail = "a process can't do that to its own name in init, stop or a finalizer. Do it in a handler or in run"
     // The `stop` hook of a deleted process is allowed, since its name is free already.
-    const isStopping = ownProcess.status === "closed" && !endsName(ownProcess.lifecycle.stopReason)
+    const isStopping = ownProcess.status === "closed" && !deletesProcess(ownProcess.lifecycle.stopReason)
     return isAwaited || isStopping ? Exit.fail(new Unavailable({ operation, detail })) : undefined
   }
 
   /** Like `change`, and returns the position of the changed claim. A life above `maxLife` counts as not registered. */
-  changed(
+  changeAndLocate(
     sworm: string,
     name: string,
     change: Change,
@@ -177,7 +182,9 @@ export class Changes {
   }
 
   #checkCaller(sworm: string, name: string, operation: string): Effect.Effect<void, Unavailable> {
-    return Effect.withFiber((fiber) => this.refuseOwn(sworm, name, operation) ?? gateOf(fiber, operation) ?? Exit.void)
+    return Effect.withFiber((fiber) =>
+      this.rejectOwnChange(sworm, name, operation) ?? outputGateOf(fiber, operation) ?? Exit.void
+    )
   }
 
   /**
@@ -190,10 +197,10 @@ export class Changes {
     const storedInRow = process?.snapshots?.commitOrder(order) ?? Exit.void
     // The next instance takes its groups, aliases and metadata from the row, which a closed instance no longer writes.
     const mayBeStored = (): boolean =>
-      process?.status !== "closed" || endsName(process.lifecycle.stopReason) ||
+      process?.status !== "closed" || deletesProcess(process.lifecycle.stopReason) ||
       process.snapshots?.row.orders.includes(order) !== true
     if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(storedInRow, mayBeStored)
-    const untilMs = nowMs() + ORDER_MS
+    const untilMs = nowMs() + ORDER_TIMEOUT_MS
     const storedInRecord = this.#durable.settled(sworm, name, "store")
     return Effect.map(
       Effect.andThen(storedInRow, () => Effect.ignore(Effect.timeout(storedInRecord, untilMs - nowMs()))),

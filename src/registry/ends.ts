@@ -155,7 +155,7 @@ export class Ends {
   }
 
   /** Waits, for a limited time, until a tombstone of this node is replicated, and its registrar has it. */
-  published(name: string, version: number): Effect.Effect<void> {
+  awaitPublished(name: string, version: number): Effect.Effect<void> {
     const { node: { section }, sections } = this.#core.parts
     const stored = sections.stored(version, `unregister "${name}"`)
     return Effect.ignore(Effect.flatMap(stored, () => notifyRegistrars(this.#core, [[name, { section, version }]])))
@@ -319,7 +319,7 @@ export class Ends {
     // The end waits until the stored state is removed. After that, no restart can restore the state, and no instance
     // behind a network partition can write.
     const removed = Effect.flatMapEager(closed, () => core.closings.awaitHeldWork(sworm, name))
-    return Effect.flatMapEager(briefly(removed), () => Exit.succeed(version))
+    return Effect.flatMapEager(awaitCloseBriefly(removed), () => Exit.succeed(version))
   }
 
   /** Ends the name, and waits until an external store has accepted that. */
@@ -352,12 +352,12 @@ export class Ends {
     const { closings, parts: { authority } } = this.#core
     return authority === undefined || process === undefined
       ? Exit.void
-      : briefly(closings.close(process, "Unregistered"))
+      : awaitCloseBriefly(closings.close(process, "Unregistered"))
   }
 }
 
 /**
  * Waits for a close for at most `CLOSE_MS`. If the close takes longer, the next registration of the name waits for it.
  */
-export const briefly = (closed: Effect.Effect<void>): Effect.Effect<void> =>
+export const awaitCloseBriefly = (closed: Effect.Effect<void>): Effect.Effect<void> =>
   isDone(closed) ? closed : Effect.timeoutOrElse(closed, { duration: CLOSE_MS, orElse: () => Effect.void })

@@ -188,7 +188,7 @@ export class GarbageCollector {
   }
 
   /** Whether a tombstone prevents the next life of its name from sleeping. */
-  get hasOutlived(): boolean {
+  get hasOutlivedTombstones(): boolean {
     return this.#outlivedKeys.size > 0
   }
 

@@ -18,7 +18,7 @@ export const isAboutToEnd = ({ parts: { directory } }: Core, sworm: string, name
  * Returns the outcome if this node knows it: the registration has succeeded, it has ended, or another registration has
  * the name.
  */
-export const known = (
+export const knownOutcomeOf = (
   { hosts, parts: { directory, sections } }: Core,
   sworm: string,
   name: string,

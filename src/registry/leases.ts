@@ -25,9 +25,9 @@ const GRACE_AFTER_SUSPENSION_MS = 2000
  */
 interface RegistrationLease extends SharedLease, Alarm {
   /** Whether the store is being checked for the renewals of other instances, or the check has found no renewal. */
-  asked?: "now" | "in vain" | undefined
+  storeCheck?: "now" | "in vain" | undefined
   /** Whether the previous check of the store has found no renewal. */
-  hasWaited?: boolean | undefined
+  hadNoStoredRenewal?: boolean | undefined
   /** The instances that were merged into this instance. */
   readonly merged: Claim["merged"]
   endsAtMs: number
@@ -64,7 +64,7 @@ export class Leases {
   }
 
   /** Called before each change of a claim of this node, but not when its backend or a rejoin takes the claim away. */
-  note(sworm: string, name: string, claim: Claim | undefined, previousClaim?: Claim): void {
+  onClaimChange(sworm: string, name: string, claim: Claim | undefined, previousClaim?: Claim): void {
     const leaseMs = leaseMsOf(claim)
     if (leaseMs === undefined && this.#leases.size === 0) return
     const key = keyOf(sworm, name)
@@ -116,24 +116,24 @@ export class Leases {
     const lease = this.#leases.get(keyOf(sworm, name))
     if (lease === undefined) return
     this.#extend(lease)
-    lease.hasWaited = false
+    lease.hadNoStoredRenewal = false
     this.#sharedRenewals?.store(lease)
   }
 
   #extend(lease: RegistrationLease): void {
     lease.endsAtMs = this.#nowMs() + lease.leaseMs
-    lease.asked = undefined
+    lease.storeCheck = undefined
   }
 
   #checkStoredRenewals(lease: RegistrationLease, sharedRenewals: SharedRenewals): Effect.Effect<void> {
-    lease.asked = "now"
+    lease.storeCheck = "now"
     return Effect.map(sharedRenewals.isRenewedElsewhere(lease), (isRenewed) => {
-      if (lease.asked !== "now") return
+      if (lease.storeCheck !== "now") return
       // The lease gets a second period, since the other side's first renewal may come a whole lease after its failover,
       // and not every renewal is stored.
-      if (isRenewed || lease.hasWaited !== true) this.#extend(lease)
-      else lease.asked = "in vain"
-      lease.hasWaited = !isRenewed
+      if (isRenewed || lease.hadNoStoredRenewal !== true) this.#extend(lease)
+      else lease.storeCheck = "in vain"
+      lease.hadNoStoredRenewal = !isRenewed
     })
   }
 
@@ -168,9 +168,9 @@ export class Leases {
       everyMs: CHECK_EVERY_MS,
       tick: () => {
         for (const lease of [...this.expired()]) {
-          const { asked, leaseMs, name, sworm } = lease
-          if (asked !== "in vain" && this.#sharedRenewals?.mayRunTwice(lease) === true) {
-            if (asked === undefined) parts.fork(this.#checkStoredRenewals(lease, this.#sharedRenewals))
+          const { storeCheck, leaseMs, name, sworm } = lease
+          if (storeCheck !== "in vain" && this.#sharedRenewals?.mayRunTwice(lease) === true) {
+            if (storeCheck === undefined) parts.fork(this.#checkStoredRenewals(lease, this.#sharedRenewals))
             continue
           }
           const key = keyOf(sworm, name)

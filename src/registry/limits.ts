@@ -10,11 +10,11 @@ const START_TIMEOUT_MS = 30_000
 const MARGIN_MS = 5000
 
 /** Returns how long a registrar waits for the host to start a process. */
-export const startMillis = (spec: Spec | undefined): number =>
+export const startTimeoutMillis = (spec: Spec | undefined): number =>
   Math.min(MAX_WAIT_MS, Math.max(START_TIMEOUT_MS, spec?.options?.startTimeoutMs ?? 0) + MARGIN_MS)
 
 /** Returns how long a caller waits for a registration. */
-export const registerMillis = (spec: Spec | undefined): number => startMillis(spec) + MARGIN_MS
+export const registerTimeoutMillis = (spec: Spec | undefined): number => startTimeoutMillis(spec) + MARGIN_MS
 
 /** Longest delay that timers support. */
 const MAX_WAIT_MS = 0x7fff0000

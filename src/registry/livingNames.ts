@@ -44,7 +44,7 @@ const notLiving = (name: string): EnsureOutcome =>
  * its sends.
  */
 const isAwaitedBy = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
-  (caller?.name === ref.name && caller.sworm === ref.sworm) || isDeliveryFrom(caller?.atHand, ref)
+  (caller?.name === ref.name && caller.sworm === ref.sworm) || isDeliveryFrom(caller?.currentEnvelope, ref)
 
 /** Whether the registration of a process has ended or is about to, so that a caller may already know of the end. */
 const isEndingOrEnded = (process: LocalProcess): boolean => {

@@ -9,13 +9,13 @@ import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/i
 import { NameTaken, type ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, pollUntil, tryAsk } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { known } from "./knownOutcome.ts"
+import { knownOutcomeOf } from "./knownOutcome.ts"
 import { sectionOf } from "../membership/views.ts"
 import type { Registered, Registration } from "../messaging/requests/messages/registration.ts"
 import { Method } from "../messaging/requests/table.ts"
 import { withHolder } from "../util/holderOf.ts"
 
-export class LostAnswers {
+export class LostResponses {
   readonly #core: Core
   readonly #registrationId: RegistrationId
   readonly #registration: Registration
@@ -37,7 +37,7 @@ export class LostAnswers {
   }
 
   /** Called when a request to a registrar has timed out. */
-  noAnswer(registrar: string): void {
+  recordTimeout(registrar: string): void {
     const member = this.#core.parts.members.member(registrar)
     if (member !== undefined) (this.#silentRegistrars ??= new Set()).add(sectionOf(member))
   }
@@ -80,7 +80,7 @@ export class LostAnswers {
     const { ref: { epoch, name, sworm } } = nameTaken
     if (authority === undefined) return Effect.fail(nameTaken)
     const failUnlessRegistered = (error: NameTaken): Exit.Exit<Registered, NameTaken> => {
-      const registered = known(
+      const registered = knownOutcomeOf(
         this.#core,
         sworm,
         this.#registration.name,

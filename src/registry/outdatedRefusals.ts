@@ -9,7 +9,7 @@ import type { RegisterError } from "../SwormError.ts"
 import type { Core } from "../node/core.ts"
 
 /** Sends a request. After a rejection, brings the other node up to date, and retries the request once. */
-export const askInformed = <A, E>(
+export const requestWithCatchUp = <A, E>(
   { parts: { sections } }: Core,
   node: string,
   sendRequest: () => Effect.Effect<A, E>,

@@ -2,13 +2,13 @@
 import { Effect, Exit } from "effect"
 import { AGAIN, ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { askInformed } from "./outdatedRefusals.ts"
+import { requestWithCatchUp } from "./outdatedRefusals.ts"
 import type { NoAnswer } from "../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../messaging/requests/table.ts"
 
 const NOWHERE = "nowhere" as const
 
-export class Targets {
+export class HostPicker {
   readonly #core: Core
 
   constructor(core: Core) {
@@ -47,13 +47,13 @@ export class Targets {
           !isHost ? Effect.fail(AGAIN) : target === undefined ? Effect.fail(NOWHERE) : Exit.succeed(target)
       )
     return Effect.catch(
-      askInformed(this.#core, host.id, requestHome, (error) => error === NOWHERE),
+      requestWithCatchUp(this.#core, host.id, requestHome, (error) => error === NOWHERE),
       (error) => Effect.succeed(error === NOWHERE ? undefined : AGAIN)
     )
   }
 
   /** The reason why no node can start the name now. */
-  whyNowhere(sworm: string, type: string | undefined): string {
+  whyNoHost(sworm: string, type: string | undefined): string {
     const hostCount = this.#core.hosts.of(sworm).length
     const hosted = this.#core.parts.processes.hosted(sworm)
     const quorum = hosted?.placement.quorum ?? 0

@@ -50,7 +50,7 @@ interface PendingUnregister {
   /** Whether the holder has stored the end before its response, as it does for a life. */
   isStored?: boolean
   /** The holder to which the first request was sent, if that request was part of a batch. */
-  firstAsked?: SectionId
+  firstHolder?: SectionId
 }
 
 const grouping: Grouping<ToEnd, HolderAnswer> = {
@@ -163,11 +163,11 @@ export class Unregistering {
       }
       const { response } = pendingResponse
       pendingResponse = undefined
-      return this.#onResponse(pending, pending.firstAsked!, holderResponseOf(response))
+      return this.#onResponse(pending, pending.firstHolder!, holderResponseOf(response))
     }
     const limitMs = CHANGE_TIMEOUT_MS + ASK_TIMEOUT_MS
     // Each request has a timeout of its own.
-    return this.#parts.changes.refuseOwn(pending.sworm, pending.name, operationOf(pending), true) ??
+    return this.#parts.changes.rejectOwnChange(pending.sworm, pending.name, operationOf(pending), true) ??
       retryingUntilReplicated(this.#core, operationOf(pending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
   }
 
@@ -233,7 +233,7 @@ export class Unregistering {
     }
     // Unregistering an alias removes only that alias. The process and its other names stay.
     if (location !== "moving" && location.name !== name) {
-      return yield* this.#parts.changes.changed(sworm, location.name, { _tag: "Unalias", alias: name })
+      return yield* this.#parts.changes.changeAndLocate(sworm, location.name, { _tag: "Unalias", alias: name })
     }
     const section = location === "moving" ? this.#nodeToEndOrphan(sworm, name) : location.section
     return section === undefined ? AGAIN : yield* this.#requestEndAt(section, pending)
@@ -276,7 +276,7 @@ export class Unregistering {
     if (authority !== undefined || isDeadlocked(pending)) return undefined
     const location = directory.find(pending.sworm, pending.name)
     if (location?.name !== pending.name || location.section === node.section) return undefined
-    pending.firstAsked = location.section
+    pending.firstHolder = location.section
     return { node: nodeOf(location.section), body: pending, timeoutMs: ASK_TIMEOUT_MS }
   }
 
@@ -333,7 +333,7 @@ const waitingProcess = (): CallingProcess | undefined => {
  */
 const isDeadlocked = (pending: PendingUnregister): boolean =>
   pending.caller !== undefined && !pending.mayHaveEnded &&
-  [pending.caller.atHand, ...pending.caller.queued].some((envelope) => isDeliveryFrom(envelope, pending))
+  [pending.caller.currentEnvelope, ...pending.caller.queued].some((envelope) => isDeliveryFrom(envelope, pending))
 
 const holderResponseOf = (exit: Exit.Exit<HolderAnswer, NoAnswer>): HolderAnswer =>
   exit._tag === "Failure" ? "perhaps" : exit.value

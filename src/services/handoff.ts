@@ -4,7 +4,7 @@ import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
 import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, ASK_TIMEOUT_MS, retrying } from "../node/attempts.ts"
 import type { EngineParts } from "./engine.ts"
-import { asking } from "../process/tracing.ts"
+import { inRequestSpan } from "../process/tracing.ts"
 import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.ts"
 import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
@@ -30,7 +30,7 @@ export const handoffOf = (engine: EngineParts): Handoff => {
   )
   requests.answer(Method.control, ({ command, deadlineMs }) => executeCommand(engine, command, deadlineMs))
   return {
-    move: (sworm, name, node) => asking("move", { sworm, name }, moveWhenUnlocked(engine, sworm, name, node)),
+    move: (sworm, name, node) => inRequestSpan("move", { sworm, name }, moveWhenUnlocked(engine, sworm, name, node)),
     moves: moves.stream,
     finishWork: (wait) => engine.core.parts.closingSworms.finish(wait),
     cordon: (node) => sendCommand(engine, node, "cordon"),

@@ -14,7 +14,7 @@ import { countPresent, presentMembers, presentNames, presentRefs } from "../node
 import type { MonitoredProcess } from "../node/directory/watches.ts"
 import { cannotWait, readAsleep, requestAsleep } from "./inspection/sleepingNames.ts"
 import { Method } from "../messaging/requests/table.ts"
-import { gated, gatedAll } from "../registry/changes.ts"
+import { afterOutputGateAll, awaitOutputGate } from "../registry/changes.ts"
 
 export const registryOf = (engine: EngineParts): Registry => {
   const { changes, core, unregistering, lookups } = engine
@@ -36,8 +36,9 @@ export const registryOf = (engine: EngineParts): Registry => {
     entry: (sworm, name) => warming.readWhenSynced(() => Option.fromUndefinedOr(directory.entry(sworm, name))),
     count: (sworm, node) => warming.readWhenSynced(() => countPresent(directory, sworm, node)),
     adopt: (sworm, name, adoption, answering) => adopt(engine, sworm, name, adoption ?? {}, answering),
-    unregister: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
-    unregisterAll: (sworm, names) => gatedAll("unregister", names, () => unregistering.unregisterAll(sworm, names)),
+    unregister: (sworm, name) => Effect.andThen(awaitOutputGate("unregister"), unregistering.unregister(sworm, name)),
+    unregisterAll: (sworm, names) =>
+      afterOutputGateAll("unregister", names, () => unregistering.unregisterAll(sworm, names)),
     alias: (sworm, alias, name) => changes.starts.unlessCycle(sworm, name, addAlias(engine, sworm, alias, name)),
     setMetadata: (sworm, name, metadata) => {
       const invalid = checkMetadata(name, metadata, options.deltaBytes)
@@ -199,7 +200,7 @@ const addAlias = Effect.fnUntraced(
       ? new InvalidInput({ what: "alias", detail: "it is the name itself" })
       : checkListSize("alias", aliases, alias, options.deltaBytes / 2)
     if (invalid !== undefined) return yield* invalid
-    if (!aliases.includes(alias)) yield* changes.refuseOwn(sworm, primary, `alias "${primary}"`) ?? Exit.void
+    if (!aliases.includes(alias)) yield* changes.rejectOwnChange(sworm, primary, `alias "${primary}"`) ?? Exit.void
     const unavailable = ({ message }: Error) => Effect.fail(new Unavailable({ operation: "alias", detail: message }))
     return yield* registering.register({ sworm, name: alias, spec: undefined, metadata: undefined, aliasOf: primary })
       .pipe(

@@ -5,7 +5,7 @@ import { markedType } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { type Offer, swormKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { asking, isTraced } from "../process/tracing.ts"
+import { inRequestSpan, isTraced } from "../process/tracing.ts"
 import type { Registration } from "../messaging/requests/messages/registration.ts"
 import type { Registering } from "../registry/register.ts"
 import type { Child, LinkOptions, StartRequest, Supervisor } from "../Supervisor.ts"
@@ -19,7 +19,7 @@ import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
 import { takesSnapshots } from "./durability.ts"
 import { whyCollectionsAreRefused } from "../storage/sends/requirements.ts"
-import { gated, gatedAll, gateOf } from "../registry/changes.ts"
+import { afterOutputGateAll, awaitOutputGate, outputGateOf } from "../registry/changes.ts"
 import { countsByNode, presentNames } from "../node/directory/presentNames.ts"
 
 export const supervisorOf = (engine: EngineParts): Supervisor => {
@@ -32,10 +32,11 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
       Effect.suspend(() => {
         const [first] = requests
         if (first === undefined) return Effect.succeed([])
-        const registration = gatedAll("register", requests, () => registering.registerAll(requests.map(registrationOf)))
-        return asking("registerAll", { sworm: first.sworm, names: requests.length }, registration)
+        const registration = afterOutputGateAll("register", requests, () =>
+          registering.registerAll(requests.map(registrationOf)))
+        return inRequestSpan("registerAll", { sworm: first.sworm, names: requests.length }, registration)
       }),
-    terminate: (sworm, name) => Effect.andThen(gated("unregister"), unregistering.unregister(sworm, name)),
+    terminate: (sworm, name) => Effect.andThen(awaitOutputGate("unregister"), unregistering.unregister(sworm, name)),
     which: (sworm, node) =>
       Effect.flatMap(
         warming.readWhenSynced(() => which(core, sworm, node)),
@@ -90,9 +91,9 @@ const unhost = ({ core: { parts }, names, redistribution }: EngineParts, sworm: 
 
 const start = (registering: Registering, request: StartRequest): Effect.Effect<ProcessRef, RegisterError> => {
   const registration = registrationOf(request)
-  const gate = gateOf(Fiber.getCurrent(), "register")
+  const gate = outputGateOf(Fiber.getCurrent(), "register")
   return gate !== undefined || isTraced(Fiber.getCurrent())
-    ? Effect.andThen(gate ?? Effect.void, () => asking("register", request, registering.register(registration)))
+    ? Effect.andThen(gate ?? Effect.void, () => inRequestSpan("register", request, registering.register(registration)))
     : registering.registerNow(registration)
 }
 

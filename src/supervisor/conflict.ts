@@ -134,7 +134,7 @@ export class ConflictResolver {
    * small.
    */
   #isBatchable({ process }: SupersededInstance): boolean {
-    if (process === undefined || process.snapshots !== undefined || !process.lifecycle.freezesAtOnce("merge")) {
+    if (process === undefined || process.snapshots !== undefined || !process.lifecycle.freezesImmediately("merge")) {
       return false
     }
     if ((process.image.parts.answers?.size ?? 0) > 0) return false

@@ -84,7 +84,7 @@ export class Links {
         owner.part.ended(process, "GivenUp", "a process that it is linked to was given up")
       } else if (linkedFailures.mustRestart(process, link) && process.isMovable) {
         reportFailure(this.#core, process, "it restarts, because a process that it is linked to has failed")
-        process.lifecycle.follow()
+        process.lifecycle.restartForLink()
         reports.emit({ _tag: "Followed", ref: process.ref })
       }
     }

@@ -18,7 +18,7 @@ import { momentOf } from "../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { applyHandled, decodeHandled, type Floors } from "../process/image/handled.ts"
-import { replaces } from "../process/image/merge.ts"
+import { winsByDefault } from "../process/image/merge.ts"
 import { reportClaimedTimers, reportUndecoded } from "../storage/snapshots/droppedStates.ts"
 import { hasDetailsInRow, mergeInto } from "../storage/snapshots/mergeInto.ts"
 import type { SnapshotMerger } from "../storage/snapshots/snapshotMerger.ts"
@@ -101,7 +101,8 @@ export class ConflictMerger {
       // An adopted name yields to a process as soon as the claim of that process arrives here.
       if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(RETRY_LATER)
       // A deferred start would replace the merged state.
-      const mayFreeze = process === undefined || process.isMovable || (process.isFrozen && process.late === undefined)
+      const mayFreeze = process === undefined || process.isMovable ||
+        (process.isFrozen && process.deferredStart === undefined)
       // Instances of different lives are not merged: the claim of the later life ends the other instance.
       const isOtherLife = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)
@@ -140,10 +141,13 @@ export class ConflictMerger {
         if (process !== undefined && !isInImage) reportClaimedTimers(core, process, claim, theirs)
         const isRecalled = process !== undefined && !withState && this.#hasSnapshotOf(process, theirs)
         if (isRecalled) this.#snapshotSearches.get(process)?.set(id, true)
-        process?.snapshots?.ancestry.comesAfterCopy(theirs.section, theirs.claim, merged !== "mine")
+        process?.snapshots?.ancestry.recordMergeOfInstance(theirs.section, theirs.claim, merged !== "mine")
         // If the other instance's state is discarded, retries of the calls that it handled run again. Casts never run
         // again.
-        applyHandled(core.parts, sworm, name, process, handled, { isAll: false, withAnswers: merged !== "mine" })
+        applyHandled(core.parts, sworm, name, process, handled, {
+          isComplete: false,
+          includesResponses: merged !== "mine"
+        })
         const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)
         if (process !== undefined) this.#raisedAbove.get(process)?.delete(theirs.section)
         core.parts.fork(Metric.update(resolvedConflicts, 1))
@@ -202,7 +206,7 @@ export class ConflictMerger {
   /** Whether the result of the merge depends on the superseded instance's state. */
   #needsOtherState(process: LocalProcess, mine: Claim, theirs: Held): boolean {
     return process.type.implementation?.resolveConflict !== undefined ||
-      replaces(theirs.claim, mine, this.#isBehind(process, theirs))
+      winsByDefault(theirs.claim, mine, this.#isBehind(process, theirs))
   }
 
   /** Whether the other instance has every change that this instance has acknowledged. */

@@ -254,7 +254,7 @@ class ProcessProbation implements Probation {
     if (trial?.endAlarm !== undefined && trial.firstAttempt.isOver?.() === true) this.#passTrial(trial)
   }
 
-  ceased(): void {
+  onStoppedServing(): void {
     if (this.#quarantineAlarm !== undefined) this.#parts.alarms.cancel(this.#quarantineAlarm)
     this.#quarantineAlarm = undefined
     if (this.#trial !== undefined) this.#endTrial(this.#trial, { ...this.#suspicion, mark: undefined })
@@ -264,7 +264,7 @@ class ProcessProbation implements Probation {
     for (const attempt of waiting) attempt.dropped?.()
   }
 
-  serves(): void {
+  onServing(): void {
     this.#retryWaiting()
   }
 

@@ -23,7 +23,7 @@ import type { Host } from "../node/placement/hosts.ts"
 import { Quorum } from "../node/placement/quorum.ts"
 import { hasFinalStop } from "../process/image/formats.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { doing } from "../process/tracing.ts"
+import { inOperationSpan } from "../process/tracing.ts"
 import { extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import type { Decision } from "../protocol/rules/decide.ts"
@@ -33,7 +33,7 @@ import { hasLife, overlap } from "../protocol/rules/lives.ts"
 import { hasEndOf, isEmptyRow, type ProcessRow, sharesRegistration, withDetails } from "../protocol/rules/rows.ts"
 import { withMergedStates } from "../protocol/rules/snapshots.ts"
 import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
-import { startMillis } from "../registry/limits.ts"
+import { startTimeoutMillis } from "../registry/limits.ts"
 import { rowOfLastInstance, withTimersOf } from "../storage/commit/rowTimers.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { replaceStale } from "../storage/names/staleClaims.ts"
@@ -191,12 +191,12 @@ export class Takeovers {
       // The next retry tries the nodes again that have rejected the request or are full.
       const isFull = target !== undefined && this.#core.hosts.at(sworm, target)?.isFull === true
       if (target === undefined || isFull) return this.#retryLater(slot)
-      return requests.ask(target, Method.takeOver, { sworm, name }, startMillis(decision.from.spec)).pipe(
+      return requests.ask(target, Method.takeOver, { sworm, name }, startTimeoutMillis(decision.from.spec)).pipe(
         Effect.orElseSucceed(() => false),
         Effect.flatMap((isTaken) => isTaken ? this.#awaitNewClaim(slot) : attempt([...excludedNodes, target]))
       )
     }
-    return doing(isTraced, "takeOver", slot, () => attempt([]))
+    return inOperationSpan(isTraced, "takeOver", slot, () => attempt([]))
   }
 
   /**
@@ -209,7 +209,7 @@ export class Takeovers {
     const hosts = this.#core.hosts.of(sworm, type)
     // A host that was busy, or had not seen the release yet, may still be able to decode the state.
     let hasUntriedHost = false
-    const timeoutMs = startMillis(from.spec)
+    const timeoutMs = startTimeoutMillis(from.spec)
     const resume = (host: string) =>
       Effect.map(requests.ask(host, Method.resume, { sworm, name, isAnew: false }, timeoutMs), (reply) => {
         hasUntriedHost ||= reply === false
@@ -318,7 +318,7 @@ export class Takeovers {
     const slot = directory.slot(sworm, name)
     const decision = slot && this.#parts.decide(slot, options.isHome)
     const start = () => decision?._tag === "TakeOver" ? this.#startHere(slot!, decision, options) : Effect.undefined
-    return Effect.flatMap(doing(isTraced, "takeOver", { sworm, name }, start), () => {
+    return Effect.flatMap(inOperationSpan(isTraced, "takeOver", { sworm, name }, start), () => {
       const from = names.entry(sworm, name)?.claim
       if (from?.successor !== node.section) return Exit.succeed(true)
       return this.#core.accepted(names.apply(sworm, name, { ...from, _tag: "Decline", from, successor: undefined }))
@@ -349,7 +349,7 @@ export class Takeovers {
         if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(sworm, name))
         const minEpoch = Math.max(epoch, latest.epoch, process.epoch, (dropped?.epoch ?? 0) + 1)
         // A dropped state counts as merged. Otherwise it would come back as the state of a dead duplicate.
-        if (dropped !== undefined) process.snapshots?.ancestry.comesAfter(dropped.after, true)
+        if (dropped !== undefined) process.snapshots?.ancestry.recordMerge(dropped.after, true)
         if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
         // A reset doesn't cancel a `stop`, because the caller may have received its response already.
         if (isAnew && stored?.row !== undefined && hasFinalStop(stored.row.state, spec)) process.image.markStopping()
@@ -454,7 +454,7 @@ export class Takeovers {
     const { extras, groups, metadata, spec, start } = from
     // Other nodes may have used higher epochs during `init`.
     const epoch = Math.max(minEpoch, (recalled?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
-    if (recalled !== undefined) process.snapshots?.ancestry.comesAfter(recalled.after, true)
+    if (recalled !== undefined) process.snapshots?.ancestry.recordMerge(recalled.after, true)
     // The former holder may have rolled back the last turn, so this instance counts as having changes that the former
     // holder lacks.
     if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
@@ -499,7 +499,7 @@ export class Takeovers {
  */
 const withoutSnapshotIfEmpty = (process: LocalProcess, claim: Claim, row: ProcessRow | undefined): Claim => {
   if (row === undefined || !isEmptyRow(row) || !sharesRegistration(row, claim.registrations)) return claim
-  process.snapshots?.ancestry.comesAfter(withMergedStates([], [row]), true)
+  process.snapshots?.ancestry.recordMerge(withMergedStates([], [row]), true)
   return withExtras(claim, { replicas: undefined })
 }
 

@@ -11,7 +11,7 @@ import { Port } from "../../src/util/port.ts"
 import { Topic } from "../../src/util/topic.ts"
 import type { Core } from "../../src/node/core.ts"
 import { Directory } from "../../src/node/directory/directory.ts"
-import { LostAnswers } from "../../src/registry/lostAnswers.ts"
+import { LostResponses } from "../../src/registry/lostAnswers.ts"
 import { Replica } from "../../src/protocol/rules/replica.ts"
 
 const [asking, holding] = [sectionId("a", 1), sectionId("b", 1)]
@@ -50,7 +50,7 @@ const started = Effect.gen(function* () {
   }
   const spec = { type: "Bell", args: null, restart: "transient" } as const
   const registration = { sworm, name, spec, metadata: undefined, leaseMs: undefined, aliasOf: undefined }
-  const doubts = new LostAnswers({ parts } as unknown as Core, mine, registration)
+  const doubts = new LostResponses({ parts } as unknown as Core, mine, registration)
   const learn = (claim: Claim): void => directory.apply(holding, nameKey(sworm, name), { claim, tombstone: undefined })
   return { learn, refused: doubts.refused(new NameTaken({ ref })) }
 })

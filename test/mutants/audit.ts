@@ -16,14 +16,14 @@ export const auditMutants: ReadonlyArray<Mutant> = [
     id: "read-copy-stays-behind",
     what: "an outdated copy that is only read never catches up",
     rule: "durable names: audit",
-    edits: edit(audit, "process.takeUse() || process.isFollowed", "false"),
+    edits: edit(audit, "process.takeWasUsed() || process.isFollowed", "false"),
     test: [lostSide, "catches up if it is only read"]
   },
   {
     id: "idle-copies-compete",
     what: "two idle copies in a split overtake each other in turns",
     rule: "durable names: audit",
-    edits: edit(audit, "process.takeUse() || process.isFollowed", "true"),
+    edits: edit(audit, "process.takeWasUsed() || process.isFollowed", "true"),
     test: [lostSide, "leave each other alone"]
   }
 ]

@@ -18,7 +18,11 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "half-done-key-repeated",
     what: "the key of a half-done call gets no answer",
     rule,
-    edits: edit("src/process/keyedCalls.ts", "remember(process, remembered, id, [CALL_ERROR, HALF_DONE], origin)", ""),
+    edits: edit(
+      "src/process/keyedCalls.ts",
+      "remember(process, remembered, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)",
+      ""
+    ),
     test: [halfDone, "refuses a retry"]
   },
   {
@@ -32,7 +36,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     id: "undone-fork-answered",
     what: "a handler answers although a rollback has removed the change of its fork",
     rule,
-    edits: edit("src/process/processImage.ts", "author === cause || author.undone(version)", "void 0"),
+    edits: edit("src/process/processImage.ts", "author === cause || author.onRolledBack(version)", "void 0"),
     test: [halfDone, "the change of its fork"]
   },
   {

@@ -92,7 +92,7 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "correction-before-init",
     what: "a deferred init replaces an operator's correction",
     rule: "order of a move",
-    edits: edit("src/services/inspection/corrections.ts", "process.late !== undefined", "false"),
+    edits: edit("src/services/inspection/corrections.ts", "process.deferredStart !== undefined", "false"),
     test: [`${folder}/awaitingInit.long.test.ts`, "refuses an operator's correction"]
   },
   {

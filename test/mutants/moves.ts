@@ -184,8 +184,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "H21, H22",
     edits: edit(
       "src/process/image/handled.ts",
-      "  if (withAnswers) dispatch.absorb(",
-      "  if (withAnswers && !isAll) dispatch.absorb("
+      "if (includesResponses) {",
+      "if (includesResponses && !isComplete) {"
     ),
     test: ["test/engine/handoff/whatMovesAlong.test.ts", "[R6] [H21]"]
   },
@@ -231,7 +231,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "settle-waits-for-busy",
     what: "a superseded copy that handles a message delays those that are sent with it",
     rule: "R7",
-    edits: edit("src/supervisor/conflict.ts", ' || !process.lifecycle.freezesAtOnce("merge")', ""),
+    edits: edit("src/supervisor/conflict.ts", ' || !process.lifecycle.freezesImmediately("merge")', ""),
     test: ["test/engine/supervisor/settledTogether.long.test.ts", "are merged without waiting for one that is busy"]
   },
   {

@@ -121,8 +121,8 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     rule: "reports",
     edits: edit(
       "src/process/timers/retries.ts",
-      "hasFailed = failures >= QUICK_TRIES",
-      "hasFailed = failures >= QUICK_TRIES && timer.everyMs === undefined"
+      "hasFailed = failures >= FAST_RETRY_COUNT",
+      "hasFailed = failures >= FAST_RETRY_COUNT && timer.everyMs === undefined"
     ),
     test: ["test/observe/conditions.test.ts", "a repeated timer is reported"]
   },

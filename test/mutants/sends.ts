@@ -408,8 +408,8 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     rule: "sends: deletion",
     edits: edit(
       storedSends,
-      "return message === IsDone && takesLedger",
-      "return message === Deliver && false && takesLedger"
+      "return message === IsDone && mayCommitLedger",
+      "return message === Deliver && false && mayCommitLedger"
     ),
     test: [busy, "can unregister its receiver in a handler"]
   },

@@ -162,7 +162,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "moved-on-before-stored",
     what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
     rule: "H23",
-    edits: edit("src/process/lifecycle.ts", "snapshots.isFirstDue", "false"),
+    edits: edit("src/process/lifecycle.ts", "snapshots.isFirstWriteDue", "false"),
     test: [catchUp, "however quickly it moves on"]
   },
   {
@@ -176,7 +176,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "answers-without-state",
     what: "a failover repeats answers of a snapshot whose state it has dropped",
     rule: "H23",
-    edits: edit(recall, "withAnswers: includedSnapshots.includes(candidate)", "withAnswers: true"),
+    edits: edit(recall, "includesResponses: includedSnapshots.includes(candidate)", "includesResponses: true"),
     test: [catchUp, "drops a snapshot with the answer"]
   }
 ]

@@ -184,7 +184,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "registered-state-as-other",
     what: "the state from which a name was registered counts as that of another copy",
     rule: "rule 1",
-    edits: edit("src/registry/start.ts", "process?.snapshots?.ancestry.comesAfter(recalled.after, true)", "void 0"),
+    edits: edit("src/registry/start.ts", "process?.snapshots?.ancestry.recordMerge(recalled.after, true)", "void 0"),
     test: [unreadStore, "from which the last holder was registered"]
   },
   {

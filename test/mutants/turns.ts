@@ -17,7 +17,7 @@ const outdated = "test/engine/process/turns/outdated.long.test.ts"
 const failingTimers = "test/engine/process/turns/failingTimers.long.test.ts"
 const timers = "test/engine/process/turns/timers.long.test.ts"
 
-const withoutUndo = edit(commits, "isUndone: storage.hasStore", "isUndone: false")
+const withoutUndo = edit(commits, "isRolledBack: storage.hasStore", "isRolledBack: false")
 
 export const turnMutants: ReadonlyArray<Mutant> = [
   {
@@ -173,7 +173,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "answered-turn-undone",
     what: "a turn is undone although its key has an answer",
     rule: "rule 2",
-    edits: edit("src/process/keyedCalls.ts", "envelope.turn?.noteAnswered()", ""),
+    edits: edit("src/process/keyedCalls.ts", "envelope.turn?.markResponseRemembered()", ""),
     test: [undone, "at whichever step"]
   },
   {
@@ -248,7 +248,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "refused-kept",
     what: "a change that the store has refused stays in the copy",
     rule: "rule 3",
-    edits: edit(commits, "isUndone: true", "isUndone: false"),
+    edits: edit(commits, "isRolledBack: true", "isRolledBack: false"),
     test: [atomic, "undoes a change that the store refuses"]
   },
   {
@@ -410,7 +410,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: [
       ...edit("src/storage/snapshots/mergeInto.ts", "agendaOfClaim(claimed, wallMs())", "mine.agenda"),
-      ...edit("src/process/processSnapshots.ts", "isUndone: storage.hasStore", "isUndone: false")
+      ...edit("src/process/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
     ],
     test: [outdated, "without the turn's timer"]
   },
@@ -420,7 +420,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: [
       ...edit("src/process/timers/timetable.ts", 'origin === "move" ? List.withoutWake(claimedTimers) : ', ""),
-      ...edit("src/process/processSnapshots.ts", "isUndone: storage.hasStore", "isUndone: false")
+      ...edit("src/process/processSnapshots.ts", "isRolledBack: storage.hasStore", "isRolledBack: false")
     ],
     test: [outdated, "if it moves first"]
   },

@@ -8,7 +8,7 @@ import { CONDITIONS } from "../../adapters/observe/conditions.ts"
 import { failingCalls } from "../../adapters/observe/failingCalls.ts"
 import { countSleepers } from "../../adapters/observe/sleepers.ts"
 import { root } from "../../scripts/run.ts"
-import { countFailure, QUICK_TRIES, stuckTimersOf, suspend } from "../../src/process/timers/retries.ts"
+import { countFailure, FAST_RETRY_COUNT, stuckTimersOf, suspend } from "../../src/process/timers/retries.ts"
 import type { Timer } from "../../src/protocol/rules/claims.ts"
 import { recentWarnings } from "../../src/services/inspection/problems.ts"
 
@@ -45,7 +45,7 @@ describe("failing calls", () => {
 it("a repeated timer is reported if it keeps failing, or can't be read", () => {
   const process = {}
   const timer = (id: string) => ({ id, atMs: 0, everyMs: 1000 }) as Timer
-  for (let tries = 0; tries < QUICK_TRIES; tries++) countFailure(process, timer("dies"), 0, true)
+  for (let tries = 0; tries < FAST_RETRY_COUNT; tries++) countFailure(process, timer("dies"), 0, true)
   suspend(process, timer("unknown"), 0)
   assert.deepStrictEqual(stuckTimersOf(process), [{ id: "dies", hasFailed: true }, { id: "unknown", hasFailed: false }])
 })

@@ -7,7 +7,7 @@ import { decodeResponse } from "../../src/messaging/calls/responses.ts"
 import { OwnTurn } from "../../src/process/ownTurns.ts"
 import { CALL_ERROR } from "../../src/protocol/wire/callFrames.ts"
 import { errorOf } from "../../src/util/done.ts"
-import { passedOn } from "../../src/process/untaken.ts"
+import { errorForCaller } from "../../src/process/untaken.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 
 const { CallError, catchCode, Overloaded, Repeatable, retrySafely } = SwormError
@@ -81,14 +81,14 @@ it("a program's own errors are passed on unchanged", () => {
   class Unreachable extends Schema.TaggedError<Unreachable>()("Unreachable", { mayHaveRun: Schema.Boolean }) {}
   class Wrapped extends CallError {}
   for (const own of [new Unreachable({ mayHaveRun: false }), new Wrapped(refused)]) {
-    assert.strictEqual(passedOn(own), own)
+    assert.strictEqual(errorForCaller(own), own)
   }
 })
 
 it("a refusal that is passed on keeps its class and fields, and may have run", () => {
   const { Forbidden, KeyReused, StoreUnavailable } = SwormError
   for (const Class of [CallError, Overloaded, Forbidden, KeyReused, StoreUnavailable, Remote.Unreachable]) {
-    const error = passedOn(new Class({ ...full, detail: "why", mayHaveRun: false })) as object
+    const error = errorForCaller(new Class({ ...full, detail: "why", mayHaveRun: false })) as object
     assert.include(error, { constructor: Class, name: "a", detail: "why", mayHaveRun: true })
   }
 })

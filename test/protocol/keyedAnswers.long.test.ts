@@ -7,15 +7,15 @@ import { checkSplitPatch, splitFormat, type SplitPatch } from "../../src/protoco
 import { msgpack } from "../../src/protocol/wire/codec.ts"
 import { PatchedBytes } from "../../src/protocol/wire/patchedBytes.ts"
 import {
+  arePackedStatesEqual,
   bytesOf,
-  completed,
   diffOf,
-  equal,
   pack,
-  packReferring,
-  refersTo,
+  packWithReferences,
+  referencesIn,
   StateWithAnswers,
-  unpack
+  unpack,
+  withBlocksInlined
 } from "../../src/process/image/packedState.ts"
 import { int, list, text } from "./support.ts"
 
@@ -133,17 +133,17 @@ describe("a packed state with answers", () => {
       last = packed
     }
     assert.isBelow(sent / 5000, 2000)
-    assert.isTrue(equal(last, packImage(before, { answers })))
+    assert.isTrue(arePackedStatesEqual(last, packImage(before, { answers })))
   })
 
   it("can refer to answers that are stored elsewhere", () => {
     const answers = new KeyedAnswers()
     for (let nth = 0; nth < 2000; nth++) answers.add(`order ${nth}`, [0, nth], at(nth))
     const packed = packImage(before, { answers }) as StateWithAnswers
-    const referring = packReferring(packed, [1, 2])
+    const referring = packWithReferences(packed, [1, 2])
     assert.isBelow(referring.byteLength, packed.byteLength - answers.bytes + 10_000)
     assert.deepStrictEqual(unpack(referring).state, before)
-    assert.deepStrictEqual([refersTo(referring), refersTo(bytesOf(packed))], [[1, 2], undefined])
-    assert.deepStrictEqual(completed(referring, packed.blocks.map(({ bytes }) => bytes)), bytesOf(packed))
+    assert.deepStrictEqual([referencesIn(referring), referencesIn(bytesOf(packed))], [[1, 2], undefined])
+    assert.deepStrictEqual(withBlocksInlined(referring, packed.blocks.map(({ bytes }) => bytes)), bytesOf(packed))
   })
 })

@@ -68,7 +68,7 @@ export class CastReceiver {
   /** Delivers a cast, or forwards it if its process has moved. */
   #route(sworm: string, name: string, hops: number, message: Numbered, hasWaited = false): void {
     const { directory, drops, node, processes } = this.#parts
-    const process = processes.answering(sworm, name)
+    const process = processes.getProcessOrAdopted(sworm, name)
     if (process !== undefined && isOpen(process)) return this.arrive(process, message)
     const location = directory.find(sworm, name)
     if (location === undefined && !hasWaited && directory.mayBeAsleep?.(sworm) === true) {

@@ -7,7 +7,7 @@ import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { clientMiddlewareOf, type SendRequest } from "../../util/effectInternals.ts"
 import { warn } from "../../util/log.ts"
-import { passedOn } from "../../process/untaken.ts"
+import { errorForCaller } from "../../process/untaken.ts"
 import { asMayHaveRun } from "../../util/mayHaveRun.ts"
 
 type PlainCall = (payload: unknown) => Effect.Effect<unknown, unknown>
@@ -55,7 +55,7 @@ export const withClientMiddleware = (
       // Other errors are converted, because the client's types include only the errors that the message declares.
       const withDeclaredErrors = Effect.mapError(sent, (error) => {
         if (callErrors.has(error)) return attempts > 1 ? asMayHaveRun(error) : error
-        if (message.error.encode(error)._tag === "Success") return passedOn(error)
+        if (message.error.encode(error)._tag === "Success") return errorForCaller(error)
         const detail = `the client side of its middleware failed: ${describe(Exit.fail(error))}`
         return new CallError({ name, reason: "Crashed", detail })
       })

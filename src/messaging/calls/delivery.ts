@@ -11,7 +11,7 @@ import type { Headers } from "effect/http"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { gather } from "../../process/mailbox.ts"
+import { receiveBatch } from "../../process/mailbox.ts"
 import { exitForCaller, wasShed, wasUntaken } from "../../process/untaken.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
 import { CallTable, type MovedCall } from "../../protocol/rules/calls.ts"
@@ -92,7 +92,7 @@ export class CallDelivery {
   adopt(process: LocalProcess, moved: ReadonlyArray<Frame.Forwarded>): void {
     const waiting = process.takeWaiting()
     const isLater = ({ cast, isMoved }: Envelope): boolean => cast === undefined && isMoved !== true
-    gather(process, () => {
+    receiveBatch(process, () => {
       for (const envelope of waiting) if (!isLater(envelope)) process.receive(envelope)
       for (const message of moved) {
         if (Frame.isNumbered(message)) this.casts.adopt(process, message)

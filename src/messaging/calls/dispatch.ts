@@ -27,7 +27,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { rareWarnings } from "../../util/log.ts"
 import { NO_CHAIN } from "../../process/envelope.ts"
-import { borrowSpan, isTraced, sending } from "../../process/tracing.ts"
+import { borrowSpan, inSenderSpan, isTraced } from "../../process/tracing.ts"
 import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
 import { makeRefuse } from "../transport/refusing.ts"
@@ -97,7 +97,7 @@ export const make = Effect.fnUntraced(function* (
     },
     open: (callee, message, everyMs) =>
       Effect.suspend(() => {
-        const localProcess = processes.answering(callee.sworm, callee.name)
+        const localProcess = processes.getProcessOrAdopted(callee.sworm, callee.name)
         return caller.call(callee, localProcess, message, everyMs, undefined, NO_CHAIN)
       })
   })
@@ -211,11 +211,11 @@ export const make = Effect.fnUntraced(function* (
     const process = processOf(fiber)
     const chain = process?.waits.chainOn(fiber)
     const from = chain === undefined ? undefined : process
-    const localProcess = processes.answering(sworm, name)
+    const localProcess = processes.getProcessOrAdopted(sworm, name)
     if (needsSpan(fiber, localProcess)) {
       const inSpan = (span: Tracer.AnySpan | undefined) =>
-        caller.call(callee, processes.answering(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
-      const tracedCall = sending("client", callee, message, inSpan)
+        caller.call(callee, processes.getProcessOrAdopted(sworm, name), message, payload, from, chain ?? NO_CHAIN, span)
+      const tracedCall = inSenderSpan("client", callee, message, inSpan)
       return from === undefined ? tracedCall : from.waits.calling(chain!, tracedCall)
     }
     const span = borrowSpan(fiber)
@@ -224,7 +224,7 @@ export const make = Effect.fnUntraced(function* (
       : from.waits.calling(
         chain!,
         Effect.suspend(() =>
-          caller.call(callee, processes.answering(sworm, name), message, payload, from, chain!, span)
+          caller.call(callee, processes.getProcessOrAdopted(sworm, name), message, payload, from, chain!, span)
         )
       )
   }
@@ -238,9 +238,9 @@ export const make = Effect.fnUntraced(function* (
             const headers = currentHeaders(message)
             const cast = (span?: Tracer.AnySpan) =>
               caster.cast({ sworm, name, message, payload, span, headers }, timeoutMs)
-            const localProcess = processes.answering(sworm, name)
+            const localProcess = processes.getProcessOrAdopted(sworm, name)
             const sent = needsSpan(Fiber.getCurrent()!, localProcess)
-              ? sending("producer", { sworm, name }, message, cast)
+              ? inSenderSpan("producer", { sworm, name }, message, cast)
               : cast()
             const { pacer } = workload
             return localProcess !== undefined && pacer.mustQueue(pacer.background)
@@ -249,7 +249,7 @@ export const make = Effect.fnUntraced(function* (
           })
         )
   })
-  const isHere = (sworm: string, name: string): boolean => processes.answering(sworm, name) !== undefined
+  const isHere = (sworm: string, name: string): boolean => processes.getProcessOrAdopted(sworm, name) !== undefined
   const localMessages = yield* LocalMessages
   const observing = makeObserving()
   const { call, cast } = sendingAs(localMessages, direct(closing.watching(observing.wrap(begin))), { isHere, warn })

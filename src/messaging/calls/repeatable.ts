@@ -2,7 +2,7 @@
  * Marks the errors of calls that have an idempotency key as safe to retry, even if the outcome of the call is unknown.
  */
 import { CallError, Repeatable, StoreUnavailable } from "../../SwormError.ts"
-import { HALF_DONE } from "../../process/envelope.ts"
+import { HALF_DONE_DETAIL } from "../../process/envelope.ts"
 
 /** A `StoreUnavailable` that is also an instance of `Repeatable`. */
 class KeyedStoreUnavailable extends StoreUnavailable {
@@ -17,7 +17,7 @@ class KeyedStoreUnavailable extends StoreUnavailable {
 
 export const asRepeatable = (error: unknown): unknown => {
   // A half-done call is not marked, because each retry would get the same response.
-  if (!(error instanceof CallError) || error.detail === HALF_DONE) return error
+  if (!(error instanceof CallError) || error.detail === HALF_DONE_DETAIL) return error
   if (error instanceof StoreUnavailable) return new KeyedStoreUnavailable(error)
   if (error.constructor !== CallError) return error
   const { reason } = error

@@ -25,7 +25,7 @@ export interface HandledTables<P> {
     readonly calls: Pick<CallTable, "movingWith" | "hasCallers" | "settleBelow">
     readonly casts: {
       progress(process: P): ReadonlyArray<CastProgress>
-      absorb(process: P, progress: ReadonlyArray<CastProgress>, isAll: boolean): void
+      absorb(process: P, progress: ReadonlyArray<CastProgress>, isComplete: boolean): void
     }
     readonly absorb: (
       process: string,
@@ -75,11 +75,11 @@ export const encodeHandled = <P>(
 }
 
 /** The options for installing a deduplication table. */
-export interface Absorbing {
+export interface AbsorbOptions {
   /** Whether the process continues from the state that the table belongs to, which makes the table complete. */
-  readonly isAll: boolean
+  readonly isComplete: boolean
   /** Whether the state includes the effects of the answered calls. The default is `true`. */
-  readonly withAnswers?: boolean
+  readonly includesResponses?: boolean
   /** Whether the snapshot store may lack the state. The responses are then withheld until the state is stored. */
   readonly isUnstored?: boolean
 }
@@ -119,13 +119,15 @@ export const applyHandled = <P extends ProcessWithSnapshots>(
   name: string,
   process: P | undefined,
   { calls, casts, floors }: HandledTable,
-  { isAll, isUnstored = false, withAnswers = true }: Absorbing
+  { isComplete, isUnstored = false, includesResponses = true }: AbsorbOptions
 ): void => {
   // Retries of the answered calls must get the same responses on this node.
-  if (withAnswers) dispatch.absorb(keyOf(sworm, name), calls, isUnstored ? process?.snapshots?.onceStored : undefined)
+  if (includesResponses) {
+    dispatch.absorb(keyOf(sworm, name), calls, isUnstored ? process?.snapshots?.onceStored : undefined)
+  }
   applyFloors({ dispatch }, floors)
   if (process === undefined) return
-  dispatch.casts.absorb(process, casts, isAll)
+  dispatch.casts.absorb(process, casts, isComplete)
   for (const [caller] of floors) process.snapshots?.noteCaller(caller)
 }
 

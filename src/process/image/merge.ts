@@ -13,32 +13,32 @@ import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image, StateForm } from "./image.ts"
 
 /** The image of one of the two instances that are merged. */
-export interface Side extends Image {
+export interface InstanceImage extends Image {
   readonly section: SectionId
   readonly epoch: number
   readonly continuity: number
 }
 
 /** The process whose instances are merged. */
-export interface Merged {
+export interface MergedProcess {
   readonly type: HostedType
   readonly sworm: string
   readonly name: string
 }
 
-const sideOf = ({ continuity, epoch, section }: Side): ConflictSide => ({
+const sideOf = ({ continuity, epoch, section }: InstanceImage): ConflictSide => ({
   node: nodeOf(section),
   epoch,
   since: new Date(stampMillis(continuity))
 })
 
-type Lineage = Pick<Side, "continuity">
+type Lineage = Pick<InstanceImage, "continuity">
 
 /**
  * The default conflict resolution: returns whether `theirs` replaces `mine`. The older lineage wins. Within one
  * lineage, `theirs` wins if `mine` is behind, which means that `theirs` includes all acknowledged changes of `mine`.
  */
-export const replaces = (theirs: Lineage, mine: Lineage, isBehind: boolean): boolean =>
+export const winsByDefault = (theirs: Lineage, mine: Lineage, isBehind: boolean): boolean =>
   theirs.continuity === mine.continuity ? isBehind : theirs.continuity < mine.continuity
 
 const joinedAgendas = (mine: Agenda | undefined, theirs: Agenda | undefined): Agenda | undefined =>
@@ -61,16 +61,17 @@ const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments 
 
 /**
  * Merges `theirs` into `mine` with the process type's `resolveConflict`. If the type has no such function, or the
- * function throws, returns `mine` or `theirs` unchanged, as `replaces` decides. The result has the attachments of each
+ * function throws, returns `mine` or `theirs` unchanged, as `winsByDefault` decides. The result has the attachments of
+ * each
  * side whose state it includes. For a type without a state, the attachments of both sides are merged.
  */
 export const mergeImages = (
-  { name, sworm, type }: Merged,
-  mine: Side,
-  theirs: Side,
+  { name, sworm, type }: MergedProcess,
+  mine: InstanceImage,
+  theirs: InstanceImage,
   warn: (text: string) => void,
   isBehind = false
-): Side => {
+): InstanceImage => {
   if (!type.hasState) return { ...mine, ...joinedAttachments(mine, theirs) }
   const resolve = type.implementation?.resolveConflict
   if (resolve !== undefined) {
@@ -88,5 +89,5 @@ export const mergeImages = (
       warn(`resolveConflict of "${name}" threw, so the state that has existed for longer stays: ${textOf(error)}`)
     }
   }
-  return replaces(theirs, mine, isBehind) ? theirs : mine
+  return winsByDefault(theirs, mine, isBehind) ? theirs : mine
 }

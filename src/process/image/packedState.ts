@@ -105,7 +105,7 @@ export const unpackState = (packed: PackedState): unknown =>
   packed instanceof Uint8Array ? unpack(packed).state : msgpack.decode(packed.state.subarray(1))
 
 /** Whether two packed states have the same state and the same attachments. */
-export const equal = (a: PackedState, b: PackedState): boolean => {
+export const arePackedStatesEqual = (a: PackedState, b: PackedState): boolean => {
   if (a instanceof Uint8Array || b instanceof Uint8Array) {
     return a instanceof Uint8Array && b instanceof Uint8Array && areSame(a, b)
   }
@@ -146,7 +146,7 @@ const commonBlocks = (a: ReadonlyArray<ResponseBlock>, b: ReadonlyArray<Response
 // ---- states whose older responses are stored elsewhere
 
 /** Packs a state and its most recent responses, followed by references to the older responses. */
-export const packReferring = ({ recent, state }: StateWithAnswers, refs: unknown): Uint8Array => {
+export const packWithReferences = ({ recent, state }: StateWithAnswers, refs: unknown): Uint8Array => {
   const encodedRefs = msgpack.encode(refs)
   const recentLength = recent.byteLength
   const packed = joined([state, recent, encodedRefs], state.byteLength + recentLength + encodedRefs.byteLength)
@@ -158,11 +158,11 @@ export const packReferring = ({ recent, state }: StateWithAnswers, refs: unknown
 /**
  * Returns the references to a snapshot's older responses, or `undefined` if the snapshot contains all its responses.
  */
-export const refersTo = (packed: Uint8Array): unknown =>
+export const referencesIn = (packed: Uint8Array): unknown =>
   packed[0] === ARRAY_OF_THREE ? asArray(msgpack.decode(packed), 3)[2] : undefined
 
 /** Replaces the references in a snapshot with the blocks of responses to which they refer. */
-export const completed = (packed: Uint8Array, blocks: ReadonlyArray<Uint8Array>): Uint8Array => {
+export const withBlocksInlined = (packed: Uint8Array, blocks: ReadonlyArray<Uint8Array>): Uint8Array => {
   const [, from] = msgpack.decodePart(packed, 1)
   const [, to] = msgpack.decodePart(packed, from)
   const bytes = blocks.reduce((sum, { byteLength }) => sum + byteLength, 0)

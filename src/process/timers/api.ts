@@ -23,12 +23,12 @@ const MAX_TIMER_BYTES = 32 * 1024
 const MAX_ID_BYTES = 1024
 
 /** The reason why a change by the hook of an earlier instance is ignored. */
-export const OVERDUE_HOOK = "its stop hook has outlived shutdownTimeout, and its process has started again"
+export const OVERDUE_HOOK_DETAIL = "its stop hook has outlived shutdownTimeout, and its process has started again"
 
 /** The process to which the timers belong. */
 export interface TimerOwner extends ProcessBasics {
-  readonly existing: { readonly retired: number }
-  readonly timetable: Pick<Timetable<never>, "cancel" | "set" | "setBusy" | "timersBeside" | "visible">
+  readonly existing: { readonly retiredInstances: number }
+  readonly timetable: Pick<Timetable<never>, "cancel" | "set" | "setBusy" | "otherTimersThan" | "visible">
 }
 
 type ComputeSchedule = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
@@ -43,7 +43,7 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   constructor(process: TimerOwner, isReadOnly = false) {
     this.#process = process
     this.#isReadOnly = isReadOnly
-    this.#instance = process.existing.retired
+    this.#instance = process.existing.retiredInstances
   }
 
   get after(): Timers<never>["after"] {
@@ -109,8 +109,8 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   #change(change: (writer: Writer | undefined) => void): Effect.Effect<void> {
     return Effect.map(CurrentWriter, (writer) => {
       const { existing, image } = this.#process
-      const isCurrentInstance = this.#instance === existing.retired || image.ifOpen(writer) !== undefined
-      return isCurrentInstance ? change(writer) : image.warnOfLoss(OVERDUE_HOOK)
+      const isCurrentInstance = this.#instance === existing.retiredInstances || image.ifOpen(writer) !== undefined
+      return isCurrentInstance ? change(writer) : image.warnOfLoss(OVERDUE_HOOK_DETAIL)
     })
   }
 
@@ -167,7 +167,7 @@ const payloadOf = (message: Message, input: unknown): unknown => {
 }
 
 const checkRoom = (process: TimerOwner, timer: Timer): void => {
-  const otherTimers = process.timetable.timersBeside(timer.id)
+  const otherTimers = process.timetable.otherTimersThan(timer.id)
   if (otherTimers.length >= MAX_TIMERS) {
     throw new InvalidInput({ what: "timer", detail: `"${process.name}" already has ${MAX_TIMERS} timers` })
   }

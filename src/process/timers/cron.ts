@@ -69,7 +69,12 @@ export const withSharedRun = (timers: TimerList, timer: Timer): Timer => {
  * Describes a repeated timer that is ahead of its schedule, if there is such a timer. The timer is not reset, since
  * runs would be repeated if the present clock is the wrong clock.
  */
-export const whySkipping = (sworm: string, name: string, timers: TimerList, wallMs: number): string | undefined => {
+export const describeTimerAhead = (
+  sworm: string,
+  name: string,
+  timers: TimerList,
+  wallMs: number
+): string | undefined => {
   const fromMs = wallMs + MAX_SKEW_MS
   const timer = timers.find((candidate) =>
     candidate.atMs > (candidate.everyMs === undefined ? nextRunMs(candidate, fromMs) : fromMs + candidate.everyMs)

@@ -4,7 +4,7 @@ import { afterInScope, type Alarm, Alarms } from "../../util/alarms.ts"
 import { isTestClock, wallMs } from "../../util/clocks.ts"
 import { type Pacer, unpaced } from "../../util/pacer.ts"
 import type { LocalProcess } from "../localProcess.ts"
-import { MAX_SKEW_MS, whySkipping } from "./cron.ts"
+import { describeTimerAhead, MAX_SKEW_MS } from "./cron.ts"
 
 interface TimerAlarm extends Alarm {
   readonly process: LocalProcess
@@ -25,15 +25,15 @@ const RETRY_MS = 100
 const processesWithTimerAhead = new WeakSet<LocalProcess>()
 
 /** Describes a timer of the process that waits because a clock was set back. */
-export const skippingTimerOf = (process: LocalProcess): string | undefined =>
+export const timerAheadOf = (process: LocalProcess): string | undefined =>
   processesWithTimerAhead.has(process)
-    ? whySkipping(process.sworm, process.name, process.image.timers, process.wallMs())
+    ? describeTimerAhead(process.sworm, process.name, process.image.timers, process.wallMs())
     : undefined
 
 /** Warns if a timer of the process is ahead of its schedule, because a clock was set back. */
 export const checkTimers = (process: LocalProcess): void => {
   processesWithTimerAhead.add(process)
-  const text = skippingTimerOf(process)
+  const text = timerAheadOf(process)
   if (text === undefined) processesWithTimerAhead.delete(process)
   else process.warn(text, "timer ahead")
 }
@@ -88,7 +88,7 @@ export class TimerQueue {
 
   #fire(alarm: TimerAlarm): void {
     const { dueMs, id, process } = alarm
-    if (!process.timetable.takesTimer()) return this.#setAlarm(process, id, this.#nowMs() + RETRY_MS, dueMs)
+    if (!process.timetable.mayFireTimer()) return this.#setAlarm(process, id, this.#nowMs() + RETRY_MS, dueMs)
     // A timer must not overtake an earlier timer that was postponed, so all alarms are reset to their due times.
     const processAlarms = [...this.#alarmsByProcess.get(process)?.values() ?? []]
     if (processAlarms.some((other) => other.atMs !== other.dueMs && other.dueMs < dueMs)) {

@@ -11,7 +11,7 @@ import { nextRunMs } from "./cron.ts"
  * How often a timer whose turn fails is tried before it is reported. The pauses double from `FIRST_RETRY_MS`, to a
  * minute in all.
  */
-export const QUICK_TRIES = 7
+export const FAST_RETRY_COUNT = 7
 export const FIRST_RETRY_MS = 1000
 /** The later pauses of a single timer double from a minute to a day. */
 const MINUTE_MS = 60_000
@@ -25,7 +25,7 @@ interface TimerAttempts {
   failures: number
   /** The failures of the current run, and when the next run replaces it. Only a cron timer has more than one run. */
   run?: { failures: number; readonly untilMs: number }
-  refusals: number
+  postponements: number
   isUnreadable?: true
   /** The end of the timer's pause, in ms since 1970. */
   untilMs: number
@@ -52,7 +52,7 @@ const findAttempts = (process: object, timer: Timer): TimerAttempts | undefined 
 const findOrCreateAttempts = (process: object, timer: Timer): TimerAttempts => {
   const existing = findAttempts(process, timer)
   if (existing !== undefined) return existing
-  const created = { timer, failures: 0, refusals: 0, untilMs: 0 }
+  const created = { timer, failures: 0, postponements: 0, untilMs: 0 }
   attemptsByProcess.set(process, [...attemptsByProcess.get(process) ?? [], created])
   return created
 }
@@ -64,7 +64,7 @@ export const dueMs = (process: object, timer: Timer): number =>
 /** Pauses a timer whose message was not handled. The pause doubles each time. */
 export const pause = (process: object, timer: Timer, wallMs: number): void => {
   const record = findOrCreateAttempts(process, timer)
-  const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** record.refusals++)
+  const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** record.postponements++)
   record.untilMs = Math.max(record.untilMs, Math.min(wallMs + pauseMs, nextRunMs(timer, wallMs)))
 }
 
@@ -93,13 +93,13 @@ const NO_STUCK_TIMERS: ReadonlyArray<StuckTimer> = []
 /** Returns the timers of a process that need an operator. */
 export const stuckTimersOf = (process: object): ReadonlyArray<StuckTimer> =>
   attemptsByProcess.get(process)?.flatMap(({ failures, isUnreadable, timer }) => {
-    const hasFailed = failures >= QUICK_TRIES
+    const hasFailed = failures >= FAST_RETRY_COUNT
     return hasFailed || isUnreadable ? [{ id: ownId(timer), hasFailed }] : []
   }) ?? NO_STUCK_TIMERS
 
 /**
  * Counts a failed turn, and pauses its timer. With `retriesForever`, a one-off timer is still retried after
- * `QUICK_TRIES` failures.
+ * `FAST_RETRY_COUNT` failures.
  */
 export const countFailure = (
   process: object,
@@ -109,14 +109,14 @@ export const countFailure = (
 ): Readonly<TimerAttempts> => {
   const record = findOrCreateAttempts(process, timer)
   record.failures++
-  record.refusals = 0
+  record.postponements = 0
   if (record.run === undefined || wallMs >= record.run.untilMs) {
     record.run = { failures: 0, untilMs: nextRunMs(timer, wallMs) }
   }
   const failures = ++record.run.failures
-  const slowPauseMs = retriesForever ? Math.min(MINUTE_MS * 2 ** (failures - QUICK_TRIES), DAY_MS) : Infinity
+  const slowPauseMs = retriesForever ? Math.min(MINUTE_MS * 2 ** (failures - FAST_RETRY_COUNT), DAY_MS) : Infinity
   record.untilMs = wallMs +
-    (failures < QUICK_TRIES ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowPauseMs)
+    (failures < FAST_RETRY_COUNT ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowPauseMs)
   record.untilMs = Math.min(record.untilMs, nextRunMs(timer, wallMs))
   return record
 }

@@ -15,7 +15,7 @@ import type { Arrival } from "../arrival.ts"
 import type { Probation } from "../attempts.ts"
 import type { ProcessBasics } from "../basics.ts"
 import { mailboxLimit } from "../capacity.ts"
-import { type Envelope, HALF_DONE, NO_CHAIN } from "../envelope.ts"
+import { type Envelope, HALF_DONE_DETAIL, NO_CHAIN } from "../envelope.ts"
 import { agendaOfClaim } from "../image/image.ts"
 import type { OwnerOf } from "../owner.ts"
 import { cannotForward } from "../ownTurns.ts"
@@ -105,15 +105,15 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   /** The timers as they will be after the message that is being handled. */
   protected get upcoming(): List.TimerList {
-    const { atHand, image } = this.process
-    return (atHand && this.#timersAfter(atHand)) ?? image.timers
+    const { currentEnvelope, image } = this.process
+    return (currentEnvelope && this.#timersAfter(currentEnvelope)) ?? image.timers
   }
 
   /**
    * Returns the other timers that count towards the limits when the timer `id` is set. Inherited timers don't count
    * during a start, so that they can't make it fail.
    */
-  timersBeside(id: string): List.TimerList {
+  otherTimersThan(id: string): List.TimerList {
     const { image, status } = this.process
     const inherited = status === "starting" ? image.history.committedTimers.map(List.ownId) : []
     return this.upcoming.filter((timer) => timer.tag !== "" && ![id, ...inherited].includes(List.ownId(timer)))
@@ -137,24 +137,26 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   set(writer: Writer | undefined, timer: Timer): void {
     const process = this.process
-    const { atHand, image, status } = process
+    const { currentEnvelope, image, status } = process
     const isSetByInit = status === "starting" || status === "restarting" || status === "waking"
     const wallMs = process.wallMs()
     // The retry delay is not reset if the timer's own handler sets the timer, since that handler may still die. Nor is
     // it reset if the same timer is set again, as `run` does after each crash.
     const isSetAgain = (existing: Timer): boolean => (writer ? List.isSameSetting : List.isSameMessage)(existing, timer)
-    if (!isSetByInit && atHand?.timer !== timer.id && !image.timers.some(isSetAgain)) Retries.forget(process, timer)
+    if (!isSetByInit && currentEnvelope?.timer !== timer.id && !image.timers.some(isSetAgain)) {
+      Retries.forget(process, timer)
+    }
     // `run` starts before the timer that has woken the process fires, and must not postpone that timer on each wake.
     const isAboutToFire = (other: Timer): boolean =>
       List.ownId(other) === timer.id && other.atMs <= wallMs && this.isYetToFire(other)
     const preservesOverdue = isSetByInit || (writer === undefined && image.timers.some(isAboutToFire))
-    const isOwed = (replaced: Timer): boolean => this.isOwed(replaced, writer)
+    const mustStillFire = (replaced: Timer): boolean => this.mustStillFire(replaced, writer)
     this.#write(writer, timer.id, (timers) => {
       // An unchanged cron timer stays, since its replacement would skip a run that is due.
       if (timer.cron !== undefined && timers.some((other) => List.isSameSetting(other, timer))) return timers
       return preservesOverdue
         ? List.withTimerOfInit(timers, withSharedRun(timers, timer), wallMs)
-        : List.withTimer(timers, timer, isOwed)
+        : List.withTimer(timers, timer, mustStillFire)
     })
   }
 
@@ -183,7 +185,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   // ---- firing
 
   /** Whether a timer may fire now; a full mailbox, a restart, a shutdown or a pending deletion delays it. */
-  takesTimer(): boolean {
+  mayFireTimer(): boolean {
     const { awaitsShutdown, existing: { arrival }, isDraining, isServing, queued } = this.process
     // Overdue timers wait for the messages that were queued at the source of a move, since those messages may cancel
     // them.
@@ -192,7 +194,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   }
 
   protected hasMessageOf(timer: Timer): boolean {
-    return isMessageOf(this.process.atHand, timer) ||
+    return isMessageOf(this.process.currentEnvelope, timer) ||
       this.process.queued.some((candidate) => isMessageOf(candidate, timer))
   }
 
@@ -216,9 +218,9 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   /** Reports a timer whose handler has not reached its end, although some of its changes are stored. */
   #reportHalfDone(mark: Timer): void {
-    const [{ atHand, image }, id] = [this.process, List.halfDoneId(mark)!]
-    if (atHand?.timer === id || !includesFiring(image.timers, mark)) return
-    this.report({ ...mark, id }, `is not tried again: ${HALF_DONE}`, true)
+    const [{ currentEnvelope, image }, id] = [this.process, List.halfDoneId(mark)!]
+    if (currentEnvelope?.timer === id || !includesFiring(image.timers, mark)) return
+    this.report({ ...mark, id }, `is not tried again: ${HALF_DONE_DETAIL}`, true)
     this.cancel(undefined, mark.id)
   }
 
@@ -327,9 +329,9 @@ export abstract class Timetable<P extends TimedProcess<P>> {
       nowMs,
       retriesForever
     )
-    if (failures < Retries.QUICK_TRIES) return
+    if (failures < Retries.FAST_RETRY_COUNT) return
     // A later run of a cron timer is reported once it has used up its own quick attempts.
-    if (run!.failures < Retries.QUICK_TRIES && untilMs < run!.untilMs) return
+    if (run!.failures < Retries.FAST_RETRY_COUNT && untilMs < run!.untilMs) return
     const nextAttempt = untilMs === Infinity
       ? "a move, or a restart of its node"
       : Duration.format(Duration.millis(untilMs - nowMs))
@@ -352,7 +354,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   protected abstract isYetToFire(timer: Timer): boolean
 
   /** Whether the present firing of a timer still counts after a writer has replaced that timer. */
-  protected abstract isOwed(replaced: Timer, writer: Writer | undefined): boolean
+  protected abstract mustStillFire(replaced: Timer, writer: Writer | undefined): boolean
 
   /** Whether a conflict merges the timers of two instances, which then have to list the timers that have ended. */
   protected abstract get isMerged(): boolean

@@ -9,7 +9,7 @@ import { weigh } from "../../protocol/wire/weigh.ts"
 import { patchBetween } from "./patches.ts"
 
 /** The interval at which a reader that waits for its next value checks whether the view has ended. */
-export const LOOK_MS = 1000
+export const END_CHECK_MS = 1000
 /** Shortest time between two calls of `refresh`, however many readers there are. */
 const MIN_REFRESH_GAP_MS = 20
 /**
@@ -32,7 +32,7 @@ interface ViewReader<A> {
   readonly endsAtGap: boolean
   /** The last gap before the reader began. */
   readonly earlierGap: unknown
-  had: Schema.Json | undefined
+  lastValue: Schema.Json | undefined
   dueMs: number
 }
 
@@ -123,7 +123,8 @@ export class LatestValue {
 
   #hasChangeFor(reader: ViewReader<unknown>): boolean {
     return this.#isAtGap(reader) ||
-      this.#isOutdated || (this.#value !== undefined && this.#value !== reader.had) || this.#endError !== undefined
+      this.#isOutdated || (this.#value !== undefined && this.#value !== reader.lastValue) ||
+      this.#endError !== undefined
   }
 
   /** Completes once there may be a change for the reader. */
@@ -152,7 +153,7 @@ export class LatestValue {
    * Adds a reader that gets the latest value, and then the latest one whenever it has changed and the reader is due.
    */
   read<A>(everyMs: number, convert: Convert<A>, endsAtGap = false): ViewPull<A> {
-    const reader = { everyMs, convert, endsAtGap, earlierGap: this.#lastGap, had: undefined, dueMs: -Infinity }
+    const reader = { everyMs, convert, endsAtGap, earlierGap: this.#lastGap, lastValue: undefined, dueMs: -Infinity }
     return Effect.suspend(() => this.#pullNext(reader))
   }
 
@@ -160,16 +161,16 @@ export class LatestValue {
     const retryAfter = (wait: Effect.Effect<void>): ViewPull<A> => Effect.flatMap(wait, () => this.#pullNext(reader))
     if (!this.#hasChangeFor(reader)) return retryAfter(this.#awaitChange(reader))
     if (this.#isAtGap(reader)) return this.#lastGap!
-    const { dueMs, had: lastValue } = reader
+    const { dueMs, lastValue } = reader
     const nowMs = this.#parts.nowMs()
     const hasEnded = this.#endError !== undefined
-    if (dueMs > nowMs && !hasEnded) return retryAfter(Effect.sleep(Math.min(dueMs - nowMs, LOOK_MS)))
+    if (dueMs > nowMs && !hasEnded) return retryAfter(Effect.sleep(Math.min(dueMs - nowMs, END_CHECK_MS)))
     if (this.#isOutdated && (lastValue === undefined || hasEnded || nowMs >= this.#nextRefreshMs)) this.#refresh()
     const value = this.#value
     if (value === undefined || value === lastValue) {
       return this.#endError ?? retryAfter(this.#isOutdated ? Effect.sleep(this.#nextRefreshMs - nowMs) : Effect.void)
     }
-    reader.had = value
+    reader.lastValue = value
     reader.dueMs = this.#parts.nowMs() + reader.everyMs
     return Exit.map(reader.convert(value, lastValue), (element) => [element] as const)
   }

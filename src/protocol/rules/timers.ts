@@ -14,7 +14,7 @@ export type TimerList = ReadonlyArray<Timer>
 
 /** This suffix is appended to the id of a due timer when a new timer with the same id replaces it. */
 const FIRED = "\nfired"
-const HALF_DONE = "\nhalf done"
+const HALF_DONE_DETAIL = "\nhalf done"
 
 /**
  * The id of an entry that only wakes a durable process. The entry has no message, so earlier releases drop it when it
@@ -61,11 +61,11 @@ export const withTimer = (timers: TimerList, timer: Timer, isUnhandled: (replace
  * Returns the mark that replaces a timer once a part of the timer's turn is committed. The mark has no message, and is
  * removed when that turn ends.
  */
-export const halfDoneMark = (timer: Timer): Timer => ({ ...wakeAt(timer.atMs), id: ownId(timer) + HALF_DONE })
+export const halfDoneMark = (timer: Timer): Timer => ({ ...wakeAt(timer.atMs), id: ownId(timer) + HALF_DONE_DETAIL })
 
 /** Returns the id of the original timer if the entry is a `halfDoneMark`. */
 export const halfDoneId = ({ id }: Timer): string | undefined =>
-  id.endsWith(HALF_DONE) ? id.slice(0, -HALF_DONE.length) : undefined
+  id.endsWith(HALF_DONE_DETAIL) ? id.slice(0, -HALF_DONE_DETAIL.length) : undefined
 
 /** Whether two timers have the same id, tag and payload, whatever their times. */
 export const isSameMessage = (a: Timer, b: Timer): boolean =>

@@ -1,6 +1,6 @@
 /** Defines call times as nodes exchange them, and as the JSON routes `/times` and `/nodes` show them. */
 import { PARTS, type Parts } from "../../process/recordedCalls.ts"
-import type { Recent, Sum } from "../../process/callLatency.ts"
+import type { CallTotals, RecentCallTotals } from "../../process/callLatency.ts"
 import type { SentTimes } from "../../messaging/requests/messages/reports.ts"
 
 export { noParts, PARTS, type Parts } from "../../process/recordedCalls.ts"
@@ -32,7 +32,7 @@ export interface NodeTimes {
 
 const rounded = (ms: number): number => Math.round(ms * 1000) / 1000
 
-const timesOf = ({ calls, longest, message, name, parts, sworm, type }: Sum): CallTimes => {
+const timesOf = ({ calls, longest, message, name, parts, sworm, type }: CallTotals): CallTimes => {
   const average = Object.fromEntries(PARTS.map((part) => [part, rounded(parts[part] / calls)])) as unknown as Parts
   return {
     sworm,
@@ -48,8 +48,8 @@ const timesOf = ({ calls, longest, message, name, parts, sworm, type }: Sum): Ca
 }
 
 /** Computes average call times, slowest first. At most `limit` messages and `limit` processes are returned. */
-export const nodeTimesOf = ({ forMs, messages, processes }: Recent, limit = Infinity): NodeTimes => {
-  const slowest = (sums: ReadonlyArray<Sum>) => sums.map(timesOf).sort((a, b) => b.ms - a.ms).slice(0, limit)
+export const nodeTimesOf = ({ forMs, messages, processes }: RecentCallTotals, limit = Infinity): NodeTimes => {
+  const slowest = (sums: ReadonlyArray<CallTotals>) => sums.map(timesOf).sort((a, b) => b.ms - a.ms).slice(0, limit)
   return { forMs: Math.round(forMs), messages: slowest(messages), processes: slowest(processes) }
 }
 
@@ -58,7 +58,7 @@ export const receivedTimes = ({ forMs, messages, processes }: SentTimes): NodeTi
   const complete = ({ calls: sentCalls, longestMs, parts, ...identity }: SentTimes["messages"][number]): CallTimes => {
     const calls = Math.max(1, sentCalls)
     const sums = Object.fromEntries(PARTS.map((part) => [part, parts[part] * calls])) as unknown as Parts
-    return timesOf({ ...identity, calls, longest: longestMs, parts: sums } as Sum)
+    return timesOf({ ...identity, calls, longest: longestMs, parts: sums } as CallTotals)
   }
   return { forMs, messages: messages.map(complete), processes: processes.map(complete) }
 }

@@ -61,7 +61,7 @@ export const makeCorrect = ({ core, finalStates, merger, rows, takeovers }: Insp
 
   const correctWhileFrozen = Effect.fnUntraced(function* (process: LocalProcess, correction: Correction) {
     // A deferred start would replace the corrected state.
-    if (process.late !== undefined) return yield* Effect.fail(BUSY)
+    if (process.deferredStart !== undefined) return yield* Effect.fail(BUSY)
     yield* Effect.timeoutOption(process.lifecycle.freeze("correction"), FREEZE_TIMEOUT_MS)
     if (!process.lifecycle.isStopped) return yield* Effect.fail(BUSY)
     yield* commit(core, rows!, correction)

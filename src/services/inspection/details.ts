@@ -37,7 +37,7 @@ const MAX_MESSAGES = 50
 
 const inspect = (engine: InspectedParts, sworm: string, name: string): Inspection => {
   const { home, pendingMove, why } = localExplanation(engine, sworm, name)
-  const process = engine.core.parts.processes.answering(sworm, name)
+  const process = engine.core.parts.processes.getProcessOrAdopted(sworm, name)
   const queued = process?.queued ?? []
   return {
     why,

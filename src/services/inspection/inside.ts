@@ -10,7 +10,7 @@ import type { Message } from "../../model/hosted/hosted.ts"
 import type { CountQuery, NameCount } from "../../NameStore.ts"
 import { entryOf } from "../../node/directory/nameEntries.ts"
 import { countPresent, countsByNode } from "../../node/directory/presentNames.ts"
-import type { Sum } from "../../process/callLatency.ts"
+import type { CallTotals } from "../../process/callLatency.ts"
 import type { Entry } from "../../Registry.ts"
 import type { Child } from "../../Supervisor.ts"
 import type { Unavailable } from "../../SwormError.ts"
@@ -85,7 +85,7 @@ export interface Inside extends ConditionRequests {
   /** Returns the recent call times of this node. */
   readonly times: () => NodeTimes
   /** Returns the total call times of each message since the node has started. */
-  readonly totalTimes: () => ReadonlyArray<Sum>
+  readonly totalTimes: () => ReadonlyArray<CallTotals>
   readonly details: DetailsOf
   readonly view: FindView
   readonly states: StateReading

@@ -11,7 +11,7 @@ import { overdueSends } from "./pendingSends.ts"
 import { currentMistakes } from "../../util/mistakes.ts"
 import { foldWarnings } from "./foldedWarnings.ts"
 import { awaitedMembers } from "./forgetting.ts"
-import { skippingTimerOf } from "../../process/timers/queue.ts"
+import { timerAheadOf } from "../../process/timers/queue.ts"
 
 /** How long a logged warning is shown. */
 const WARNINGS_MS = 10 * 60_000
@@ -110,15 +110,15 @@ export const obstaclesOf = (
   const hangingBeforeMs = nowMs() - HANGING_MINUTES * 60_000
   const isHanging = (envelope: Envelope): boolean => (envelope.firedMs ?? Infinity) < hangingBeforeMs
   for (const process of processes.all()) {
-    const { atHand, name, sworm } = process
+    const { currentEnvelope, name, sworm } = process
     if (process.probation?.quarantine !== undefined) {
       add("quarantine", `"${name}" of "${sworm}" is in quarantine: ${process.probation?.quarantine}`)
     }
-    if (names.due.skippingTimer(sworm) === undefined) add("skipping timer", skippingTimerOf(process))
+    if (names.due.skippingTimer(sworm) === undefined) add("skipping timer", timerAheadOf(process))
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
-    if (atHand !== undefined && (isHanging(atHand) || process.queued.some(isHanging))) {
+    if (currentEnvelope !== undefined && (isHanging(currentEnvelope) || process.queued.some(isHanging))) {
       const timer = `A timer of "${name}" of "${sworm}" has fired over ${HANGING_MINUTES} minutes ago`
-      add("hanging timer", `${timer}, and the handler "${atHand.message.tag}" still runs`)
+      add("hanging timer", `${timer}, and the handler "${currentEnvelope.message.tag}" still runs`)
     }
     for (const { hasFailed, id } of stuckTimersOf(process)) {
       const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept`

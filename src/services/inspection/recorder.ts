@@ -52,7 +52,7 @@ export class Recorder {
     this.#core = core
     this.#nextSlot = this.slot
     this.#lastActiveMs = core.parts.nowMs()
-    core.parts.timings.recorded.worked.listen(this.#wake)
+    core.parts.timings.recorded.onCallsAdded.listen(this.#wake)
     core.reports.log.activity.listen(this.#wake)
   }
 
@@ -158,6 +158,6 @@ export class Recorder {
 
   messages(minutes: number): ReadonlyArray<RecordedMessage> {
     this.#core.parts.timings.catchUp()
-    return this.#core.parts.timings.recorded.lately(minutes)
+    return this.#core.parts.timings.recorded.recentMinutes(minutes)
   }
 }

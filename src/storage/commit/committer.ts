@@ -14,7 +14,7 @@ import {
   type ItemAccess,
   type StorageOwner,
   STORED,
-  type Taken
+  type TakenSnapshot
 } from "../../process/storage.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { SnapshotQueue } from "../../process/snapshotQueue.ts"
@@ -48,7 +48,7 @@ const failedStep: CommitStep = Effect.succeed(FAILED)
 /** A snapshot on its way through the first two steps. */
 interface BegunCommit {
   readonly process: LocalProcess
-  readonly taken: Taken
+  readonly taken: TakenSnapshot
 }
 
 /** A snapshot on its way to the replicas and the row. */
@@ -66,8 +66,8 @@ interface PreparedCommit extends BegunCommit {
  * Returns the replies that a snapshot includes in addition to the node's table: those that wait for this snapshot, for
  * a deletion, or for their handler to finish.
  */
-const pendingReplies = (process: LocalProcess, { answered }: Taken): ReadonlyArray<MovedCall> => {
-  const deletionReply = process.existing.ending?.waitingAnswer
+const pendingReplies = (process: LocalProcess, { answered }: TakenSnapshot): ReadonlyArray<MovedCall> => {
+  const deletionReply = process.existing.ending?.heldResponse
   const halfDone = process.isFree ? NONE : process.handlers.halfDone
   if (deletionReply === undefined && halfDone.length === 0) return answered
   return answered.concat(deletionReply ?? [], withoutCalls(halfDone, answered))
@@ -93,7 +93,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   /** Step 1: if the process uses sends, marks its claim, so that no node drops the sends. */
-  commit(process: LocalProcess, taken: Taken): CommitStep {
+  commit(process: LocalProcess, taken: TakenSnapshot): CommitStep {
     const commit: BegunCommit = { process, taken }
     if (!isInUse(taken.image.ledger)) return this.#writeRecord(true, commit)
     return Plain.andThen(this.#parts.sends.mark(process), this, this.#writeRecord, commit)
@@ -183,7 +183,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   /** Builds a snapshot without its state, which is added only where the whole state is sent or stored. */
-  #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, taken: Taken): Snapshot {
+  #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, taken: TakenSnapshot): Snapshot {
     const { core } = this.#parts
     const { name, snapshots, sworm, type } = process
     const floors = floorsFor(core, process)

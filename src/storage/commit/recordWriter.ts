@@ -9,7 +9,15 @@ import type { LentRecord } from "../names/nameWriter.ts"
 import type { DurableParts } from "../names/parts.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { type CommitOutcome, dueMsOf, END_MS, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
+import {
+  type CommitOutcome,
+  dueMsOf,
+  FAILED,
+  STORED,
+  SUPERSEDED,
+  type TakenSnapshot,
+  WAKE_AFTER_STOP_MS
+} from "../../process/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt, isUnstored, LOST_REPLICAS } from "../../protocol/rules/durableNames.ts"
@@ -36,13 +44,13 @@ export type RecordWriterParts =
 
 const storedExit = Exit.succeed(STORED)
 
-const timersOf = (claim: Claim, { image }: Taken): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
+const timersOf = (claim: Claim, { image }: TakenSnapshot): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
 
 /**
  * Returns when an image with a changed agenda has to run next, for a timer or for its deletion. Also records that the
  * store may contain this due time.
  */
-const recordDueTime = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: Taken): number => {
+const recordDueTime = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: TakenSnapshot): number => {
   const dueMs = agenda === image.stored?.image.agenda ? Infinity : dueMsOf(agenda, takenMs)
   snapshots!.mayBeDue(dueMs)
   return dueMs
@@ -56,7 +64,7 @@ export class RecordWriter {
   }
 
   /** Whether the record changes, and can be written in the transaction of the row. */
-  isWrittenWithRow(process: LocalProcess, taken: Taken): boolean {
+  isWrittenWithRow(process: LocalProcess, taken: TakenSnapshot): boolean {
     const { core, durable, lives, replication, rows } = this.#parts
     const { name, snapshots, sworm } = process
     if (!durable.isIn(rows?.transactions?.names) || !durable.storesNamesOf(sworm) || !snapshots!.isAtomic) {
@@ -74,13 +82,13 @@ export class RecordWriter {
   }
 
   /** Returns the record as it should be after the commit, or `undefined` if the record has to be read first. */
-  lend(process: LocalProcess, claim: Claim, taken: Taken): LentRecord | undefined {
+  lend(process: LocalProcess, claim: Claim, taken: TakenSnapshot): LentRecord | undefined {
     recordDueTime(process, taken)
     return this.#parts.durable.lend(process, claim, { timers: timersOf(claim, taken), replicas: LOST_REPLICAS })
   }
 
   /** Updates the claim to match a record that was written with the row, without writing the record again. */
-  follow(process: LocalProcess, before: Claim, taken: Taken, listReplicas: () => boolean): boolean {
+  follow(process: LocalProcess, before: Claim, taken: TakenSnapshot, listReplicas: () => boolean): boolean {
     const { core: { names, parts }, durable } = this.#parts
     if (names.claimOf(process) !== before || taken.isVoid()) return listReplicas()
     return durable.withoutWrites(process, () => {
@@ -93,7 +101,7 @@ export class RecordWriter {
    * Waits for the record where the row depends on it: for timers, for sends, and before the first row of a
    * registration.
    */
-  writeBefore(process: LocalProcess, taken: Taken): Effect.Effect<CommitOutcome> {
+  writeBefore(process: LocalProcess, taken: TakenSnapshot): Effect.Effect<CommitOutcome> {
     const { core, durable } = this.#parts
     const { name, sworm } = process
     const dueMs = recordDueTime(process, taken)
@@ -110,7 +118,7 @@ export class RecordWriter {
   writeBeforeEnd(process: LocalProcess): Effect.Effect<unknown> {
     const claim = this.#parts.core.names.claimOf(process)
     if (claim === undefined || extrasOf(claim).leaseMs !== undefined) return Exit.void
-    process.snapshots!.mayBeDue(process.wallMs() + END_MS)
+    process.snapshots!.mayBeDue(process.wallMs() + WAKE_AFTER_STOP_MS)
     return this.confirm(process)
   }
 

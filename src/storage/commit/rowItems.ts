@@ -3,10 +3,10 @@ import { Effect } from "effect"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import { type LogParts, typesWithLogs } from "../../model/hosted/ownCode.ts"
 import type { Image } from "../../process/image/image.ts"
-import { bytesOf, type PackedState, packReferring } from "../../process/image/packedState.ts"
+import { bytesOf, type PackedState, packWithReferences } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
-import type { Taken } from "../../process/storage.ts"
+import type { TakenSnapshot } from "../../process/storage.ts"
 import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { fullParts, logsIn, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
@@ -53,7 +53,7 @@ const responseItemsOf = (rows: RowStore, process: NamedProcess, base: RowBase, s
     return { block, ref, key: blockKey(process, ref) }
   })
   return {
-    state: packReferring(state, placedBlocks.map(({ ref }) => ref)),
+    state: packWithReferences(state, placedBlocks.map(({ ref }) => ref)),
     keys: placedBlocks.map(({ key }) => key),
     writes: placedBlocks.filter(({ key }) => !storedKeys.has(key)).map((
       { block, key, ref }
@@ -93,7 +93,7 @@ export const splitImage = (
   rows: RowStore,
   process: LocalProcess,
   base: RowBase,
-  taken: Taken
+  taken: TakenSnapshot
 ): SplitImage => {
   const answers = responseItemsOf(rows, process, base, taken.state)
   const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views) ? logsOf(base, taken.image) : NO_LOGS
@@ -123,7 +123,7 @@ export const splitImage = (
 export const withdrawBlocks = (
   rows: RowStore,
   process: NamedProcess,
-  { state }: Taken,
+  { state }: TakenSnapshot,
   row: ProcessRow | undefined
 ): Effect.Effect<void> => {
   if (rows.transactions !== undefined || blocksOf(state).length === 0) return Effect.void

@@ -9,7 +9,7 @@ import type { DurableParts } from "../names/parts.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
-import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
+import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { areDifferentLives, areEnded, hasLife } from "../../protocol/rules/lives.ts"
@@ -65,7 +65,7 @@ export type RowOutcome = CommitOutcome | "without the record"
 interface RowAttempt {
   readonly process: LocalProcess
   readonly snapshot: Snapshot
-  readonly taken: Taken
+  readonly taken: TakenSnapshot
   readonly lent: LentRecord | undefined
   /** When the first attempt began, on the clock that excludes stalls of the event loop. */
   readonly beganMs: number
@@ -109,7 +109,7 @@ export class RowWriter {
   write(
     process: LocalProcess,
     snapshot: Snapshot,
-    taken: Taken,
+    taken: TakenSnapshot,
     lent: LentRecord | undefined
   ): Effect.Effect<RowOutcome> {
     const beganMs = this.#parts.core.parts.timings.unblockedMs
@@ -155,7 +155,7 @@ export class RowWriter {
   #advance(committed: Committed, { attempt: { process, snapshot, taken }, base, change, owned }: SentRow): void {
     const { ancestry, row: cursor } = process.snapshots!
     const { head: { collections }, items, snapshot: { after, continuity } } = change
-    if (after !== snapshot.after) ancestry.comesAfter(after, false)
+    if (after !== snapshot.after) ancestry.recordMerge(after, false)
     cursor.isReset = cursor.isAnew = false
     if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
     if (collections.size > 0) this.#parts.rows.cache.advance(base.head, committed.head, items)
@@ -249,7 +249,7 @@ export class RowWriter {
   readonly #resolveRejection = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,
     process: LocalProcess,
-    taken: Taken | undefined
+    taken: TakenSnapshot | undefined
   ): Effect.fn.Return<CommitOutcome | undefined, StoreRequestFailure> {
     const { core, merger, outdated, rows, sharing } = this.#parts
     const cursor = process.snapshots!.row

@@ -34,7 +34,7 @@ export const auditSworm = (core: Core, durable: DurableNames, sworm: string): Ef
     const isFullAudit = ++round === changedRound + 1 || round % ROUNDS_PER_FULL_AUDIT === 0 ||
       overdue.size === PAGE_SIZE
     const audits = [...core.parts.processes.of(sworm)].flatMap((process) => {
-      const isUsed = process.isServing && (process.takeUse() || process.isFollowed)
+      const isUsed = process.isServing && (process.takeWasUsed() || process.isFollowed)
       const isDue = isUsed || isFullAudit || overdue.has(process.name)
       return isDue ? [Effect.suspend(() => audit(core, durable, process, isUsed))] : []
     })

@@ -17,7 +17,7 @@ import type { PacedWaking } from "./pacedWaking.ts"
 import type { Waking } from "./waking.ts"
 import type { RowEnd } from "../../protocol/rules/rows.ts"
 import { repeatWhile } from "../../util/loops.ts"
-import { MAX_SKEW_MS, whySkipping } from "../../process/timers/cron.ts"
+import { describeTimerAhead, MAX_SKEW_MS } from "../../process/timers/cron.ts"
 
 export const SCAN_INTERVAL_MS = 1000
 /** The hosts other than the scanner search at this interval, and leave a due name to the scanner for this long. */
@@ -227,7 +227,7 @@ export class DueNames {
         for (const stored of page) {
           const record = access.decode(stored)
           const timers = typeof record === "object" ? record.claim?.extras?.timers : undefined
-          const found = whySkipping(sworm, stored.name, timers ?? [], wallMs())
+          const found = describeTimerAhead(sworm, stored.name, timers ?? [], wallMs())
           // A process in memory logs this itself.
           if (found && found !== ahead?.found && !directory.isClaimed(sworm, stored.name)) {
             reports.warnAbout(stored, found, "timer ahead")

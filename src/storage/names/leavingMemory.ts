@@ -20,7 +20,7 @@ import { withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { dueAt } from "../../protocol/rules/durableNames.ts"
 import { earliestMs } from "../../protocol/rules/timers.ts"
-import { expireAnswers } from "../../process/keyedCalls.ts"
+import { expireResponses } from "../../process/keyedCalls.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -113,7 +113,7 @@ export class LeavingMemory {
       this.#passiveProcesses.set(process, period)
       const { sinceMs } = period
       const isSafe = isClusterStable && (unavailableMembers.length === 0 || this.#snapshots.sharing.isCached(process))
-      const hasClosed = process.code.endsAtOnce || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
+      const hasClosed = process.code.endsImmediately || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
       // `maxResident` can passivate a process long before its `idleTimeout`.
       const idleBeforeMs = process.hosted.maxResident === Infinity ? process.options.idleTimeoutMs ?? 0 : 0
       const isDue = sinceMs <= passiveBeforeMs && nowMs() - sinceMs + idleBeforeMs >= MIN_IDLE_MS
@@ -132,7 +132,7 @@ export class LeavingMemory {
     const claim = this.#onlyClaim(process)
     if (claim === undefined || process.waiting > 0) return false
     const isStored = process.snapshots !== undefined && this.#core.parts.hasSnapshotStore
-    if (!isStored && expireAnswers(process)) return false
+    if (!isStored && expireResponses(process)) return false
     if (process.probation?.quarantine !== undefined) return false
     const nowMs = this.#core.parts.wallMs()
     // `dueAt` skips the overdue tick of a repeated timer, whose attempts are counted only in memory.

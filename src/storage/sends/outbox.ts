@@ -5,7 +5,7 @@
  */
 import { Effect, Exit, Fiber, Ref } from "effect"
 import type { DoneQuery, Pin, Return } from "../../messaging/calls/sendMessages.ts"
-import { equal } from "../../process/image/packedState.ts"
+import { arePackedStatesEqual } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { decodeSpan } from "../../process/tracing.ts"
 import type { Turn, Writer } from "../../process/processImage.ts"
@@ -276,7 +276,7 @@ export class Outbox {
       return span === undefined ? handled : Effect.withParentSpan(handled, span)
     }, (exit) => {
       if (exit._tag === "Failure") return `it has come back, and returned has died: ${describe(exit)}`
-      if (stateBefore !== undefined && !equal(stateBefore, stateBytesOf(process))) onRefund!(send)
+      if (stateBefore !== undefined && !arePackedStatesEqual(stateBefore, stateBytesOf(process))) onRefund!(send)
       return undefined
     })
   }

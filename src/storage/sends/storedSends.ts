@@ -22,7 +22,7 @@ import type { Hosted } from "../../model/hosted/hosted.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { SendArguments, SendsOwner } from "../../process/owner.ts"
-import { takesLedger } from "../../process/processSnapshots.ts"
+import { mayCommitLedger } from "../../process/processSnapshots.ts"
 import { encodeSpan } from "../../process/tracing.ts"
 import { CurrentWriter } from "../../process/processImage.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
@@ -244,7 +244,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
    * Responds to `IsDone` outside a turn if possible, and returns whether it does. The deletion of a receiver waits for
    * this response, so the response must not wait for a handler, which may itself be waiting for that deletion.
    */
-  answersBesideTurns(process: LocalProcess, envelope: Envelope): boolean {
+  respondWithoutTurn(process: LocalProcess, envelope: Envelope): boolean {
     if (!this.#needsNoTurn(process, envelope)) return false
     const sendState = this.#sendStateOf(process)
     sendState.pendingQueryCount++
@@ -258,7 +258,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   #needsNoTurn(process: LocalProcess, { message }: Envelope): boolean {
-    return message === IsDone && takesLedger(process) &&
+    return message === IsDone && mayCommitLedger(process) &&
       whyCannotUseSends(process, this.#parts.isFenced) === undefined &&
       this.#sendStateOf(process).pendingQueryCount < Rules.MAX_PENDING_SENDS
   }
@@ -303,7 +303,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     // `IsDone` queries that arrived during the start would now wait for a handler, so they are taken out of the
     // mailbox.
     for (const envelope of process.queued.slice(1)) {
-      if (this.#needsNoTurn(process, envelope) && process.cancel(envelope)) this.answersBesideTurns(process, envelope)
+      if (this.#needsNoTurn(process, envelope) && process.cancel(envelope)) this.respondWithoutTurn(process, envelope)
     }
   }
 

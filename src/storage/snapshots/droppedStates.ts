@@ -1,12 +1,12 @@
 /** Reports the states and timers that a conflict drops. */
-import type { Merged, Side } from "../../process/image/merge.ts"
+import type { InstanceImage, MergedProcess } from "../../process/image/merge.ts"
 import type { Core } from "../../node/core.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import { droppedByMerge, ownId, type TimerList } from "../../protocol/rules/timers.ts"
 
-type InstanceIdentity = Pick<Side, "section" | "continuity">
+type InstanceIdentity = Pick<InstanceImage, "section" | "continuity">
 
 /**
  * Whether the conflict drops no acknowledged change. Within one lineage, the store has all changes that an `"eachCall"`
@@ -14,7 +14,7 @@ type InstanceIdentity = Pick<Side, "section" | "continuity">
  */
 const isAllStored = (
   { parts }: Core,
-  { type }: Merged,
+  { type }: MergedProcess,
   surviving: InstanceIdentity,
   dropped: InstanceIdentity
 ): boolean =>
@@ -22,8 +22,8 @@ const isAllStored = (
 
 const reportDroppedState = (
   core: Core,
-  process: Merged,
-  surviving: InstanceIdentity & Pick<Side, "epoch">,
+  process: MergedProcess,
+  surviving: InstanceIdentity & Pick<InstanceImage, "epoch">,
   dropped: InstanceIdentity
 ): void => {
   const { name, sworm } = process
@@ -38,7 +38,7 @@ const reportDroppedState = (
 
 const reportTimers = (
   core: Core,
-  { name, sworm }: Merged,
+  { name, sworm }: MergedProcess,
   epoch: number,
   holder: SectionId,
   timers: TimerList
@@ -55,9 +55,9 @@ const reportTimers = (
 /** Reports the losing side's state if `merged` is one of the two sides, and the timers of either side that it lacks. */
 export const reportDropped = (
   core: Core,
-  process: Merged,
-  [mine, theirs]: readonly [Side, Side],
-  merged: Side
+  process: MergedProcess,
+  [mine, theirs]: readonly [InstanceImage, InstanceImage],
+  merged: InstanceImage
 ): void => {
   const dropped = merged === mine ? theirs : merged === theirs ? mine : undefined
   if (dropped !== undefined && isAllStored(core, process, merged, dropped)) return
@@ -74,7 +74,12 @@ export const reportDropped = (
  * Reports the timers that another instance's claim has and this instance's claim lacks. This is for conflicts in which
  * no merged image has the timers.
  */
-export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { claim, section }: Held): void => {
+export const reportClaimedTimers = (
+  core: Core,
+  process: MergedProcess,
+  mine: Claim,
+  { claim, section }: Held
+): void => {
   const dropped = droppedByMerge({ timers: extrasOf(mine).timers, ended: [] }, extrasOf(claim).timers)
   reportTimers(core, process, mine.epoch, section, dropped)
 }
@@ -84,7 +89,7 @@ export const reportClaimedTimers = (core: Core, process: Merged, mine: Claim, { 
  */
 export const reportUndecoded = (
   core: Core,
-  process: Merged,
+  process: MergedProcess,
   { continuity, epoch }: Claim,
   dropped: InstanceIdentity
 ): void => {

@@ -19,7 +19,7 @@ export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors =>
 const NO_FLOORS: Floors = []
 
 const floorsOf = (calls: Pick<CallTable, "floorOf">, snapshots: ProcessSnapshots): Floors =>
-  snapshots.callersAmong((caller) => calls.floorOf(caller) !== undefined)
+  snapshots.pruneCallers((caller) => calls.floorOf(caller) !== undefined)
     .map((caller) => [caller, calls.floorOf(caller) ?? 0] as const)
 
 /** Builds the final snapshot of an instance. `holder` is this node, or the target of a move. */

@@ -106,7 +106,7 @@ export class FinalStates {
       if (plan.reason === "Superseded") reports.emit({ _tag: "Stopped", ref: process.ref })
       return closings.close(process, plan.reason)
     }
-    const hasState = process.isYetToStart ? process.late!.state !== undefined : process.isServing
+    const hasState = process.isYetToStart ? process.deferredStart!.state !== undefined : process.isServing
     const shouldCommit = plan.commits && mayCommit && hasState && needsLastCommit(process)
     return (shouldCommit ? process.lifecycle.freeze("shutdown") : Exit.void).pipe(
       Effect.flatMapEager(() => this.close(process, cause, move)),

@@ -14,7 +14,7 @@ import { joinedBytes } from "../../protocol/wire/patchedBytes.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { unpackImage } from "../../process/image/formats.ts"
-import type { Side } from "../../process/image/merge.ts"
+import type { InstanceImage } from "../../process/image/merge.ts"
 import type { Core } from "../../node/core.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { sectionOf } from "../../membership/views.ts"
@@ -270,11 +270,11 @@ export const decodeSide = (
   type: HostedType,
   { continuity, epoch, holder, state }: Snapshot,
   now: Moment
-): Side | UndecodableSnapshot => {
+): InstanceImage | UndecodableSnapshot => {
   const decoded = unpackImage(type, joinedBytes(state), now)
   if (decoded._tag === "Success") return { section: holder, epoch, continuity, ...decoded.value }
   return { undecodable: `the state that "${nodeOf(holder)}" had can't be read here: ${describe(decoded)}` }
 }
 
-export const isUndecodableSide = (side: Side | UndecodableSnapshot): side is UndecodableSnapshot =>
+export const isUndecodableSide = (side: InstanceImage | UndecodableSnapshot): side is UndecodableSnapshot =>
   "undecodable" in side

@@ -2,7 +2,7 @@
 import { type Claim, includesAll } from "../../protocol/rules/claims.ts"
 import type { TimerList } from "../../protocol/rules/timers.ts"
 import { agendaOfClaim } from "../../process/image/image.ts"
-import { mergeImages, type Side } from "../../process/image/merge.ts"
+import { type InstanceImage, mergeImages } from "../../process/image/merge.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { reportDropped } from "./droppedStates.ts"
@@ -40,14 +40,14 @@ export const mergeInto = (
   core: Core,
   process: LocalProcess,
   claim: Pick<Claim, "epoch" | "continuity" | "extras">,
-  other: Side,
+  other: InstanceImage,
   otherInstance: OtherInstance
 ): "mine" | "theirs" | "both" => {
   const { node, wallMs } = core.parts
   const yieldsToOther = isBlank(process, claim) && other.continuity > claim.continuity
   const isBehind = otherInstance.isBehind || yieldsToOther
   const { continuity } = yieldsToOther ? other : claim
-  const mine: Side = { section: node.section, epoch: claim.epoch, continuity, ...process.image.capture() }
+  const mine: InstanceImage = { section: node.section, epoch: claim.epoch, continuity, ...process.image.capture() }
   const claimed = otherInstance.claimed ?? process.image.committedTimers
   const lacksAgenda = process.isAtomic && other.agenda === undefined &&
     (mine.agenda !== undefined || claimed.length > 0)

@@ -9,7 +9,7 @@ import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { ClaimId, SectionId } from "../../protocol/rules/ids.ts"
 import { finalClaimOf, lineages, type Snapshot, storedFirst, withMergedStates } from "../../protocol/rules/snapshots.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
-import { mergeImages, type Side } from "../../process/image/merge.ts"
+import { type InstanceImage, mergeImages } from "../../process/image/merge.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import { Unavailable } from "../../SwormError.ts"
 import type { Core } from "../../node/core.ts"
@@ -67,7 +67,7 @@ export interface Recalled extends GivenState {
    * The deduplication tables of the merged instances. A table's responses apply only if the state includes the changes
    * that they acknowledge.
    */
-  readonly handledTables: ReadonlyArray<{ readonly table: () => HandledTable; readonly withAnswers: boolean }>
+  readonly handledTables: ReadonlyArray<{ readonly table: () => HandledTable; readonly includesResponses: boolean }>
   /** Whether it comes from a replica's snapshot that the snapshot store lacks. */
   readonly isAheadOfStore: boolean
   /** Why a state that `reset` has skipped can't be decoded. */
@@ -76,8 +76,8 @@ export interface Recalled extends GivenState {
 
 /** Tells a restored process which calls its earlier instances have handled, since the callers may retry them. */
 export const applyRecalled = ({ parts }: Core, process: LocalProcess, { handledTables }: Recalled): void => {
-  for (const { table, withAnswers } of handledTables) {
-    const options = { isAll: true, withAnswers, isUnstored: parts.hasSnapshotStore }
+  for (const { table, includesResponses } of handledTables) {
+    const options = { isComplete: true, includesResponses, isUnstored: parts.hasSnapshotStore }
     applyHandled(parts, process.sworm, process.name, process, table(), options)
   }
 }
@@ -424,7 +424,7 @@ export class Recall {
     const usable = lineages(found.filter((candidate) => isValid(candidate) && candidate.type === type))
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined
-    let merged: Side | undefined
+    let merged: InstanceImage | undefined
     let includedSnapshots: Snapshots = []
     let undecodable: UndecodableSnapshot | undefined
     // The order matters: within one lineage, the default conflict resolution prefers the first state.
@@ -433,7 +433,7 @@ export class Recall {
       const side = decodeSide(hosted, candidate, momentOf(this.#core.parts))
       if (isUndecodableSide(side)) undecodable ??= side
       else {
-        const next: Side = merged === undefined
+        const next: InstanceImage = merged === undefined
           ? side
           : mergeImages({ type: hosted, sworm, name }, merged, side, (text) =>
             this.#core.reports.warnAbout({ sworm, name }, text))
@@ -474,7 +474,7 @@ export class Recall {
       merged: usable.flatMap(finalClaimOf),
       handledTables: [...new Set([...usable, ...includedSnapshots])].map((candidate) => ({
         table: () => this.#formerCallers.tableOf(candidate),
-        withAnswers: includedSnapshots.includes(candidate)
+        includesResponses: includedSnapshots.includes(candidate)
       })),
       skipped: undecodable?.undecodable
     }

@@ -14,7 +14,7 @@ import type { Core } from "../../node/core.ts"
 import { makeRescan } from "../../util/slices.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 import { sendingOf, SnapshotSender, type SnapshotSending } from "./sending.ts"
-import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type Taken } from "../../process/storage.ts"
+import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { areSameItems } from "../../util/areSameItems.ts"
 
@@ -65,7 +65,7 @@ export class SnapshotReplication {
     process: LocalProcess,
     replicas: ReadonlyArray<SectionId>,
     snapshot: Snapshot,
-    taken: Taken
+    taken: TakenSnapshot
   ): Effect.Effect<CommitOutcome> {
     if (replicas.length === 0) return Exit.succeed(STORED)
     const sending = sendingOf(process, snapshot, taken)

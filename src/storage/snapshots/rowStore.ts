@@ -10,7 +10,7 @@
 import { Effect, Exit, Latch, Queue } from "effect"
 import type { WrittenName } from "../../NameStore.ts"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
-import { completed, unpackState } from "../../process/image/packedState.ts"
+import { unpackState, withBlocksInlined } from "../../process/image/packedState.ts"
 import type { Core } from "../../node/core.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { union } from "../../protocol/rules/claims.ts"
@@ -287,7 +287,7 @@ export class RowStore {
         `The snapshot store lacks answers to messages with a key to "${process.name}", or replaces them while they are read`
       )
     }
-    return { ...row, state: completed(row.state, decodedBlocks), blocks }
+    return { ...row, state: withBlocksInlined(row.state, decodedBlocks), blocks }
   })
 
   item(key: string): Effect.Effect<Uint8Array | undefined, StoreRequestFailure> {

@@ -10,7 +10,7 @@ import { bytesOf, diffOf } from "../../process/image/packedState.ts"
 import type { NoAnswer, Requests } from "../../messaging/requests/requests.ts"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
 import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/messages/images.ts"
-import type { Taken } from "../../process/storage.ts"
+import type { TakenSnapshot } from "../../process/storage.ts"
 import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
 
 const MIB = 1024 * 1024
@@ -39,7 +39,7 @@ export interface SnapshotSending {
 export const sendingOf = (
   { name, sworm }: LocalProcess,
   header: Snapshot,
-  { before, state }: Pick<Taken, "before" | "state">
+  { before, state }: Pick<TakenSnapshot, "before" | "state">
 ): SnapshotSending => {
   const whole = () => ({ sworm, name, snapshot: { ...header, state: bytesOf(state) } })
   const bytes = state.byteLength

@@ -13,7 +13,7 @@ import {
   type Snapshot,
   withMergedStates
 } from "../../protocol/rules/snapshots.ts"
-import { replaces } from "../../process/image/merge.ts"
+import { winsByDefault } from "../../process/image/merge.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
@@ -143,7 +143,7 @@ export class SnapshotMerger {
         ? this.#loadFromRow(process, claim, stored)
         : this.#mergeInto(process, claim, isCached ? [] : others, ahead)
       if (undecodable !== undefined) return undecodable
-      snapshots.ancestry.comesAfter(withMergedStates([], includedStatesOf(others, unmergedStates)), false)
+      snapshots.ancestry.recordMerge(withMergedStates([], includedStatesOf(others, unmergedStates)), false)
       if (!snapshots.isAtomic) {
         for (const held of unmergedStates) reportClaimedTimers(this.#core, process, claim, held)
       }
@@ -166,7 +166,7 @@ export class SnapshotMerger {
         const after = withMergedStates(row.after, [row])
         const isBehind = snapshots.isIncludedIn(after, this.#core.parts.node.section)
         const undecodable = this.#mergeInto(process, claim, [row], isBehind ? [row] : [])
-        if (undecodable === undefined) snapshots.ancestry.comesAfter(after, false)
+        if (undecodable === undefined) snapshots.ancestry.recordMerge(after, false)
         return undecodable
       })
     return this.#core.operations.run(sworm, name, merge) ?? Effect.void
@@ -193,11 +193,11 @@ export class SnapshotMerger {
     // row has no agenda.
     const claimed = parts.directory.entryAt(parts.node.section, sworm, name)?.claim?.extras?.timers ?? []
     mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
-    applyHandled(parts, sworm, name, process, handled, { isAll: false, isUnstored: true })
-    ancestry.comesAfter(withMergedStates(row.after, [row]), true)
+    applyHandled(parts, sworm, name, process, handled, { isComplete: false, isUnstored: true })
+    ancestry.recordMerge(withMergedStates(row.after, [row]), true)
     cursor.advance(this.#rows!.baseOf(process, row))
     cursor.otherChangedMs = parts.nowMs()
-    process.existing.ending?.annul()
+    process.existing.ending?.invalidate()
     const { extras, groups, merged, metadata, registrations } = claimAfter(row, claim, cursor.orders)
     const epoch = Math.max(names.nextEpoch(sworm, name), row.epoch + 1)
     const other = { registrations, groups, extras, metadata, merged }
@@ -252,7 +252,7 @@ export class SnapshotMerger {
     const { name, sworm, type } = process
     const sides = others.map((other) => decodeSide(type, other, momentOf(core.parts)))
     const isNeeded = (other: Snapshot): boolean =>
-      type.implementation?.resolveConflict !== undefined || replaces(other, claim, ahead.includes(other))
+      type.implementation?.resolveConflict !== undefined || winsByDefault(other, claim, ahead.includes(other))
     const blockingFailure = sides.find((side, at): side is UndecodableSnapshot =>
       isUndecodableSide(side) && isNeeded(others[at]!)
     )
@@ -275,8 +275,8 @@ export class SnapshotMerger {
     }
     for (const [at, table] of handled.entries()) {
       applyHandled(core.parts, sworm, name, process, table, {
-        isAll: false,
-        withAnswers: includedSnapshots.includes(others[at]!),
+        isComplete: false,
+        includesResponses: includedSnapshots.includes(others[at]!),
         isUnstored: core.parts.hasSnapshotStore
       })
     }

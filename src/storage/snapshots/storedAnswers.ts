@@ -9,7 +9,7 @@
  *
  * A slot number is random and is written only once, so no instance can overwrite a block of another instance.
  */
-import { refersTo } from "../../process/image/packedState.ts"
+import { referencesIn } from "../../process/image/packedState.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
@@ -37,7 +37,7 @@ export const decodeBlock = ([, id]: BlockRef, item: Uint8Array | undefined): Uin
 }
 
 export const blockRefsIn = (state: Uint8Array): ReadonlyArray<BlockRef> =>
-  asArray(refersTo(state) ?? []).map((ref) => {
+  asArray(referencesIn(state) ?? []).map((ref) => {
     const [slot, id] = asArray(ref, 2)
     return [asCount(slot), asText(id)]
   })

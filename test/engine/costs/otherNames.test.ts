@@ -51,7 +51,7 @@ const processOf = (maxResident = Infinity, isIdle = true): LocalProcess =>
 
 const residencyOf = (processes: ReadonlyArray<LocalProcess>): Residency => {
   const residency = new Residency(() => 0, () => {})
-  for (const process of processes) residency.used(process)
+  for (const process of processes) residency.markUsed(process)
   residency.sweep()
   return residency
 }
@@ -60,12 +60,12 @@ const residencyOf = (processes: ReadonlyArray<LocalProcess>): Residency => {
 const cases: Record<string, (names: ReadonlyArray<string>) => () => void> = {
   "using a process": (names) => {
     const [residency, busy] = [residencyOf(names.map(() => processOf())), processOf()]
-    return () => residency.used(busy)
+    return () => residency.markUsed(busy)
   },
   "evicting a process at maxResident": (names) => {
     const residency = residencyOf(names.map(() => processOf(names.length)))
     return () => {
-      residency.used(processOf(names.length))
+      residency.markUsed(processOf(names.length))
       residency.sweep()
     }
   },
@@ -83,7 +83,9 @@ const cases: Record<string, (names: ReadonlyArray<string>) => () => void> = {
   },
   "looking for expired leases": (names) => {
     const leases = new Leases(() => 0)
-    for (const name of names) leases.note("s", name, { mode: "live", extras: { ...NO_EXTRAS, leaseMs: 100 } } as Claim)
+    for (const name of names) {
+      leases.onClaimChange("s", name, { mode: "live", extras: { ...NO_EXTRAS, leaseMs: 100 } } as Claim)
+    }
     return () => [...leases.expired()]
   },
   "expiring the counters of casts": (names) => {

@@ -28,7 +28,7 @@ const callee = { sworm: "Feeds", name: "feed", timeoutMs: 5000 }
 const calling = (isHere: boolean, take: (envelope: Envelope) => void) => {
   const feed = { name: "feed", sworm: "Feeds", status: "running", receive: take, cancel: () => {} }
   const process = feed as unknown as LocalProcess
-  const processes = { answering: () => process }
+  const processes = { getProcessOrAdopted: () => process }
   const at = { name: "feed", section, epoch: 1, continuity: 1, isAdopted: false }
   const caller = new Caller({
     startedMs: 0,

@@ -3,7 +3,7 @@ import { assert, beforeEach, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Ref, Schema } from "effect"
 import { Rpc, RpcClient, RpcMiddleware } from "effect/rpc"
 import { NameStore, Process, SnapshotStore, Sworm, SwormError } from "@sworm/sworm"
-import { withoutEffect } from "../../../src/process/annotations.ts"
+import { ineffectiveDeclarations } from "../../../src/process/annotations.ts"
 import { checkOptions, resolveOptions } from "../../../src/process/options.ts"
 import { lastWarnings } from "../../../src/util/log.ts"
 import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
@@ -239,8 +239,8 @@ describe("annotations of keys", () => {
     const reads = Rpc.make("Read", payment).annotate(Process.Reads, true)
     for (const rpc of [Rpc.make("Plain"), reads] as ReadonlyArray<Rpc.Rpc<string, Schema.Top, Schema.Top>>) {
       const annotated = rpc.annotate(Process.KeyPerCaller, User).annotate(Process.SamePayload, true)
-      assert.match(withoutEffect(annotated).join(), /KeyPerCaller has no effect.*SamePayload has no effect/)
+      assert.match(ineffectiveDeclarations(annotated).join(), /KeyPerCaller has no effect.*SamePayload has no effect/)
     }
-    assert.isEmpty(Account.protocol.flatMap((rpc) => withoutEffect(rpc as never)))
+    assert.isEmpty(Account.protocol.flatMap((rpc) => ineffectiveDeclarations(rpc as never)))
   })
 })

@@ -44,7 +44,7 @@ const setup = () => {
     return one
   }
   const use = (...fakes: ReadonlyArray<Fake>): void => {
-    for (const { process } of fakes) residency.used(process)
+    for (const { process } of fakes) residency.markUsed(process)
   }
   /** The passive ones of a sweep at a time. */
   const sweepAt = (ms: number): Array<string> => {
@@ -229,7 +229,7 @@ describe("Residency", () => {
       const residency = new Residency(() => nowMs, (process) => void passive.push(process))
       yield* residency.drive(() => false)
       const { process } = fake("a", { idleMs: 1000 })
-      residency.used(process)
+      residency.markUsed(process)
       for (const at of [500, 999]) {
         nowMs = at
         yield* TestClock.adjust("1 second")

@@ -9,7 +9,7 @@ import { Timings } from "../../../src/process/callLatency.ts"
 import { compileType } from "../../../src/process/compile.ts"
 import { NO_CHAIN } from "../../../src/process/envelope.ts"
 import { LocalProcess, type ProcessOwner } from "../../../src/process/localProcess.ts"
-import { gather } from "../../../src/process/mailbox.ts"
+import { receiveBatch } from "../../../src/process/mailbox.ts"
 import { mayBecome, type ProcessStatus } from "../../../src/process/status.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 import { idleWorkload } from "../idleWorkload.ts"
@@ -93,7 +93,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
       armTimers: nothing,
       timerFailed: nothing,
       warn: nothing,
-      serves: (process) => void process.status,
+      onServingChanged: (process) => void process.status,
       // the move to the next node fails, and the process resumes here
       moveOn: (process) => {
         if (isLikely(0.5)) return false
@@ -102,13 +102,13 @@ const live = (seed: number): Effect.Effect<Watched> =>
         )
         return true
       },
-      used: nothing
+      markUsed: nothing
     }
     const restart = isLikely(0.5) ? "permanent" : "transient"
     const process = new Watched(owner, hosted, type, "one", { type: type.name, args: {}, restart }, epoch)
     const isMoved = isLikely(0.6)
     const started = isMoved && isLikely(0.7)
-      ? process.arrival.startLate({ from: "1/b", state: { state: 1 }, tried: [] })
+      ? process.arrival.deferStart({ from: "1/b", state: { state: 1 }, tried: [] })
       : process.code.start(undefined)
     const starting = yield* Effect.forkChild(started)
     yield* TestClock.adjust(5)
@@ -133,11 +133,11 @@ const live = (seed: number): Effect.Effect<Watched> =>
       ...settling,
       ...settling,
       ...settling,
-      () => process.lifecycle.follow(),
+      () => process.lifecycle.restartForLink(),
       () => process.lifecycle.freezePaused(),
       () => process.lifecycle.reset(),
       // a caller may end the process while it gets its answer
-      () => gather(process, () => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),
+      () => receiveBatch(process, () => isLikely(0.2) ? fork(process.close("Shutdown")) : send("Answer")()),
       ...Life.protocol.map(({ _tag }) => send(_tag))
     ]
     while (isLikely(0.95)) {

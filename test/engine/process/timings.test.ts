@@ -102,7 +102,7 @@ describe("the durations of calls", () => {
     const get = messageOf("Get")
     const calls = (minutes: number): number => {
       timings.catchUp()
-      return timings.recorded.lately(minutes).reduce((sum, { calls }) => sum + calls, 0)
+      return timings.recorded.recentMinutes(minutes).reduce((sum, { calls }) => sum + calls, 0)
     }
     call(get, "one", 0.1, 10)
     assert.strictEqual(calls(1), 10)
@@ -112,7 +112,7 @@ describe("the durations of calls", () => {
     call(get, "one", 0.1, 1)
     assert.deepStrictEqual([calls(1), calls(10)], [1, 111])
     for (let n = 0; n < 200; n++) call(messageOf(`Get${n}`), "one", 0.1)
-    assert.strictEqual(timings.recorded.lately(1).length, 100)
+    assert.strictEqual(timings.recorded.recentMinutes(1).length, 100)
     pass(61 * 60_000)
     assert.strictEqual(calls(60), 0)
   })
@@ -124,7 +124,7 @@ describe("the durations of calls", () => {
     pass(500)
     timings.end(timing, { sworm: "Rooms", type: "Room", name: "one" }, settle, 0)
     timings.failed("Rooms", settle, true)
-    assert.deepInclude(timings.recorded.lately(1)[0], { message: "Settle", calls: 1, errors: 1 })
+    assert.deepInclude(timings.recorded.recentMinutes(1)[0], { message: "Settle", calls: 1, errors: 1 })
     assert.deepInclude(timings.recorded.take(), { calls: 0, errors: 0 })
   })
 

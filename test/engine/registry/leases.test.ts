@@ -41,9 +41,9 @@ describe("the end of a lease", () => {
     it(what, () => {
       let nowMs = 0
       const leases = new Leases(() => nowMs)
-      leases.note("s", "one", held)
+      leases.onClaimChange("s", "one", held)
       nowMs = 60
-      leases.note("s", "one", after, former)
+      leases.onClaimChange("s", "one", after, former)
       nowMs = endsAtMs - 1
       assert.isTrue(leases.isRenewed("s", "one"))
       nowMs = endsAtMs

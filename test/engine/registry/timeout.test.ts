@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { VirtualNetwork } from "@sworm/sworm/testing"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
-import { registerMillis } from "../../../src/registry/limits.ts"
+import { registerTimeoutMillis } from "../../../src/registry/limits.ts"
 import { failureOf, TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
@@ -21,5 +21,5 @@ it("a registration whose registrar lives and never answers fails when its time i
   const sinceMs = cluster.nowMs
   const exit = await cluster.ask("a", (things) => things.register(name, Thing, { start: 0 }))
   assert.strictEqual(failureOf(exit), "Unavailable")
-  assert.closeTo(cluster.nowMs - sinceMs, registerMillis(undefined), 1000)
+  assert.closeTo(cluster.nowMs - sinceMs, registerTimeoutMillis(undefined), 1000)
 }, TIMEOUT_MS)

@@ -4,7 +4,7 @@ import { Rpc } from "effect/rpc"
 import { Memory, Node, Process, Sends, Supervisor, Sworm, View } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { type Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { QUICK_TRIES } from "../../../src/process/timers/retries.ts"
+import { FAST_RETRY_COUNT } from "../../../src/process/timers/retries.ts"
 import { type Books, entryOf, runOf, subjectOf, subjects, turnsOf, withSubject } from "./entries.ts"
 import type { Ledger } from "./ledger.ts"
 import { Credit, type Manner, manner, type Payment, Till, TILLS, transferOrder } from "./payments.ts"
@@ -163,7 +163,7 @@ export const nodesOf = (
           const entry = yield* write(self, subjects.fired(timer.id, turn))
           if (timer.turns > 1 && turn >= timer.turns) yield* self.timers.cancel(`${timer.id}`)
           const deaths = [...ledger.died].filter((one) => subjectOf(one) === subjectOf(entry)).length
-          if (isStubborn(timer) && deaths > 0 && deaths < QUICK_TRIES) yield* die(self, entry)
+          if (isStubborn(timer) && deaths > 0 && deaths < FAST_RETRY_COUNT) yield* die(self, entry)
           yield* finish(self, entry, timer)
         }),
         Spoil: Effect.fnUntraced(function* ({ arms, id }, self) {

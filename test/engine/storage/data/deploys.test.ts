@@ -5,7 +5,7 @@ import { Versions } from "@sworm/sworm"
 import { unmask } from "../../../../src/model/schemas/masking.ts"
 import { compileType } from "../../../../src/process/compile.ts"
 import { decodeImage, encodeState } from "../../../../src/process/image/formats.ts"
-import { mergeImages, type Side } from "../../../../src/process/image/merge.ts"
+import { type InstanceImage, mergeImages } from "../../../../src/process/image/merge.ts"
 import { GROUPED, itemKeys, ONE, openDepot, plainProgram, programOf, upTo } from "./shelves.ts"
 
 const same = assert.deepStrictEqual
@@ -54,7 +54,7 @@ describe("a program with down", () => {
   it("keeps that version and its undeclared fields in a merge and a correction", () => {
     const type = compileType(earlier.Shelf, {}, { resolveConflict: () => yen(300) } as never)
     const stored = (cents: number) => ["~version", 2, { ...yen(cents), note: "kept" }]
-    const sideOf = (data: unknown): Side => ({
+    const sideOf = (data: unknown): InstanceImage => ({
       ...Effect.runSync(decodeImage(type, data)),
       section: "1/a",
       epoch: 1,

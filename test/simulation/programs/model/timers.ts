@@ -1,5 +1,5 @@
 /** The rules for timers and sends, whose messages are stored with a turn. */
-import { QUICK_TRIES as TRIES } from "../../../../src/process/timers/retries.ts"
+import { FAST_RETRY_COUNT as TRIES } from "../../../../src/process/timers/retries.ts"
 import { type Fault, isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
