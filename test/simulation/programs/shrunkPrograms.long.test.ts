@@ -2153,3 +2153,35 @@ holds("the stored state of a move outlasts a target that restarts before it serv
     }
   ]
 })
+
+holds("the next instance returns the stored response of a stalled node", {
+  seed: 506937,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["x"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [
+    { node: 1, atMs: 0, body: [{ kind: "call", target: "x", body: [] }] },
+    {
+      node: 1,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "x",
+          body: [
+            {
+              kind: "call",
+              target: "x",
+              body: [{ kind: "fault", target: "self", fault: { kind: "stall", forMs: 40000 } }]
+            },
+            { kind: "mark" }
+          ]
+        }
+      ]
+    }
+  ]
+})

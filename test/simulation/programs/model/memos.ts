@@ -27,6 +27,12 @@ const OTHER_INSTANCE: Allowance<Step> = {
   }
 }
 
+/** Whether a later instance has started before the response, and may have taken that response from the store. */
+const isAnsweredByNextInstance = (mark: Step, { fates, runs }: Facts): boolean =>
+  runs.some(({ id, name, place }) =>
+    place === "init" && name === mark.target && mark.id < id && id < fates.acknowledgedAt(mark)
+  )
+
 export const memoRules: ReadonlyArray<Rule> = [{
   id: "memo-differs",
   cites: ["internals/storage", "The memo rolls back with a turn, and is never encoded."],
@@ -44,8 +50,9 @@ export const memoRules: ReadonlyArray<Rule> = [{
   needs: "stored turns",
   check: each(
     P.MARKS,
-    (mark, { fates }) =>
-      mark.memo !== undefined && mark.memo.reportedAt > fates.acknowledgedAt(mark) &&
+    (mark, facts) =>
+      mark.memo !== undefined && mark.memo.reportedAt > facts.fates.acknowledgedAt(mark) &&
+      !isAnsweredByNextInstance(mark, facts) &&
       "the caller has its response, and the listener lacks this change"
   )
 }, {
