@@ -83,7 +83,7 @@ export class Closer {
         nextMs ??= IDLE_SWEEP_MS
         if (closing === undefined && claimed.has(id)) continue
         if (closing === undefined) this.#lostAtMs.set(id, known.get(id) ?? nowMs + this.#graceMs)
-        const leftMs = this.#dueAtMs(record) - nowMs
+        const leftMs = this.#dueAtMs(record, nowMs) - nowMs
         if (leftMs <= 0) due.push(record)
         else nextMs = Math.min(nextMs, leftMs, closing === undefined ? AWAKE_SWEEP_MS : Infinity)
       }
@@ -91,8 +91,10 @@ export class Closer {
     })
   }
 
-  #dueAtMs({ closing, id }: ConnectionRecord): number {
-    const lostAtMs = closing === undefined ? this.#lostAtMs.get(id) ?? Infinity : 0
+  /** No connection is lost while a new feed has yet to claim, since a long turn can keep that claim waiting for all of `grace`. */
+  #dueAtMs({ closing, id }: ConnectionRecord, nowMs: number): number {
+    const earliestMs = [...this.#feeds.open.values()].some(({ version }) => version === 0) ? nowMs + RETRY_MS : 0
+    const lostAtMs = closing === undefined ? Math.max(earliestMs, this.#lostAtMs.get(id) ?? Infinity) : 0
     return Math.max(lostAtMs, this.#failed.get(id)?.retryAtMs ?? 0)
   }
 
@@ -123,7 +125,7 @@ export class Closer {
   #closeIfDue(self: ClosingSelf, planned: ConnectionRecord, hook: CloseHook): Effect.Effect<void, never, Scope.Scope> {
     return Effect.flatten(Effect.zipWith(this.#records.read(self), Clock.currentTimeMillis, (image, nowMs) => {
       const record = currentRecord(image, planned)
-      if (record === undefined || this.#dueAtMs(record) > nowMs) return Effect.void
+      if (record === undefined || this.#dueAtMs(record, nowMs) > nowMs) return Effect.void
       return this.close(self, record, record.closing ?? "Lost", hook)
     }))
   }
