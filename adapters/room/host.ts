@@ -172,6 +172,9 @@ export class RoomHost {
       const mayReplay = resumed !== undefined && (request.id ?? id) === id && after !== undefined &&
         after >= resumed.since
       const missed = mayReplay ? yield* this.#records.entriesAfter(self, after) : undefined
+      // A client that is ahead has met a later instance, or the store has lost writes. The entry makes this turn a write,
+      // which the store rejects if this instance is outdated, so the client doesn't go back to an earlier snapshot.
+      if (mayReplay && after > (yield* this.#records.read(self)).head) yield* this.#records.append(self, {})
       const snapshot = missed === undefined
         ? `,"snapshot":${yield* this.#encodeSnapshot(self, yield* hooks.snapshot(connectionOf(record), self))}`
         : ""

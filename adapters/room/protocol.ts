@@ -37,7 +37,7 @@ export interface Audience {
 export const isFor = ({ except, to }: Audience, id: number): boolean =>
   to?.includes(id) !== false && except?.includes(id) !== true
 
-/** An entry of a room's log. An entry without `event` or `closed` reserves its position as the id of a connection. */
+/** An entry of a room's log. An entry without `event` or `closed` only takes a position, such as the id of a connection. */
 export interface RoomEntry extends Audience {
   readonly seq: number
   /** JSON text. */
