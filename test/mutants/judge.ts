@@ -55,6 +55,9 @@ const parsed = <A>(text: string | undefined): A | undefined => {
   }
 }
 
+/** Returns the result of `probe.ts`. It is the last line, since a simulated program may have logged before. */
+const probedIn = (text: string | undefined): Probed | undefined => parsed<Probed>(text?.trimEnd().split("\n").at(-1))
+
 /** The part of vitest's JSON report that is read. */
 interface Report {
   readonly testResults: ReadonlyArray<{
@@ -185,7 +188,7 @@ export class Judge {
     const shaped = simulation === undefined ? ["--nodes", `${nodes}`, "--steps", `${steps}`] : [simulation]
     const which = typeof seeds === "number" ? ["--from", "1", "--count", `${seeds}`] : ["--seeds", seeds.join()]
     const text = await runIn(folder, PROBE, [...which, ...shaped])
-    const probed = parsed<Probed>(text)
+    const probed = probedIn(text)
     if (probed === undefined) {
       return {
         _tag: "Missed",
@@ -197,7 +200,7 @@ export class Judge {
     if (probed.seed === undefined) return undefined
     const { seed, violation = "" } = probed
     const isSound = await this.#once(`seed ${seed} ${shaped.join(" ")}`, async () => {
-      const same = parsed<Probed>(await runIn(this.#pristine.folder, PROBE, ["--seeds", `${seed}`, ...shaped]))
+      const same = probedIn(await runIn(this.#pristine.folder, PROBE, ["--seeds", `${seed}`, ...shaped]))
       return same !== undefined && same.seed === undefined
     })
     if (!isSound) return { _tag: "Missed", detail: `seed ${seed} fails without it, too` }
