@@ -1,4 +1,4 @@
-/** Bugs in rooms: one for each of their four guarantees. */
+/** Bugs in rooms: one for each of their four guarantees, and those that the simulation has found. */
 import { edit, type Mutant } from "./mutant.ts"
 
 const host = "adapters/room/host.ts"
@@ -10,7 +10,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     rule: "rooms: 1",
     edits: edit(host, "(missed ?? []).filter(", "(missed ?? []).slice(1).filter("),
     rooms: true,
-    seeds: [1]
+    seeds: [2]
   },
   {
     id: "event-before-commit",
@@ -43,5 +43,21 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     edits: edit("adapters/room/protocol.ts", "!Object.hasOwn(connection.fields, key)", "key !== undefined"),
     rooms: true,
     seeds: [1]
+  },
+  {
+    id: "outdated-room-resumes",
+    what: "an outdated instance gives a client a snapshot that is older than the client's events",
+    rule: "rooms: 1",
+    edits: edit(host, "if (mayReplay && after > (", "if (false && after! > ("),
+    rooms: true,
+    seeds: [829]
+  },
+  {
+    id: "sweep-overtakes-claim",
+    what: "after a long turn, a room closes the connections whose claim still waits",
+    rule: "rooms: 3",
+    edits: edit("adapters/room/closer.ts", "version === 0", "version < 0"),
+    rooms: true,
+    seeds: [926]
   }
 ]
