@@ -281,7 +281,9 @@ export class RoomSession {
         if (reduce === undefined) this.#isStateCurrent = false
         else state = reduce(state, event.value)
         apply()
-        for (const [listener, hasSnapshot] of [...this.#listeners]) if (hasSnapshot) notify(listener.event, event.value)
+        for (const listener of [...this.#listeners.keys()]) {
+          if (this.#listeners.get(listener) === true) notify(listener.event, event.value)
+        }
       } else if ("id" in frame) {
         ;[id, connection, error] = [frame.id, "live", undefined]
         isWelcomed = true

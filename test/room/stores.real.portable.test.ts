@@ -9,6 +9,7 @@ import { Memory, NameStore, SnapshotStore } from "@sworm/sworm"
 import { useView } from "@sworm/sworm/react"
 import * as Remote from "@sworm/sworm/remote"
 import * as Web from "@sworm/sworm/web"
+import { usedBytes } from "../support/heap.ts"
 import { allowAll, makeChat } from "./chat.ts"
 
 const soon = (holds: () => unknown): Promise<unknown> => vi.waitUntil(holds, { timeout: 30_000, interval: 10 })
@@ -53,12 +54,23 @@ it.each(["websocket", "http"] as const)(
     await ada!.create("r")
     assert.strictEqual(await room.call.Who(), "ada")
 
-    const other = bob!.join("r")
-    other.subscribe(() => {})
+    // A listener that an earlier listener removes doesn't get the current event.
+    const stopFirst = room.listen({ event: () => (stopFirst(), stopSecond()) })
+    const stopSecond = room.listen({ event: () => seen.push("after its removal") })
+
+    // The client keeps a store only while the store has a subscriber.
+    bob!.join("r").subscribe(() => {})
+    const [used, unused] = ["r", "unused"].map((name) => new WeakRef(bob!.join(name)))
+    await soon(async () => {
+      await new Promise((resolve) => setTimeout(resolve))
+      usedBytes() // This measurement collects the garbage.
+      return unused!.deref() === undefined
+    })
+    const other = used!.deref()!
     other.setPresence({ mood: "typing" })
     const lines = ["short", "long".repeat(10_000), "last"]
     await other.call.Say({ lines })
-    await soon(() => seen.length === 4 && Object.keys(room.getSnapshot().value!.peers).length === 2)
+    await soon(() => seen.includes("last") && Object.keys(room.getSnapshot().value!.peers).length === 2)
     assert.deepStrictEqual(seen, [0, ...lines])
     assert.sameDeepMembers(Object.values(room.getSnapshot().value!.peers), [{ user: "ada" }, {
       user: "bob",
