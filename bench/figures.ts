@@ -1,11 +1,12 @@
 /**
  * The figures of one family, on the runtime that runs this file: `--family NAME`, `--only ID[,ID]`, `--quick`,
- * `--round-ms MS`, `--rounds N`.
+ * `--round-ms MS`, `--rounds N`. With `--in-turns`, it waits for its turn before each round (`turns.ts`).
  */
 import process from "node:process"
 import { parseArgs } from "node:util"
 import { families } from "./families.ts"
 import { eachWanted } from "./measure.ts"
+import { followTurns } from "./turns.ts"
 
 const { values: flags } = parseArgs({
   options: {
@@ -13,6 +14,7 @@ const { values: flags } = parseArgs({
     only: { type: "string" },
     "round-ms": { type: "string" },
     rounds: { type: "string" },
+    "in-turns": { type: "boolean", default: false },
     quick: { type: "boolean", default: false }
   }
 })
@@ -28,10 +30,11 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () =>
 const roundMs = flags["round-ms"] === undefined ? undefined : Number(flags["round-ms"])
 const rounds = flags.rounds === undefined ? undefined : Number(flags.rounds)
 const only = flags.only?.split(",")
+const nextTurn = flags["in-turns"] ? followTurns() : undefined
 await eachWanted(() => true, {
   [family.name]: async () => {
     const figures = await family.load()
-    await figures((id) => only === undefined || only.includes(id), { quick: flags.quick, roundMs, rounds })
+    await figures((id) => only === undefined || only.includes(id), { quick: flags.quick, roundMs, rounds, nextTurn })
   }
 })
 process.exit()

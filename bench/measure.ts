@@ -32,6 +32,8 @@ export interface Options {
   /** The length of rounds that end by time, in place of their default. */
   readonly roundMs?: number | undefined
   readonly rounds?: number | undefined
+  /** Lets the other runtimes measure a round each, and resolves when they have done so. */
+  readonly nextTurn?: (() => Promise<void>) | undefined
 }
 
 /** Measures those of a family's figures that are wanted, and prints a line each. */
@@ -147,7 +149,8 @@ const complain = (what: string, error: unknown): void => {
 }
 
 /**
- * Runs a warm-up round, then the measured rounds, each followed by one of every yardstick. Returns the figure's lines.
+ * Runs a warm-up round, then the measured rounds, each followed by one of every yardstick in the same turn. Returns the
+ * figure's lines.
  */
 export const linesOf = async (figure: Figure, options: Options): Promise<Array<Line>> => {
   const values: Array<number> = []
@@ -156,6 +159,7 @@ export const linesOf = async (figure: Figure, options: Options): Promise<Array<L
   const [first] = yardsticks
   const rounds = Math.min(roundsOf(options), figure.rounds ?? Infinity)
   for (let round = -1; round < rounds; round++) {
+    await options.nextTurn?.()
     const [value, share] = await withCpu(figure.round)
     if (round >= 0) {
       values.push(value)

@@ -2,10 +2,8 @@
  * `npm run bench`: measures figures and their yardsticks on each runtime, and prints a table or JSON lines.
  * bench/README.md describes the options and the figures.
  */
-import { spawn } from "node:child_process"
 import { readFileSync } from "node:fs"
 import process from "node:process"
-import { createInterface } from "node:readline"
 import { fileURLToPath } from "node:url"
 import { parseArgs } from "node:util"
 import { findRuntimes, type Runtime, runtimeNames } from "../scripts/runtimes.ts"
@@ -16,6 +14,7 @@ import { writeQuotes } from "./quote.ts"
 import { figuresOf } from "./quoted.ts"
 import { aboutRun, isRunName, RUN_NAMES, type RunName, saveRun } from "./results.ts"
 import { header, row, summaries, summaryText } from "./table.ts"
+import { type Program, runInTurns } from "./turns.ts"
 import { HOW_TO_INSTALL, isInstalled, peers } from "./yardsticks/packages.ts"
 
 const { values: flags } = parseArgs({
@@ -87,46 +86,22 @@ const take = (text: string): void => {
 /** Limit for all runtimes together. */
 const QUICK_LIMIT_MS = 180_000
 
-/** The time that a family gets to end its servers. */
-const CLEAN_UP_MS = 5000
-
-/** Runs a family in a program of its own; whatever becomes of it, the others are measured. */
-const measured = (family: Family, runtime: Runtime, limitMs: number): Promise<void> =>
-  new Promise((resolve) => {
-    const args = [
-      ...["--family", family.name],
-      ...flags.quick ? ["--quick"] : [],
-      ...only === undefined ? [] : ["--only", only.join(",")],
-      ...roundArgs
-    ]
-    // children of this program end when their stdin closes, so killing it ends them as well
-    const child = spawn(runtime.command, runtime.argsFor(script, args), { stdio: ["ignore", "pipe", "inherit"] })
-    const end = (): void => {
-      child.kill("SIGTERM")
-      setTimeout(() => child.kill("SIGKILL"), CLEAN_UP_MS).unref()
-    }
-    const limit = setTimeout(() => {
-      warn(`${family.name} took longer than ${Math.round(limitMs / 1000)} s on ${runtime.name} and is ended`)
-      end()
-    }, limitMs)
-    process.once("exit", end)
-    const said = createInterface({ input: child.stdout }).on("line", take)
-    const closed = new Promise((done) => said.once("close", done))
-    const over = (reason?: string): void => {
-      clearTimeout(limit)
-      process.off("exit", end)
-      if (reason !== undefined) {
-        failed = true
-        warn(`${family.name} on ${runtime.name}: ${reason}`)
-      }
-      resolve()
-    }
-    child.once("error", (error) => over(error.message))
-    child.once("exit", async (code, signal) => {
-      await closed
-      over(code === 0 ? undefined : `ended with ${signal ?? `code ${code}`}`)
-    })
-  })
+/** The program that measures a family on a runtime. */
+const programOf = (family: Family, runtime: Runtime): Program => ({
+  command: runtime.command,
+  args: runtime.argsFor(script, [
+    ...["--family", family.name, "--in-turns"],
+    ...flags.quick ? ["--quick"] : [],
+    ...only === undefined ? [] : ["--only", only.join(",")],
+    ...roundArgs
+  ]),
+  limitMs: family.limitSeconds * 1000,
+  onLine: take,
+  onFailure: (reason) => {
+    failed = true
+    warn(`${family.name} on ${runtime.name}: ${reason}`)
+  }
+})
 
 const compareWith = (before: ReadonlyArray<Line>): void => {
   const { compared, incomparable, worse } = compare(before, lines)
@@ -156,20 +131,18 @@ const runtimesToRun = (): Array<Runtime> => {
   })
 }
 
-/** The order of the families and runtimes. `isQuick`: first the short ones, then each long one on the next runtime. */
-const planOf = (runtimes: ReadonlyArray<Runtime>, isQuick: boolean): Array<readonly [Family, Runtime]> => {
+type Step = readonly [family: Family, runtimes: ReadonlyArray<Runtime>]
+
+/** The order of the families, each with its runtimes. `isQuick`: first the short ones, then each long one on the next runtime. */
+const planOf = (runtimes: ReadonlyArray<Runtime>, isQuick: boolean): Array<Step> => {
   const wanted = families.filter((family) => only === undefined || family.ids.some((id) => only.includes(id)))
   const isOnce = ({ isLong = false }: Family): boolean => isQuick && isLong
-  const everywhere = wanted.filter((family) => !isOnce(family))
-  const byRuntime = runtimes.flatMap((runtime) => everywhere.map((family) => [family, runtime] as const))
-  const byFamily = everywhere.flatMap((family) => runtimes.map((runtime) => [family, runtime] as const))
   return [
-    // if time runs out, it does for all runtimes alike
-    ...isQuick ? byFamily : byRuntime,
-    ...wanted.filter(isOnce).flatMap((family, at) => {
-      const runtime = runtimes[at % runtimes.length]
-      return runtime === undefined ? [] : [[family, runtime] as const]
-    })
+    ...wanted.filter((family) => !isOnce(family)).map((family): Step => [family, runtimes]),
+    ...wanted.filter(isOnce).map((family, at): Step => [
+      family,
+      runtimes.filter((_, index) => index === at % runtimes.length)
+    ])
   ]
 }
 
@@ -192,10 +165,10 @@ const save = (name: RunName, runtimes: ReadonlyArray<Runtime>, minutes: number):
 
 const startedAt = performance.now()
 const runtimes = runtimesToRun()
-for (const [family, runtime] of planOf(runtimes, flags.quick)) {
-  const leftMs = flags.quick ? QUICK_LIMIT_MS - (performance.now() - startedAt) : Infinity
-  if (leftMs > 0) await measured(family, runtime, Math.min(leftMs, family.limitSeconds * 1000))
-  else warn(`${family.name} is left out on ${runtime.name}: the time of --quick is over`)
+const deadline = flags.quick ? startedAt + QUICK_LIMIT_MS : Infinity
+for (const [family, itsRuntimes] of planOf(runtimes, flags.quick)) {
+  if (performance.now() < deadline) await runInTurns(itsRuntimes.map((one) => programOf(family, one)), deadline)
+  else warn(`${family.name} is left out: the time of --quick is over`)
 }
 if (!flags.json) say(`\n${summaryText(summaries(lines))}`)
 if (stored !== undefined) compareWith(stored)
