@@ -65,6 +65,8 @@ const workflows = (kind: Kind): Family => ({
 
 const behindHttp = ["", ".100", ".hot", ".append", ".latest", ".latest.100"].map((suffix) => `stored.http${suffix}`)
 
+const distant = ["distant.first", "distant.wake"]
+
 export const families: ReadonlyArray<Family> = [
   {
     name: "deployed",
@@ -78,6 +80,16 @@ export const families: ReadonlyArray<Family> = [
   },
   storedCalls("sqlite"),
   storedCalls("postgres"),
+  {
+    name: "distant",
+    ids: distant,
+    limitSeconds: 300,
+    isLong: true,
+    load: loadOn("postgres", async () => {
+      const { distantFigures } = await import("./stored/distant.ts")
+      return () => distantFigures
+    })
+  },
   {
     name: "stored.http",
     ids: behindHttp,
@@ -186,6 +198,7 @@ export const headlines: ReadonlyArray<string> = [
   "deployed",
   ...storedCalls("sqlite").ids,
   ...storedCalls("postgres").ids,
+  ...distant,
   ...behindHttp,
   ...["web.websocket", "web.http"],
   ...["call.local", "call.remote.100", "failover.1k", "memory.million"]

@@ -84,6 +84,15 @@ const onEachDatabase: Workloads = {
 const storedOn = (kind: Kind): Workloads =>
   Object.fromEntries(Object.entries(onEachDatabase).map(([name, one]) => [`stored.${kind}.${name}`, one]))
 
+const distant: Workloads = {
+  "distant.first": {
+    what: "PostgreSQL 1 ms away: a new name and its first call, one caller, p50",
+    unit: "ms",
+    yardstick: "one round trip"
+  },
+  "distant.wake": { what: "the same for a call that wakes a process", unit: "ms", yardstick: "one round trip" }
+}
+
 const behindHttp: Workloads = {
   "stored.http": rate("a stored call on SQLite behind plain HTTP, one caller", OBJECTS, 1.2),
   "stored.http.100": rate("the same, 100 callers of 1,000 names", OBJECTS, 5),
@@ -373,6 +382,7 @@ export const workloads: Workloads = {
   ...deployed,
   ...storedOn("sqlite"),
   ...storedOn("postgres"),
+  ...distant,
   ...behindHttp,
   ...onOneNode,
   ...betweenNodes,

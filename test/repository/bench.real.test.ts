@@ -109,6 +109,16 @@ describe("a line of results", () => {
     ])
   })
 
+  it("waits for its turn before each round, but not between a round and its yardstick's", async () => {
+    const steps: Array<string> = []
+    const step = (name: string) => () => Promise.resolve(steps.push(name))
+    const yardsticks = [{ name: "other", round: step("yardstick") }]
+    const nextTurn = async (): Promise<void> => void await Promise.resolve().then(step("turn"))
+    const options = { quick: true, rounds: 1, nextTurn }
+    await linesOf({ id: "call.local", unit: "ops/s", params: {}, round: step("round"), yardsticks }, options)
+    expect(steps).toEqual(["turn", "round", "yardstick", "turn", "round", "yardstick"])
+  })
+
   it("has no ratio if its first yardstick fails, so that its goal isn't applied to another one", async () => {
     const yardsticks = [
       { name: "broken", round: () => Promise.reject(new Error("out of order")) },
