@@ -15,7 +15,7 @@ const ITEM_BYTES = 128
 
 const weightOf = (item: FeedItem): number =>
   ITEM_BYTES +
-  ("presence" in item ? item.presence.length : "event" in item ? item.event.length + audienceBytes(item) : 0)
+  ("presence" in item ? item.presence.length : "event" in item ? item.event!.length + audienceBytes(item) : 0)
 
 export class Feed {
   /** The connections whose sockets the feed's server has, and the version of that claim. */
