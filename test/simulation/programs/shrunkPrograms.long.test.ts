@@ -2185,3 +2185,53 @@ holds("the next instance returns the stored response of a stalled node", {
     }
   ]
 })
+
+holds("a process fails with a process that it has linked after the crash", {
+  seed: 507774,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["u", "v"],
+  options: { restartLimit: { max: 0, within: 5000 }, reentrant: true },
+  hooks: [
+    {
+      place: "run",
+      times: 1,
+      body: [
+        { kind: "resource", body: [{ kind: "sleep", ms: 5500 }] },
+        { kind: "call", target: "u", body: [{ kind: "unalias", target: "v", key: 0 }] }
+      ]
+    }
+  ],
+  clients: [
+    {
+      node: 1,
+      atMs: 100,
+      body: [
+        {
+          kind: "call",
+          target: "v",
+          body: [
+            {
+              kind: "stream",
+              target: "v",
+              variant: "push",
+              count: 99,
+              ms: 0,
+              body: [
+                { kind: "stream", target: "u", variant: "pull", count: 1, ms: 0, body: [], also: [] }
+              ]
+            }
+          ]
+        }
+      ]
+    },
+    { node: 0, atMs: 5000, body: [{ kind: "link", key: 0 }] },
+    {
+      node: 1,
+      atMs: 0,
+      body: [{ kind: "call", target: "u", body: [{ kind: "die", count: 1 }] }]
+    }
+  ]
+})

@@ -151,7 +151,9 @@ export class Facts {
   /** Whether a process without a durable name has failed permanently. */
   hasFailedForGood(name: string, beforeTick: number): boolean {
     // The event follows the close of the instance, so it can come after the errors that the failure causes.
-    const hasRestarted = this.crashesOf(name, beforeTick).length > 0 || this.program.options.restart === "permanent"
+    // A link can likewise be made between a crash and its event.
+    const crashes = this.isLinked(beforeTick) ? this.crashes : this.crashesOf(name)
+    const hasRestarted = crashes.some(({ id }) => id < beforeTick) || this.program.options.restart === "permanent"
     return !this.program.durable && hasRestarted && this.failuresOf(name).length > 0
   }
 
