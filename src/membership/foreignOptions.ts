@@ -5,7 +5,7 @@
 import { Effect } from "effect"
 import { warn } from "../util/log.ts"
 
-/** Maps each option that has no effect to the reason. */
+/** Maps the name of each option that has no effect on a backend to the reason why it has none. */
 type ForeignOptions = Readonly<Record<string, string>>
 
 const LEASE_REASON = "a node counts as dead when its lease ends, after leaseTtl"
@@ -32,15 +32,18 @@ const strictOnlyOptions: ForeignOptions = {
   sleepingNames: "idle durable names always leave memory"
 }
 
-const warnOf = (foreign: ForeignOptions, backend: string) => (options: object): Effect.Effect<void> =>
+const makeOptionWarner = (ignoredOptions: ForeignOptions, backend: string) => (options: object): Effect.Effect<void> =>
   Effect.forEach(
-    Object.entries(options).filter(([name, value]) => value !== undefined && Object.hasOwn(foreign, name)),
-    ([name]) => warn(`Option ${name} has no effect on ${backend}: ${foreign[name]}. Leave it out`),
+    Object.entries(options).filter(([name, value]) => value !== undefined && Object.hasOwn(ignoredOptions, name)),
+    ([name]) => warn(`Option ${name} has no effect on ${backend}: ${ignoredOptions[name]}. Leave it out`),
     { discard: true }
   )
 
-export const warnOfGossipOptions: (options: object) => Effect.Effect<void> = warnOf(
+export const warnOfGossipOptions: (options: object) => Effect.Effect<void> = makeOptionWarner(
   gossipOnlyOptions,
   "a strict backend"
 )
-export const warnOfStrictOptions: (options: object) => Effect.Effect<void> = warnOf(strictOnlyOptions, "gossip")
+export const warnOfStrictOptions: (options: object) => Effect.Effect<void> = makeOptionWarner(
+  strictOnlyOptions,
+  "gossip"
+)

@@ -14,7 +14,10 @@ import { forkInScope } from "../util/forkInScope.ts"
 import { warn } from "../util/log.ts"
 import { RateLimit } from "../util/rateLimit.ts"
 
-/** The warning is repeated, so that `sworm doctor` shows it for as long as both nodes run. */
+/**
+ * The interval at which the warning about another backend is repeated, so that `sworm doctor` shows the warning for as
+ * long as both nodes run.
+ */
 const REPEAT_MS = 60_000
 
 const formatWarning = ({ address, id }: Peer, peerBackend: string, ownBackend: string): string =>
@@ -34,13 +37,15 @@ export const watchForGossipNodes = Effect.fnUntraced(function* (
   isMember: (node: string) => boolean
 ): Effect.fn.Return<void, never, Scope.Scope> {
   const fork = yield* forkInScope
-  const limit = new RateLimit(REPEAT_MS, steadyMs(yield* Clock.Clock))
+  const rateLimit = new RateLimit(REPEAT_MS, steadyMs(yield* Clock.Clock))
   const unsubscribe = transport.subscribe({
     up: () => {},
     down: () => {},
     unreachable: () => {},
     unreceived: (from, channel) => {
-      if (channel !== Channel.swim || from.visitor !== undefined || isMember(from.id) || !limit.take(from.id)) return
+      if (channel !== Channel.swim || from.visitor !== undefined || isMember(from.id) || !rateLimit.take(from.id)) {
+        return
+      }
       fork(warn(formatWarning(from, "gossip", backend)))
       transport.send(from.id, Channel.otherBackend, msgpack.encode(backend), "protocol")
     }
@@ -48,7 +53,7 @@ export const watchForGossipNodes = Effect.fnUntraced(function* (
   yield* Effect.addFinalizer(() => Effect.sync(unsubscribe))
 })
 
-/** Runs on gossip, and logs the replies of strict nodes. */
+/** Runs on a node that uses gossip, and logs a warning when a node with a strict backend replies to that gossip. */
 export const watchForStrictNodes = Effect.fnUntraced(function* (
   transport: Transport
 ): Effect.fn.Return<void, never, Scope.Scope> {

@@ -8,9 +8,13 @@ import type { Members } from "./backend.ts"
 const WARMING_TIMEOUT_MS = 5000
 /** The timeout for a program that waits until its node is ready. */
 export const AWAIT_SYNCED_MS = 30_000
-/** The maximum number of times that `AWAIT_SYNCED_MS` is extended while names are still arriving. */
+/**
+ * The maximum number of times that the wait for this node to sync is extended by `AWAIT_SYNCED_MS`, while names are
+ * still arriving.
+ */
 const MAX_EXTENSIONS = 20
 
+/** Lets operations wait until this node has caught up with the cluster for the first time. */
 export class Warming {
   readonly #members: Members
   #hasSynced = false

@@ -8,7 +8,10 @@ import { Node } from "../Node.ts"
 import { info } from "../util/log.ts"
 import { type Inside, lookInside } from "./inspection/inside.ts"
 
-/** Whether a node writes these log lines. They are disabled for clusters inside one program. */
+/**
+ * Whether a node logs that it is ready, and that nodes have joined or left. These log lines are disabled for clusters
+ * inside one program.
+ */
 export const IsAnnounced: Context.Reference<boolean> = Context.Reference("sworm/IsAnnounced", {
   defaultValue: () => true
 })

@@ -90,7 +90,8 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const { maxFrameBytes } = yield* Transport
   const nameStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore))
   const snapshotStore = Option.getOrUndefined(yield* Effect.serviceOption(SnapshotStore))
-  // Other programs renew their marks in the store in real time, so a node on a virtual clock can't wait for them.
+  // The check for other backends that use the same snapshot store runs only in real time. Other programs renew their
+  // markers in the store in real time, so a node on a virtual clock can't wait for them.
   const checksOtherBackends = snapshotStore !== undefined && isInRealTime(yield* Effect.context<never>())
   if (checksOtherBackends) yield* Effect.orDie(requireOneBackend(snapshotStore))
 

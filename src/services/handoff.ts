@@ -75,7 +75,8 @@ const move = Effect.fnUntraced(function* (
 ): Effect.fn.Return<ProcessRef, NotRegistered | HandoffError | Unavailable> {
   const { directory, members, node, options, requests } = engine.core.parts
   const cachedRef = directory.ref(sworm, name)
-  // The local registry may lag behind an earlier move, so another node has to confirm that it is the host.
+  // If the local registry places the process on another node, a lookup confirms that location, since the registry may
+  // lag behind an earlier move.
   const ref = cachedRef?.node === node.id
     ? cachedRef
     : Option.getOrUndefined((yield* engine.lookups.lookup(sworm, name)).ref)
@@ -90,7 +91,8 @@ const move = Effect.fnUntraced(function* (
       onSuccess: (reply): Effect.Effect<ProcessRef | typeof AGAIN, HandoffError> => {
         if (reply.ok) return Effect.succeed({ ...ref, node: target, epoch: reply.epoch })
         const { detail, reason } = reply
-        // The holder may not know yet about a node that has just joined.
+        // The request is retried if the target is a member that the process's node doesn't know yet, because the target
+        // has just joined.
         const isTargetNew = reason === "UnknownNode" && members.view().present.some(({ id }) => id === target)
         return isTargetNew ? again : Effect.fail(new HandoffError({ name, node: target, reason, detail }))
       }

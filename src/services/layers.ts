@@ -96,8 +96,8 @@ export const layerFrom = <E, R>(backend: Layer.Layer<Services, E, R>): Layer.Lay
   })
 
 /**
- * Creates an engine and its services. Closing the scope leaves the cluster. Dies with `InvalidInput` if an option would
- * lose states, or if nodes of another backend use the snapshot store.
+ * Creates an engine and its services. Closing the scope leaves the cluster. Dies with `InvalidInput` if an option has a
+ * value that would cause the loss of states, or if nodes of another backend use the snapshot store.
  */
 export const layer = <E, R>(
   makeBackend: (events: EngineEvents, options: ResolvedOptions) => Effect.Effect<Backend, E, R>,
@@ -109,7 +109,8 @@ export const layer = <E, R>(
     const services = makeServices(yield* Effect.updateContext(engine, withoutSpan<Effect.Services<typeof engine>>))
     return (yield* Transport).isVisitor === true ? forVisitors(services) : services
   })))
-  // The engine stays in the context for `layerFrom` and the dashboard, although the released type does not list it.
+  // `provideMerge` keeps the engine in the context for `layerFrom` and the dashboard, although the layer's public type
+  // does not list the engine.
   return Layer.provideMerge(layerServices, layerEngine)
 }
 

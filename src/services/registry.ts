@@ -83,9 +83,12 @@ const find = ({ warming, parts: { directory } }: Core, sworm: string, name: stri
     ? Exit.succeed(directory.found(sworm, name))
     : warming.readWhenSynced(() => directory.found(sworm, name))
 
-const CANNOT_WAIT = "the name may be in the store, for which Effect.runSync can't wait. Use Effect.runPromise"
+const CANNOT_WAIT_DETAIL = "the name may be in the store, for which Effect.runSync can't wait. Use Effect.runPromise"
 
-/** Checks the registry before the store, so that a process that falls asleep between the two reads is not missed. */
+/**
+ * Whether a name is registered, even if its process is asleep. The registry is checked before the store, so that a
+ * process that falls asleep between the two reads is not missed.
+ */
 const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, name: string) {
   const { core: { parts: { directory }, warming }, durable, lookups, names } = engine
   const unavailable = (detail: string): Unavailable => new Unavailable({ operation: `look for "${name}"`, detail })
@@ -93,7 +96,7 @@ const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, 
   const problem = names.listing.whyIncomplete(sworm, "registered")
   if (problem !== undefined) return yield* unavailable(problem)
   if (lookups.isKnown(sworm, name)) return true
-  if (directory.isStored(sworm) && (yield* cannotWait)) return yield* unavailable(CANNOT_WAIT)
+  if (directory.isStored(sworm) && (yield* cannotWait)) return yield* unavailable(CANNOT_WAIT_DETAIL)
   if (yield* lookups.isInMemory(sworm, name)) return true
   const storeHosts = durable.storeHostsOf(sworm)
   const summary = durable.storesNamesOf(sworm)
@@ -125,7 +128,8 @@ const monitor = (engine: EngineParts, sworm: string, name: string): Stream.Strea
           const summary = yield* requestAsleep(engine, sworm, name)
           const eventsToEmit = summary === undefined ? [event] : isRetry ? [] : [stoppedEvent]
           if (summary === undefined) return [eventsToEmit, Option.none()]
-          // If the store has an alias that the claim in memory lacks, either the store or the claim is out of date.
+          // The monitor retries if the store can't be read. It also retries if the store has an alias that the running
+          // process's registry entry lacks, since one of the two is out of date.
           const isUndecided = typeof summary === "string" ||
             (directory.isClaimed(sworm, summary.name) && !directory.isClaimed(sworm, name))
           if (isUndecided) return [eventsToEmit, Option.some(true)]
@@ -180,7 +184,8 @@ const linearizableLookup = (
   }
   const attempt = Effect.gen(function* () {
     const ref = Option.fromUndefinedOr(yield* authority.lookup(sworm, name))
-    // The backend has no claim for a sleeping process. The look-up wakes the process, and the retry finds its claim.
+    // If the strict backend doesn't know the name, the process may be asleep. An ordinary lookup then wakes the
+    // process, and the next attempt finds it in the backend.
     const mayWake = Option.isNone(ref) && directory.isStored(sworm)
     if (mayWake && Option.isSome((yield* lookups.lookup(sworm, name)).ref)) return AGAIN
     return { ref, guarantee: "linearizable" as const }
@@ -192,21 +197,29 @@ const linearizableLookup = (
 
 const addAlias = Effect.fnUntraced(
   function* ({ changes, core, lookups, registering }: EngineParts, sworm: string, alias: string, name: string) {
-    // An alias of an alias refers directly to the process.
+    // The name is resolved first, so that an alias of an alias refers directly to the process.
     const { directory, options } = core.parts
-    const primary = yield* lookups.resolve(sworm, name)
-    const aliases = directory.slot(sworm, primary)?.top?.claim.extras?.aliases ?? []
-    const invalid = primary === alias
+    const registeredName = yield* lookups.resolve(sworm, name)
+    const aliases = directory.slot(sworm, registeredName)?.top?.claim.extras?.aliases ?? []
+    const invalid = registeredName === alias
       ? new InvalidInput({ what: "alias", detail: "it is the name itself" })
       : checkListSize("alias", aliases, alias, options.deltaBytes / 2)
     if (invalid !== undefined) return yield* invalid
-    if (!aliases.includes(alias)) yield* changes.rejectOwnChange(sworm, primary, `alias "${primary}"`) ?? Exit.void
+    if (!aliases.includes(alias)) {
+      yield* changes.rejectOwnChange(sworm, registeredName, `alias "${registeredName}"`) ?? Exit.void
+    }
     const unavailable = ({ message }: Error) => Effect.fail(new Unavailable({ operation: "alias", detail: message }))
-    return yield* registering.register({ sworm, name: alias, spec: undefined, metadata: undefined, aliasOf: primary })
+    return yield* registering.register({
+      sworm,
+      name: alias,
+      spec: undefined,
+      metadata: undefined,
+      aliasOf: registeredName
+    })
       .pipe(
-        Effect.map((ref) => ({ ...ref, name: primary })),
+        Effect.map((ref) => ({ ...ref, name: registeredName })),
         Effect.catchTags({
-          // The alias's registrar responds with `Unregistered` if no process has the name.
+          // The node that registers the alias responds with `Unregistered` if no process has the name.
           Unregistered: () => Effect.fail(new NotRegistered({ sworm, name })),
           StartFailed: unavailable,
           TooManyProcesses: unavailable
@@ -215,7 +228,7 @@ const addAlias = Effect.fnUntraced(
   }
 )
 
-// ---- values of a sworm
+// ---- shared key-value pairs of a sworm (`putMeta`)
 
 const latestMeta = ({ parts: { directory } }: Core, sworm: string, key: string): MetaEntry | undefined => {
   const writes = [...directory.metas.of(sworm, key)]
@@ -226,7 +239,8 @@ const writeMeta = Effect.fnUntraced(function* (core: Core, sworm: string, key: s
   const { options, sections, stamps, wallMs } = core.parts
   const invalid = checkName("meta key", key) ?? checkMetadata(key, value, options.deltaBytes)
   if (invalid !== undefined) return yield* invalid
-  // The stamp must exceed all stamps that this node has seen, even if the node's clock is behind.
+  // The latest timestamp wins, so this write's timestamp must exceed all that this node has seen, even if the node's
+  // clock is behind.
   const stamp = Math.max(stamps.next(wallMs()), (latestMeta(core, sworm, key)?.stamp ?? 0) + 1)
   const version = sections.write(metaKey(sworm, key), { stamp, value } satisfies MetaEntry)
   yield* sections.stored(version, `write meta "${key}"`)

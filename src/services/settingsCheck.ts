@@ -30,10 +30,10 @@ import { sectionOf } from "../membership/views.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
 /**
- * The delay between a change and the comparison. A node that has just joined starts its sworms within this time, and
- * several changes share one round.
+ * The delay between a change of the members or their sworms and the comparison of settings. A node that has just joined
+ * starts its sworms within this time, and several changes share one comparison.
  */
-const SETTLE_MS = 1000
+const COMPARISON_DELAY_MS = 1000
 /** The retry interval for nodes that haven't responded. */
 const RETRY_MS = 10_000
 const TIMEOUT_MS = 5000
@@ -59,6 +59,7 @@ interface SettingsResponse {
   readonly settings: Settings | undefined
 }
 
+/** Compares this node's settings with those of the other members, and logs the differences. */
 export class SettingsCheck {
   readonly #core: Core
   readonly #maxFrameBytes: number
@@ -66,7 +67,7 @@ export class SettingsCheck {
   readonly #responses = new Map<SectionId, SettingsResponse>()
   readonly #settingsByFingerprint = new OrderedMap<string, Settings>(MAX_CACHED_SETTINGS)
   #cachedOwnSettings: OwnSettings | undefined
-  /** The current differences between this node and the other live nodes. */
+  /** The settings that currently differ between this node and the other live nodes. */
   #differences: ReadonlyMap<string, Difference> = new Map()
   /** Differences that were logged and still exist. */
   readonly #loggedDifferences = new Map<string, Difference>()
@@ -93,17 +94,17 @@ export class SettingsCheck {
     this.#needsRound = true
     if (!this.#isEnabled || this.#isComparing) return
     this.#isComparing = true
-    this.#core.parts.fork(this.#rounds)
+    this.#core.parts.fork(this.#runRounds)
   }
 
-  readonly #rounds = Effect.gen({ self: this }, function* () {
+  readonly #runRounds = Effect.gen({ self: this }, function* () {
     while ((this.#isComparing = this.#needsRound)) {
-      yield* Effect.sleep(SETTLE_MS)
-      yield* Effect.catchCause(this.#round, (cause) => warn("Comparing settings failed", cause))
+      yield* Effect.sleep(COMPARISON_DELAY_MS)
+      yield* Effect.catchCause(this.#compareOnce, (cause) => warn("Comparing settings failed", cause))
     }
   })
 
-  readonly #round = Effect.gen({ self: this }, function* () {
+  readonly #compareOnce = Effect.gen({ self: this }, function* () {
     this.#needsRound = false
     const otherMembers = this.#otherMembers()
     const sections = new Set(otherMembers.map(sectionOf))
@@ -111,7 +112,7 @@ export class SettingsCheck {
     const outcomes = yield* Effect.forEach(otherMembers, (member) => this.#requestSettings(member), {
       concurrency: REQUEST_CONCURRENCY
     })
-    yield* this.#report()
+    yield* this.#logDifferences()
     if (!outcomes.includes(false)) return
     this.#needsRound = true
     yield* Effect.sleep(RETRY_MS)
@@ -210,9 +211,10 @@ export class SettingsCheck {
 
   // ---- differences
 
-  #report(): Effect.Effect<void> {
+  #logDifferences(): Effect.Effect<void> {
     const { members } = this.#core.parts
-    // A leaving node stops hosting its sworms one by one, which would look like differences.
+    // A leaving node reports nothing. It stops hosting its sworms one by one, which would look like differences in
+    // settings.
     if (members.self().status !== "alive") return Effect.void
     const differences = this.#differences = this.#compare()
     const lines: Array<Effect.Effect<void>> = []
@@ -223,7 +225,8 @@ export class SettingsCheck {
       this.#loggedDifferences.set(key, difference)
     }
     const resolved = [...this.#loggedDifferences].filter(([key, { nodes }]) =>
-      // A difference to a dead node is not resolved, because the node may return with the same settings.
+      // A difference from a dead node's settings doesn't count as resolved, because the node may return with the same
+      // settings.
       !differences.has(key) && !nodes.some((id) => members.member(id)?.status === "dead")
     )
     for (const [key] of resolved) this.#loggedDifferences.delete(key)
@@ -242,7 +245,10 @@ export class SettingsCheck {
     return getOrInsert(compared, peerSettings, () => compare(settings, peerSettings.settings))
   }
 
-  /** Groups nodes by setting and by both values. */
+  /**
+   * Compares this node's settings with those of each other member. Members that have the same differing value for a
+   * setting share one entry.
+   */
   #compare(): ReadonlyMap<string, Difference> {
     const differences = new Map<string, Difference>()
     for (const member of this.#otherMembers()) {

@@ -135,22 +135,28 @@ const link = Effect.fnUntraced(
   function* ({ changes, core, lookups }: EngineParts, sworm: string, { names, strategy }: LinkOptions) {
     const { directory } = core.parts
     // A link refers to registered names, so aliases are resolved first.
-    const primaries = yield* Effect.forEach(
+    const registeredNames = yield* Effect.forEach(
       names.slice(0, MAX_LINKED),
       (name) => lookups.resolve(sworm, name),
       CONCURRENTLY
     )
-    if (names.length > MAX_LINKED || new Set(primaries).size !== names.length) {
+    if (names.length > MAX_LINKED || new Set(registeredNames).size !== names.length) {
       const detail = `${names.length} names: give each process once, and at most ${MAX_LINKED}`
       return yield* new InvalidInput({ what: "link", detail })
     }
-    // The stamp makes the link ignore failures that happened before it was created.
-    const newLink = { strategy, names: primaries, failed: 0, answered: core.names.stampAfter(sworm, primaries) }
+    // `answered` is set to a current timestamp, so that the link ignores failures that happened before the link was
+    // created.
+    const newLink = {
+      strategy,
+      names: registeredNames,
+      failed: 0,
+      answered: core.names.stampAfter(sworm, registeredNames)
+    }
     // All names must exist before the first process is linked.
-    const unknownNames = primaries.filter((name) => directory.find(sworm, name) === undefined)
+    const unknownNames = registeredNames.filter((name) => directory.find(sworm, name) === undefined)
     const located = yield* Effect.forEach(unknownNames, (name) => lookups.locate(sworm, name), CONCURRENTLY)
     const missingName = unknownNames.find((_, index) => located[index] === undefined)
     if (missingName !== undefined) return yield* new NotRegistered({ sworm, name: missingName })
-    for (const name of primaries) yield* changes.change(sworm, name, { _tag: "Link", link: newLink })
+    for (const name of registeredNames) yield* changes.change(sworm, name, { _tag: "Link", link: newLink })
   }
 )

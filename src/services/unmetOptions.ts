@@ -1,7 +1,7 @@
 /**
  * Warns about options of a sworm that this node's stores or the cluster can't satisfy. Each warning is logged once, and
- * only an unsatisfiable `durable: true` is an error. A shortfall of the cluster is reported only if it persists,
- * because nodes start and are replaced one after another.
+ * only an unsatisfiable `durable: true` is an error. A lack of suitable nodes is reported only if it persists, because
+ * nodes start and are replaced one after another.
  */
 import { Context, Effect } from "effect"
 import type { Hosted, HostedType } from "../model/hosted/hosted.ts"
@@ -20,18 +20,22 @@ export const IsOnlyNode: Context.Reference<boolean> = Context.Reference("sworm/I
 })
 
 /** A requirement that a sworm has of the cluster, such as enough nodes for its replicas. */
-interface ClusterNeed {
+interface ClusterRequirement {
   readonly hosted: Hosted
-  /** Returns the warning while the need is not met. */
+  /** Returns the warning while the requirement is not met, and `undefined` otherwise. */
   readonly warning: () => string | undefined
   sinceMs?: number | undefined
 }
 
+/**
+ * Checks the options of each hosted sworm against this node's stores and the cluster, and warns about those that can't
+ * be met.
+ */
 export class UnmetOptions {
   readonly #core: Core
   readonly #setup: NodeSetup
-  /** The needs for which no warning has been logged yet. */
-  readonly #needs = new Set<ClusterNeed>()
+  /** The sworms' requirements of the cluster for which no warning has been logged yet. */
+  readonly #requirements = new Set<ClusterRequirement>()
   #isCheckScheduled = false
 
   constructor(core: Core, setup: NodeSetup) {
@@ -53,19 +57,20 @@ export class UnmetOptions {
   }
 
   /**
-   * Warns about a sworm's unmet options, and starts watching its needs. Called when the node begins to host the sworm.
+   * Warns about a sworm's unmet options, and starts watching its requirements of the cluster. Called when the node
+   * begins to host the sworm.
    */
   check(hosted: Hosted): Effect.Effect<void> {
     for (const type of [...hosted.types.values()].filter(takesSnapshots)) {
       if (this.#needsReplicas(type)) {
-        this.#needs.add({
+        this.#requirements.add({
           hosted,
           warning: () => this.#missingReplicasWarning(hosted, type)
         })
       }
     }
     if (hosted.names === "durable" && this.#core.parts.authority === undefined) {
-      this.#needs.add({ hosted, warning: () => this.#undurableHostWarning(hosted) })
+      this.#requirements.add({ hosted, warning: () => this.#undurableHostWarning(hosted) })
     }
     this.checkNeeds()
     const { authority } = this.#core.parts
@@ -79,8 +84,8 @@ export class UnmetOptions {
   }
 
   /**
-   * Whether missing replicas deserve a warning. The default of one replica doesn't if a store takes its place, or if
-   * the whole cluster runs in one program.
+   * Whether a process type deserves a warning if the cluster has too few nodes for its replicas. The default of one
+   * replica deserves no warning if the node has a snapshot store, or if the whole cluster runs in one program.
    */
   #needsReplicas({ options }: HostedType): boolean {
     const { isOneProgram, snapshots } = this.#setup
@@ -108,16 +113,19 @@ export class UnmetOptions {
         "or end there are not stored. Give all its hosts the option, and the same store"
   }
 
-  /** Warns about needs that have been unmet for `GRACE_PERIOD_MS`, and schedules a check for the next such need. */
+  /**
+   * Warns about the requirements that have been unmet for `GRACE_PERIOD_MS`, and schedules a check for when the next
+   * one is due.
+   */
   checkNeeds(): void {
     const { fork, nowMs, processes } = this.#core.parts
     let nextMs = Infinity
-    for (const need of this.#needs) {
-      const isHosted = processes.hosted(need.hosted.id) === need.hosted
-      const text = isHosted ? need.warning() : undefined
-      need.sinceMs = text === undefined ? undefined : need.sinceMs ?? nowMs()
-      const remainingMs = (need.sinceMs ?? Infinity) + GRACE_PERIOD_MS - nowMs()
-      if (!isHosted || remainingMs <= 0) this.#needs.delete(need)
+    for (const requirement of this.#requirements) {
+      const isHosted = processes.hosted(requirement.hosted.id) === requirement.hosted
+      const text = isHosted ? requirement.warning() : undefined
+      requirement.sinceMs = text === undefined ? undefined : requirement.sinceMs ?? nowMs()
+      const remainingMs = (requirement.sinceMs ?? Infinity) + GRACE_PERIOD_MS - nowMs()
+      if (!isHosted || remainingMs <= 0) this.#requirements.delete(requirement)
       if (remainingMs <= 0) fork(warn(text!))
       else nextMs = Math.min(nextMs, remainingMs)
     }

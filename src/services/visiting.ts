@@ -5,10 +5,10 @@ import { Effect, Exit, Stream } from "effect"
 import { Unavailable } from "../SwormError.ts"
 import type { Engine } from "../Engine.ts"
 
-const DETAIL = "this node is a visitor, which looks up names and calls: do this on a node of the cluster"
+const VISITOR_DETAIL = "this node is a visitor, which looks up names and calls: do this on a node of the cluster"
 
 const rejection = (operation: string): Exit.Exit<never, Unavailable> =>
-  Exit.fail(new Unavailable({ operation, detail: DETAIL }))
+  Exit.fail(new Unavailable({ operation, detail: VISITOR_DETAIL }))
 
 const reject = (operation: string) => (): Effect.Effect<never, Unavailable> => rejection(operation)
 

@@ -79,7 +79,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "move-target-uncounted",
     what: "a node that is lost with a call doesn't count if a move has brought the call there",
     rule: "H21",
-    edits: edit("src/messaging/calls/caller.ts", "this.#pending.recordMovesTo(node, this.#parts.directory)", ""),
+    edits: edit("src/messaging/calls/caller.ts", "this.#pendingCalls.recordMovesTo(node, this.#parts.directory)", ""),
     test: ["test/engine/messaging/deadlyCalls.test.ts", "kills two nodes at most"]
   },
   {
@@ -88,8 +88,8 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "H21",
     edits: edit(
       "src/messaging/calls/caller.ts",
-      `return reply._tag === "Lost" || this.#pending.isUncertain(seq)`,
-      `return reply._tag === "Lost" || (seq < 0 && this.#pending.isUncertain(seq))`
+      `return reply._tag === "Lost" || this.#pendingCalls.isUncertain(seq)`,
+      `return reply._tag === "Lost" || (seq < 0 && this.#pendingCalls.isUncertain(seq))`
     ),
     test: [
       "test/engine/handoff/whatMovesAlong.test.ts",
@@ -198,7 +198,11 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "waiting-call-delays-shutdown",
     what: "a shutdown waits for an activity whose call finds no host",
     rule: "shutdown",
-    edits: edit(closingSworms, "this.#isGone(sworm) ? sworm : previousCauses", "false ? sworm : previousCauses"),
+    edits: edit(
+      closingSworms,
+      "this.#isClosedEverywhere(sworm) ? sworm : previousCauses",
+      "false ? sworm : previousCauses"
+    ),
     test: [closingOrder, "begins after the close"]
   }
 ]

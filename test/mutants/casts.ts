@@ -56,9 +56,9 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       caster,
-      "    const forward = (): Forwarded => this.#numbered(outgoing, encoded, this.numbers.next(sworm, name, nowMs()))",
+      "    const forward = (): Forwarded => this.#toNumberedCast(outgoing, encoded, this.numbers.next(sworm, name, nowMs()))",
       "    const forward = (): Forwarded => ({\n" +
-        "      ...this.#numbered(outgoing, encoded, this.numbers.next(sworm, name, nowMs())),\n" +
+        "      ...this.#toNumberedCast(outgoing, encoded, this.numbers.next(sworm, name, nowMs())),\n" +
         "      cast: undefined\n    })"
     ),
     test: [

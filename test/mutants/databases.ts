@@ -102,7 +102,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "lost-section-kept",
     what: "a node keeps entries of another that the database has lost",
     rule: "stores",
-    edits: edit("src/membership/strict/mirror.ts", "!this.#matches(section, listed)", "false"),
+    edits: edit("src/membership/strict/mirror.ts", "!this.#replicaMatches(section, listed)", "false"),
     test: ["test/engine/storage/lives/lostTurns.test.ts", "lost writes of a dead one"]
   },
   {

@@ -63,7 +63,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       names,
-      "if (!acquisition.isWanted) return this.#freeUnused(key)",
+      "if (!acquisition.isWanted) return this.#freeIfUnused(key)",
       "if (!acquisition.isWanted) return this.release(sworm, name)"
     ),
     test: [restated, "for a start that has waited too long is released: it comes"]
@@ -74,7 +74,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     rule: "etcd",
     edits: edit(
       "src/membership/strict/commits.ts",
-      "Effect.andThen(this.#refresh(batch), secondAttempt)",
+      "Effect.andThen(this.#refreshOwners(batch), secondAttempt)",
       "Effect.forEach(batch, (one) => this.#writeAlone(one), { discard: true })"
     ),
     test: [

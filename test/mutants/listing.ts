@@ -87,7 +87,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "sleeper-denied",
     what: "under runSync, exists says that a sleeping process doesn't exist",
     rule: "lists",
-    edits: edit("src/services/registry.ts", "return yield* unavailable(CANNOT_WAIT)", "return false"),
+    edits: edit("src/services/registry.ts", "return yield* unavailable(CANNOT_WAIT_DETAIL)", "return false"),
     test: ["test/engine/storage/names/existing.long.test.ts", "under runSync"]
   },
   {

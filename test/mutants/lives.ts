@@ -286,7 +286,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives",
     edits: edit(
       "src/messaging/calls/caller.ts",
-      "sentTo === undefined ? requestedName : earlier?.name ?? requestedName",
+      "sentTo === undefined ? requestedName : earlierAttempts?.name ?? requestedName",
       "requestedName"
     ),
     test: ["test/engine/registry/removedAliases.test.ts", "is repeated at its first process"]

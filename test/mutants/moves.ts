@@ -392,7 +392,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "served-claim-erased",
     what: "a target that has served erases its prepared claim when it returns",
     rule: "R6",
-    edits: edit("src/membership/strict/sections.ts", " && !this.#servedEarly.has(key)", ""),
+    edits: edit("src/membership/strict/sections.ts", " && !this.#namesServingEarly.has(key)", ""),
     test: ["test/simulation/programs/scenarios.long.test.ts", "survives an outage during a move"]
   },
   {
@@ -462,7 +462,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "moved-state-outlives-takeover",
     what: "the stored state of a move stays after a failover from it",
     rule: "R6",
-    edits: edit("src/membership/strict/sections.ts", "this.#withMoveState.has(key) ||", ""),
+    edits: edit("src/membership/strict/sections.ts", "this.#namesWithMoveState.has(key) ||", ""),
     test: ["test/engine/handoff/storedMoves.test.ts", "deletes both with its claim"]
   },
   {

@@ -200,7 +200,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "passive-try-again",
     what: "`restart` of a passive process advises to try again",
     rule: "reports",
-    edits: edit("src/services/inspection/restarting.ts", "? PASSIVE :", "? BUSY :"),
+    edits: edit("src/services/inspection/restarting.ts", "? PASSIVE_REASON :", "? BUSY_REASON :"),
     test: ["test/engine/process/turns/operating.test.ts", "has nothing to restart"]
   },
   {

@@ -16,7 +16,11 @@ export const unmetMutants: ReadonlyArray<Mutant> = [
     id: "lack-never-over",
     what: "a lack of replicas that has ended counts towards the next one",
     rule: "reports",
-    edits: edit(unmet, "text === undefined ? undefined : need.sinceMs ?? nowMs()", "need.sinceMs ?? nowMs()"),
+    edits: edit(
+      unmet,
+      "text === undefined ? undefined : requirement.sinceMs ?? nowMs()",
+      "requirement.sinceMs ?? nowMs()"
+    ),
     test: [tests, "warn once when too few nodes have hosted the type for a minute"]
   }
 ]

@@ -1,7 +1,7 @@
 /**
  * Decides when a node may join its cluster. The node waits in three cases:
  *
- * - Another run with the same id is alive (rule R15 of the protocol), since names are assigned to ids.
+ * - Another program with the same node id is running (rule R15 in protocol.md), since names are assigned to ids.
  * - The cluster has a node of an older release, and no node of this release yet.
  * - The members that the store lists use a different store, of which this node's store is a copy.
  */
@@ -38,10 +38,11 @@ const isReachedAsMember = (peer: Peer, members: ReadonlyArray<MemberRecord>): bo
   members.some(({ address, id, synced }) => synced && (id === peer.id || address === peer.address)) &&
   !members.some(({ boot, id, synced }) => !synced && id === peer.id && boot === peer.boot)
 
+/** Makes this node wait until it may join its cluster, and reports what prevents it from joining. */
 export class Admission {
   readonly #parts: AdmissionParts
-  /** The address of another live run that has this node's id. */
-  #otherRunAddress: string | undefined
+  /** The address of another running program that has this node's id. */
+  #duplicateNodeAddress: string | undefined
   /** The id of a member of an older release. */
   #olderMemberId: string | undefined
   #wasAdmitted = false
@@ -53,25 +54,27 @@ export class Admission {
   /** Why this node can't join its cluster, or `undefined` if it can. */
   get obstacle(): string | undefined {
     const { self } = this.#parts
-    return this.#otherRunAddress === undefined
+    return this.#duplicateNodeAddress === undefined
       ? this.#olderMemberId && olderReleaseReason(this.#olderMemberId)
-      : `another node runs as "${nodeOf(self)}" at ${this.#otherRunAddress}, and only one of them can take part`
+      : `another node runs as "${nodeOf(self)}" at ${this.#duplicateNodeAddress}, and only one of them can take part`
   }
 
   /**
-   * Completes when neither another run with this id nor an older node responds. The member key of a dead run stays in
-   * the store until its lease ends, so the key alone doesn't prove that the run is alive.
+   * Completes when neither another program with this node's id nor a node of an older release responds. A dead
+   * program's member key stays in the store until its lease ends, so the key alone doesn't prove that the program is
+   * alive.
    */
   readonly untilAdmitted: Effect.Effect<void, StoreError> = Effect.gen({ self: this }, function* () {
     while (true) {
       const previousObstacle = this.obstacle
       const members = yield* this.#readMembers
-      this.#otherRunAddress = yield* this.#findOtherRun(members)
-      // A node that has lost its lease always rejoins, since an older node must not get the cluster to itself.
-      this.#olderMemberId = this.#wasAdmitted ? undefined : yield* this.#findOlder(members)
+      this.#duplicateNodeAddress = yield* this.#findDuplicateNode(members)
+      // The check for older releases is skipped when this node rejoins after losing its lease, since an older node must
+      // not get the cluster to itself.
+      this.#olderMemberId = this.#wasAdmitted ? undefined : yield* this.#findOlderMember(members)
       if (this.obstacle === undefined) break
       if (this.obstacle !== previousObstacle) {
-        const advice = this.#otherRunAddress === undefined
+        const advice = this.#duplicateNodeAddress === undefined
           ? ""
           : ". Stop one of the two, and give each an id of its own"
         yield* warn(
@@ -90,7 +93,8 @@ export class Admission {
    */
   readonly confirmStore = Effect.fnUntraced({ self: this }, function* (this: Admission, revision: number) {
     const { events: { isListedBy, releases }, transport } = this.#parts
-    // The probes for older releases have already connected this node to the members.
+    // A node without peers has nobody to ask, and skips the confirmation. The probes for older releases have already
+    // connected this node to every member that it can reach.
     if (releases === undefined || isListedBy === undefined || transport.peers().length === 0) return
     const confirmWith = ({ id }: Peer) => Effect.filterOrFail(isListedBy(id, revision), (isListed) => isListed)
     let members = yield* this.#readMembers
@@ -101,8 +105,8 @@ export class Admission {
       if (peers.length > 0 && (yield* Effect.isSuccess(Effect.raceAll(peers.map(confirmWith))))) return
       members = yield* Effect.delay(this.#readMembers, RECHECK_MS)
     }
-    // As long as these peers are connected to this node, they would reject a node of their own cluster with the same
-    // id.
+    // This node disconnects from the peers that use another store. While the connections last, those peers would reject
+    // a node of their own cluster that has this node's id.
     for (const { id } of reachedPeers) transport.disconnect(id, "it is no member in this node's store")
   })
 
@@ -120,16 +124,19 @@ export class Admission {
     }
   )
 
-  /** Returns the address of another run that is alive. */
-  #findOtherRun(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
-    const runs = members.filter(({ id }) => id === nodeOf(this.#parts.self))
-    return Effect.map(Effect.filter(runs, ({ address }) => this.#isAlive(address)), ([alive]) => alive?.address)
+  /** Returns the address of another running program that has this node's id, if there is one. */
+  #findDuplicateNode(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
+    const membersWithSameId = members.filter(({ id }) => id === nodeOf(this.#parts.self))
+    return Effect.map(
+      Effect.filter(membersWithSameId, ({ address }) => this.#isAlive(address)),
+      ([alive]) => alive?.address
+    )
   }
 
   /**
    * Returns the id of a member with an older release. An older member that doesn't respond now is drained once it does.
    */
-  #findOlder(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
+  #findOlderMember(members: ReadonlyArray<MemberRecord>): Effect.Effect<string | undefined> {
     const { events: { releases }, self, transport } = this.#parts
     if (releases === undefined) return Effect.undefined
     const others = members.filter(({ id }) => id !== nodeOf(self))
@@ -141,8 +148,8 @@ export class Admission {
   }
 
   /**
-   * Whether a run with this node's id is alive at an address. Such a run rejects the handshake because of the duplicate
-   * id.
+   * Whether another program with this node's id is running at an address. Such a program rejects the handshake because
+   * of the duplicate id.
    */
   #isAlive(address: string): Effect.Effect<boolean> {
     const { self, transport } = this.#parts

@@ -39,7 +39,7 @@ type AcquisitionResult = Exit.Exit<OwnedName, Refused>
 /** A request to the store for a name. The result is saved, since the store may respond before a caller waits for it. */
 class Acquisition {
   result: AcquisitionResult | undefined
-  /** Whether the request is still open, and its sender has not given up. */
+  /** Whether the request is still waiting for the store's response, and its sender has not cancelled it. */
   isWanted = true
   #onResult: ((result: AcquisitionResult) => void) | undefined
 
@@ -66,22 +66,26 @@ export interface AuthorityParts extends MovingStatesParts {
   /** Closes the local process of a name that this node doesn't own. */
   readonly onRefused: (name: string) => void
   /**
-   * Declines a name that another node has released to this node with `releasedClaim`, so that the process's home starts
-   * it.
+   * Declines to run a process that another node has released to this node, so that the node chosen by placement starts
+   * the process. `releasedClaim` is the registry entry that the other node has left behind.
    */
   readonly declines: (name: string, releasedClaim: Claim, epoch: number) => void
 }
 
+/** Acquires and frees names in the store for this node, and lets a process serve only while this node owns its name. */
 export class StoreAuthority implements Authority {
   lastFailure: Authority["lastFailure"]
   readonly store: string
   readonly letsSleep: boolean
   readonly #parts: AuthorityParts
-  /** The names that were acquired for starting processes, and have no claim yet. */
+  /**
+   * The names that this node has acquired for starting processes, and for which it has not written a registry entry (a
+   * claim) yet.
+   */
   readonly #acquiredNames = new Set<string>()
   /**
-   * The acquisitions that `acquire` has not taken over yet. Invariant: each name is in `#acquiredNames`, and this node
-   * has not written the name since the reservation.
+   * The requests for names that `reserve` has sent, and that `acquire` has not taken over yet. Invariant: each name is
+   * in `#acquiredNames`, and this node has not written the name's registry entry since the reservation.
    */
   readonly #reservations = new Map<string, Acquisition>()
   /** The names for which `owning` is running. */
@@ -137,7 +141,7 @@ export class StoreAuthority implements Authority {
   reserve(sworm: string, name: string, epoch: number): (() => void) | undefined {
     const key = nameKey(sworm, name)
     if (this.#acquiredNames.has(key) || this.#parts.mirror.names.has(key) || !this.holds()) return undefined
-    const acquisition = this.#request(sworm, name, epoch)
+    const acquisition = this.#requestName(sworm, name, epoch)
     this.#reservations.set(key, acquisition)
     return () => {
       if (this.#reservations.get(key) === acquisition) this.release(sworm, name)
@@ -150,7 +154,8 @@ export class StoreAuthority implements Authority {
     if (owned !== undefined) return Exit.succeed({ ...owned, epoch: Math.max(minEpoch, owned.epoch) })
     return Effect.flatMap(this.#acquire(sworm, name, minEpoch), (granted): Effect.Effect<Acquired> => {
       const { before, state } = granted
-      // A reservation may have requested a lower epoch. As within `owning`, the claim then stores the higher epoch.
+      // The higher of the two epochs is used, since an earlier reservation may have requested a lower epoch than
+      // `minEpoch`. The store learns of the higher epoch when the process's registry entry is written.
       const epoch = Math.max(minEpoch, granted.epoch)
       if (state !== undefined) this.#parts.sections.noteMoveState(key)
       const moveState = state === undefined ? undefined : decodeState(state)
@@ -165,10 +170,12 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Whether a move to this epoch is unfinished, which means that no claim shows an instance that has served from the
-   * move's state. The name's epoch proves nothing, since an abandoned start also raises it. A released claim at the
-   * move's epoch doesn't count either: a target that loses its lease or its quorum releases its prepared claim, whereas
-   * a live claim would have deleted the state (see `StoreSections.write`).
+   * Whether the move of a process to `moveEpoch` is unfinished, which means that no registry entry (claim) shows an
+   * instance that has served from the state that the move has stored.
+   *
+   * The name's epoch in the store proves nothing, since an abandoned start also raises that epoch. A released claim at
+   * `moveEpoch` doesn't count either: a target node that loses its lease or its quorum releases its prepared claim,
+   * whereas a live claim would have deleted the stored state (see `StoreSections.write`).
    */
   #isUnfinishedMove(key: string, moveEpoch: number): boolean {
     const { sections } = this.#parts
@@ -184,12 +191,14 @@ export class StoreAuthority implements Authority {
       const sinceMs = leaseClock.now().steadyMs
       return Effect.flatMap(this.acquire(sworm, name, epoch), (acquired): Effect.Effect<A, E | Unavailable> => {
         this.#activeOwnings.set(key, acquired)
-        // A busy store's watch is as slow as its transactions, and restarting the watch would add to the load.
+        // The time limit for the watch to catch up grows with the time that the acquisition took. A busy store's watch
+        // is as slow as its transactions, and restarting the watch would add to the load.
         const limitMs = Math.max(CATCH_UP_TIMEOUT_MS, Math.ceil(3 * (leaseClock.now().steadyMs - sinceMs)))
         return Effect.flatMapEager(this.#awaitCatchUp(sworm, name, limitMs), () => use)
       })
     })
-    // Once the session has ended, other nodes can acquire the name, so the data that `use` has read is outdated.
+    // The operation fails if this node loses its lease, since other nodes can then acquire the name and change the data
+    // that `use` has read.
     const failWithLostLease = Effect.failSync(() => startError(name, leaseLost(this.store)))
     return Effect.ensuring(
       runWatched<A, E | Unowned, Unavailable>(
@@ -217,11 +226,11 @@ export class StoreAuthority implements Authority {
     const { mirror, store } = this.#parts
     const revision = Math.max(mirror.knownRevision, mirror.names.get(nameKey(sworm, name))?.revision ?? 0)
     if (mirror.appliedRevision >= revision) return Effect.void
-    const late = Effect.suspend(() => {
+    const failAsLate = Effect.suspend(() => {
       mirror.stalled.openUnsafe()
       return Effect.fail(startError(name, `${store} has not delivered its changes within ${limitMs} ms`))
     })
-    return within(this.deadlines, limitMs, mirror.awaitRevision(revision), late)
+    return within(this.deadlines, limitMs, mirror.awaitRevision(revision), failAsLate)
   }
 
   keep(sworm: string, name: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
@@ -237,7 +246,7 @@ export class StoreAuthority implements Authority {
     const key = nameKey(sworm, name)
     const { commits, deadlines, ttlSeconds } = this.#parts
     const begin = (done: (result: Effect.Effect<OwnedName, Unowned>) => void): () => void => {
-      const acquisition = this.#reservations.get(key) ?? this.#request(sworm, name, epoch)
+      const acquisition = this.#reservations.get(key) ?? this.#requestName(sworm, name, epoch)
       this.#reservations.delete(key)
       const cancel = (): void => {
         unlisten()
@@ -258,13 +267,13 @@ export class StoreAuthority implements Authority {
     return awaitWithProgressTimeout(begin, {
       deadlines,
       responseCount: () => commits.responseCount,
-      // The store may be unreachable for almost the whole duration of a lease.
+      // The wait lasts at least as long as a lease, since this node tolerates a store outage of almost that length.
       limitMs: Math.max(ACQUIRE_TIMEOUT_MS, ttlSeconds * 1000),
       orElse: (ms) => startError(name, `${this.store} did not assign the name to this node within ${ms} ms`)
     })
   }
 
-  #request(sworm: string, name: string, epoch: number): Acquisition {
+  #requestName(sworm: string, name: string, epoch: number): Acquisition {
     const key = nameKey(sworm, name)
     const acquisition = new Acquisition()
     this.#acquiredNames.add(key)
@@ -274,7 +283,7 @@ export class StoreAuthority implements Authority {
       isWanted: () => acquisition.isWanted,
       onDone: (ownedNames) => {
         // The caller has stopped waiting, so the name is freed, unless another operation is acquiring it.
-        if (!acquisition.isWanted) return this.#freeUnused(key)
+        if (!acquisition.isWanted) return this.#freeIfUnused(key)
         acquisition.settle(Exit.succeed(ownedNames.get(key) ?? { epoch, before: undefined, state: undefined }))
       },
       onRefused: (_, by) => {
@@ -288,13 +297,13 @@ export class StoreAuthority implements Authority {
 
   release(sworm: string, name: string): void {
     const key = nameKey(sworm, name)
-    // `owning` releases the name itself when it ends.
+    // A name is not released while `owning` runs for it, since `owning` releases the name itself when it finishes.
     if (this.#activeOwnings.has(key)) return
     this.#dropAcquisition(key)
-    this.#freeUnused(key)
+    this.#freeIfUnused(key)
   }
 
-  /** Stops counting a name as acquired for a start. */
+  /** Removes a name from the names that were acquired for starting processes, and cancels the name's reservation. */
   #dropAcquisition(name: string): void {
     this.#acquiredNames.delete(name)
     const reserved = this.#reservations.get(name)
@@ -303,31 +312,36 @@ export class StoreAuthority implements Authority {
     this.#reservations.delete(name)
   }
 
-  #freeUnused(name: string): void {
-    if (!this.#isUnused(name)) return
+  #freeIfUnused(name: string): void {
+    if (!this.#isNameUnused(name)) return
     const { mirror } = this.#parts
     const known = mirror.names.get(name)
     if (known === undefined || !this.#isOwnedHere(name)) return
     const { record, revision } = known
     if (record._tag !== "Held") return
-    // The name's record may have arrived before its claims, so the next sweep checks the name again.
+    // The name is not freed until the watch has caught up, since the name's ownership record may have arrived before
+    // its registry entries (claims). The next sweep checks the name again.
     if (!record.isNew && mirror.appliedRevision < revision) return
     const releasedClaim = this.#claimReleasedToSelf(name)
     if (releasedClaim !== undefined && !record.isNew) {
-      // The other nodes are waiting for this node to resume the process. This node declines at an epoch above that of
-      // the released claim.
+      // Another node has released the process to this node, and all other nodes are waiting for this node to resume it.
+      // This node therefore declines explicitly, at an epoch above that of the released registry entry.
       return this.#parts.declines(name, releasedClaim, Math.max(record.epoch, releasedClaim.epoch + 1))
     }
-    // Without a claim, no node knows which process to start, so the registration has ended.
+    // The name is deleted if it has no registry entry (claim), since no node would know which process to start.
+    // Otherwise the name stays registered, without an owner.
     const hasEnded = record.isNew || !this.#parts.sections.isClaimed(name)
     this.#parts.commits.add({
       requests: [[name, hasEnded ? { _tag: "Free" } : { _tag: "Pass", to: "", epoch: record.epoch }]],
       writes: [],
-      isWanted: () => this.#isOwnedHere(name) && this.#isUnused(name)
+      isWanted: () => this.#isOwnedHere(name) && this.#isNameUnused(name)
     })
   }
 
-  /** Returns the name's highest-ranking claim if another node has released that claim to this node. */
+  /**
+   * Returns the name's highest-ranking registry entry (claim), if another node has released the process to this node
+   * with that entry.
+   */
   #claimReleasedToSelf(name: string): Claim | undefined {
     const [topClaim] = this.#parts.sections.claimsOf(name).sort(compareClaims)
     const isReleased = topClaim?.claim.mode === "released" &&
@@ -335,13 +349,16 @@ export class StoreAuthority implements Authority {
     return isReleased ? topClaim.claim : undefined
   }
 
-  /** Called when a started process has a claim. From then on, the claim determines whether the name is in use. */
+  /**
+   * Called when this node has written the registry entry (claim) of a started process. From then on, that entry
+   * determines whether the name is in use.
+   */
   claimed(name: string): void {
     this.#dropAcquisition(name)
   }
 
-  /** Whether nothing on this node can run the name's process. */
-  #isUnused(name: string): boolean {
+  /** Whether this node neither runs the name's process nor is about to start it. */
+  #isNameUnused(name: string): boolean {
     return !this.#acquiredNames.has(name) && !this.#isClaimedHere(name)
   }
 
@@ -353,7 +370,8 @@ export class StoreAuthority implements Authority {
 
   /** Called when this node's entry of a name has changed. */
   entryChanged(name: string): void {
-    // The entry's write may pass the name on or free it, which would outdate the store's answer to a reservation.
+    // Any reservation of the name is dropped. Writing the entry may pass the name to another node or free the name,
+    // which would outdate the store's response to the reservation.
     if (this.#reservations.has(name)) this.#dropAcquisition(name)
     this.#namesToSweep.add(name)
   }
@@ -366,48 +384,52 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Frees orphans, and the unused names that this node has acquired or been assigned. The backend calls this
-   * periodically.
+   * Frees the names that have neither a live owner nor a registry entry (orphans), and the names that this node owns
+   * but doesn't use. The backend calls this method periodically.
    */
   sweep(): void {
     const { commits, isBusy } = this.#parts
     // An interrupted operation may have left its name acquired.
     for (const name of this.#acquiredNames) if (!isBusy(name)) this.#dropAcquisition(name)
     for (const name of this.#namesToSweep) {
-      if (this.#isSettled(name)) this.#namesToSweep.delete(name)
-      else if (this.#isOwnedHere(name)) this.#freeUnused(name)
+      if (this.#needsNoSweep(name)) this.#namesToSweep.delete(name)
+      else if (this.#isOwnedHere(name)) this.#freeIfUnused(name)
       else if (this.#isOrphan(name)) {
         commits.add({ requests: [[name, { _tag: "Free" }]], writes: [], isWanted: () => this.#isOrphan(name) })
       }
     }
   }
 
-  #isSettled(name: string): boolean {
+  #needsNoSweep(name: string): boolean {
     const { members, names } = this.#parts.mirror
     const record = names.get(name)?.record
     return record?._tag !== "Held" || (this.#isOwnedHere(name) ? this.#isClaimedHere(name) : members.has(record.holder))
   }
 
   /**
-   * Whether a name has neither a live owner nor a claim, and would therefore count as registered forever. An orphan
-   * remains if the store has rejected a deletion because another node had just acquired the name, or if that node died
-   * before it saw the deletion.
+   * Whether a name has neither a live owner nor a registry entry (a claim), and would therefore count as registered
+   * forever. An orphan remains if the store has rejected a deletion because another node had just acquired the name, or
+   * if that node died before it saw the deletion.
    */
   #isOrphan(name: string): boolean {
     const { leaseClock, mirror, sections } = this.#parts
     const known = mirror.names.get(name)
     if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
-    // The owner may already have run a cached process, or any process if it runs 0.3.0. The owner stores the first
-    // claim when it reconnects.
+    // A newly acquired name doesn't count as an orphan until its owner has had time to reconnect and to store the
+    // name's first registry entry. The owner may already have run the process: release 0.3.0 doesn't wait for that
+    // entry, and neither does a process whose stored row is the source of truth.
     if (known.record.isNew && leaseClock.sessionMs < RECONNECT_GRACE_MS) return false
-    return mirror.appliedRevision >= known.revision && this.#isUnused(name) && !sections.isClaimed(name)
+    return mirror.appliedRevision >= known.revision && this.#isNameUnused(name) && !sections.isClaimed(name)
   }
 
   admits(process: LocalProcess, epoch: number): boolean {
     const key = nameKey(process.sworm, process.name)
-    // Until the first claim is stored, an outage would free the name, and a second registration would compete with this
-    // process's state. After a failover, the next holder wouldn't know that this node has a state to fetch. A cached process
-    // needn't wait, since its row prevents both.
+    // A process waits until the store has this node's first registry entry (claim) for it, for two reasons. Without the
+    // entry, an outage would free a new name, and a second registration would compete with this process's state. And
+    // after a failover, the next owner wouldn't know that this node has a state to fetch.
+    //
+    // A process whose row in the snapshot store is the source of truth (`isCached`) needn't wait, since that row
+    // prevents both problems.
     const lacksClaim = this.isNew(process.sworm, process.name) || !this.#parts.sections.hasAcceptedClaim(key)
     const awaitsClaim = lacksClaim && !process.snapshots?.storage.isCached(process)
     if (this.#isOwnedHere(key) && this.holds() && !awaitsClaim && !this.#parts.sections.awaitsAliases(key)) {
@@ -440,7 +462,7 @@ export class StoreAuthority implements Authority {
     this.admitWaiting(name)
   }
 
-  /** Lets the process that waits for a name try to serve again. */
+  /** Lets the process that is waiting for ownership of this name try to serve again, if this node now owns the name. */
   admitWaiting(name: string): void {
     const waiting = this.#waitingProcesses.get(name)
     if (waiting === undefined || !this.#isOwnedHere(name) || !this.holds()) return
@@ -462,9 +484,13 @@ export class StoreAuthority implements Authority {
     this.#dropAcquisition(name)
   }
 
-  /** Called when a session ends or begins. All pending requests fail, since they will never get a result. */
+  /**
+   * Called when this node loses its lease or gets a new one. All pending requests to the store fail, since they will
+   * never get a result.
+   */
   resetSession(): void {
-    // Nothing else would close a process that has never served.
+    // The waiting processes that are still starting are closed here, since nothing else would close a process that has
+    // never served.
     for (const [name, { process }] of this.#waitingProcesses) {
       if (process.status === "starting") this.#parts.onRefused(name)
     }

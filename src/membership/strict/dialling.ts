@@ -14,7 +14,7 @@ const DIAL_TIMEOUT_MS = 2000
 /** Returns an effect that dials every member to which this node has no connection. */
 export const makeDial = (transport: Transport, members: Members, nowMs: () => number): Effect.Effect<void> => {
   const dialler = new Dialler(transport, nowMs, REDIAL_MS)
-  const sharing = new SharedAddresses()
+  const sharedAddresses = new SharedAddresses()
   const failures = new DialFailures(nowMs)
 
   const dial = ({ address, id }: MemberRecord): Effect.Effect<void> => {
@@ -30,8 +30,8 @@ export const makeDial = (transport: Transport, members: Members, nowMs: () => nu
     const peers = transport.peers()
     for (const { address } of peers) failures.reached(address)
     const connectedIds = new Set(peers.map(({ id }) => id)).add(members.self().id)
-    for (const line of sharing.detect(present, connectedIds, nowMs())) yield* warn(line)
-    const missing = present.filter(({ address, id }) => address !== "" && !connectedIds.has(id))
-    yield* Effect.forEach(missing, dial, { concurrency: 16, discard: true })
+    for (const line of sharedAddresses.detect(present, connectedIds, nowMs())) yield* warn(line)
+    const unconnectedMembers = present.filter(({ address, id }) => address !== "" && !connectedIds.has(id))
+    yield* Effect.forEach(unconnectedMembers, dial, { concurrency: 16, discard: true })
   })
 }

@@ -1,7 +1,9 @@
 /**
- * Maps the store's revisions to epochs. A name's epoch never decreases, even after its record has been deleted. To
- * ensure this, a new record starts at the first epoch of the store's revision, and no epoch exceeds the range of the
- * revision at which it is written.
+ * Maps the store's revisions to epochs. Each revision has its own range of epochs.
+ *
+ * A name's epoch must never decrease, even after the name has been deleted from the store. To ensure this, a new name
+ * starts at the first epoch of the store's current revision, and no epoch exceeds the range of the revision at which it
+ * is written.
  */
 
 /**
@@ -12,8 +14,8 @@ const EARLY_EPOCHS_PER_REVISION = 2 ** 20
 const EARLY_REVISIONS = 2 ** 23
 const EARLY_EPOCHS = EARLY_REVISIONS * EARLY_EPOCHS_PER_REVISION
 /**
- * Later revisions have fewer epochs, so that safe integers suffice for a trillion revisions. A failover uses about
- * 1,000 epochs.
+ * The number of epochs for each revision after `EARLY_REVISIONS`. The number is small enough that safe integers suffice
+ * for a trillion revisions. A failover uses about 1,000 epochs.
  */
 const EPOCHS_PER_REVISION = 2 ** 13
 

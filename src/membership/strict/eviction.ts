@@ -24,9 +24,14 @@ import type { LeaseClock } from "./leaseClock.ts"
 import type { Mirror, StoredPresence } from "./mirror.ts"
 import type { SharedStore, Step, StoreError } from "./sharedStore.ts"
 
-/** The time in which a suspect has to renew its presence. */
+/**
+ * The time in which a member that is suspected to be dead must rewrite its presence key in the store to avoid eviction.
+ */
 const RENEWAL_DEADLINE_MS = 500
-/** A dying program closes its connections and its port one after the other, so the first check may be too early. */
+/**
+ * The delay before a disconnected member is checked a second time. A dying program closes its connections and its port
+ * one after the other, so the first check may be too early.
+ */
 const SECOND_CHECK_MS = 50
 const RENEWAL_RETRIES = { times: 5, schedule: Schedule.spaced(RENEWAL_DEADLINE_MS / 6) }
 const DIAL_TIMEOUT_MS = 500
@@ -40,10 +45,14 @@ export interface EvictionParts {
   readonly self: SectionId
   readonly evictsOnSuspicion: boolean
   readonly fork: (effect: Effect.Effect<void>) => void
-  /** Ends this node's session. */
+  /** Ends this node's session in the store, because its lease is gone. */
   readonly onLost: () => void
 }
 
+/**
+ * Detects members that have died, and ends their leases early. Also proves that this node is alive when another member
+ * suspects it.
+ */
 export class Eviction {
   readonly #parts: EvictionParts
   /** The members whose connection to this node has ended, and that have given no sign of life since. */
@@ -74,7 +83,8 @@ export class Eviction {
     if (!mirror.members.has(sectionId(id, boot))) return
     this.#disconnectedMembers.add(sectionId(id, boot))
     if (evictsOnSuspicion) {
-      // The other node may suspect this node, and the watch may be slow to deliver that suspicion.
+      // This node renews its presence key without being asked. The disconnected peer may suspect this node, and the
+      // watch may be slow to deliver that suspicion.
       this.#renewPresence()
       fork(later(RENEWAL_DEADLINE_MS / 2, () => this.#renewPresence()))
     }
@@ -103,7 +113,8 @@ export class Eviction {
     const { fork, layout, mirror, self, store } = this.#parts
     const ownPresence = mirror.presences.get(self)
     if (ownPresence === undefined) return
-    // A late renewal must not bring back the presence of an evicted node.
+    // The write requires that the presence key still exists, so that a late renewal can't recreate the key after this
+    // node was evicted.
     const when = [{ key: layout.presence(self), createRevision: ownPresence.createRevision }]
     fork(Effect.ignore(Effect.retry(store.txn({ when, then: [this.putPresence(ownPresence.lease)] }), RENEWAL_RETRIES)))
   }
@@ -112,8 +123,8 @@ export class Eviction {
     const { fork, leaseClock, mirror, onLost, self, transport } = this.#parts
     const ownPresence = mirror.presences.get(self)
     if (ownPresence === undefined) return
-    // Other exit listeners may run later. Ending the lease prevents them from starting a handler, and if they cancel
-    // the exit, this node must get a new lease.
+    // This node stops using its lease now, so that exit listeners that run later can't start a handler. If such a
+    // listener cancels the exit, the delayed `onLost` makes this node get a new lease.
     leaseClock.end()
     fork(later(1, onLost))
     for (const { id } of transport.peers()) {
@@ -123,7 +134,7 @@ export class Eviction {
 
   // ---- other members
 
-  /** Examines the members to which this node has no connection. */
+  /** Checks whether the members to which this node has no connection are dead, and evicts those that are. */
   examineMembers(): void {
     const { evictsOnSuspicion, fork, leaseClock, mirror, self, transport } = this.#parts
     for (const tracked of [this.#disconnectedMembers, this.#exitedLeases]) {
@@ -134,8 +145,9 @@ export class Eviction {
     for (const section of mirror.members.keys()) {
       if (section === self || connected.has(section) || this.#membersUnderExamination.has(section)) continue
       this.#membersUnderExamination.add(section)
-      // If the store fails an examination, the next round of dials repeats it.
-      const examine = Effect.ignore(this.#examine(section))
+      // Errors of the store are ignored, since the member is examined again after the next round of connection
+      // attempts.
+      const examine = Effect.ignore(this.#evictIfDead(section))
       const examineTwice = Effect.andThen(examine, Effect.delay(examine, SECOND_CHECK_MS))
       fork(Effect.ensuring(examineTwice, Effect.sync(() => this.#membersUnderExamination.delete(section))))
     }
@@ -152,10 +164,11 @@ export class Eviction {
     return new Set(this.#parts.transport.peers().map(({ boot, id }) => sectionId(id, boot)))
   }
 
-  readonly #examine = Effect.fnUntraced({ self: this }, function* (this: Eviction, section: SectionId) {
+  readonly #evictIfDead = Effect.fnUntraced({ self: this }, function* (this: Eviction, section: SectionId) {
     const { mirror, transport: { deathProofs } } = this.#parts
     const presence = mirror.presences.get(section)
-    // A member of an earlier release has no presence.
+    // No member is evicted early unless all members have a presence key. A member of an earlier release has no such
+    // key.
     const presences = [...mirror.members.keys()].map((member) => mirror.presences.get(member))
     if (presence === undefined || presences.includes(undefined) || this.#connectedSections().has(section)) return
     const hasExited = this.#exitedLeases.get(section) === presence.lease
@@ -163,11 +176,11 @@ export class Eviction {
       const why = hasExited ? "its program has exited" : "its program has ended, since its port is free"
       yield* this.#evict(section, presence, why)
     } else if (presences.every((other) => other!.evictsOnSuspicion) && this.#disconnectedMembers.has(section)) {
-      if (yield* this.#isGoneFromAddress(section)) yield* this.#suspect(section)
+      if (yield* this.#isGoneFromAddress(section)) yield* this.#suspectAndEvict(section)
     }
   })
 
-  /** Whether nothing listens at a member's address, or a later run of the member does. */
+  /** Whether nothing listens at a member's address, or a later boot of the member listens there. */
   #isGoneFromAddress(section: SectionId): Effect.Effect<boolean> {
     const { mirror, transport } = this.#parts
     const address = mirror.members.get(section)?.address ?? ""
@@ -181,10 +194,10 @@ export class Eviction {
   }
 
   /**
-   * Marks a member's presence as suspected, unless another node already has, and evicts the member if it doesn't renew
-   * its presence.
+   * Sets the `isSuspected` flag in a member's presence key, unless another node already has. Then evicts the member if
+   * the member doesn't rewrite the key in time.
    */
-  readonly #suspect = Effect.fnUntraced({ self: this }, function* (this: Eviction, section: SectionId) {
+  readonly #suspectAndEvict = Effect.fnUntraced({ self: this }, function* (this: Eviction, section: SectionId) {
     const { layout, mirror, store } = this.#parts
     const [key, presence] = [layout.presence(section), mirror.presences.get(section)]
     if (presence === undefined) return

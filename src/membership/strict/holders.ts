@@ -1,4 +1,4 @@
-/** Reads the holder of a name directly from the store, bypassing this node's mirror. */
+/** Reads the holder of a name directly from the store, bypassing this node's local copy of the store. */
 import { Effect } from "effect"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { nameKey } from "../../protocol/wire/wire.ts"
@@ -43,12 +43,12 @@ export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, nam
 /** Like `readHolder`, but waits while the name is registered without a holder. */
 export const awaitHolder = (source: HolderSource, sworm: string, name: string): StoreLookup<ProcessRef | undefined> => {
   const retryIfWaiting = (found: Holder): StoreLookup<ProcessRef | undefined> =>
-    found !== undefined && "waitsAt" in found ? Effect.delay(loop, LOOKUP_RETRY_MS) : Effect.succeed(found)
-  const loop = Effect.flatMap(readHolder(source, sworm, name), retryIfWaiting)
-  return withLookupTimeout(loop, name, "it is registered, but no node took it over")
+    found !== undefined && "waitsAt" in found ? Effect.delay(readUntilHeld, LOOKUP_RETRY_MS) : Effect.succeed(found)
+  const readUntilHeld = Effect.flatMap(readHolder(source, sworm, name), retryIfWaiting)
+  return withLookupTimeout(readUntilHeld, name, "it is registered, but no node took it over")
 }
 
-/** Converts a name's record to a reference to its process. Returns `undefined` if the name has no owner. */
+/** Converts a name's ownership record to a reference to its process. Returns `undefined` if the name has no owner. */
 export const refOf = (sworm: string, name: string, record: NameRecord): ProcessRef | undefined =>
   record._tag === "Alias" || record.holder === ""
     ? undefined

@@ -28,6 +28,7 @@ export type StoreKey =
   | { readonly _tag: "Version"; readonly section: SectionId }
   | { readonly _tag: "Ended" }
 
+/** Builds and parses the keys that a cluster uses in the store. */
 export class Layout {
   readonly prefix: string
 
@@ -51,7 +52,10 @@ export class Layout {
     return `${this.prefix}n/${name}`
   }
 
-  /** Returns the prefix of a section's entries. The separator is a space, since node ids contain no spaces. */
+  /**
+   * Returns the key prefix of the registry entries that one node has written. The separator is a space, since node ids
+   * contain no spaces.
+   */
   entries(section: SectionId): string {
     return `${this.prefix}s/${section} `
   }
@@ -143,7 +147,10 @@ export interface Presence {
   /** The transport's description of the node's port, or an empty string if the transport has none. */
   readonly port: string
   readonly evictsOnSuspicion: boolean
-  /** Another member sets this flag. The node proves that it is alive by writing its presence again. */
+  /**
+   * Set by another member that suspects this node to be dead. This node proves that it is alive by writing its presence
+   * key again.
+   */
   readonly isSuspected: boolean
 }
 

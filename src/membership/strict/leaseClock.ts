@@ -13,12 +13,13 @@ import { Effect } from "effect"
  */
 const MARGIN = 0.2
 
+/** Tracks whether this node's lease is still valid, by the node's own monotonic and wall clocks. */
 export class LeaseClock {
   readonly #nowMs: () => number
   readonly #wallMs: () => number
   /** The number of times that the lease has become valid or has been renewed. */
   renewals = 0
-  /** The last time that a session has ended or a renewal has failed, on the monotonic clock. */
+  /** The last time that this node has lost its lease or failed to renew it, on the monotonic clock. */
   failedMs = -Infinity
   #hasBegun = false
   #beganMs = 0
@@ -67,7 +68,7 @@ export class LeaseClock {
     return this.#hasBegun && until !== undefined && this.#nowMs() < until.steadyMs && this.#wallMs() < until.wallMs
   }
 
-  /** How long the current session has lasted. */
+  /** How long this node has been taking part in the cluster under its current lease. */
   get sessionMs(): number {
     return this.#hasBegun ? this.#nowMs() - this.#beganMs : 0
   }

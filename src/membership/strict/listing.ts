@@ -17,8 +17,8 @@ export const listAll = (
     let { from } = keys
     while (true) {
       const response = store.range({ from, to: keys.to }, { limit, revision })
-      const mayHalve = ({ reason }: StoreError): boolean => reason === "TooLarge" && limit > 1
-      const read = yield* Effect.catchIf(response, mayHalve, () => Effect.undefined)
+      const canRetryWithSmallerPage = ({ reason }: StoreError): boolean => reason === "TooLarge" && limit > 1
+      const read = yield* Effect.catchIf(response, canRetryWithSmallerPage, () => Effect.undefined)
       if (read === undefined) {
         limit = Math.ceil(limit / 2)
         continue

@@ -17,6 +17,7 @@ const shutdownFailure: Exit.Exit<never, StoreError> = Exit.fail({
   message: "this node is shutting down"
 })
 
+/** Reads single keys from the store, and combines concurrent reads into one request. */
 export class KeyLookups {
   readonly #store: SharedStore
   readonly #fork: (effect: Effect.Effect<unknown>) => void

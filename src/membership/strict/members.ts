@@ -25,11 +25,12 @@ export interface MembersParts {
   readonly onAnnounced: () => void
 }
 
+/** The members of a cluster on a strict backend, derived from the member keys in the store. */
 export class StoreMembers implements Contract {
   readonly #parts: MembersParts
   readonly #membersById = new Map<string, MemberRecord>()
-  /** The runs of nodes that have a member key in the store. */
-  readonly #presentRuns = new Map<SectionId, MemberRecord>()
+  /** The nodes that have a member key in the store, by node id and boot. */
+  readonly #presentBoots = new Map<SectionId, MemberRecord>()
   readonly #views: Views
   readonly changes: Stream.Stream<MemberChange>
   readonly outside: Contract["outside"]
@@ -52,27 +53,29 @@ export class StoreMembers implements Contract {
   update(section: SectionId, member: MemberRecord | undefined): void {
     const known = this.#membersById.get(nodeOf(section))
     if (member === undefined) {
-      if (!this.#presentRuns.delete(section) || known === undefined) return
-      // An earlier run of the node has ended, so its processes may fail over.
+      if (!this.#presentBoots.delete(section) || known === undefined) return
+      // The deleted key belongs to another boot of the node than the known boot. The engine is notified, so that the
+      // processes of the ended boot can fail over.
       if (known.boot !== bootOf(section)) {
         return this.#parts.onChange(known, { ...known, boot: bootOf(section) })
       }
       if (isGone(known.status)) return
-      // If the node's clock was set back, the node may already be running again with an earlier `boot`.
-      const otherRun = [...this.#presentRuns.values()].find(({ id }) => id === known.id)
-      return this.#change(otherRun ?? { ...known, status: known.status === "leaving" ? "left" : "dead" })
+      // The node counts as gone only if no other boot of it has a member key. If the node's clock was set back, the
+      // node may already be running again with an earlier `boot`.
+      const otherBoot = [...this.#presentBoots.values()].find(({ id }) => id === known.id)
+      return this.#setMember(otherBoot ?? { ...known, status: known.status === "leaving" ? "left" : "dead" })
     }
-    this.#presentRuns.set(section, member)
+    this.#presentBoots.set(section, member)
     if (member.id === this.#self.id) return
     if (known !== undefined && known.boot > member.boot && !isGone(known.status)) return
-    this.#change(member)
+    this.#setMember(member)
   }
 
   markLoaded(): void {
     this.#isLoaded = true
   }
 
-  #change(member: MemberRecord): void {
+  #setMember(member: MemberRecord): void {
     const before = this.#membersById.get(member.id)
     this.#membersById.set(member.id, member)
     if (isGone(member.status)) this.#pruneGoneMembers()
@@ -114,5 +117,5 @@ export class StoreMembers implements Contract {
 
   /** Whether a member's key is gone. A member stops its processes before its key disappears. */
   readonly isGone = (section: SectionId): boolean =>
-    this.#isLoaded && section !== sectionId(this.#self.id, this.#self.boot) && !this.#presentRuns.has(section)
+    this.#isLoaded && section !== sectionId(this.#self.id, this.#self.boot) && !this.#presentBoots.has(section)
 }

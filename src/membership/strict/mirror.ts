@@ -1,6 +1,6 @@
 /**
- * This node's copy of the store: the members, the owners of names, and the sections of other nodes. A watch updates the
- * copy.
+ * This node's copy of the store: the members, the owners of names, and the registry entries of other nodes. A watch
+ * updates the copy.
  */
 import { type Effect, Latch } from "effect"
 import type { SectionId } from "../../protocol/rules/ids.ts"
@@ -25,7 +25,10 @@ import { hash32 } from "../../protocol/rules/hash.ts"
 export interface MirrorHooks {
   /** Called when a member has joined, changed or left. */
   readonly onMember: (section: SectionId, member: MemberRecord | undefined) => void
-  /** Called when a member's presence has been written or deleted. */
+  /**
+   * Called when a member's presence key, through which other nodes can evict the member early, has been written or
+   * deleted.
+   */
   readonly onPresence?: ((section: SectionId, removed?: StoredPresence) => void) | undefined
   /** Called when the owner of a name has changed. */
   readonly onName: (name: string) => void
@@ -40,7 +43,10 @@ export interface StoredPresence extends Presence {
 
 type VersionedEntries = Array<readonly [key: string, version: number, value: unknown]>
 
-/** The changes to a section, from one revision or from a listing. */
+/**
+ * The changes to one node's section of the registry, from one revision of the store or from a listing of the whole
+ * store.
+ */
 interface SectionChanges {
   version: number
   readonly written: VersionedEntries
@@ -50,6 +56,7 @@ interface SectionChanges {
 /** The number of hash buckets in which the deletions of names are tracked. */
 const FREED_BUCKETS = 1024
 
+/** This node's local copy of the store, which a watch keeps up to date. */
 export class Mirror {
   readonly #layout: Layout
   readonly #replica: Replica
@@ -68,7 +75,10 @@ export class Mirror {
   /** The last revision that a listing or the watch has delivered. The watch continues after it. */
   deliveredRevision = 0
   #writtenRevision = 0
-  /** For each bucket, the last revision that may have deleted the record of one of its names. */
+  /**
+   * For each hash bucket of names, the last revision at which a name of that bucket may have been deleted from the
+   * store.
+   */
   readonly #freedRevisions = new Float64Array(FREED_BUCKETS)
   readonly #waiters = new Waiters()
 
@@ -114,7 +124,10 @@ export class Mirror {
 
   // ---- names
 
-  /** Whether an applied change after this revision may have deleted the record of a name. */
+  /**
+   * Whether the name may have been deleted from the store after `revision`, according to the changes that this node has
+   * applied.
+   */
   mayBeFreedAfter(name: string, revision: number): boolean {
     return this.#freedRevisions[hash32(name) % FREED_BUCKETS]! > revision
   }
@@ -144,10 +157,12 @@ export class Mirror {
     let deletedSections: Array<SectionId> = []
     for (const event of events) {
       const [key, changedAt] = event.type === "put" ? [event.kv.key, event.kv.modRevision] : [event.key, event.revision]
-      // The entries that one transaction has written to a section are applied together.
+      // The collected entries are applied when the next revision begins, so that the entries of one transaction take
+      // effect together.
       if (changedAt !== currentRevision) {
         this.#applyChanges(changes)
-        // Deleted sections are dropped now, which preserves anything that their nodes write after they rejoin.
+        // Deleted registry sections are dropped before the next revision is applied. Dropping them later would also
+        // drop what their nodes have written after rejoining.
         for (const section of deletedSections) this.#dropSection(section)
         changes = new Map()
         deletedSections = []
@@ -180,7 +195,7 @@ export class Mirror {
       case "Name":
         return this.updateName(parsedKey.name, decodeName(kv.value), kv.modRevision, readAt)
       case "Entry": {
-        // This node's replica has its own entries already.
+        // This node's own entries are skipped, since its local registry has them already.
         if (parsedKey.section === this.#replica.own) return
         const entry = decodeEntry(parsedKey.key, kv.value)
         if (entry !== undefined) {
@@ -229,7 +244,7 @@ export class Mirror {
       if (section === this.#replica.own) continue
       const to = Math.max(version, ...written.map(([, entryVersion]) => entryVersion))
       if (to <= 0) continue
-      const entries = [...written, ...versionErasures(erased, written, to)].sort((a, b) => a[1] - b[1])
+      const entries = [...written, ...assignVersionsToErasures(erased, written, to)].sort((a, b) => a[1] - b[1])
       const from = this.#replica.version(section)
       this.#replica.apply({ section, from, to, swept: from, entries })
     }
@@ -266,9 +281,9 @@ export class Mirror {
       for (const key of this.#replica.keysOf(section)) if (!listedKeys.has(key)) erased.push(key)
     }
     this.#applyChanges(changes)
-    // A replica ignores earlier versions, but a store that has lost writes contains them. Such sections are dropped and
-    // loaded again.
-    const rolledBack = new Map([...changes].filter(([section, listed]) => !this.#matches(section, listed)))
+    // A registry section that still differs from the listing is dropped and loaded again. This happens if the store has
+    // lost writes: the listing then has earlier versions, which the local registry ignores.
+    const rolledBack = new Map([...changes].filter(([section, listed]) => !this.#replicaMatches(section, listed)))
     for (const section of rolledBack.keys()) this.#dropSection(section)
     this.#applyChanges(rolledBack)
     for (const name of unlistedNames) this.updateName(name, undefined, revision)
@@ -280,17 +295,22 @@ export class Mirror {
     this.#markApplied(revision)
   }
 
-  #matches(section: SectionId, { erased, written }: SectionChanges): boolean {
+  #replicaMatches(section: SectionId, { erased, written }: SectionChanges): boolean {
     return written.every(([key, version]) => this.#replica.versionOf(section, key) === version) &&
       erased.every((key) => this.#replica.get(section, key) === undefined)
   }
 }
 
 /**
- * Assigns a unique version to each erased key, since a section finds the key's deletion mark by its version. The store
- * has no version for a deleted key, but the writer must have used a version that no written entry has.
+ * Assigns a unique version to each deleted key, since the local registry finds a key's deletion marker by its version.
+ * The store has no version for a deleted key, but the writing node must have used a version that none of the `written`
+ * entries has.
  */
-const versionErasures = (erased: ReadonlyArray<string>, written: VersionedEntries, to: number): VersionedEntries => {
+const assignVersionsToErasures = (
+  erased: ReadonlyArray<string>,
+  written: VersionedEntries,
+  to: number
+): VersionedEntries => {
   if (erased.length === 0) return []
   const usedVersions = new Set(written.map(([, version]) => version))
   let version = to + 1

@@ -29,17 +29,19 @@ export interface MovingStatesParts {
 
 const notStored = (reason: NotKept["reason"], detail: string): NotKept => ({ _tag: "NotKept", reason, detail })
 
+/** Writes the states of moving processes to the store, and deletes a state when its move has failed. */
 export class MovingStates {
   readonly #parts: MovingStatesParts
-  readonly #pending: PendingChanges
+  readonly #pendingChanges: PendingChanges
   /**
-   * The states that this node has stored. The condition of a deletion fails if a later move has stored another state.
+   * For each state that this node has stored, the condition under which this node may delete the state. The condition
+   * fails if a later move has stored another state.
    */
   readonly #storedStates = new Map<string, { condition: Compare }>()
 
   constructor(parts: MovingStatesParts, pending: PendingChanges) {
     this.#parts = parts
-    this.#pending = pending
+    this.#pendingChanges = pending
   }
 
   store(key: string, epoch: number, state: unknown, answers?: Uint8Array): Effect.Effect<void, NotKept> {
@@ -49,8 +51,8 @@ export class MovingStates {
       const detail = `its state takes ${value.byteLength} bytes in ${store}, more than maxKeptBytes (${maxKeptBytes})`
       return Effect.fail(notStored("StateTooLarge", detail))
     }
-    // If both don't fit, the state is stored without the responses for idempotency keys, which is better than failing
-    // the move.
+    // If the state and the responses for idempotency keys together exceed `maxKeptBytes`, only the state is stored,
+    // which is better than failing the move.
     const hasAnswers = answers !== undefined && value.byteLength + answers.byteLength < maxKeptBytes
     const writes: ReadonlyArray<Step> = [
       { put: layout.state(key), value },
@@ -58,23 +60,27 @@ export class MovingStates {
     ]
     const entry: { condition: Compare } = { condition: { key: layout.state(key), value } }
     this.#storedStates.set(key, entry)
-    const stored = this.#pending.send<void, NotKept>(() => notStored("Unreachable", leaseLost(store)), (done) => {
-      let isWanted = true
-      const detail = `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
-      commits.add({
-        requests: [],
-        writes,
-        isWanted: () => isWanted,
-        onDone: (_owned, _deleted, revision) => {
-          // This condition still holds if another node has deleted the state. A failing condition would force its whole
-          // batch to be written one by one.
-          entry.condition = { key: layout.state(key), modRevision: revision + 1, is: "<" }
-          done(Exit.void)
-        },
-        onRefused: () => done(Exit.fail(notStored("StateTooLarge", detail)))
-      })
-      return () => void (isWanted = false)
-    })
+    const stored = this.#pendingChanges.send<void, NotKept>(
+      () => notStored("Unreachable", leaseLost(store)),
+      (done) => {
+        let isWanted = true
+        const detail = `${store} rejects its state: ${raiseLimit}, or lower maxKeptBytes`
+        commits.add({
+          requests: [],
+          writes,
+          isWanted: () => isWanted,
+          onDone: (_owned, _deleted, revision) => {
+            // From now on, the state may be deleted if its key has not been written since this revision. Unlike a
+            // comparison of values, this condition holds if another node has deleted the state. A failing condition
+            // would force all changes of its batch to be written one by one.
+            entry.condition = { key: layout.state(key), modRevision: revision + 1, is: "<" }
+            done(Exit.void)
+          },
+          onRefused: () => done(Exit.fail(notStored("StateTooLarge", detail)))
+        })
+        return () => void (isWanted = false)
+      }
+    )
     return withProgressTimeout(stored, {
       deadlines: this.#parts.deadlines,
       responseCount: () => commits.responseCount,
@@ -104,7 +110,10 @@ export class MovingStates {
     })
   }
 
-  /** Called when the session has ended, after which this node must not delete the states that it has stored. */
+  /**
+   * Forgets which states this node has stored. Called when this node has lost its lease, after which it must not delete
+   * those states.
+   */
   clear(): void {
     this.#storedStates.clear()
   }

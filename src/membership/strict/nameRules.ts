@@ -1,7 +1,7 @@
 /**
  * The rules by which the store assigns names: which node may acquire a name, from which other node, and at which epoch.
- * Each rule is a transaction that compares this node's mirror with the store, so the rule holds even if the mirror is
- * outdated.
+ * Each rule is a transaction that compares this node's local copy of the store with the store, so the rule holds even
+ * if the local copy is outdated.
  *
  * A node can acquire a name that is free, that its owner has released or passed to the node, or whose owner is gone. An
  * owner is gone when its lease has ended, and its own clock has made it stop before then. Two nodes therefore never own
@@ -30,7 +30,7 @@ export type NameRequest =
   | { readonly _tag: "Alias"; readonly of: string }
   | { readonly _tag: "Unalias"; readonly of: string }
 
-/** The record of a name, and the revision that has written it. */
+/** The ownership record of a name, and the revision of the store that has written the record. */
 export interface KnownName {
   readonly record: NameRecord
   readonly revision: number
@@ -43,7 +43,7 @@ export type NamePlan =
     readonly _tag: "Write"
     readonly when: ReadonlyArray<Compare>
     readonly then: ReadonlyArray<Step>
-    /** The name's record after the transaction. */
+    /** The name's ownership record after the transaction, or `undefined` if the transaction deletes the name. */
     readonly becomes: NameRecord | undefined
   }
 
@@ -64,9 +64,9 @@ export interface StoreKnowledge {
 const UNSTORED_EPOCHS = 1024
 
 /**
- * Returns a record with its effective epoch. A new name's epoch starts at the revision that wrote the record, which is
- * later than any deletion of the name. The stored epoch may be lower, since the writer could not know that revision in
- * advance.
+ * Returns a name's ownership record with its effective epoch. A new name's epoch starts at the revision that wrote the
+ * record, which is later than any deletion of the name. The stored epoch may be lower, since the writer could not know
+ * that revision in advance.
  */
 export const effectiveRecord = ({ record, revision }: KnownName): NameRecord =>
   record._tag === "Held" && record.isNew ? { ...record, epoch: Math.max(record.epoch, firstEpochOf(revision)) } : record
@@ -87,17 +87,17 @@ export const planFor = (knowledge: StoreKnowledge, name: string, request: NameRe
       return planAlias(knowledge, name, known, request.of)
     case "Unalias":
       return known?.record._tag === "Alias" && known.record.of === request.of
-        ? planErase(knowledge, name, [unchanged(knowledge, name, known)])
+        ? planErase(knowledge, name, [requireUnchanged(knowledge, name, known)])
         : noChange
   }
 }
 
-const unchanged = ({ layout }: StoreKnowledge, name: string, { revision }: KnownName): Compare => ({
+const requireUnchanged = ({ layout }: StoreKnowledge, name: string, { revision }: KnownName): Compare => ({
   key: layout.name(name),
   modRevision: revision
 })
 
-const absent = (key: string): Compare => ({ key, createRevision: 0 })
+const requireAbsent = (key: string): Compare => ({ key, createRevision: 0 })
 
 const planWrite = (
   { layout }: StoreKnowledge,
@@ -107,8 +107,8 @@ const planWrite = (
 ): NamePlan => ({ _tag: "Write", when, then: [{ put: layout.name(name), value: encodeName(becomes) }], becomes })
 
 /**
- * Plans the deletion of a record, and updates the `ended` key, since the deleted name may have used epochs up to this
- * revision.
+ * Plans the deletion of a name's ownership record. The plan also writes the `ended` key, whose revision shows when a
+ * name was last deleted, since the deleted name may have used epochs up to this revision.
  */
 const planErase = (
   { layout }: StoreKnowledge,
@@ -130,13 +130,15 @@ const conditionsToAcquire = (
 ): ReadonlyArray<Compare> | undefined => {
   const { isLiving, layout, self } = knowledge
   const { record } = known
-  const isUnchanged = unchanged(knowledge, name, known)
+  const unchangedCondition = requireUnchanged(knowledge, name, known)
   if (record._tag === "Alias") {
     // An alias can be acquired only if the name that it stands for has been deleted.
-    return knowledge.known(record.of) === undefined ? [isUnchanged, absent(layout.name(record.of))] : undefined
+    return knowledge.known(record.of) === undefined
+      ? [unchangedCondition, requireAbsent(layout.name(record.of))]
+      : undefined
   }
-  if (record.holder === self || record.holder === "") return [isUnchanged]
-  return isLiving(record.holder) ? undefined : [isUnchanged, absent(layout.member(record.holder))]
+  if (record.holder === self || record.holder === "") return [unchangedCondition]
+  return isLiving(record.holder) ? undefined : [unchangedCondition, requireAbsent(layout.member(record.holder))]
 }
 
 const planHold = (
@@ -148,11 +150,13 @@ const planHold = (
   const { epoch, isNew } = request
   const { layout, self } = knowledge
   if (known === undefined) {
-    // The stored epoch is raised here, since nodes of release 0.1 use it without adjustment.
+    // A new name's epoch is raised to the first epoch of the latest known revision. `effectiveRecord` does the same
+    // when it reads, but nodes of release 0.1 use the stored epoch without adjustment.
     const newEpoch = isNew ? Math.max(epoch, firstEpochOf(knowledge.revision())) : epoch
     const revision = revisionOfEpoch(newEpoch)
-    const when = [absent(layout.name(name))]
-    // A running process already has its epoch, so no name may have been deleted at a higher epoch.
+    const when = [requireAbsent(layout.name(name))]
+    // A process that is already running can't raise its epoch. The transaction therefore requires that no name was
+    // deleted after the revision of that epoch, since this name could have had a higher epoch then.
     if (!isNew) when.push({ key: layout.ended, modRevision: revision + 1, is: "<" })
     return planWrite(knowledge, name, when, { _tag: "Held", holder: self, epoch: newEpoch, isNew })
   }
@@ -161,13 +165,14 @@ const planHold = (
   const { record } = known
   const before = record._tag === "Held" ? record : undefined
   const isOwnedHere = before?.holder === self
-  // A registered name stays registered, regardless of which node starts its process.
+  // A name that is already registered doesn't become new again, regardless of which node starts its process.
   const staysNew = isNew && (before === undefined || before.isNew)
   if (isOwnedHere && before.epoch >= epoch && before.isNew === staysNew) {
     return { _tag: "Write", when, then: [], becomes: before }
   }
   const minEpoch = before === undefined
-    // The name's epoch from before it became an alias is unknown.
+    // The name is currently an alias, and its epoch from before that is unknown, so the alias's revision determines the
+    // epoch.
     ? firstEpochOf(known.revision)
     : isOwnedHere
     ? before.epoch
@@ -187,10 +192,10 @@ const planPass = (
   { epoch, to }: PassRequest
 ): NamePlan => {
   if (known?.record._tag !== "Held" || known.record.holder !== knowledge.self) return noChange
-  return planWrite(knowledge, name, [unchanged(knowledge, name, known)], {
+  return planWrite(knowledge, name, [requireUnchanged(knowledge, name, known)], {
     _tag: "Held",
     holder: to,
-    // The other node runs a new instance, which needs a new epoch.
+    // The epoch increases if the name passes to another node, since that node runs a new instance of the process.
     epoch: Math.max(epoch, known.record.epoch) + (to === "" ? 0 : 1),
     isNew: false
   })
@@ -210,7 +215,7 @@ const planFree = (knowledge: StoreKnowledge, name: string, known: KnownName | un
 
 const planAlias = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined, of: string): NamePlan => {
   const becomes: NameRecord = { _tag: "Alias", of }
-  if (known === undefined) return planWrite(knowledge, name, [absent(knowledge.layout.name(name))], becomes)
+  if (known === undefined) return planWrite(knowledge, name, [requireAbsent(knowledge.layout.name(name))], becomes)
   if (known.record._tag === "Alias" && known.record.of === of) return noChange
   const when = known.record._tag === "Alias" ? conditionsToAcquire(knowledge, name, known) : undefined
   return when === undefined ? { _tag: "Refused", by: known.record } : planWrite(knowledge, name, when, becomes)

@@ -3,6 +3,7 @@ import { Effect, Exit } from "effect"
 
 export const leaseLost = (store: string): string => `this node has lost its lease in ${store}`
 
+/** Tracks the operations that wait for a response from the store, and fails them when this node loses its lease. */
 export class PendingChanges {
   readonly #endCallbacks = new Set<() => void>()
 
@@ -37,11 +38,11 @@ export class PendingChanges {
     return () => void this.#endCallbacks.delete(end)
   }
 
-  /** Fails all pending changes, because the session has ended. */
+  /** Fails all operations that wait for the store, because this node has lost its lease. */
   failAll(): void {
     const callbacks = [...this.#endCallbacks]
     this.#endCallbacks.clear()
-    // The set is cleared first, since the callers may immediately send new requests.
+    // The callbacks run after the set has been cleared, since a callback may immediately send a new request.
     for (const end of callbacks) end()
   }
 }

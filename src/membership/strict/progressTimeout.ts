@@ -6,11 +6,11 @@ import { Effect } from "effect"
 import type { Alarms } from "../../util/alarms.ts"
 import { runWatched } from "../../util/timeLimit.ts"
 
-/** The limit of the whole wait, as a multiple of the timeout. */
+/** The limit of the whole wait, even if the store keeps making progress, as a multiple of `limitMs`. */
 const MAX_TIMEOUT_MULTIPLE = 6
 /**
- * The timeout is split into this many intervals. After a stall, the node then handles the responses that have arrived
- * before it checks again, instead of finding the whole timeout expired.
+ * The timeout is counted in this many intervals. If this node stalls, only one interval passes, so the node can handle
+ * the responses that have arrived in the meantime before it gives up.
  */
 const INTERVALS = 10
 

@@ -1,6 +1,6 @@
 /**
- * Replicates entries through the store. This node writes its entries to its section in the store, and acquires the
- * names that it claims in the same transaction. The entries of other nodes arrive through the watch.
+ * Replicates entries through the store. This node writes its entries to its own key range (its section) in the store,
+ * and acquires the names that it claims in the same transaction. The entries of other nodes arrive through the watch.
  *
  * A write takes effect locally at once, and is pending until the store accepts it. If another node owns the name, the
  * store rejects the write. The entry then reverts to its last accepted value, and the process stops.
@@ -36,47 +36,64 @@ const STORED_TIMEOUT_MS = 5000
 export interface SectionsParts {
   /** The name of the store, for errors and logs. */
   readonly store: string
-  /** Called when this node has written a live or adopted claim. */
+  /** Called when this node has written the registry entry (claim) of a running or adopted process. */
   readonly onClaimed: (key: string) => void
-  /** Called when the store has accepted a claim of this node for a name of which it had none, or a released one. */
+  /**
+   * Called when the store has accepted this node's first registry entry (claim) for a name, or its first entry since
+   * this node released the name.
+   */
   readonly onFirstAccepted: (key: string) => void
   readonly replica: Replica
   readonly layout: Layout
   readonly mirror: Mirror
   readonly commits: Commits
   readonly deadlines: Alarms
-  /** Called when a claim was rejected because another node owns the name. The entry has already been reverted. */
+  /**
+   * Called when the store has rejected a registry entry (claim) because another node owns the name. The entry has
+   * already been reverted.
+   */
   readonly onRefused: (key: string) => void
 }
 
+/**
+ * The registry on a strict backend. Writes this node's entries to the store, and reverts the writes that the store
+ * rejects.
+ */
 export class StoreSections implements Contract {
   readonly replica: Replica
   synced = false
   readonly #parts: SectionsParts
   readonly #waiters = new Waiters()
   /**
-   * The versions of each key that are neither accepted nor rejected. Only the last version is sent, and the earlier
-   * versions share its result.
+   * For each key, the versions of this node's writes that the store has neither accepted nor rejected. Only the last
+   * version is sent, and the earlier versions share its result.
    */
   readonly #pendingByKey = new Map<string, Array<number>>()
-  /** All pending versions, in ascending order. */
+  /** The versions of all writes that the store has neither accepted nor rejected, in ascending order. */
   readonly #pendingVersions = new Set<number>()
-  /** The last accepted entry of each name. */
+  /** For each name, the last registry entry of this node that the store has accepted. */
   readonly #acceptedEntries = new Map<string, unknown>()
-  /** The names whose prepared instances have started serving here while the store still has only the prepared claim. */
-  readonly #servedEarly = new Set<string>()
   /**
-   * The names that this node has acquired together with a move's state. A name stays here until the store has its next
-   * claim.
+   * The names of the processes that have moved to this node and are already serving, while their registry entries in
+   * the store still say `"prepared"`.
    */
-  readonly #withMoveState = new Set<string>()
-  /** The most recently rejected versions. */
+  readonly #namesServingEarly = new Set<string>()
+  /**
+   * The names that this node has acquired while the store held a state from an earlier move. A name is removed when the
+   * store accepts its next live registry entry, which deletes that state.
+   */
+  readonly #namesWithMoveState = new Set<string>()
+  /** The versions of the most recent writes that the store has rejected. */
   readonly #rejectedVersions = new Set<number>()
   /**
-   * The versions of recent tombstones that may have deleted nothing, because the name was already gone from the store.
+   * The versions of recently written deletion markers (tombstones) that may have deleted nothing, because the name was
+   * already gone from the store.
    */
   readonly #lateTombstoneVersions = new Set<number>()
-  /** The ranges of versions whose results are unknown, because the session in which they were written has ended. */
+  /**
+   * The version ranges of the writes whose results are unknown, because this node lost its lease while they were
+   * pending.
+   */
   #lapsedRanges: ReadonlyArray<{ readonly from: number; readonly to: number }> = []
 
   constructor(parts: SectionsParts) {
@@ -87,13 +104,14 @@ export class StoreSections implements Contract {
   // ---- own changes
 
   write(key: string, value: unknown): number {
-    // The change is queued before the replica is written, since a listener may write immediately, and changes must be
-    // sent in order.
+    // The write is queued for the store before it is applied to the local registry, so its version is computed in
+    // advance. A listener of the local registry may write again immediately, and writes must be sent in order.
     const version = this.replica.version(this.replica.own) + 1
     const mode = key.startsWith("n") ? (value as NameEntry | undefined)?.claim?.mode : undefined
     if (mode === "live" || mode === "adopted") this.#parts.onClaimed(key)
-    if (mode === "live" && this.#isPrepared(key) && this.#owns(key)) this.#servedEarly.add(key)
-    // A version is not sent if a later version replaces it first.
+    if (mode === "live" && this.#isPrepared(key) && this.#owns(key)) this.#namesServingEarly.add(key)
+    // The version is recorded as pending. If a later write of the same key comes before this write is sent, only the
+    // later write is sent.
     getOrInsert(this.#pendingByKey, key, () => []).push(version)
     this.#pendingVersions.add(version)
     const { commits, layout } = this.#parts
@@ -101,9 +119,10 @@ export class StoreSections implements Contract {
     const entry: Step = value === undefined
       ? { deleteRange: { key: layout.entry(own, key) } }
       : { put: layout.entry(own, key), value: encodeEntry(key, version, value) }
-    // Both nodes of a move may die before they delete the stored state, which is outdated once the store has a later live claim.
+    // The write that makes a moved process live also deletes the state that the move has stored. That state is outdated
+    // from then on, and both nodes of the move might die before they could delete it separately.
     const endsMove = mode === "live" &&
-      (this.#withMoveState.has(key) ||
+      (this.#namesWithMoveState.has(key) ||
         (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim?.mode === "prepared")
     const moveStateDeletions = endsMove ? deletingMoveState(layout, key) : []
     commits.add({
@@ -114,45 +133,53 @@ export class StoreSections implements Contract {
         const isFirst = mode === "live" && !this.#hasUnreleasedClaim(key)
         if (key.startsWith("n")) {
           if (this.#isLateTombstone(key, value as NameEntry | undefined, deleted)) {
-            remember(this.#lateTombstoneVersions, version)
+            rememberVersion(this.#lateTombstoneVersions, version)
           }
           if (value === undefined) this.#acceptedEntries.delete(key)
           else this.#acceptedEntries.set(key, value)
-          if (mode !== "prepared") this.#servedEarly.delete(key)
-          if (endsMove) this.#withMoveState.delete(key)
+          if (mode !== "prepared") this.#namesServingEarly.delete(key)
+          if (endsMove) this.#namesWithMoveState.delete(key)
         }
-        // The process begins to serve before its registration returns.
+        // The process is allowed to serve first, and the write's waiters are woken afterwards, so that the process
+        // serves by the time its registration returns.
         if (isFirst) this.#parts.onFirstAccepted(key)
-        this.#markSettled(key, version)
+        this.#markWritesDecided(key, version)
       },
       onRefused: (name) => this.#revertRejected(key, version, name === key)
     })
     return this.replica.write(key, value)
   }
 
-  /** Whether the store has a claim of this node for a name, in any mode. */
+  /** Whether the store has accepted a registry entry (claim) of this node for a name, in any mode. */
   hasAcceptedClaim(key: string): boolean {
     return (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim !== undefined
   }
 
-  /** Whether the store has a claim of this node for a name that this node has not released. */
+  /**
+   * Whether the store has accepted a registry entry (claim) of this node for a name, and that entry is not marked as
+   * released.
+   */
   #hasUnreleasedClaim(key: string): boolean {
     const claim = (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim
     return claim !== undefined && claim.mode !== "released"
   }
 
   /**
-   * Whether the store has yet to grant the aliases of a first claim. It rejects that claim while another operation has
-   * reserved or acquired one of the aliases, which would close a serving process in the middle of a turn.
+   * Whether a process has aliases, and the store has not yet accepted the process's first registry entry (claim). The
+   * store rejects that entry while another operation has reserved or acquired one of the aliases. If the process were
+   * already serving, the rejection would close it in the middle of a turn.
    */
   awaitsAliases(key: string): boolean {
     const claim = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim
     return claim !== undefined && extrasOf(claim).aliases.length > 0 && !this.#hasUnreleasedClaim(key)
   }
 
-  /** Makes the next live claim of a name delete the state that a move has left in the store. */
+  /**
+   * Notes that a move has left the process's state in the store, so that writing the name's next live registry entry
+   * deletes that state.
+   */
   noteMoveState(key: string): void {
-    this.#withMoveState.add(key)
+    this.#namesWithMoveState.add(key)
   }
 
   #isPrepared(key: string): boolean {
@@ -164,7 +191,10 @@ export class StoreSections implements Contract {
     return record?._tag === "Held" && record.holder === this.replica.own
   }
 
-  /** Returns the requests that an entry makes for its name and its aliases. */
+  /**
+   * Returns the ownership requests, for the name and its aliases, that must be sent together with a write of this
+   * registry entry.
+   */
   #requestsOf(key: string, entry: NameEntry | undefined): ReadonlyArray<readonly [string, NameRequest]> {
     const claim = entry?.claim
     const acceptedEntry = this.#acceptedEntries.get(key) as NameEntry | undefined
@@ -177,8 +207,8 @@ export class StoreSections implements Contract {
         .map((name) => [name, { _tag: "Unalias", of: key }] as const)
     if (claim === undefined) {
       const tombstone = entry?.tombstone === acceptedEntry?.tombstone ? undefined : entry?.tombstone
-      // The erased release may not have been sent yet, so this write passes the name on instead. A tombstone deletes
-      // the name.
+      // If this write erases an entry that released the name, this write passes the name on, since the erased entry may
+      // never have been sent. If this write has a deletion marker (tombstone), the name is deleted instead.
       const before = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim
       if (tombstone === undefined && before?.mode === "released") {
         return [[key, { _tag: "Pass", to: before.successor ?? "", epoch: before.epoch }]]
@@ -189,7 +219,7 @@ export class StoreSections implements Contract {
       if (tombstone !== undefined && this.#isRegisteredAbove(key, tombstone)) return []
       return [[key, { _tag: "Free" }], ...unaliasRequests([])]
     }
-    const aliases = extrasOf(claim).aliases.map((name) => siblingOf(key, name))
+    const aliases = extrasOf(claim).aliases.map((name) => keyInSameSworm(key, name))
     return [
       [key, { _tag: "Hold", epoch: claim.epoch, isNew: false }],
       ...aliases.map((name) => [name, { _tag: "Alias", of: key }] as const),
@@ -198,9 +228,11 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Whether another node has registered the name again, which matters because a tombstone copied from a dead node may
-   * belong to an earlier registration. During a move or a failover, the later claim is not in the section of the name's
-   * holder.
+   * Whether another node has registered the name again at a higher epoch than the tombstone's. A tombstone that was
+   * copied from a dead node may belong to an earlier registration, and must not delete the new one.
+   *
+   * The entries of all nodes are searched, since during a move or a failover the newer entry is not one of the current
+   * owner's.
    */
   #isRegisteredAbove(key: string, { epoch, registrations }: Tombstone): boolean {
     const record = this.#parts.mirror.names.get(key)?.record
@@ -212,8 +244,9 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Whether a tombstone has found its name already deleted, either by another node or by an earlier attempt whose
-   * response was lost. A tombstone for this node's own claim is never late, since only this node can end that claim.
+   * Whether the write of a deletion marker (tombstone) has found its name already deleted, either by another node or by
+   * an earlier attempt whose response was lost. The result is `false` for a process that ran on this node, since only
+   * this node can delete that process.
    */
   #isLateTombstone(key: string, entry: NameEntry | undefined, deleted: ReadonlyArray<string>): boolean {
     if (entry?.tombstone === undefined || entry.claim !== undefined || deleted.includes(key)) return false
@@ -230,7 +263,7 @@ export class StoreSections implements Contract {
     return this.#pendingByKey.get(key)?.at(-1) === version
   }
 
-  #markSettled(key: string, version: number): void {
+  #markWritesDecided(key: string, version: number): void {
     const pending = this.#pendingByKey.get(key) ?? []
     for (const candidate of pending) if (candidate <= version) this.#pendingVersions.delete(candidate)
     const later = pending.filter((candidate) => candidate > version)
@@ -241,29 +274,30 @@ export class StoreSections implements Contract {
 
   #revertRejected(key: string, version: number, isNameRejected: boolean): void {
     for (const candidate of this.#pendingByKey.get(key) ?? []) {
-      if (candidate <= version) remember(this.#rejectedVersions, candidate)
+      if (candidate <= version) rememberVersion(this.#rejectedVersions, candidate)
     }
     const isLatest = this.#isLatest(key, version)
-    this.#markSettled(key, version)
+    this.#markWritesDecided(key, version)
     if (!isLatest) return
     const before = this.#acceptedEntries.get(key) as NameEntry | undefined
     if (!isNameRejected && !key.startsWith("n")) return void this.write(key, before)
     const { extras, mode } = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim ?? {}
-    // An alias was rejected, so the previous claim is restored. A first claim has no predecessor, so its process starts
-    // again instead.
+    // If the store has rejected only an alias, the process's previous registry entry (claim) is restored. If there is
+    // no previous entry, the code below closes the process, which then starts again.
     if (!isNameRejected && before?.claim !== undefined && before.claim.mode !== "released") {
       // The current timers are preserved, since the turns that changed them may already have sent their responses.
       return void this.write(key, { ...before, claim: withExtras(before.claim, { timers: extras?.timers ?? [] }) })
     }
-    // The claim is invalid, but the earlier tombstone and the claim of a process that waits for a node still apply.
+    // The rejected registry entry is removed, but two parts of the previous entry are written back: its deletion marker
+    // (tombstone), and its claim if another node still needs that claim to start the process.
     const preservedClaim = mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined
     this.#acceptedEntries.delete(key)
-    this.#rewrite(key, preservedClaim, before?.tombstone)
+    this.#rewriteAsReleased(key, preservedClaim, before?.tombstone)
     this.#parts.onRefused(key)
   }
 
-  /** Whether all versions up to this one have been accepted or rejected. */
-  #isSettled(version: number): boolean {
+  /** Whether the store has accepted or rejected all of this node's writes up to `version`. */
+  #areWritesDecided(version: number): boolean {
     for (const first of this.#pendingVersions) return first > version
     return true
   }
@@ -277,8 +311,13 @@ export class StoreSections implements Contract {
 
   stored(version: number, operation: string): Effect.Effect<void, Unavailable> {
     const { commits, store } = this.#parts
-    const isSettled = (): boolean => this.#isSettled(version)
-    const settled = this.#await(operation, isSettled, `${store} has not stored the change`, () => commits.responseCount)
+    const isSettled = (): boolean => this.#areWritesDecided(version)
+    const settled = this.#awaitCondition(
+      operation,
+      isSettled,
+      `${store} has not stored the change`,
+      () => commits.responseCount
+    )
     const detail = "another node has the name, or this node has lost its lease"
     return Effect.flatMap(
       settled,
@@ -288,7 +327,7 @@ export class StoreSections implements Contract {
 
   have(section: SectionId, version: number, operation: string): Effect.Effect<void, Unavailable> {
     const detail = `${this.#parts.store} has not delivered the change`
-    return this.#await(operation, () => this.replica.version(section) >= version, detail)
+    return this.#awaitCondition(operation, () => this.replica.version(section) >= version, detail)
   }
 
   /**
@@ -299,7 +338,7 @@ export class StoreSections implements Contract {
     return this.stored(this.replica.version(this.replica.own), operation)
   }
 
-  #await(
+  #awaitCondition(
     operation: string,
     isReady: () => boolean,
     detail: string,
@@ -326,18 +365,20 @@ export class StoreSections implements Contract {
   // ---- a new session
 
   /**
-   * Called when the session has ended. Pending writes may or may not have been stored, and the next session repeats
-   * them. Their waiters are woken immediately, since they may be delaying processes that must stop.
+   * Stops waiting for the pending writes, because this node has lost its lease. The writes may or may not have been
+   * stored, and are repeated under the next lease. Their waiters are woken immediately, since they may be delaying
+   * processes that must stop.
    */
   abandonPendingWrites(): void {
     const first = this.#pendingVersions.values().next().value
     if (first !== undefined) {
       const to = this.replica.version(this.replica.own)
       const last = this.#lapsedRanges.at(-1)
-      // Consecutive failed sessions extend the same range.
+      // A range that directly follows the previous range is merged with it, which happens when several leases are lost
+      // in a row.
       this.#lapsedRanges = last !== undefined && first === last.to + 1
         ? [...this.#lapsedRanges.slice(0, -1), { from: last.from, to }]
-        : [...this.#lapsedRanges, { from: first, to }].slice(-MAX_LAPSED)
+        : [...this.#lapsedRanges, { from: first, to }].slice(-MAX_LAPSED_RANGES)
     }
     this.#pendingByKey.clear()
     this.#pendingVersions.clear()
@@ -348,8 +389,8 @@ export class StoreSections implements Contract {
    * Rewrites this node's entries after its lease has ended, when its names may be free or owned by other nodes.
    * `listed` is everything in the store, including entries that this node has tried to erase.
    *
-   * A durable name continues from its stored entry, as after a crash, since the entry in memory may reflect turns that
-   * the database has lost.
+   * For a durable process, the entry in the store is used, as after a crash, since the entry in memory may reflect
+   * turns that the database has lost.
    */
   rewriteAll(listed: ReadonlyArray<KeyValue>): void {
     const { own } = this.replica
@@ -367,43 +408,53 @@ export class StoreSections implements Contract {
       const isOwnedHere = this.#owns(key)
       const latest = hasLife(entry?.claim) ? before : entry?.claim ?? before
       const claim = isOwnedHere ? latest : this.#claimToPreserve(key, before)
-      const isOutdated = entry?.tombstone !== undefined && this.#isOutdated(key, entry.tombstone)
+      const isOutdated = entry?.tombstone !== undefined && this.#isTombstoneOutdated(key, entry.tombstone)
       const tombstone = (isOutdated ? inStore : entry)?.tombstone
-      // A stored tombstone has already freed its name, which may belong to a later registration by now.
+      // An entry that the store has without a claim is marked as accepted, so that rewriting its deletion marker
+      // (tombstone) doesn't free the name a second time. The name may belong to a later registration by now.
       if (inStore !== undefined && before === undefined && !isOwnedHere) this.#acceptedEntries.set(key, inStore)
       else this.#acceptedEntries.delete(key)
-      this.#rewrite(key, claim, tombstone)
+      this.#rewriteAsReleased(key, claim, tombstone)
     }
   }
 
   /**
-   * Whether a key is a failure record that is missing from the store, for a name that this node doesn't own. Another
-   * node has then taken over the record, and the name may have been unregistered since.
+   * Whether a key records the permanent failure of a process, is missing from the store, and concerns a name that this
+   * node doesn't own. In that case another node has taken over the failure record, and the name may have been
+   * unregistered since.
    */
   #isLostFailure(key: string, stored: ReadonlyMap<string, unknown>): boolean {
     return key.startsWith("g") && !stored.has(key) && !this.#owns(`n${key.slice(1)}`)
   }
 
-  /** Whether this tombstone in memory is outdated, so that the stored entry's tombstone applies instead. */
-  #isOutdated(key: string, tombstone: Tombstone): boolean {
-    // The database has already stored these deletions. If it has lost them, it contains their processes again.
+  /**
+   * Whether a deletion marker (tombstone) in this node's memory is outdated after a lost lease, so that the tombstone
+   * in the store applies instead.
+   */
+  #isTombstoneOutdated(key: string, tombstone: Tombstone): boolean {
+    // The store's version wins for the deletion of a durable process, and for a deletion that the store had accepted.
+    // The database had stored both kinds, so if it has lost such a deletion, it contains the process again.
     if (hasLife(tombstone) || tombstone === (this.#acceptedEntries.get(key) as NameEntry | undefined)?.tombstone) {
       return true
     }
     const { reason } = tombstone
-    // A failure ends only the failed instance. A successor may be sleeping by now, in which case it has no claim.
+    // A tombstone for a failure is outdated if this node doesn't own the name, since a failure ends only the failed
+    // instance. A later instance may exist even without a registry entry, because it may be sleeping.
     if (!this.#owns(key) && (reason === "GivenUp" || reason === "Crashed")) return true
-    // A deletion that never reached the store must not drop the sends of a later instance, or end that instance's
-    // renewed lease.
+    // A deletion that never reached the store is outdated in two cases in which another node has an instance of the
+    // process. If the deletion was due to an expired lease of the name, that instance may have renewed the lease. If
+    // that instance has pending sends, the deletion would drop them.
     return this.claimsOf(key).some(({ claim, section }) =>
       section !== this.replica.own && (reason === "LeaseExpired" || claim.extras?.hasSends === true)
     )
   }
 
-  #rewrite(key: string, claim: Claim | undefined, tombstone: NameEntry["tombstone"]): void {
+  #rewriteAsReleased(key: string, claim: Claim | undefined, tombstone: NameEntry["tombstone"]): void {
     const isEnded = tombstone !== undefined &&
       claim?.registrations.every((reg) => tombstone.registrations.includes(reg))
-    // No other node can resume an adopted process, so its owner must register it again.
+    // The registry entry is written back as released, so that any node can resume the process. The entry of a deleted
+    // process is dropped. So is the entry of an adopted process, which no other node can resume: its program must
+    // register it again.
     const released = claim === undefined || isEnded === true || claim.mode === "adopted"
       ? undefined
       : { ...claim, mode: "released" as const, successor: undefined }
@@ -423,21 +474,21 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Returns the claim that this node must leave in the store for a name that it no longer owns. The new owner may die
-   * before it writes a claim. Until then, this claim is the only record of which process to start, and which node has
-   * its state.
+   * Returns the registry entry (claim) that this node must leave in the store for a name that it no longer owns. The
+   * new owner may die before it writes its own entry. Until then, this node's entry is the only record of which process
+   * to start, and of which node has the process's state.
    */
   #claimToPreserve(key: string, claim: Claim | undefined): Claim | undefined {
     const record = this.#parts.mirror.names.get(key)?.record
     if (claim === undefined || record?._tag !== "Held" || record.isNew) return undefined
-    if (claim.mode === "prepared" && !this.#servedEarly.has(key)) return undefined
+    if (claim.mode === "prepared" && !this.#namesServingEarly.has(key)) return undefined
     const held = { section: this.replica.own, claim }
     const isLater = (other: Held): boolean =>
       other.section !== held.section && other.claim.mode !== "prepared" && supersedes(other, held)
     return this.claimsOf(key).some(isLater) ? undefined : claim
   }
 
-  /** Returns the claims on a name from all sections. */
+  /** Returns the registry entries (claims) that any node has for a name. */
   claimsOf(key: string): Array<Held> {
     return [...this.replica.sections()].flatMap((section) => {
       const claim = (this.replica.get(section, key) as NameEntry | undefined)?.claim
@@ -445,14 +496,17 @@ export class StoreSections implements Contract {
     })
   }
 
-  /** Whether a name has a claim that no tombstone in the store has ended. */
+  /**
+   * Whether any node has a registry entry (claim) for the name that no deletion marker (tombstone) in the store has
+   * cancelled.
+   */
   isClaimed(key: string): boolean {
     const { replica } = this
-    const ended = [...replica.sections()].flatMap((section) => {
+    const deletedRegistrations = [...replica.sections()].flatMap((section) => {
       const entry = section === replica.own ? this.#acceptedEntries.get(key) : replica.get(section, key)
       return (entry as NameEntry | undefined)?.tombstone?.registrations ?? []
     })
-    return this.claimsOf(key).some(({ claim }) => !includesAll(ended, claim.registrations))
+    return this.claimsOf(key).some(({ claim }) => !includesAll(deletedRegistrations, claim.registrations))
   }
 
   // ---- state of the whole cluster
@@ -462,7 +516,7 @@ export class StoreSections implements Contract {
     return firstEpochOf(this.#parts.mirror.revision)
   }
 
-  /** Deletes a dead node's section from the store, unless the node has rejoined. */
+  /** Deletes a dead node's registry entries from the store, unless the node has rejoined. */
   bury(section: SectionId): void {
     const { commits, layout } = this.#parts
     this.replica.bury(section)
@@ -474,26 +528,35 @@ export class StoreSections implements Contract {
     })
   }
 
-  /** Always returns `true`, since the store contains everything that a node has written. */
+  /**
+   * Whether this node has received a dead node's last writes. The result is always `true`, since the store contains
+   * everything that a node has written.
+   */
   isSettled(): boolean {
     return true
   }
 
-  /** Drops the replica's marks of erased keys, which are not needed with a store. */
+  /**
+   * Drops the markers of deleted keys from the local registry. With a store, no other node needs these markers to learn
+   * of a deletion.
+   */
   sweep(): void {
     const first = this.#pendingVersions.values().next().value
     this.replica.sweep(first === undefined ? this.replica.version(this.replica.own) : first - 1)
   }
 }
 
-const MAX_REMEMBERED = 1000
-/** The maximum number of lapsed ranges that are remembered. No caller waits for a version across this many sessions. */
-const MAX_LAPSED = 64
+const MAX_REMEMBERED_VERSIONS = 1000
+/**
+ * The maximum number of version ranges in `#lapsedRanges`. Each lost lease adds at most one range, and no caller waits
+ * for a write across this many lost leases.
+ */
+const MAX_LAPSED_RANGES = 64
 
-const remember = (versions: Set<number>, version: number): void => {
+const rememberVersion = (versions: Set<number>, version: number): void => {
   versions.add(version)
-  if (versions.size > MAX_REMEMBERED) versions.delete(versions.values().next().value!)
+  if (versions.size > MAX_REMEMBERED_VERSIONS) versions.delete(versions.values().next().value!)
 }
 
 /** Returns the key of another name in the same sworm. */
-const siblingOf = (key: string, name: string): string => `${key.slice(0, key.indexOf("\n") + 1)}${name}`
+const keyInSameSworm = (key: string, name: string): string => `${key.slice(0, key.indexOf("\n") + 1)}${name}`

@@ -56,6 +56,10 @@ export const LEAVE_MS = 1000
  */
 const RESTARTED_WATCH_MS = 5000
 
+/**
+ * Keeps this node in the cluster: gets a lease, renews it, follows the store's changes, and starts over when the lease
+ * is lost.
+ */
 export class StoreSession {
   readonly #parts: SessionParts
   #lease: string | undefined
@@ -63,7 +67,7 @@ export class StoreSession {
   #leaseLost = Deferred.makeUnsafe<void>()
   readonly #hasAnnouncement = Latch.makeUnsafe(false)
   #hasLeft = false
-  /** Whether the node had a lease at the last change, or `undefined` before its first lease. */
+  /** Whether this node holds a lease, as last recorded by `#setLeaseHeld`, or `undefined` before its first lease. */
   #isLeaseHeld: boolean | undefined
 
   constructor(parts: SessionParts) {
@@ -93,7 +97,7 @@ export class StoreSession {
     for (let failures = 0; !this.#hasLeft && members.self().status !== "left";) {
       const exit = yield* Effect.exit(this.#runSession)
       if (exit._tag === "Success") {
-        // The last session may have lasted a long time, so the back-off starts over.
+        // The session has ended without an error and may have lasted a long time, so the back-off starts over.
         yield* backOff(failures = 0)
         continue
       }
@@ -114,7 +118,8 @@ export class StoreSession {
     return Effect.gen({ self: this }, function* () {
       yield* admission.untilAdmitted
       this.#leaseLost = Deferred.makeUnsafe<void>()
-      // The previous lease may still exist, and any keys that are bound to it would disappear when it expires.
+      // The previous lease is revoked first. That lease may still exist, and any keys that are bound to it would
+      // disappear when it expires.
       if (this.#lease !== undefined) yield* Effect.ignore(store.revoke(this.#lease))
       this.#lease = undefined
       const requestedAt = leaseClock.now()
@@ -129,7 +134,7 @@ export class StoreSession {
       sections.abandonPendingWrites()
       authority.resetSession()
       onChange()
-      if (this.#isLeaseHeld === true && !this.#hasLeft && members.self().status !== "left") this.#setHeld(false)
+      if (this.#isLeaseHeld === true && !this.#hasLeft && members.self().status !== "left") this.#setLeaseHeld(false)
     })))
   })
 
@@ -142,7 +147,8 @@ export class StoreSession {
       this.#parts
     const member = layout.member(self)
     return Effect.gen({ self: this }, function* () {
-      // A key that an earlier session has left behind would disappear with that session's lease.
+      // The member key and the presence key of an earlier session are deleted first, since they would disappear when
+      // that session's lease ends.
       yield* store.txn({ then: [{ deleteRange: { key: member } }, { deleteRange: { key: layout.presence(self) } }] })
       const put = yield* store.txn({
         when: [{ key: member, createRevision: 0 }],
@@ -152,8 +158,8 @@ export class StoreSession {
         ]
       })
       if (!put.succeeded) return
-      // Only a new node confirms the store. A node that rejoins after an outage must not wait for members that are
-      // still disconnected.
+      // Only a node that joins for the first time checks that the other members use the same store. A node that rejoins
+      // after an outage must not wait for members that are still disconnected.
       if (!members.self().synced) yield* this.#parts.admission.confirmStore(put.revision)
       this.#memberKey = { revision: put.revision }
       commits.clear()
@@ -167,13 +173,13 @@ export class StoreSession {
       if (!members.self().synced) members.announce({ synced: true })
       onCaughtUp()
       onChange()
-      this.#setHeld(true)
+      this.#setLeaseHeld(true)
       this.#parts.eviction.examineMembers()
       yield* Effect.raceAllFirst([this.#watch, commits.drive, this.#writeAnnouncements(lease), leaseClock.untilExpired])
     })
   }
 
-  #setHeld(isHeld: boolean): void {
+  #setLeaseHeld(isHeld: boolean): void {
     if (this.#isLeaseHeld !== undefined) this.#parts.onLease(isHeld)
     this.#isLeaseHeld = isHeld
   }
@@ -196,7 +202,8 @@ export class StoreSession {
           leaseClock.renewed(requestedAt, Math.min(renewedLease.ttlSeconds, ttlSeconds))
           authority.leaseRenewed()
           if (!wasValid && leaseClock.holds()) onChange()
-          // The interval is measured from the request, since the renewed lease may have begun then.
+          // The time until the next renewal is measured from when this renewal was requested, since the renewed lease
+          // may have begun then.
           return Effect.sleep(Math.max(0, requestedAt.steadyMs + everyMs - leaseClock.now().steadyMs))
         },
         onFailure: (error) => {
@@ -214,7 +221,7 @@ export class StoreSession {
   readonly #watch: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { store, layout, mirror, onError } = this.#parts
     let watchCount = 0
-    const follow = Effect.forever(
+    const followChanges = Effect.forever(
       Effect.suspend(() => {
         mirror.stalled.closeUnsafe()
         const batches = store.watch(layout.watched, { from: mirror.deliveredRevision + 1 })
@@ -226,13 +233,16 @@ export class StoreSession {
       }),
       { disableYield: true }
     )
-    const readAgain = Effect.map(listAll(store, layout.watched), (all) => mirror.reset(all))
+    const reloadStore = Effect.map(listAll(store, layout.watched), (all) => mirror.reset(all))
     for (let failures = 0;; yield* backOff(failures++)) {
-      onError(yield* Effect.flip(failures === 0 ? follow : Effect.andThen(readAgain, follow)))
+      onError(yield* Effect.flip(failures === 0 ? followChanges : Effect.andThen(reloadStore, followChanges)))
     }
   })
 
-  /** Writes this node's announcements to its member key, without changing the key's lease or creation revision. */
+  /**
+   * Writes each change of this node's member entry to its member key, without changing the key's lease or creation
+   * revision.
+   */
   #writeAnnouncements(lease: string): Effect.Effect<never> {
     const { commits, layout, members, self } = this.#parts
     const writeMember = Effect.suspend(() => {

@@ -45,8 +45,8 @@ import { afterForDeadlines, Alarms } from "../../util/alarms.ts"
 import { keepAlarmsRunning } from "../../util/timeLimit.ts"
 
 /**
- * A node stops waiting for a revision after this long, which is safe because the store has the final decision. The
- * watch may be dead, so it is restarted.
+ * A node stops waiting for its watch to deliver a revision after this long, and restarts the watch, which may be dead.
+ * Continuing without the revision is safe, because the store checks every write.
  */
 const REVISION_TIMEOUT_MS = 2000
 /** The interval between checks of whether the watch has delivered this node's own announcement. */
@@ -74,7 +74,8 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
     const transport = yield* Transport
     const clock = yield* Clock.Clock
     const nowMs = steadyMs(clock)
-    // A registration has several time limits, which share one timer. Callers may still wait when the node has ended.
+    // All time limits of the backend share one timer, since each registration has several limits. The finalizer keeps
+    // the limits running, since callers may still be waiting after the node has stopped.
     const deadlines = new Alarms(nowMs, yield* afterForDeadlines)
     yield* Effect.addFinalizer(() => keepAlarmsRunning(deadlines))
     const layout = new Layout(storeOptions.prefix)
@@ -123,16 +124,24 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       const parsed = parseKey(name)
       if (parsed?._tag === "Name") events.nameLost(parsed.sworm, parsed.name)
     }
-    const shared = { layout, mirror, commits, deadlines, leaseClock, onRefused, ttlSeconds: storeOptions.ttlSeconds }
+    const commonParts = {
+      layout,
+      mirror,
+      commits,
+      deadlines,
+      leaseClock,
+      onRefused,
+      ttlSeconds: storeOptions.ttlSeconds
+    }
     const sections: StoreSections = new StoreSections({
-      ...shared,
+      ...commonParts,
       store: store.name,
       replica,
       onClaimed: (name) => authority.claimed(name),
       onFirstAccepted: (name) => authority.admitWaiting(name)
     })
     const authority: StoreAuthority = new StoreAuthority({
-      ...shared,
+      ...commonParts,
       store: store.name,
       raiseLimit: hints.raiseLimit ?? "raise its limit for the size of values",
       lookups: new KeyLookups(store, events.fork),
@@ -149,7 +158,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       }
     })
     const eviction: Eviction = new Eviction({
-      ...shared,
+      ...commonParts,
       store,
       transport,
       self: section,
@@ -158,7 +167,7 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       onLost: () => session.end()
     })
     const session: StoreSession = new StoreSession({
-      ...shared,
+      ...commonParts,
       store,
       sections,
       authority,
@@ -191,7 +200,8 @@ export const makeStoreBackend = (store: SharedStore, storeOptions: ResolvedStore
       causality: {
         known: () => mirror.knownRevision,
         reached: (revision) =>
-          // A node without a lease has no watch to wait for.
+          // The wait is skipped if the revision has been applied. It is also skipped if this node has lost its lease,
+          // since the node then has no watch that could deliver the revision.
           mirror.appliedRevision >= revision || (members.self().synced && !leaseClock.holds())
             ? Effect.void
             : Effect.timeoutOrElse(mirror.awaitRevision(revision), {

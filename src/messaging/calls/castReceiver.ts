@@ -1,6 +1,6 @@
 /**
- * The receiver's side of casts: each process handles them in the order in which their sender numbered them, each at most
- * once. A cast for a process that is elsewhere is forwarded (PROTOCOL H22).
+ * The receiver's side of casts: each process handles them in the order in which their sender numbered them, each at
+ * most once. A cast for a process that is elsewhere is forwarded (hazard H22 in protocol.md).
  */
 import type { Effect, Exit } from "effect"
 import { CastLog, type CastNumber, type CastProgress } from "../../protocol/rules/casts.ts"
@@ -20,7 +20,7 @@ import { decodeSpan } from "../../process/tracing.ts"
 import { isUntaken } from "../../process/untaken.ts"
 import type { RoutingParts } from "./parts.ts"
 
-/** The interval at which the records of idle senders are dropped. */
+/** The interval at which the sequence numbers of idle senders are dropped. */
 const SWEEP_MS = 15_000
 
 export interface CastReceiverParts extends RoutingParts {
@@ -31,12 +31,16 @@ export interface CastReceiverParts extends RoutingParts {
   readonly deliver: (process: LocalProcess, cast: Numbered) => void
 }
 
+/** Receives numbered casts, and delivers them to their processes in order, or forwards them to another node. */
 export class CastReceiver {
   readonly #parts: CastReceiverParts
-  /** The processes that have a log of senders. */
+  /** The processes that have an entry in `#castLogs`, which is a `WeakMap` and can't be iterated. */
   readonly #processesWithLog = new Set<LocalProcess>()
-  /** The last cast that a process has received from each sender. */
-  readonly #logs = new WeakMap<LocalProcess, CastLog<Numbered>>()
+  /**
+   * For each process, the sequence number of the last cast from each sender, and the casts that have arrived out of
+   * order.
+   */
+  readonly #castLogs = new WeakMap<LocalProcess, CastLog<Numbered>>()
   /** The processes whose casts wait for an earlier cast that is missing. */
   readonly #processesWithGaps = new Set<LocalProcess>()
   readonly #castsToWake: CastsToWake
@@ -95,19 +99,19 @@ export class CastReceiver {
 
   /** Delivers a cast in the order of its number. */
   arrive(process: LocalProcess, message: Numbered): void {
-    const log = this.#logOf(process)
+    const log = this.#castLogOf(process)
     const now = this.#parts.nowMs()
     if (process.existing.arrival?.awaitsCommit(now)) log.restartWaits(now)
     this.#deliverInOrder(process, log, log.receive(message.caller, message.cast, message, now), now, message.caller)
   }
 
   /**
-   * Delivers a cast that came with a move. At the source, the cast was either in the mailbox or waiting for an earlier
-   * cast.
+   * Delivers a cast that has moved here with its process. On the previous node, the cast was either in the mailbox or
+   * waiting for an earlier cast.
    */
   adopt(process: LocalProcess, message: Numbered): void {
     if (message.isHanded !== true) return this.arrive(process, message)
-    const log = this.#logOf(process)
+    const log = this.#castLogOf(process)
     const now = this.#parts.nowMs()
     log.restartWaits(now)
     this.#deliverInOrder(process, log, log.adopt(message.caller, message.cast, message, now), now, message.caller)
@@ -133,12 +137,12 @@ export class CastReceiver {
     this.#armGapTimer()
   }
 
-  #logOf(process: LocalProcess): CastLog<Numbered> {
-    if (!this.#logs.has(process)) {
-      this.#logs.set(process, new CastLog())
+  #castLogOf(process: LocalProcess): CastLog<Numbered> {
+    if (!this.#castLogs.has(process)) {
+      this.#castLogs.set(process, new CastLog())
       this.#processesWithLog.add(process)
     }
-    return this.#logs.get(process)!
+    return this.#castLogs.get(process)!
   }
 
   /**
@@ -164,11 +168,13 @@ export class CastReceiver {
 
   #armGapTimer(): void {
     if (this.#isTimerArmed) return
-    let due = Infinity
-    for (const process of this.#processesWithGaps) due = Math.min(due, this.#logs.get(process)?.dueMs ?? Infinity)
-    if (due === Infinity) return
+    let earliestDueMs = Infinity
+    for (const process of this.#processesWithGaps) {
+      earliestDueMs = Math.min(earliestDueMs, this.#castLogs.get(process)?.dueMs ?? Infinity)
+    }
+    if (earliestDueMs === Infinity) return
     this.#isTimerArmed = true
-    this.#parts.after(Math.max(1, due - this.#parts.nowMs()), () => {
+    this.#parts.after(Math.max(1, earliestDueMs - this.#parts.nowMs()), () => {
       this.#isTimerArmed = false
       this.#checkGaps()
       this.#armGapTimer()
@@ -178,7 +184,7 @@ export class CastReceiver {
   #checkGaps(): void {
     const now = this.#parts.nowMs()
     for (const process of [...this.#processesWithGaps]) {
-      const log = this.#logs.get(process)
+      const log = this.#castLogs.get(process)
       if (log !== undefined && process.existing.arrival?.awaitsCommit(now)) {
         log.restartWaits(now)
         continue
@@ -190,42 +196,42 @@ export class CastReceiver {
     }
   }
 
-  /** The number of processes that have a log of senders. */
+  /** The number of processes for which this node tracks the sequence numbers of casts. */
   get size(): number {
     return this.#processesWithLog.size
   }
 
-  /** Drops the records of idle senders. Called periodically. */
+  /** Drops the sequence numbers of senders that have been idle for a long time. Called periodically. */
   expire(nowMs: number): void {
     if (nowMs - this.#sweptAtMs < SWEEP_MS) return
     this.#sweptAtMs = nowMs
     for (const process of this.#processesWithLog) {
-      if (this.#logs.get(process)?.expire(nowMs) === true) this.#logs.delete(process)
-      if (!this.#logs.has(process) || process.status === "closed") this.#processesWithLog.delete(process)
+      if (this.#castLogs.get(process)?.expire(nowMs) === true) this.#castLogs.delete(process)
+      if (!this.#castLogs.has(process) || process.status === "closed") this.#processesWithLog.delete(process)
     }
   }
 
   // ---- moves
 
   /**
-   * Returns how far a frozen process has handled the casts of each sender. Casts that are still in the mailbox don't
-   * count.
+   * Returns, for each sender, the last cast that a process has handled before it was paused for a move. Casts that are
+   * still in the mailbox don't count.
    */
   progress(process: LocalProcess): ReadonlyArray<CastProgress> {
-    return this.#logs.get(process)?.progress(process.queued.flatMap(({ cast }) => cast ?? []).map(senderOf)) ?? []
+    return this.#castLogs.get(process)?.progress(process.queued.flatMap(({ cast }) => cast ?? []).map(senderOf)) ?? []
   }
 
   /**
-   * Takes over the progress of another instance. `isAll` says that this instance continues from the state of that
-   * instance.
+   * Merges another instance's record of which casts it has handled into the record of `process`. `isAll` means that
+   * `process` continues from the state of that other instance.
    */
   absorb(process: LocalProcess, progress: ReadonlyArray<CastProgress>, isAll: boolean): void {
-    if (progress.length > 0 || isAll) this.#logOf(process).mergeProgress(progress, isAll, this.#parts.nowMs())
+    if (progress.length > 0 || isAll) this.#castLogOf(process).mergeProgress(progress, isAll, this.#parts.nowMs())
   }
 
   /** Removes and returns the casts that wait for an earlier cast, so that they can move to the next holder. */
   takeEarly(process: LocalProcess): ReadonlyArray<Forwarded> {
-    return this.#logs.get(process)?.takeEarly() ?? []
+    return this.#castLogs.get(process)?.takeEarly() ?? []
   }
 }
 

@@ -16,6 +16,7 @@ interface CastsToWakeParts {
   readonly fork: (effect: Effect.Effect<void>) => void
 }
 
+/** Holds casts while their sleeping process is being woken. */
 export class CastsToWake {
   readonly #parts: CastsToWakeParts
   readonly #waiting = new Map<string, Array<() => void>>()

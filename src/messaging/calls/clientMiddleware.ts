@@ -10,25 +10,27 @@ import { warn } from "../../util/log.ts"
 import { errorForCaller } from "../../process/untaken.ts"
 import { asMayHaveRun } from "../../util/mayHaveRun.ts"
 
-type PlainCall = (payload: unknown) => Effect.Effect<unknown, unknown>
+type CallFunction = (payload: unknown) => Effect.Effect<unknown, unknown>
 
 const warnedMessages = new WeakSet<Message>()
 
 const warnOnce = (message: Message, why: string): Effect.Effect<void> => {
   if (warnedMessages.has(message)) return Effect.void
   warnedMessages.add(message)
-  return warn(`"${message.tag}" of "${message.type}" is sent without the client side of its middleware: ${why}`)
+  return warn(
+    `"${message.tag}" of "${message.type}" is sent without the client side of its middleware: ${why}`
+  )
 }
 
-const NO_OPTION = "give the call the option clientMiddleware: true, or false if it sets the headers itself"
-const NO_LAYER = "provide its RpcMiddleware.layerClient to the call"
+const MISSING_OPTION_ADVICE = "give the call the option clientMiddleware: true, or false if it sets the headers itself"
+const MISSING_LAYER_ADVICE = "provide its RpcMiddleware.layerClient to the call"
 
 export const withClientMiddleware = (
   message: Message,
   name: string,
   options: CallOptions | undefined,
-  call: PlainCall
-): PlainCall => {
+  call: CallFunction
+): CallFunction => {
   const { middleware, rpc, tag } = message
   if (middleware === undefined || options?.clientMiddleware === false) return call
   return (payload) =>
@@ -39,7 +41,9 @@ export const withClientMiddleware = (
         requiredForClient && found[index] === undefined
       )
       if (clientSides.length === 0 && !isMissing) return call(payload)
-      if (options?.clientMiddleware !== true) return Effect.andThen(warnOnce(message, NO_OPTION), call(payload))
+      if (options?.clientMiddleware !== true) {
+        return Effect.andThen(warnOnce(message, MISSING_OPTION_ADVICE), call(payload))
+      }
       const callErrors = new Set<unknown>()
       let attempts = 0
       const send = clientSides.reduce<SendRequest>(
@@ -51,14 +55,19 @@ export const withClientMiddleware = (
           )
       )
       const headers = fiber.getRef(RpcClient.CurrentHeaders)
-      const sent = send({ _tag: "Request", id: RpcMessage.RequestId(0), tag, payload, headers } as never)
-      // Other errors are converted, because the client's types include only the errors that the message declares.
-      const withDeclaredErrors = Effect.mapError(sent, (error) => {
+      const callThroughMiddleware = send(
+        { _tag: "Request", id: RpcMessage.RequestId(0), tag, payload, headers } as never
+      )
+      // An error of the middleware that the message doesn't declare becomes a `CallError`, because the client's types
+      // include only the declared errors.
+      const withDeclaredErrors = Effect.mapError(callThroughMiddleware, (error) => {
         if (callErrors.has(error)) return attempts > 1 ? asMayHaveRun(error) : error
         if (message.error.encode(error)._tag === "Success") return errorForCaller(error)
         const detail = `the client side of its middleware failed: ${describe(Exit.fail(error))}`
         return new CallError({ name, reason: "Crashed", detail })
       })
-      return isMissing ? Effect.andThen(warnOnce(message, NO_LAYER), withDeclaredErrors) : withDeclaredErrors
+      return isMissing
+        ? Effect.andThen(warnOnce(message, MISSING_LAYER_ADVICE), withDeclaredErrors)
+        : withDeclaredErrors
     })
 }

@@ -27,23 +27,26 @@ import type { CallEffect } from "./localCall.ts"
 const POLL_MS = 20
 /** The node still counts as closing for this long after a sworm has closed, since other finalizers run between two sworms. */
 const BETWEEN_SWORMS_MS = 1000
-/** The manual asks for this time between `shutdownTimeout` and a kill. */
+/** The time that the manual tells operators to wait after `shutdownTimeout`, before they kill a node. */
 const UNTIL_KILL_MS = 10_000
 
-const INTERRUPTED: ReadonlyArray<CallFailure> = ["Stopped", "OutcomeUnknown", "Timeout"]
+const INTERRUPTION_REASONS: ReadonlyArray<CallFailure> = ["Stopped", "OutcomeUnknown", "Timeout"]
 
 interface CallingTurn {
   readonly process: CallingProcess
   readonly writer: Writer
 }
 
-/** A call from stored work to another sworm. The call is watched until its caller continues. */
+/**
+ * A call to another sworm from work that is retried after an interruption: a stored turn or a workflow activity. The
+ * call is tracked until its caller continues.
+ */
 interface WatchedCall {
   readonly callee: Callee
   readonly deadlineMs: number
   readonly turn: CallingTurn | undefined
   readonly work: RetriedWork | undefined
-  /** The closing sworm that makes the call wait. */
+  /** The name of the closing sworm because of which this call is waiting, if any. */
   cause: string | undefined
   /** Set while the call's error is held back. Completing the `Deferred` passes the error on. */
   release: Deferred.Deferred<void> | undefined
@@ -56,16 +59,20 @@ export interface ClosingParts {
   readonly shutdownTimeoutMs: number
 }
 
+/** Tracks which sworms of this node are closing, and holds back the call errors that their closing causes. */
 export class ClosingSworms {
   readonly #parts: ClosingParts
   /** The sworms that have begun to close, each with the time by which a shutdown would be over. */
   readonly #closedSworms = new Map<string, number>()
   readonly #calls = new Set<WatchedCall>()
-  /** The `cause` of each process whose turn had a waiting call at the last check. */
+  /**
+   * For each process whose turn had a waiting call at the last check, the name of the closing sworm that made the call
+   * wait.
+   */
   #waitingProcesses = new Map<string, string>()
   /**
-   * `#activeSteps` counts the closes and the waits for activities that are in progress. `#activityWaits` counts only
-   * the waits.
+   * `#activeSteps` counts the shutdown steps in progress, each of which closes sworms or waits for workflow activities.
+   * `#activityWaits` counts only the steps that wait for activities.
    */
   #activeSteps = 0
   #activityWaits = 0
@@ -87,7 +94,10 @@ export class ClosingSworms {
     }))
   }
 
-  /** Runs a wait for activities. Its limit may exceed `shutdownTimeout`, so the time of the shutdown starts over after it. */
+  /**
+   * Runs a shutdown step that waits for workflow activities to finish. The wait may last longer than `shutdownTimeout`,
+   * so the shutdown's deadline starts over afterwards.
+   */
   finish<A>(wait: Effect.Effect<A>): Effect.Effect<A> {
     const begin = (): void => {
       this.#dropExpired()
@@ -104,7 +114,9 @@ export class ClosingSworms {
     if (this.#closedSworms.delete(sworm)) this.#checkCalls()
   }
 
-  /** Releases the held errors when the node ends, so that calls which outlive the node can fail. */
+  /**
+   * Lets all held-back errors reach their callers when the node stops, so that calls which outlive the node can fail.
+   */
   releaseAll(): void {
     this.#closedSworms.clear()
     this.#checkCalls()
@@ -131,7 +143,10 @@ export class ClosingSworms {
 
   // ---- calls
 
-  /** Wraps the function that begins calls. Only a call of stored work that has no immediate response costs an allocation. */
+  /**
+   * Wraps the function that begins calls, so that calls from stored turns and activities are tracked. Other calls, and
+   * calls that complete immediately, cost no allocation.
+   */
   watching<C extends Callee>(
     begin: (callee: C, message: Message, input: unknown) => CallEffect
   ): (callee: C, message: Message, input: unknown) => CallEffect {
@@ -144,7 +159,7 @@ export class ClosingSworms {
   #watchIfStored(callee: Callee, call: CallEffect): CallEffect {
     const fiber = Fiber.getCurrent()!
     const process = fiber.getRef(CurrentProcess)
-    // The turns of one sworm are interrupted together.
+    // A call within one sworm is not tracked, since all turns of a sworm are interrupted together when it closes.
     if (process?.sworm === callee.sworm) return call
     const writer = process?.isAtomic === true ? process.image.ifOpen(fiber.getRef(CurrentWriter)) : undefined
     const turn = writer?.kind === "turn" ? { process: process!, writer } : undefined
@@ -155,37 +170,40 @@ export class ClosingSworms {
   }
 
   #watch(watched: WatchedCall, call: CallEffect): CallEffect {
-    const held = Effect.suspend(() => {
+    const trackedCall = Effect.suspend(() => {
       this.#calls.add(watched)
       if (this.#closedSworms.size > 0) this.#poll(this.#parts.fork)
-      return Effect.tapError(call, (error) => this.#holdBack(watched, error))
+      return Effect.tapError(call, (error) => this.#holdBackError(watched, error))
     })
-    return Effect.onExit(held, () => {
+    return Effect.onExit(trackedCall, () => {
       this.#calls.delete(watched)
       this.#setCause(watched, undefined)
       return Effect.void
     })
   }
 
-  #holdBack(call: WatchedCall, error: unknown): Effect.Effect<void> {
+  #holdBackError(call: WatchedCall, error: unknown): Effect.Effect<void> {
     this.#dropExpired()
     const { sworm } = call.callee
     const cause = this.#closedSworms.has(sworm) ? sworm : call.cause
     if (cause === undefined || !this.#mayBeCausedByClose(sworm, error)) return Effect.void
     this.#setCause(call, cause)
     const release = call.release = Deferred.makeUnsafe()
-    this.#advance(call)
+    this.#endWaitIfDue(call)
     return Deferred.await(release)
   }
 
   #mayBeCausedByClose(sworm: string, error: unknown): boolean {
-    if (error instanceof Unavailable || (error instanceof CallError && INTERRUPTED.includes(error.reason))) return true
-    // If another node hosts the sworm, these errors concern the name, and the close doesn't explain them.
+    if (error instanceof Unavailable || (error instanceof CallError && INTERRUPTION_REASONS.includes(error.reason))) {
+      return true
+    }
+    // A failed start or a missing name is blamed on the shutdown only if no other node hosts the sworm. Otherwise, the
+    // error concerns the process itself.
     const isAbsent = error instanceof StartFailed || (error instanceof CallError && error.reason === "NotRegistered")
-    return isAbsent && this.#isGone(sworm)
+    return isAbsent && this.#isClosedEverywhere(sworm)
   }
 
-  #isGone(sworm: string): boolean {
+  #isClosedEverywhere(sworm: string): boolean {
     return this.#closedSworms.has(sworm) && !this.#parts.hasOtherHost(sworm)
   }
 
@@ -204,24 +222,27 @@ export class ClosingSworms {
       if (!this.#calls.has(call)) continue
       const { callee: { name, sworm }, turn } = call
       if (call.release === undefined) {
-        const cause = this.#isGone(sworm) ? sworm : previousCauses.get(keyOf(sworm, name))
+        const cause = this.#isClosedEverywhere(sworm) ? sworm : previousCauses.get(keyOf(sworm, name))
         this.#setCause(call, cause !== undefined && this.#closedSworms.has(cause) ? cause : undefined)
       }
       if (call.cause === undefined) continue
       if (turn?.writer.isOpen === true) {
         this.#waitingProcesses.set(keyOf(turn.process.sworm, turn.process.name), call.cause)
       }
-      this.#advance(call)
+      this.#endWaitIfDue(call)
     }
   }
 
-  /** Ends the wait of a call if its caller closes, or if no further close is expected. */
-  #advance({ cause, deadlineMs, release, turn, work }: WatchedCall): void {
+  /**
+   * Ends the wait of a call in two cases. If the caller's own sworm is closing, the caller's turn is rolled back. If no
+   * further sworm is expected to close, the held-back error is passed to the caller.
+   */
+  #endWaitIfDue({ cause, deadlineMs, release, turn, work }: WatchedCall): void {
     const nowMs = this.#parts.nowMs()
     if (
       turn?.writer.isOpen === true && turn.process.status !== "running" && this.#closedSworms.has(turn.process.sworm)
     ) {
-      interrupt(turn, cause!)
+      abortTurn(turn, cause!)
       if (release !== undefined) Deferred.doneUnsafe(release, Exit.interrupt())
       return
     }
@@ -231,8 +252,11 @@ export class ClosingSworms {
   }
 }
 
-/** Rolls back a turn for which a move or a shutdown would wait. The abort also holds for a handler that can't be interrupted. */
-const interrupt = ({ process, writer }: CallingTurn, closed: string): void => {
+/**
+ * Rolls back a turn that is blocked on a closed sworm, since a move or a shutdown would otherwise wait for that turn.
+ * The rollback takes effect even if the handler can't be interrupted.
+ */
+const abortTurn = ({ process, writer }: CallingTurn, closed: string): void => {
   const detail = `its node is shutting down, and has closed "${closed}", for which its handler was waiting. ` +
     "This message has changed nothing"
   writer.abort(new CallError({ name: process.name, reason: "Stopped", detail }))

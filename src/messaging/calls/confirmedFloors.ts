@@ -1,16 +1,22 @@
 /**
- * Tracks which call floors other nodes have confirmed. A floor is the number below which a caller has settled all its
- * calls; see `process/image/handled.ts`.
+ * Tracks which call floors other nodes have confirmed. A call floor is the sequence number below which all calls of one
+ * calling node have finished; see `process/image/handled.ts`.
  */
 import type { Floors } from "../../process/image/handled.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { LocalDispatch } from "./dispatch.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-/** The maximum number of remembered nodes. Beyond it, the table is cleared, and all floors are sent again. */
+/**
+ * The maximum number of nodes whose confirmations are remembered. Beyond this number, all confirmations are forgotten,
+ * and the call floors are sent again.
+ */
 const MAX_TARGETS = 64
 
-/** Remembers which floors each node already has, so that ten thousand moves to one node send the floors only once. */
+/**
+ * Remembers which call floors each node has already received, so that ten thousand moves to one node send them only
+ * once. A call floor is the sequence number below which all calls of one calling node have finished.
+ */
 export class ConfirmedFloors {
   readonly #dispatch: LocalDispatch
   readonly #confirmed = new Map<SectionId, Map<SectionId, number>>()
@@ -24,7 +30,10 @@ export class ConfirmedFloors {
     return [...this.#dispatch.calls.floors()].filter(([caller, floor]) => floor > (confirmed?.get(caller) ?? 0))
   }
 
-  /** Records that a node has confirmed these floors. */
+  /**
+   * Records that the `target` node has received these call floors (the sequence numbers below which all calls have
+   * finished).
+   */
   confirm(target: SectionId, floors: Floors): void {
     if (floors.length === 0) return
     if (!this.#confirmed.has(target) && this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()

@@ -1,7 +1,7 @@
 /**
- * Delivers the calls of other nodes to local processes, executes each call at most once (PROTOCOL H21), and sends the
- * response. A caller retries a call under the same number until it has a response, so the outcome is remembered until
- * the caller has settled the call.
+ * Delivers the calls of other nodes to local processes, executes each call at most once (hazard H21 in protocol.md),
+ * and sends the response. A caller retries a call under the same number until it has a response, so the outcome is
+ * remembered until the caller reports that the call has finished.
  *
  * A call ends in one of three ways: the process responds, the process moves and takes the call along (`forward`), or
  * the call is cancelled. The messages that arrive with a move are delivered here as well (`adopt`).
@@ -35,7 +35,7 @@ export interface DeliveryParts extends Omit<CastReceiverParts, "deliver"> {
   readonly warn: ReturnType<typeof rareWarnings>
   /** Receives the responses to calls that this node has made to itself. */
   readonly caller: { onReply(from: string, seq: number, reply: Frame.Reply): void }
-  /** Sends a frame of a stream, which may be addressed to this node itself. */
+  /** Sends one frame of a stream to the stream's caller, which may be this node itself. */
   readonly transmit: (to: SectionId, frame: ReadonlyArray<unknown>) => void
 }
 
@@ -45,8 +45,8 @@ interface RunningCall {
   readonly process: LocalProcess
   readonly envelope: Envelope
   /**
-   * The number of duplicates that have arrived meanwhile. The caller expects one "not here" response for each frame
-   * that it has sent.
+   * The number of duplicate frames that have arrived while the call was waiting or running. If the process turns out
+   * not to be here, the caller expects one "not here" response for each frame that it has sent.
    */
   duplicates: number
   /**
@@ -56,12 +56,16 @@ interface RunningCall {
   cancelAtMs: number
 }
 
-/** How long after its deadline a call waits for its caller's own cancellation. */
+/**
+ * How long after a call's deadline this node waits for the caller to cancel the call, before this node cancels the call
+ * itself.
+ */
 const CANCEL_GRACE_MS = 1000
 
 /** Response to a call that was cancelled before it was executed. */
 const CANCELLED_RESPONSE = [Frame.CALL_ERROR, ["Timeout", "its caller has given up"]]
 
+/** Delivers the calls of other nodes to local processes, executes each call at most once, and sends the responses. */
 export class CallDelivery {
   /** Deduplicates calls, by caller and number. */
   readonly calls = new CallTable()
@@ -69,7 +73,7 @@ export class CallDelivery {
   readonly casts: CastReceiver
   readonly #parts: DeliveryParts
   /** Calls that wait or run here, by caller and number. */
-  readonly #running = new Map<SectionId, Map<number, RunningCall>>()
+  readonly #runningCalls = new Map<SectionId, Map<number, RunningCall>>()
   readonly #heldResponses = new UnstoredResponses(({ caller, reply, seq }, isAwaited) => {
     this.calls.recordResponse(caller, seq, reply)
     if (isAwaited) this.reply(caller, seq, ...reply as Frame.EncodedResponse)
@@ -86,19 +90,19 @@ export class CallDelivery {
   }
 
   /**
-   * Delivers the messages that a move has brought, before those that arrived here meanwhile. Numbered casts keep the order
-   * of their numbers.
+   * Delivers the messages that have moved here with a process, ahead of the messages that were sent directly to this
+   * node during the move. Numbered casts keep the order of their sequence numbers.
    */
   adopt(process: LocalProcess, moved: ReadonlyArray<Frame.Forwarded>): void {
     const waiting = process.takeWaiting()
-    const isLater = ({ cast, isMoved }: Envelope): boolean => cast === undefined && isMoved !== true
+    const goesAfterMovedMessages = ({ cast, isMoved }: Envelope): boolean => cast === undefined && isMoved !== true
     receiveBatch(process, () => {
-      for (const envelope of waiting) if (!isLater(envelope)) process.receive(envelope)
+      for (const envelope of waiting) if (!goesAfterMovedMessages(envelope)) process.receive(envelope)
       for (const message of moved) {
         if (Frame.isNumbered(message)) this.casts.adopt(process, message)
         else this.deliver(process, message, NO_CHAIN, true)
       }
-      for (const envelope of waiting) if (isLater(envelope)) process.receive(envelope)
+      for (const envelope of waiting) if (goesAfterMovedMessages(envelope)) process.receive(envelope)
     })
   }
 
@@ -119,7 +123,7 @@ export class CallDelivery {
         return void this.reply(caller, seq, ...record.reply as Frame.EncodedResponse)
       }
       if (record !== undefined) {
-        const running = this.#running.get(caller)?.get(seq)
+        const running = this.#runningCalls.get(caller)?.get(seq)
         if (running !== undefined) running.duplicates++
         return
       }
@@ -164,7 +168,7 @@ export class CallDelivery {
       record: seq === undefined || process.snapshots === undefined ? undefined : (exit) => {
         const isStream = message.isStream && Exit.isSuccess(exit)
         const outcome = exitForCaller(exit, envelope.refusal)
-        const reply = isStream ? [Frame.STREAM, null] : this.#encode(process, message, caller, outcome)
+        const reply = isStream ? [Frame.STREAM, null] : this.#encodeResponse(process, message, caller, outcome)
         return { caller, seq, deadlineMs: forwarded.deadlineMs, reply }
       },
       cast: Frame.isNumbered(forwarded) ? forwarded : undefined,
@@ -179,9 +183,15 @@ export class CallDelivery {
     }
     if (seq !== undefined) {
       const cancelAtMs = forwarded.deadlineMs + CANCEL_GRACE_MS
-      getOrInsert(this.#running, caller, () => new Map()).set(seq, { process, envelope, duplicates: 0, cancelAtMs })
+      getOrInsert(this.#runningCalls, caller, () => new Map()).set(seq, {
+        process,
+        envelope,
+        duplicates: 0,
+        cancelAtMs
+      })
     }
-    // All followers on a node share one stream of a view without middleware. That stream opens again after each move.
+    // A node that is short of memory rejects new streams, except the stream of a view without middleware. All followers
+    // on a node share that one stream, and it must open again after each move.
     const isShared = message.view !== undefined && message.view.middleware === undefined
     const rejection = message.isStream && !isShared ? process.workload.rejectsStream(process.name) : undefined
     if (rejection === undefined) process.receive(envelope)
@@ -189,12 +199,12 @@ export class CallDelivery {
   }
 
   #removeRunning(caller: SectionId, seq: number): void {
-    this.#running.get(caller)?.delete(seq)
+    this.#runningCalls.get(caller)?.delete(seq)
   }
 
   /** Number of calls of other nodes that wait or run here. */
   get running(): number {
-    return [...this.#running.values()].reduce((sum, calls) => sum + calls.size, 0)
+    return [...this.#runningCalls.values()].reduce((sum, calls) => sum + calls.size, 0)
   }
 
   /**
@@ -203,14 +213,14 @@ export class CallDelivery {
   expire(nowMs: number): void {
     this.calls.expire(nowMs)
     this.casts.expire(nowMs)
-    for (const [caller, calls] of this.#running) {
+    for (const [caller, calls] of this.#runningCalls) {
       for (const [seq, { cancelAtMs }] of calls) if (cancelAtMs < nowMs) this.cancel(caller, seq)
-      if (calls.size === 0) this.#running.delete(caller)
+      if (calls.size === 0) this.#runningCalls.delete(caller)
     }
   }
 
   cancel(caller: SectionId, seq: number): void {
-    const running = this.#running.get(caller)?.get(seq)
+    const running = this.#runningCalls.get(caller)?.get(seq)
     if (running !== undefined) running.cancelAtMs = Infinity
     if (running?.process.cancel(running.envelope) === true) {
       this.#removeRunning(caller, seq)
@@ -221,14 +231,14 @@ export class CallDelivery {
   }
 
   /**
-   * Takes over the responses that another instance of the process has given. The process is frozen, so any of these
-   * calls that wait here get the recorded response instead of being executed.
+   * Takes over the responses that another instance of the process has given. This instance is paused meanwhile, so a
+   * duplicate of such a call that waits in its mailbox gets the recorded response instead of being executed.
    */
   readonly absorb = (process: string, answered: ReadonlyArray<MovedCall>, onceStored?: OnceStored): void => {
     this.calls.mergeMoved(process, answered)
     if (onceStored !== undefined && answered.length > 0) this.#heldResponses.hold(answered, onceStored)
     for (const { caller, reply, seq } of answered) {
-      const running = this.#running.get(caller)?.get(seq)
+      const running = this.#runningCalls.get(caller)?.get(seq)
       if (running === undefined) continue
       this.#removeRunning(caller, seq)
       running.process.cancel(running.envelope)
@@ -251,25 +261,26 @@ export class CallDelivery {
   }
 
   #onHandled(process: LocalProcess, message: Message, caller: SectionId, seq: number, exit: CallExit): void {
-    const repeats = this.#running.get(caller)?.get(seq)?.duplicates ?? 0
+    const duplicateCount = this.#runningCalls.get(caller)?.get(seq)?.duplicates ?? 0
     this.#removeRunning(caller, seq)
     if (message.isStream && exit._tag === "Success") {
       this.calls.recordResponse(caller, seq, [Frame.STREAM, null])
       this.reply(caller, seq, Frame.STREAM, null)
-      const encodeEnd = (end: CallExit) => this.#encode(process, message, caller, end)
+      const encodeEnd = (end: CallExit) => this.#encodeResponse(process, message, caller, end)
       const stream = exit.value as Stream.Stream<unknown, unknown>
       return process.type.inLayer(() => this.streams.start(caller, seq, message, stream, encodeEnd))
     }
     if (wasUntaken(exit)) {
-      // No handler has begun, so the caller may look for the process on another node.
+      // No handler has begun, so the call is forgotten, and the response "not here" lets the caller look for the
+      // process on another node.
       this.calls.forget(caller, seq)
-      for (let copies = 0; copies <= repeats; copies++) this.reply(caller, seq, Frame.NOT_HERE, null)
+      for (let copies = 0; copies <= duplicateCount; copies++) this.reply(caller, seq, Frame.NOT_HERE, null)
       return
     }
-    const [kind, value] = this.#encode(process, message, caller, exit)
+    const [kind, value] = this.#encodeResponse(process, message, caller, exit)
     if (kind === Frame.CALL_ERROR && wasShed(exit)) {
-      // A rejection is not remembered as a response, because remembered responses are part of snapshots, which
-      // rejections would bloat.
+      // A call that was rejected for overload is only marked as rejected, without a remembered response. Remembered
+      // responses are part of snapshots, which many rejections would bloat.
       this.calls.forget(caller, seq)
       this.calls.reject(caller, seq)
     } else this.calls.recordResponse(caller, seq, [kind, value])
@@ -277,7 +288,7 @@ export class CallDelivery {
     if (tooLarge !== undefined) this.#logUnsendable(process, message, caller, tooLarge)
   }
 
-  #encode(process: LocalProcess, message: Message, caller: SectionId, exit: CallExit): Frame.EncodedResponse {
+  #encodeResponse(process: LocalProcess, message: Message, caller: SectionId, exit: CallExit): Frame.EncodedResponse {
     const answer = encodeExit(process.name, message, exit)
     const [reason, detail, kind] = answer[0] === Frame.CALL_ERROR
       ? answer[1] as readonly [CallFailure, string, string?]
@@ -297,7 +308,8 @@ export class CallDelivery {
 
   /** Sends a response. If the response is too large, sends an error instead, and returns its detail. */
   reply(caller: SectionId, seq: number, kind: number, rawValue: unknown): string | undefined {
-    // A rejection by this node doesn't prove that the call has not run, because a duplicate may be on another node.
+    // If the call may have moved with its process, the error no longer states that the call has not run, because
+    // another node may have executed a duplicate.
     const value = kind === Frame.CALL_ERROR && this.calls.mayHaveMoved(caller, seq)
       ? Frame.withoutNotRun(rawValue)
       : rawValue
@@ -312,7 +324,7 @@ export class CallDelivery {
     const tooLarge = frame.byteLength > transport.maxFrameBytes
       ? Frame.exceedsFrame("the reply is", frame.byteLength, transport.maxFrameBytes)
       : undefined
-    // An error is sent instead, so that the caller doesn't wait for its timeout.
+    // The response could not be sent, so an error is sent instead. Otherwise, the caller would wait until its timeout.
     const error = ["Encoding", tooLarge ?? "the reply could not be sent"]
     transport.send(to, Channel.call, msgpack.encode([Frame.REPLY, seq, Frame.CALL_ERROR, error]), "user")
     return tooLarge

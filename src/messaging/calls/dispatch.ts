@@ -41,11 +41,13 @@ import { isUntaken, notRun } from "../../process/untaken.ts"
 export interface LocalDispatch extends Dispatch {
   /** Delivers messages that came with a move, before those that arrived here directly. */
   readonly adopt: CallDelivery["adopt"]
-  /** The remembered responses of the processes, which move with them to their next holders. */
+  /** The table of remembered responses to calls. A process's responses move with the process to its next node. */
   readonly calls: CallDelivery["calls"]
   /** How far each process has handled the casts of each sender. This progress moves with the process. */
   readonly casts: Pick<CallDelivery["casts"], "progress" | "absorb" | "takeEarly">
-  /** Takes over the responses of another instance, so that retried calls get those responses. */
+  /**
+   * Takes over the responses that another instance of a process has given, so that retried calls get those responses.
+   */
   readonly absorb: CallDelivery["absorb"]
   /** Sets or removes the observer of calls that this node makes. */
   readonly observe: (observer: CallObserver | undefined) => void
@@ -153,7 +155,8 @@ export const make = Effect.fnUntraced(function* (
       delivery.expire(nowMs())
       caster.numbers.expire(nowMs())
     },
-    // Without other nodes, nothing can be in flight except the calls that departed nodes have left behind.
+    // The periodic task pauses while this node is alone and runs no calls of other nodes. Without other nodes, nothing
+    // can be in flight except the calls that departed nodes have left behind.
     isIdle: () => isAlone() && delivery.running === 0,
     restMs: cleanupIntervalMs
   })
@@ -166,7 +169,9 @@ export const make = Effect.fnUntraced(function* (
   const needsSpan = (fiber: Fiber.Fiber<unknown, unknown>, localProcess: LocalProcess | undefined): boolean =>
     (localProcess === undefined || tracesLocalCalls) && isTraced(fiber)
 
-  /** Caches the process of the last context, because consecutive calls usually have the same context. */
+  /**
+   * The calling process of the last fiber context is cached, because consecutive calls usually have the same context.
+   */
   let cachedCaller:
     | { readonly context: Context.Context<never>; readonly process: CallingProcess | undefined }
     | undefined
@@ -177,7 +182,7 @@ export const make = Effect.fnUntraced(function* (
     return cachedCaller.process
   }
 
-  const gateOf = (name: string, limitMs: number): Effect.Effect<void, CallError> | undefined => {
+  const outputGateOf = (name: string, limitMs: number): Effect.Effect<void, CallError> | undefined => {
     const fiber = Fiber.getCurrent()!
     const process = processOf(fiber)
     return process &&
@@ -189,7 +194,7 @@ export const make = Effect.fnUntraced(function* (
    * waiting for the response.
    */
   const begin = (to: Callee, message: Message, input: unknown): Effect.Effect<unknown, unknown> => {
-    const gate = gateOf(to.name, to.timeoutMs)
+    const gate = outputGateOf(to.name, to.timeoutMs)
     if (gate === undefined) return beginNow(to, message, input)
     const deadlineMs = nowMs() + to.timeoutMs
     const remainingMs = (): number => Math.max(1, Math.ceil(deadlineMs - nowMs()))
@@ -228,12 +233,12 @@ export const make = Effect.fnUntraced(function* (
         )
       )
   }
-  const direct = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
+  const makeDirectDispatch = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
     call: (callee, message, input) => immediate(call, callee, message, input),
     cast: (sworm, name, message, input) =>
       Effect.try({ try: () => message.make(input), catch: (error) => invalidPayloadError(name, message, input, error) })
         .pipe(
-          Effect.tap(() => gateOf(name, timeoutMs) ?? Exit.void),
+          Effect.tap(() => outputGateOf(name, timeoutMs) ?? Exit.void),
           Effect.flatMap((payload) => {
             const headers = currentHeaders(message)
             const cast = (span?: Tracer.AnySpan) =>
@@ -252,9 +257,13 @@ export const make = Effect.fnUntraced(function* (
   const isHere = (sworm: string, name: string): boolean => processes.getProcessOrAdopted(sworm, name) !== undefined
   const localMessages = yield* LocalMessages
   const observing = makeObserving()
-  const { call, cast } = sendingAs(localMessages, direct(closing.watching(observing.wrap(begin))), { isHere, warn })
-  // The attempts of `ensure` bypass the observer, so that it sees `ensure` as a single call.
-  const { call: attempt } = sendingAs(localMessages, direct(begin), { isHere, warn })
+  const { call, cast } = sendingAs(localMessages, makeDirectDispatch(closing.watching(observing.wrap(begin))), {
+    isHere,
+    warn
+  })
+  // The individual attempts of `ensure` bypass the call observer (metrics), so that the observer counts `ensure` as a
+  // single call.
+  const { call: attempt } = sendingAs(localMessages, makeDirectDispatch(begin), { isHere, warn })
   const beginEnsured = closing.watching(observing.wrap((callee: EnsuredCallee, message, input) => {
     const callOnce = (to: Callee) => attempt(to, message, input)
     if (!isHere(callee.sworm, callee.name)) return ensured(callee, callOnce, nowMs)

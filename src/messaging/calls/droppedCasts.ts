@@ -19,9 +19,10 @@ export interface Dropped {
 
 export type OnDropped = (sworm: string, name: string, dropped: Dropped) => void
 
-/** Shortest time between two log lines. */
+/** The shortest time between two log lines about dropped casts. */
 const LOG_EVERY_MS = 10_000
 
+/** Reports dropped and lost casts as events and metrics, and logs them at a limited rate. */
 export class DroppedCasts {
   readonly #fork: (effect: Effect.Effect<void>) => void
   readonly #onDropped: OnDropped
@@ -31,7 +32,7 @@ export class DroppedCasts {
   readonly #node: string
   #isLogging = false
 
-  /** `fork` runs an effect while the node lives. */
+  /** `fork` runs an effect in the background until the node stops. */
   constructor(node: string, fork: (effect: Effect.Effect<void>) => void, onDropped: OnDropped) {
     this.#node = node
     this.#fork = fork
@@ -62,7 +63,7 @@ export class DroppedCasts {
     if (!this.#isLogging) this.#fork(this.#logAll)
   }
 
-  /** Logs the casts that are not logged yet. The node also runs this when it ends. */
+  /** Logs the dropped casts that have not been logged yet. The node also runs this effect when it stops. */
   readonly flush: Effect.Effect<void> = Effect.suspend(() => {
     const count = this.#unloggedCount
     this.#unloggedCount = 0

@@ -1,6 +1,6 @@
 /**
- * Implements calls through `ensure`. Such a call registers its name if necessary, and is retried if the process ends
- * before a handler has begun.
+ * Implements calls through `ensure`. Such a call registers its name if necessary, and is retried if the process stops
+ * or is deleted before a handler has begun.
  */
 import { Context, Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
@@ -12,8 +12,8 @@ const PAUSE_MIN_MS = 10
 export const PAUSE_MAX_MS = 500
 
 /**
- * Set while a call registers its name. An overloaded store may reject the lookup before the registration, but lets an
- * admitted call finish.
+ * `true` while a call through `ensure` is registering its name. An overloaded store may reject the lookup that precedes
+ * the registration, but it lets a call finish once the registration has begun.
  */
 export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/IsAdmitted", {
   defaultValue: () => false
@@ -21,8 +21,8 @@ export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/I
 
 /**
  * Retries the call until a handler has begun or the timeout has passed. As with `register`, the first start doesn't
- * count against the timeout. A process that ends after each message is started again for each caller. `failedAttempt`
- * is an attempt that the caller has already made.
+ * count against the timeout. A process that stops itself after each message is started again for each caller.
+ * `failedAttempt` is an attempt that the caller has already made.
  */
 export const ensured = (
   { name, start, sworm, timeoutMs }: EnsuredCallee,
@@ -32,7 +32,10 @@ export const ensured = (
   firstMs: number = nowMs()
 ): CallEffect => {
   let deadlineMs = firstMs + timeoutMs
-  /** The outcome of the first start. Its error bypasses the call, which would mistake it for the error of a handler. */
+  /**
+   * The outcome of the first attempt to start the process. The outcome is saved here instead of being passed through
+   * the call, which would mistake a start error for the error of a handler.
+   */
   let firstStart: Exit.Exit<boolean, unknown> | undefined
   const register = Effect.suspend(() => {
     const sinceMs = nowMs()
@@ -43,15 +46,17 @@ export const ensured = (
     })
   })
   /**
-   * Fails a call that has run out of time. If its only attempt did not find the name, the error is a timeout, because
-   * no process has ended.
+   * Fails a call that has run out of time. If the call's only attempt did not find the name, the error is `Timeout`.
+   * Otherwise the error is `Stopped`, since the process has stopped before each attempt was handled.
    */
   const failOutOfTime = (attempts: number, { detail, reason }: CallError): Effect.Effect<never, CallError> => {
     if (attempts === 1 && reason === "NotRegistered") {
       return Effect.fail(notRun(name, "Timeout", `its process was not found within ${timeoutMs} ms`))
     }
-    const ended = `its process ended each time within ${timeoutMs} ms (attempts: ${attempts})`
-    return Effect.fail(notRun(name, "Stopped", detail === "" ? ended : `${ended}. The last cause: ${detail}`))
+    const stoppedDetail = `its process ended each time within ${timeoutMs} ms (attempts: ${attempts})`
+    return Effect.fail(
+      notRun(name, "Stopped", detail === "" ? stoppedDetail : `${stoppedDetail}. The last cause: ${detail}`)
+    )
   }
   const startAgain = (tries: number, rejection: CallError): CallEffect =>
     Effect.gen(function* () {

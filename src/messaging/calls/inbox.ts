@@ -1,6 +1,6 @@
 /**
- * Queues the messages of other nodes in a lane of the pacer while this node is busy. A call and all its duplicates
- * share one entry.
+ * Queues the messages of other nodes while this node is busy, so that the node's scheduler (the pacer) can run them
+ * later. A call and all its duplicates share one entry in the queue.
  */
 import { CALL } from "../../protocol/wire/callFrames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
@@ -27,6 +27,7 @@ export interface InboxParts {
   readonly onProtocolViolation: (caller: SectionId, error: unknown) => void
 }
 
+/** Handles incoming calls and casts immediately, or queues them while this node is busy. */
 export class Inbox {
   readonly #parts: InboxParts
   /** Waiting calls, by caller and number. */
@@ -59,9 +60,9 @@ export class Inbox {
   #queue(caller: SectionId, frame: CallFrame): void {
     const { handle, nowMs, pacer } = this.#parts
     const atMs = nowMs()
-    const call = frame[0] === CALL ? this.#remember(caller, frame, atMs) : undefined
+    const call = frame[0] === CALL ? this.#addWaitingCall(caller, frame, atMs) : undefined
     const run = (): boolean => {
-      if (call !== undefined) this.#forget(caller, frame)
+      if (call !== undefined) this.#removeWaitingCall(caller, frame)
       const now = nowMs()
       if (now >= (call?.deadlineMs ?? Infinity)) return false
       this.#catchViolation(caller, () => handle(caller, frame, call?.copies ?? 0, now - atMs))
@@ -70,10 +71,10 @@ export class Inbox {
     pacer.messages.add({ call, kind: call && frame[6], run })
   }
 
-  #remember(caller: SectionId, frame: CallFrame, atMs: number): WaitingCall {
+  #addWaitingCall(caller: SectionId, frame: CallFrame, atMs: number): WaitingCall {
     const timeoutMs = Number(frame[8])
     const refuse = (why: string): void => {
-      this.#forget(caller, frame)
+      this.#removeWaitingCall(caller, frame)
       this.#catchViolation(caller, () => this.#parts.refuse(caller, frame, why, call.copies))
     }
     const call: WaitingCall = { timeoutMs, deadlineMs: atMs + timeoutMs, copies: 0, refuse }
@@ -81,7 +82,7 @@ export class Inbox {
     return call
   }
 
-  #forget(caller: SectionId, frame: CallFrame): void {
+  #removeWaitingCall(caller: SectionId, frame: CallFrame): void {
     const calls = this.#calls.get(caller)
     calls?.delete(frame[1] as number)
     if (calls?.size === 0) this.#calls.delete(caller)

@@ -21,15 +21,16 @@ export interface SwormKeys {
   readonly keyOf: (name: string) => unknown
 }
 
-/** Strings are used as names without quotes. */
-const plainKeys: SwormKeys = { areStrings: true, nameOf: (key) => key as string, keyOf: (name) => name }
+/** The key conversion for a sworm without a key schema: each key is a string, and is used as the name unchanged. */
+const stringKeys: SwormKeys = { areStrings: true, nameOf: (key) => key as string, keyOf: (name) => name }
 
 export const makeKeys = (schema: Schema.Top | undefined): SwormKeys => {
-  if (schema === undefined) return plainKeys
-  // Names must never change, so this codec doesn't reorder the members of unions, and encodes `undefined` as `null`.
-  const plain = Schema.toCodecJson(schema)
-  const codec = codecOf(plain)
-  const mayCollide = hasMixedEncodings(SchemaAST.toEncoded(plain.ast))
+  if (schema === undefined) return stringKeys
+  // Keys use Effect's unmodified JSON codec, because the name of a key must never change. This codec doesn't reorder
+  // the members of unions, and encodes `undefined` as `null`.
+  const jsonSchema = Schema.toCodecJson(schema)
+  const codec = codecOf(jsonSchema)
+  const mayCollide = hasMixedEncodings(SchemaAST.toEncoded(jsonSchema.ast))
   const nameOf = (key: unknown): string => {
     const encoded = codec.encode(key)
     if (encoded._tag === "Failure") throw new InvalidInput({ what: "key", detail: describe(encoded) })
@@ -51,7 +52,8 @@ export const makeKeys = (schema: Schema.Top | undefined): SwormKeys => {
     areStrings: false,
     nameOf: (key) => {
       const name = nameOf(key)
-      // The key `undefined` is exempt from the check, because it shares its name with `null`.
+      // A key is rejected if a key of another type has the same name. The key `undefined` is exempt from this check,
+      // because it always shares its name with `null`.
       const other = mayCollide && key !== undefined ? nonStringKeyOf(name) : undefined
       if (other !== undefined && typeof other !== typeof key) throw nameCollisionError(name, typeof key, typeof other)
       return name
@@ -95,10 +97,10 @@ export interface SwormMetadata {
   readonly decode: (data: unknown) => unknown
 }
 
-const plainMetadata: SwormMetadata = { encode: (metadata) => metadata, decode: (data) => data }
+const schemalessMetadata: SwormMetadata = { encode: (metadata) => metadata, decode: (data) => data }
 
 export const makeMetadata = (schema: Schema.Top | undefined): SwormMetadata => {
-  if (schema === undefined) return plainMetadata
+  if (schema === undefined) return schemalessMetadata
   const codec = plainCodec(schema)
   return {
     encode: (metadata) => {
@@ -115,4 +117,4 @@ export const makeMetadata = (schema: Schema.Top | undefined): SwormMetadata => {
 }
 
 export const decodeEntry = <E extends { readonly metadata: unknown }>({ decode }: SwormMetadata, entry: E): E =>
-  decode === plainMetadata.decode ? entry : { ...entry, metadata: decode(entry.metadata) }
+  decode === schemalessMetadata.decode ? entry : { ...entry, metadata: decode(entry.metadata) }

@@ -32,14 +32,16 @@ export const LocalMessages: Context.Reference<LocalMessages> = Context.Reference
 type Replies = Stream.Stream<unknown, unknown>
 type MessageDispatch = Pick<Dispatch, "call" | "cast">
 
-/** For checked messages: whether this node runs a process, and the logger. */
-interface Checks {
+/**
+ * The functions that the `"checked"` mode needs: one tests whether this node runs a process, and one logs a warning.
+ */
+interface CheckFunctions {
   readonly isHere: (sworm: string, name: string) => boolean
   readonly warn: (kind: string, text: string) => void
 }
 
 /** Wraps `direct`, which passes messages by reference, with the checks of the given mode. */
-export const sendingAs = (mode: LocalMessages, direct: MessageDispatch, checks: Checks): MessageDispatch =>
+export const sendingAs = (mode: LocalMessages, direct: MessageDispatch, checks: CheckFunctions): MessageDispatch =>
   mode === "direct" ? direct : mode === "encoded" ? withEncoding(direct) : withChecks(direct, checks)
 
 /** Returns the value as it would arrive on another node. */
@@ -59,7 +61,7 @@ const withEncoding = (direct: MessageDispatch): MessageDispatch => {
   ): Effect.Effect<A, E | CallError> =>
     Effect.suspend((): Effect.Effect<A, E | CallError> => {
       const constructed = catchAsFailure(() => Exit.succeed(message.make(input)))
-      // The direct dispatcher rejects an invalid input itself.
+      // An invalid input is passed on unencoded, since the wrapped dispatcher rejects it with the usual error.
       if (constructed._tag === "Failure") return send(input)
       const payload = roundTrip(message.payload, constructed.value)
       return payload._tag === "Success" ? send(payload.value) : Effect.fail(notRun(name, "Encoding", describe(payload)))
@@ -104,7 +106,7 @@ const roundTripElements = (name: string, message: Message, stream: Replies): Rep
 
 // ---- checked
 
-const withChecks = (direct: MessageDispatch, { isHere, warn }: Checks): MessageDispatch => {
+const withChecks = (direct: MessageDispatch, { isHere, warn }: CheckFunctions): MessageDispatch => {
   const check = (message: Message, part: string, codec: PlainCodec, value: unknown): void => {
     if (!message.unchecked) return
     const exit = catchAsFailure(() => roundTrip(codec, value))

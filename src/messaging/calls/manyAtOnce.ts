@@ -12,9 +12,9 @@ export interface ManyParts {
   readonly sworm: string
   readonly registry: Registry
   readonly supervisor: Supervisor
-  /** Throws `InvalidInput`. */
+  /** Converts a typed key to a process name. Throws `InvalidInput` if the key doesn't fit its schema. */
   readonly nameOf: (key: unknown) => string
-  /** Throws `InvalidInput`. */
+  /** Builds the request that starts a process. Throws `InvalidInput` if the key, type, args or metadata are invalid. */
   readonly requestOf: (key: unknown, type: Process.Any, args: unknown, options: RegisterOptions) => StartRequest
 }
 
@@ -50,8 +50,8 @@ export const foundBy = (exit: Exit.Exit<ProcessRef, RegisterError>): ProcessRef 
 }
 
 /**
- * Returns the registry's `untilLiving`. For a custom registry without that method, the results are used without
- * confirmation.
+ * Returns the registry's `untilLiving` function, which confirms that the processes found by a lookup have not been
+ * deleted. For a custom registry without that function, the lookup's results are used without confirmation.
  */
 export const untilLivingIn = ({ untilLiving }: Registry): UntilLiving =>
   untilLiving ??

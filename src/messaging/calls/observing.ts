@@ -22,7 +22,10 @@ export const OnStreamAdmitted: Context.Reference<(() => void) | undefined> = Con
 export interface CallCounts {
   answered: number
   readonly failed: (exit: Exit.Failure<unknown, unknown>) => void
-  /** Called with the duration of one call in every `SAMPLE_INTERVAL`, because reading the clock takes time, too. */
+  /**
+   * Called with the duration of one call out of every `SAMPLE_INTERVAL` calls. Only a sample is timed, because reading
+   * the clock is slow compared to a local call.
+   */
   readonly took: (ms: number) => void
 }
 

@@ -13,6 +13,6 @@ export interface RoutingParts {
   readonly workload: Workload
   readonly directory: Locator
   readonly nowMs: () => number
-  /** Runs a function after a delay, while the node lives. */
+  /** Runs a function after a delay, unless the node has stopped by then. */
   readonly after: After
 }

@@ -5,20 +5,27 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Locator } from "./locator.ts"
 
 /**
- * A call without a response is resent under the same number after this time, because the call or the response may have
- * been lost.
+ * A call without a response is resent under the same sequence number after this time, because the call or the response
+ * may have been lost.
  */
 const RESEND_MS = 500
-/** The calls are checked four times a second, so a gap of this length means that the node was suspended. */
+/**
+ * Pending calls are checked four times a second, so a gap of this length between two checks means that this node was
+ * suspended.
+ */
 const SUSPENSION_MS = 500
-/** Once this many calls above the floor are settled, each call also carries a watermark for its name. */
+/**
+ * Receivers may forget all calls below this node's lowest pending sequence number (the floor), so one slow call makes
+ * them remember many. Once this many calls above the floor have finished, each call also lists the open calls to its
+ * process, so that the receiver can forget the others.
+ */
 const MAX_LAG = 8
 
 /** An attempt of a call. */
 export interface CallAttempt {
   /** The callee's name, which is the same for all attempts of a call. */
   readonly name: string
-  /** Absent until the call is sent. */
+  /** The sworm of the called process. This field is absent until the call is sent. */
   readonly sworm?: string | undefined
   readonly node: string
   readonly resume: (reply: Reply) => void
@@ -35,19 +42,20 @@ interface PendingAttempt extends CallAttempt {
   answer?: Extract<Reply, { _tag: "Answer" }>
 }
 
+/** The calls of this node that wait for a response. Assigns their sequence numbers, and resends unanswered calls. */
 export class PendingCalls {
   readonly #nowMs: () => number
   readonly #calls = new Map<number, PendingAttempt>()
   /**
-   * The numbers of the calls to each name, in rising order. The index exists only while a slow call makes watermarks
-   * necessary.
+   * The sequence numbers of the pending calls to each process name, in ascending order. This index exists only while
+   * `openCallsTo` needs it, which is while a slow call keeps the floor from advancing.
    */
-  #byName: Map<string, Set<number>> | undefined
-  readonly #holders = new Map<number, Set<SectionId>>()
+  #seqsByName: Map<string, Set<number>> | undefined
+  readonly #possibleHolders = new Map<number, Set<SectionId>>()
   #indexUsedAtSeq = 0
   /**
-   * Invariant: no pending call has a lower number. Reading the first key of `#calls` would step over all deleted
-   * entries.
+   * A lower bound of the pending sequence numbers. Invariant: no pending call has a lower number. The bound is stored
+   * because reading the first key of `#calls` would step over all deleted entries.
    */
   #floor = 0
   #lastSeq: number
@@ -70,7 +78,7 @@ export class PendingCalls {
     return ++this.#lastSeq
   }
 
-  /** Registers a call before it is sent, so that no other call reports its number as settled. */
+  /** Adds a call before it is sent, so that no other call tells a receiver that this sequence number has finished. */
   reserve(seq: number, name: string): void {
     this.#add(seq, {
       name,
@@ -83,7 +91,7 @@ export class PendingCalls {
     })
   }
 
-  /** Registers an attempt. */
+  /** Adds or replaces the current attempt of a call, and schedules its first resend. */
   set(seq: number, { name, node, resend, resume, sworm }: CallAttempt): void {
     this.#add(seq, {
       sworm,
@@ -100,45 +108,50 @@ export class PendingCalls {
   #add(seq: number, call: PendingAttempt): void {
     if (this.#calls.size === 0 || seq < this.#floor) this.#floor = seq
     this.#calls.set(seq, call)
-    this.#index(seq, call)
+    this.#addToIndex(seq, call)
   }
 
-  #index(seq: number, { name }: PendingAttempt): void {
-    this.#byName?.set(name, (this.#byName.get(name) ?? new Set<number>()).add(seq))
+  #addToIndex(seq: number, { name }: PendingAttempt): void {
+    this.#seqsByName?.set(name, (this.#seqsByName.get(name) ?? new Set<number>()).add(seq))
   }
 
   delete(seq: number): void {
-    if (this.#holders.size > 0) this.#holders.delete(seq)
-    if (this.#byName === undefined) return void this.#calls.delete(seq)
+    if (this.#possibleHolders.size > 0) this.#possibleHolders.delete(seq)
+    if (this.#seqsByName === undefined) return void this.#calls.delete(seq)
     const name = this.#calls.get(seq)?.name
     if (name === undefined) return
     this.#calls.delete(seq)
-    // An empty set stays, since deleting and adding one key repeatedly is slow in a large `Map`. `openCallsTo` rebuilds the
-    // index without the empty sets.
-    this.#byName.get(name)!.delete(seq)
-    if (this.#byName.size > 2 * this.#calls.size) this.#byName = undefined
+    // A name's set stays in the index even when it is empty, since deleting and adding one key repeatedly is slow in a
+    // large `Map`. An index that has grown too large is dropped, and `openCallsTo` rebuilds it without the empty sets.
+    this.#seqsByName.get(name)!.delete(seq)
+    if (this.#seqsByName.size > 2 * this.#calls.size) this.#seqsByName = undefined
   }
 
   /**
-   * Returns the watermark of a name, as a list of its open calls. Returns `undefined` while `floor` is recent enough.
+   * Returns the sequence numbers of the pending calls to a name, so that the receiver can forget this node's other
+   * calls to that name. Returns `undefined` if so few calls above `floor` have finished that the list isn't needed.
    */
   openCallsTo(name: string, floor: number): OpenCalls | undefined {
     if (this.#lastSeq - floor - this.#calls.size < MAX_LAG) {
-      // The index is not dropped immediately, because rebuilding it takes a step for each pending call.
-      if (this.#lastSeq - this.#indexUsedAtSeq > this.#calls.size) this.#byName = undefined
+      // The index is dropped only after it has been unused for a while, because rebuilding it takes a step for each
+      // pending call.
+      if (this.#lastSeq - this.#indexUsedAtSeq > this.#calls.size) this.#seqsByName = undefined
       return undefined
     }
     this.#indexUsedAtSeq = this.#lastSeq
-    if (this.#byName === undefined) {
-      this.#byName = new Map()
-      for (const [seq, call] of this.#calls) this.#index(seq, call)
+    if (this.#seqsByName === undefined) {
+      this.#seqsByName = new Map()
+      for (const [seq, call] of this.#calls) this.#addToIndex(seq, call)
     }
     const open: Array<number> = []
-    for (const seq of this.#byName.get(name) ?? []) if (open.push(seq) === MAX_OPEN_CALLS) break
+    for (const seq of this.#seqsByName.get(name) ?? []) if (open.push(seq) === MAX_OPEN_CALLS) break
     return open
   }
 
-  /** Returns the lowest pending number. Holders may drop their responses to all calls below that number. */
+  /**
+   * Returns the lowest sequence number of a pending call. Receivers may drop their remembered responses to all calls
+   * below that number.
+   */
   floor(): number {
     if (this.#calls.size === 0) return this.#lastSeq + 1
     while (!this.#calls.has(this.#floor)) this.#floor++
@@ -162,19 +175,19 @@ export class PendingCalls {
 
   /** Whether the call was resent and some of its frames have no response. Such a frame may have been executed. */
   isUncertain(seq: number): boolean {
-    const { rejectedFrames: misses = 0, sentFrames: sent = 1 } = this.#calls.get(seq) ?? {}
-    return sent > 1 && misses < sent
+    const { rejectedFrames: rejectedCount = 0, sentFrames: sent = 1 } = this.#calls.get(seq) ?? {}
+    return sent > 1 && rejectedCount < sent
   }
 
-  /** Returns the holders that may have received a call. The caller adds the holder of each attempt to the set. */
+  /** Returns the set of nodes that may have received a call. `Caller` adds the node of each attempt to this set. */
   holders(seq: number): Set<SectionId> {
-    if (!this.#holders.has(seq)) this.#holders.set(seq, new Set())
-    return this.#holders.get(seq)!
+    if (!this.#possibleHolders.has(seq)) this.#possibleHolders.set(seq, new Set())
+    return this.#possibleHolders.get(seq)!
   }
 
   /**
-   * Adds a node to the possible holders of each call whose process now runs there, because a move may have taken the
-   * call along.
+   * Records that `node` may have received each pending call whose process now runs on `node`, because a move may have
+   * taken the call along.
    */
   recordMovesTo(node: string, directory: Locator): void {
     for (const [seq, { name, node: sentTo, sworm }] of this.#calls) {

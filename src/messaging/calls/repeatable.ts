@@ -16,7 +16,8 @@ class KeyedStoreUnavailable extends StoreUnavailable {
 }
 
 export const asRepeatable = (error: unknown): unknown => {
-  // A half-done call is not marked, because each retry would get the same response.
+  // The error of a call that was only partly executed is not marked as safe to retry, because each retry would get the
+  // same error.
   if (!(error instanceof CallError) || error.detail === HALF_DONE_DETAIL) return error
   if (error instanceof StoreUnavailable) return new KeyedStoreUnavailable(error)
   if (error.constructor !== CallError) return error

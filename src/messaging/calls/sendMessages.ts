@@ -10,21 +10,24 @@ import { delivery, receipt, refusal } from "../../protocol/wire/sends.ts"
 import { catchAsFailure } from "../../util/done.ts"
 import { count, fields, flag, mapped, maybe, text, type ValueOf, type WireFormat } from "../../protocol/wire/formats.ts"
 
-/** Asks a sender whether it is done with its sends to a name, up to this one. */
+/** Asks a sending process whether it has finished all its sends to the process `to`, up to the send with this id. */
 export interface DoneQuery extends SendId {
   readonly to: SendAddress
 }
 
 /**
- * A send that is returned to its sender. The return is valid only for the instance of the sender that has detected the
- * failure, at the epoch that it had then.
+ * A send that could not be delivered, and is returned to its sender. The return is valid only for the sender's instance
+ * that detected the failure, and only at the epoch that the instance had then.
  */
 export type Return = ValueOf<typeof returned>
 
-/** The process that an alias stands for. */
+/**
+ * The payload that tells a sending process which process name an alias stands for, so that its sends keep going to that
+ * process.
+ */
 export type Pin = ValueOf<typeof pin>
 
-/** A message with the types of its payload and its reply. */
+/** An internal message of stored sends, with the types of its payload and its reply. */
 export interface LedgerMessage<Payload, Reply> extends Message {
   readonly "~types"?: (payload: Payload) => Reply
 }
@@ -35,8 +38,8 @@ const plainCodecOf = <A>({ decode, encode }: WireFormat<A>): PlainCodec => ({
   schema: Schema.Unknown.ast
 })
 
-/** The type of messages that processes of all types accept. */
-const TYPE = "~sends"
+/** The pseudo process type of the internal messages of stored sends. Processes of all types accept these messages. */
+const SENDS_TYPE = "~sends"
 
 const NO_ERROR: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
 
@@ -45,7 +48,7 @@ const makeMessage = <Payload, Reply>(
   payload: WireFormat<Payload>,
   reply: WireFormat<Reply>
 ): LedgerMessage<Payload, Reply> => ({
-  type: TYPE,
+  type: SENDS_TYPE,
   tag,
   make: (input) => input,
   payload: plainCodecOf(payload),
@@ -83,4 +86,4 @@ export const isDeliveryFrom = (envelope: Envelope | undefined, { name, sworm }: 
 }
 
 export const findSendMessage = (type: string, tag: string): Message | undefined =>
-  type === TYPE ? [Deliver, IsDone, TakeBack, PinAlias].find((message) => message.tag === tag) : undefined
+  type === SENDS_TYPE ? [Deliver, IsDone, TakeBack, PinAlias].find((message) => message.tag === tag) : undefined

@@ -28,8 +28,8 @@ const CHUNK_BYTES = 32 * 1024
 const RESEND_MS = 500
 const READER_PROBE_MS = 3000
 /**
- * After this much silence, the holder checks that the stream still has a reader, because a cancellation may have been
- * lost.
+ * After this long without an acknowledgement, the sending node checks that the stream still has a reader, because a
+ * cancellation may have been lost.
  */
 const HOLDER_PROBE_MS = 15_000
 /** After this much silence from the caller, the stream is cancelled. */
@@ -44,23 +44,24 @@ export type ForkStream = (run: Effect.Effect<void, unknown>) => Fiber.Fiber<void
 
 // ---- sending
 
-interface Outbound {
+interface OutboundStream {
   readonly caller: SectionId
   readonly seq: number
-  /** Unconfirmed frames, by number. */
+  /** The frames that the reader has not acknowledged yet, by index. */
   readonly unconfirmed: Map<number, ReadonlyArray<unknown>>
   nextIndex: number
   taken: number
   resendAtMs: number
-  /** When the caller last sent a confirmation. */
+  /** When the reader's node last sent an acknowledgement. */
   lastAckMs: number
   readonly windowOpen: Latch.Latch
   fiber: Fiber.Fiber<unknown, unknown> | undefined
   isCancelled: boolean
 }
 
+/** Runs the streams that other nodes read from this node's processes, and sends their elements with flow control. */
 export class OutboundStreams {
-  readonly #streams = new Map<string, Outbound>()
+  readonly #streams = new Map<string, OutboundStream>()
   readonly #send: Send
   readonly #nowMs: () => number
   readonly #frameBytes: number
@@ -77,7 +78,7 @@ export class OutboundStreams {
     return this.#streams.size
   }
 
-  /** Runs a stream and sends its elements. `encodeEnd` encodes its end. */
+  /** Runs a stream and sends its elements. `encodeEnd` encodes the stream's final success or failure. */
   start(
     caller: SectionId,
     seq: number,
@@ -85,7 +86,7 @@ export class OutboundStreams {
     stream: Stream.Stream<unknown, unknown>,
     encodeEnd: (exit: Exit.Exit<unknown, unknown>) => readonly [kind: number, value: unknown]
   ): void {
-    const outbound: Outbound = {
+    const outbound: OutboundStream = {
       caller,
       seq,
       unconfirmed: new Map(),
@@ -110,7 +111,7 @@ export class OutboundStreams {
     })
   }
 
-  #sendAll(outbound: Outbound, message: Message, items: ReadonlyArray<unknown>): Effect.Effect<void, CallError> {
+  #sendAll(outbound: OutboundStream, message: Message, items: ReadonlyArray<unknown>): Effect.Effect<void, CallError> {
     return Effect.gen({ self: this }, function* () {
       const maxBytes = Math.min(CHUNK_BYTES, this.#frameBytes >>> 2)
       let chunk: Array<unknown> = []
@@ -139,22 +140,22 @@ export class OutboundStreams {
   }
 
   /**
-   * Returns an error text if an element or the end doesn't fit into a frame. UTF-8 needs at most three bytes for each
-   * code unit, so smaller values need not be measured exactly.
+   * Returns an error text if an element or the stream's final result doesn't fit into a frame. UTF-8 needs at most
+   * three bytes for each code unit, so smaller values need not be measured exactly.
    */
   #whyTooLarge(part: FramedPart, value: unknown, size: number): string | undefined {
     const bytes = size * 3 < this.#frameBytes ? 0 : msgpack.encode(value).byteLength + FRAME_HEADER
     return bytes < this.#frameBytes ? undefined : exceedsFrame(part, bytes, this.#frameBytes)
   }
 
-  #sendChunk(outbound: Outbound, items: ReadonlyArray<unknown>): Effect.Effect<void> {
+  #sendChunk(outbound: OutboundStream, items: ReadonlyArray<unknown>): Effect.Effect<void> {
     return Effect.map(outbound.windowOpen.await, () => {
       this.#transmit(outbound, (index) => [CHUNK, outbound.seq, index, items])
       if (outbound.nextIndex - outbound.taken >= WINDOW) outbound.windowOpen.closeUnsafe()
     })
   }
 
-  #transmit(outbound: Outbound, frameOf: (index: number) => ReadonlyArray<unknown>): void {
+  #transmit(outbound: OutboundStream, frameOf: (index: number) => ReadonlyArray<unknown>): void {
     const index = outbound.nextIndex++
     const frame = frameOf(index)
     if (outbound.unconfirmed.size === 0) outbound.resendAtMs = this.#nowMs() + RESEND_MS
@@ -211,7 +212,7 @@ export class OutboundStreams {
    * Sends an empty chunk as a probe. The caller acknowledges it if the stream has a reader, and cancels the stream
    * otherwise.
    */
-  #probe(outbound: Outbound): void {
+  #probe(outbound: OutboundStream): void {
     if (outbound.nextIndex === 0) this.#transmit(outbound, (index) => [CHUNK, outbound.seq, index, []])
     else this.#send(outbound.caller, [CHUNK, outbound.seq, 0, []])
   }
@@ -219,7 +220,7 @@ export class OutboundStreams {
 
 // ---- receiving
 
-interface Inbound {
+interface InboundStream {
   readonly name: string
   readonly message: Message
   /** The sending node, which is known once the first frame has arrived. */
@@ -231,8 +232,9 @@ interface Inbound {
   resume?: (() => void) | undefined
 }
 
+/** Buffers and acknowledges the chunks of the streams that this node reads from other nodes. */
 export class InboundStreams {
-  readonly #streams = new Map<number, Inbound>()
+  readonly #streams = new Map<number, InboundStream>()
   readonly #send: (to: string, frame: ReadonlyArray<unknown>) => void
 
   constructor(send: (to: string, frame: ReadonlyArray<unknown>) => void) {
@@ -243,18 +245,21 @@ export class InboundStreams {
     return this.#streams.size
   }
 
-  /** Registers a stream, before the call is sent. */
+  /** Creates the buffer for a stream. This must happen before the call that opens the stream is sent. */
   open(seq: number, name: string, message: Message): void {
     this.#streams.set(seq, { name, message, received: 0, taken: 0, chunks: [] })
   }
 
-  /** Records that the holder has begun the stream, although there may be no element yet. */
+  /** Records which node has begun to send the stream, although there may be no element yet. */
   begun(seq: number, holder: string): void {
     const inbound = this.#streams.get(seq)
     if (inbound !== undefined) inbound.holder ??= holder
   }
 
-  /** Drops a stream without a reader, and cancels it at its holder unless it has ended. */
+  /**
+   * Drops a stream that has no reader any more, and cancels it on the sending node unless the stream has already
+   * finished.
+   */
   close(seq: number): void {
     const inbound = this.#streams.get(seq)
     this.#streams.delete(seq)
@@ -272,26 +277,27 @@ export class InboundStreams {
     })
   }
 
-  #onFrame(from: string, seq: number, index: number, apply: (inbound: Inbound) => void): void {
+  #onFrame(from: string, seq: number, index: number, apply: (inbound: InboundStream) => void): void {
     const inbound = this.#streams.get(seq)
-    // A chunk of an unknown stream is rejected with a frame that gets no response, so that two nodes can't respond to
-    // each other forever.
+    // A chunk of an unknown stream is answered with a cancellation. Cancellations get no response, so two nodes can't
+    // respond to each other forever.
     if (inbound === undefined) return this.#send(from, [CANCEL, seq])
     // A call that was retried after a failover may stream from two instances of its process. Only the first stream is
     // read.
     if (inbound.received > 0 && from !== inbound.holder) return this.#send(from, [CANCEL, seq])
     inbound.holder = from
-    // Frames after the end come from a holder that has already dropped the stream, and are ignored.
+    // Frames that follow the stream's final frame are ignored. They come from a node that has already dropped the
+    // stream.
     if (inbound.end !== undefined && index >= inbound.received) return
     if (index === inbound.received) {
       inbound.received++
       apply(inbound)
       inbound.resume?.()
     }
-    this.#confirm(seq, inbound)
+    this.#acknowledge(seq, inbound)
   }
 
-  #confirm(seq: number, { holder, received, taken }: Inbound): void {
+  #acknowledge(seq: number, { holder, received, taken }: InboundStream): void {
     if (holder !== undefined) this.#send(holder, [MORE, seq, received, taken])
   }
 
@@ -324,9 +330,10 @@ export class InboundStreams {
       if (inbound === undefined) return Cause.done()
       if (items === undefined) {
         if (inbound.end === undefined) {
-          // The acknowledgement is repeated as a probe: a holder that has no such stream responds with its end.
+          // While no frame arrives, the last acknowledgement is repeated as a probe. A node that no longer has the
+          // stream responds with an error that ends the stream.
           const probe = Effect.sync(() => {
-            this.#confirm(seq, inbound)
+            this.#acknowledge(seq, inbound)
             return []
           })
           return Effect.timeoutOrElse(awaitFrame(inbound), { duration: READER_PROBE_MS, orElse: () => probe })
@@ -334,7 +341,7 @@ export class InboundStreams {
         return inbound.end._tag === "Success" ? Cause.done() : Effect.failCause(inbound.end.cause)
       }
       inbound.taken++
-      if (inbound.end === undefined) this.#confirm(seq, inbound)
+      if (inbound.end === undefined) this.#acknowledge(seq, inbound)
       const { message, name } = inbound
       const decoded: Array<unknown> = []
       for (const item of items) {
@@ -349,7 +356,7 @@ export class InboundStreams {
 }
 
 /** Waits until a frame has arrived, and returns no elements, so that the reader pulls again. */
-const awaitFrame = (inbound: Inbound): Effect.Effect<ReadonlyArray<unknown>> =>
+const awaitFrame = (inbound: InboundStream): Effect.Effect<ReadonlyArray<unknown>> =>
   Effect.callback((resume) => {
     inbound.resume = () => {
       inbound.resume = undefined

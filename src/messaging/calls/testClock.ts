@@ -3,7 +3,10 @@ import { type Clock, Effect } from "effect"
 import { type ConvertResult, mapClient } from "./mapClient.ts"
 import { isTestClock } from "../../util/clocks.ts"
 
-/** The real time before the warning. It is below the 5 seconds after which test runners give up. */
+/**
+ * How long a call may wait, in real time, before the warning about a stopped `TestClock`. The time is below the 5
+ * seconds after which test runners give up.
+ */
 const HANG_MS = 3000
 
 const warnIfHanging = (clock: Clock.Clock): ConvertResult => (result, memberName) =>

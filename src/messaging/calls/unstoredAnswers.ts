@@ -7,7 +7,7 @@ import type { MovedCall } from "../../protocol/rules/calls.ts"
 import { CALL_ERROR } from "../../protocol/wire/callFrames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 
-/** Calls `settle` once, with whether the current image has been stored. */
+/** Calls `settle` once, with whether the process's current state has been written to the snapshot store. */
 export type OnceStored = (settle: (isStored: boolean) => void) => void
 
 const OUTCOME_UNKNOWN = [CALL_ERROR, [
@@ -17,33 +17,39 @@ const OUTCOME_UNKNOWN = [CALL_ERROR, [
 
 const keyOf = (caller: SectionId, seq: number): string => `${caller} ${seq}`
 
+/** Holds back the responses that were restored from a replica, until the process has stored the restored state. */
 export class UnstoredResponses {
-  readonly #settle: (call: MovedCall, isAwaited: boolean) => void
-  /** The held responses. The value says whether the caller has retried the call meanwhile, and is waiting. */
-  readonly #held = new Map<string, boolean>()
+  readonly #releaseResponse: (call: MovedCall, isAwaited: boolean) => void
+  /**
+   * The calls whose responses are held back, by caller and sequence number. The value says whether the caller has
+   * retried the call meanwhile, and is waiting.
+   */
+  readonly #heldCalls = new Map<string, boolean>()
 
-  /** `settle` gets each call with its final response. */
+  /** `settle` is called with a call and its final response, when that response is no longer held back. */
   constructor(settle: (call: MovedCall, isAwaited: boolean) => void) {
-    this.#settle = settle
+    this.#releaseResponse = settle
   }
 
   hold(calls: ReadonlyArray<MovedCall>, onceStored: OnceStored): void {
-    const added = calls.filter(({ caller, seq }) => !this.#held.has(keyOf(caller, seq)))
-    for (const { caller, seq } of added) this.#held.set(keyOf(caller, seq), false)
+    const added = calls.filter(({ caller, seq }) => !this.#heldCalls.has(keyOf(caller, seq)))
+    for (const { caller, seq } of added) this.#heldCalls.set(keyOf(caller, seq), false)
     onceStored((isStored) => {
       for (const call of added) {
         const key = keyOf(call.caller, call.seq)
-        const isAwaited = this.#held.get(key) === true
-        this.#held.delete(key)
-        if (isAwaited || !isStored) this.#settle(isStored ? call : { ...call, reply: OUTCOME_UNKNOWN }, isAwaited)
+        const isAwaited = this.#heldCalls.get(key) === true
+        this.#heldCalls.delete(key)
+        if (isAwaited || !isStored) {
+          this.#releaseResponse(isStored ? call : { ...call, reply: OUTCOME_UNKNOWN }, isAwaited)
+        }
       }
     })
   }
 
   /** Returns whether the response to this call is held back, and is sent later. */
   defers(caller: SectionId, seq: number): boolean {
-    if (this.#held.size === 0 || !this.#held.has(keyOf(caller, seq))) return false
-    this.#held.set(keyOf(caller, seq), true)
+    if (this.#heldCalls.size === 0 || !this.#heldCalls.has(keyOf(caller, seq))) return false
+    this.#heldCalls.set(keyOf(caller, seq), true)
     return true
   }
 }

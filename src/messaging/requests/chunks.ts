@@ -41,8 +41,8 @@ export const MIN_CHUNK_BYTES = 256
 /**
  * The limits for each sender on incomplete messages, and on complete messages that are remembered to detect duplicates.
  */
-const MAX_PARTIAL = 64
-const MAX_COMPLETE = 256
+const MAX_PARTIAL_MESSAGES = 64
+const MAX_COMPLETE_MESSAGES = 256
 /** Maximum time for which an incomplete message is kept, whatever deadline its sender gives. */
 const MAX_BUFFERED_MS = 10 * 60_000
 
@@ -75,17 +75,19 @@ interface MessageInChunks {
 }
 
 interface ChunkReceiver {
-  /** The messages to this node, in sending order. */
+  /** The messages that are being sent to this receiver, in sending order. */
   readonly messages: Map<number, MessageInChunks>
   /** Round-trip time of chunks: a moving average, and the minimum. */
   averageMs: number
   fastestMs: number
   window: number
-  /** Number of chunks in a row that have not queued. */
+  /**
+   * The number of consecutive chunks whose round trips were fast enough to show that they did not queue on the link.
+   */
   unqueuedStreak: number
 }
 
-/** The sending side. */
+/** Splits large messages into chunks, and sends and resends the chunks. */
 export class OutgoingChunks {
   readonly #options: ChunkOptions
   readonly #receivers = new Map<string, ChunkReceiver>()
@@ -102,7 +104,7 @@ export class OutgoingChunks {
     return this.#receivers.get(to)?.messages.has(key) ?? false
   }
 
-  /** Sends an encoded message. `key` identifies it among all messages to this node. */
+  /** Sends an encoded message in chunks. `key` identifies the message among all messages to the node `to`. */
   send(
     to: string,
     key: number,
@@ -121,10 +123,10 @@ export class OutgoingChunks {
     if (queuedBytes > 2 * this.#options.limitBytes) return onRefused("TooMuch")
     const count = Math.ceil(bytes.byteLength / this.#options.chunkBytes)
     receiver.messages.set(key, { bytes, count, deadlineMs, onRefused, inFlight: new Map(), nextIndex: 0 })
-    this.#pump(to, receiver)
+    this.#sendNextChunks(to, receiver)
   }
 
-  #pump(to: string, receiver: ChunkReceiver): void {
+  #sendNextChunks(to: string, receiver: ChunkReceiver): void {
     let inFlightCount = 0
     let bytesSoFar = 0
     for (const { inFlight: chunks } of receiver.messages.values()) inFlightCount += chunks.size
@@ -164,9 +166,10 @@ export class OutgoingChunks {
     const message = receiver?.messages.get(key)
     if (receiver === undefined || message === undefined) return
     if (frame[0] === ChunkMessage.refused) {
-      // If the receiver merely has no room now, the chunks are resent like lost chunks.
+      // The message fails only if it exceeds the receiver's limit. If the receiver merely has no room now, the chunks
+      // are resent like lost chunks.
       if (asFlag(frame[2])) this.#failMessage(from, key, "TooLarge")
-      return this.#pump(from, receiver)
+      return this.#sendNextChunks(from, receiver)
     }
     const index = asCount(frame[2])
     const chunk = message.inFlight.get(index)
@@ -174,10 +177,13 @@ export class OutgoingChunks {
     message.inFlight.delete(index)
     if (chunk.attempts === 0) this.#adaptWindow(receiver, this.#options.nowMs() - chunk.sentAtMs)
     if (message.nextIndex === message.count && message.inFlight.size === 0) receiver.messages.delete(key)
-    this.#pump(from, receiver)
+    this.#sendNextChunks(from, receiver)
   }
 
-  /** Adapts the window to the link, because chunks would queue on a slow link and delay all other messages. */
+  /**
+   * Adapts the number of chunks in flight (the window) to the link's round-trip time, because chunks would queue on a
+   * slow link and delay all other messages.
+   */
   #adaptWindow(receiver: ChunkReceiver, tookMs: number): void {
     receiver.averageMs = (receiver.averageMs + tookMs) / 2
     receiver.fastestMs = Math.min(receiver.fastestMs, tookMs)
@@ -194,7 +200,7 @@ export class OutgoingChunks {
     const receiver = this.#receivers.get(to)
     if (receiver?.messages.delete(key) !== true) return
     this.#options.post(to, msgpack.encode([ChunkMessage.dropped, key]))
-    this.#pump(to, receiver)
+    this.#sendNextChunks(to, receiver)
   }
 
   /** Drops all messages to a disconnected node. Their requests fail in `Exchange.down`. */
@@ -221,7 +227,7 @@ export class OutgoingChunks {
           this.#sendChunk(to, key, message, index)
         }
       }
-      this.#pump(to, receiver)
+      this.#sendNextChunks(to, receiver)
       if (receiver.messages.size === 0) this.#receivers.delete(to)
     }
   }
@@ -236,12 +242,14 @@ interface PartialMessage {
 
 interface ChunkSender {
   readonly partial: Map<number, PartialMessage>
-  /** Complete messages, and until when duplicates of their chunks can arrive. */
+  /**
+   * The keys of the completely received messages, each with the time until which duplicates of its chunks can arrive.
+   */
   readonly complete: OrderedMap<number, number>
   reservedBytes: number
 }
 
-/** The receiving side. */
+/** Receives and acknowledges chunks, and reassembles their messages. */
 export class IncomingChunks {
   readonly #options: ChunkOptions
   readonly #senders = new Map<SectionId, ChunkSender>()
@@ -267,14 +275,17 @@ export class IncomingChunks {
     const id = sectionId(from.id, from.boot)
     let sender = this.#senders.get(id)
     if (sender === undefined) {
-      this.#senders.set(id, sender = { partial: new Map(), complete: new OrderedMap(MAX_COMPLETE), reservedBytes: 0 })
+      this.#senders.set(
+        id,
+        sender = { partial: new Map(), complete: new OrderedMap(MAX_COMPLETE_MESSAGES), reservedBytes: 0 }
+      )
     }
     if (sender.complete.has(key)) return this.#acknowledge(from, key, index)
     const existing = sender.partial.get(key)
     if (index >= count || count > Math.ceil(totalBytes / MIN_CHUNK_BYTES) || part.byteLength > totalBytes) {
       throw new BadFrame("Expected a chunk of a message")
     }
-    const message = existing ?? this.#begin(from, sender, chunk)
+    const message = existing ?? this.#beginMessage(from, sender, chunk)
     if (message === undefined) return undefined
     if (message.count !== count || message.totalBytes !== totalBytes) {
       throw new BadFrame("Expected chunks of the same message")
@@ -282,16 +293,20 @@ export class IncomingChunks {
     // The part is copied, because it is a view that would retain its whole frame.
     if (!message.parts.has(index)) message.parts.set(index, part.slice())
     this.#acknowledge(from, key, index)
-    return message.parts.size === count ? this.#complete(sender, key, message) : undefined
+    return message.parts.size === count ? this.#assembleMessage(sender, key, message) : undefined
   }
 
   #acknowledge(from: Peer, key: number, index: number): undefined {
     this.#options.post(from.id, msgpack.encode([ChunkMessage.got, key, index]))
   }
 
-  #begin(from: Peer, sender: ChunkSender, { count, key, leftMs, totalBytes }: ChunkFrame): PartialMessage | undefined {
+  #beginMessage(
+    from: Peer,
+    sender: ChunkSender,
+    { count, key, leftMs, totalBytes }: ChunkFrame
+  ): PartialMessage | undefined {
     const { limitBytes, nowMs, post } = this.#options
-    if (sender.reservedBytes + totalBytes > limitBytes || sender.partial.size >= MAX_PARTIAL) {
+    if (sender.reservedBytes + totalBytes > limitBytes || sender.partial.size >= MAX_PARTIAL_MESSAGES) {
       post(from.id, msgpack.encode([ChunkMessage.refused, key, totalBytes > limitBytes]))
       return undefined
     }
@@ -302,15 +317,19 @@ export class IncomingChunks {
     return message
   }
 
-  #complete(sender: ChunkSender, key: number, { count, deadlineMs, parts, totalBytes }: PartialMessage): Uint8Array {
-    this.#drop(sender, key)
+  #assembleMessage(
+    sender: ChunkSender,
+    key: number,
+    { count, deadlineMs, parts, totalBytes }: PartialMessage
+  ): Uint8Array {
+    this.#dropPartial(sender, key)
     sender.complete.set(key, deadlineMs)
     const inOrder = Array.from({ length: count }, (_, index) => parts.get(index)!)
     if (sizeOf(inOrder) !== totalBytes) throw new BadFrame("Expected chunks that add up to their message")
     return joined(inOrder)
   }
 
-  #drop(sender: ChunkSender, key: number): void {
+  #dropPartial(sender: ChunkSender, key: number): void {
     const message = sender.partial.get(key)
     if (message === undefined) return
     sender.partial.delete(key)
@@ -320,7 +339,7 @@ export class IncomingChunks {
   /** Drops an incomplete message that its sender has abandoned. */
   dropped(from: Peer, message: ReadonlyArray<unknown>): void {
     const sender = this.#senders.get(sectionId(from.id, from.boot))
-    if (sender !== undefined) this.#drop(sender, asCount(message[1]))
+    if (sender !== undefined) this.#dropPartial(sender, asCount(message[1]))
   }
 
   /** Drops all incomplete messages of a disconnected peer. */
@@ -331,7 +350,7 @@ export class IncomingChunks {
   /** Drops expired messages. */
   tick(nowMs: number): void {
     for (const [id, sender] of this.#senders) {
-      for (const [key, { deadlineMs }] of sender.partial) if (deadlineMs < nowMs) this.#drop(sender, key)
+      for (const [key, { deadlineMs }] of sender.partial) if (deadlineMs < nowMs) this.#dropPartial(sender, key)
       for (const [key, deadlineMs] of sender.complete) if (deadlineMs < nowMs) sender.complete.delete(key)
       if (sender.partial.size + sender.complete.size === 0) this.#senders.delete(id)
     }

@@ -40,26 +40,27 @@ const MAX_REQUESTS = 8
 const sendBatch = <Body, Reply>(
   requests: Requests,
   grouping: Grouping<Body, Reply>,
-  singles: ReadonlyArray<SingleRequest<Body>>
+  singleRequests: ReadonlyArray<SingleRequest<Body>>
 ): Effect.Effect<ReadonlyArray<Exit.Exit<Reply, NoAnswer>>> => {
-  const oneByOne = Effect.forEach(
-    singles,
+  const sendOneByOne = Effect.forEach(
+    singleRequests,
     ({ body, node, timeoutMs }) => Effect.exit(requests.ask(node, grouping.single, body, timeoutMs)),
     {
       concurrency: "unbounded"
     }
   )
-  if (singles.length === 1) return oneByOne
-  const bodies = singles.map(({ body }) => body)
-  const timeoutMs = Math.max(...singles.map((single) => single.timeoutMs))
-  return Effect.matchEffect(requests.ask(singles[0]!.node, grouping.batch, bodies, timeoutMs), {
+  if (singleRequests.length === 1) return sendOneByOne
+  const bodies = singleRequests.map(({ body }) => body)
+  const timeoutMs = Math.max(...singleRequests.map((single) => single.timeoutMs))
+  return Effect.matchEffect(requests.ask(singleRequests[0]!.node, grouping.batch, bodies, timeoutMs), {
     onSuccess: (replies) => Effect.succeed(replies.map((reply) => Exit.succeed(reply))),
-    // After these two errors, the node may have executed the batch, so each name must check its result. After any other
-    // error, the node has done nothing.
+    // After `Unreachable` or `Died`, the node may have executed the batch, so each request fails with that error, and
+    // its sender must find out what happened. After any other error, the node has done nothing, so the requests are
+    // sent one by one.
     onFailure: (error) =>
       error.reason === "Unreachable" || error.reason === "Died"
-        ? Effect.succeed(singles.map(() => Exit.fail(error)))
-        : oneByOne
+        ? Effect.succeed(singleRequests.map(() => Exit.fail(error)))
+        : sendOneByOne
   })
 }
 
@@ -74,24 +75,24 @@ export const beginEachAsked = <Item, Body, Reply, A, E>(
   requestOf: (item: Item) => SingleRequest<Body> | undefined,
   begin: (item: Item, responded?: Responded<Body, Reply>) => Effect.Effect<A, E>
 ): Effect.Effect<ReadonlyArray<Exit.Exit<A, E>>> =>
-  Effect.flatMap(mapInSlices(items, requestOf), (singles) => {
+  Effect.flatMap(mapInSlices(items, requestOf), (singleRequests) => {
     const exits = new Array<Exit.Exit<A, E>>(items.length)
     const beginAt = (indexes: ReadonlyArray<number>, responses: ReadonlyArray<Exit.Exit<Reply, NoAnswer>> = []) =>
       Effect.map(
         beginEach(indexes, (index, i) => {
           const response = responses[i]
           if (response === undefined) return begin(items[index]!)
-          const { body, node, timeoutMs } = singles[index]!
+          const { body, node, timeoutMs } = singleRequests[index]!
           return begin(items[index]!, { node, body, timeoutMs, response })
         }),
         (ended) => ended.forEach((exit, i) => exits[indexes[i]!] = exit)
       )
     const sendAndBegin = (indexes: ReadonlyArray<number>) =>
       Effect.flatMap(
-        sendBatch(requests, grouping, indexes.map((index) => singles[index]!)),
+        sendBatch(requests, grouping, indexes.map((index) => singleRequests[index]!)),
         (responses) => beginAt(indexes, responses)
       )
-    const { groups, rest } = splitIntoBatches(singles, grouping)
+    const { groups, rest } = splitIntoBatches(singleRequests, grouping)
     return Effect.as(
       Effect.all([beginAt(rest), Effect.forEach(groups, sendAndBegin, { concurrency: MAX_REQUESTS, discard: true })], {
         concurrency: "unbounded",
@@ -103,14 +104,14 @@ export const beginEachAsked = <Item, Body, Reply, A, E>(
 
 /** Returns the indexes of the items in each batch, and of those without a request. */
 const splitIntoBatches = <Body, Reply>(
-  singles: ReadonlyArray<SingleRequest<Body> | undefined>,
+  singleRequests: ReadonlyArray<SingleRequest<Body> | undefined>,
   grouping: Grouping<Body, Reply>
 ) => {
   const rest: Array<number> = []
   const groups: Array<ReadonlyArray<number>> = []
   const openBatches = new Map<string, { readonly places: Array<number>; bytes: number }>()
-  for (let index = 0; index < singles.length; index++) {
-    const single = singles[index]
+  for (let index = 0; index < singleRequests.length; index++) {
+    const single = singleRequests[index]
     if (single === undefined) {
       rest.push(index)
       continue

@@ -25,17 +25,18 @@ const ALL_ABILITIES: ReadonlyArray<Ability> = [
 ]
 
 /**
- * Above this number of runs, the announcements of non-members are dropped: those of visitors, and of members that have
- * gone.
+ * When the abilities of this many node boots are stored, the entries of non-members are dropped: those of visitors, and
+ * of members that have gone.
  */
-const MAX_RUNS = 1000
+const MAX_KNOWN_BOOTS = 1000
 
+/** Records which requests and features each other node has announced that it supports. */
 export class Peers {
   readonly #ask: Ask
   readonly #options: PeersOptions
-  /** The announced abilities by run, because the next run of a node may use another release. */
-  readonly #announced = new Map<SectionId, ReadonlyArray<Ability>>()
-  /** What this node announces. */
+  /** The announced abilities by node id and boot, because a node may use another release after a restart. */
+  readonly #abilitiesBySection = new Map<SectionId, ReadonlyArray<Ability>>()
+  /** The abilities that this node announces to other nodes. */
   readonly own: ReadonlyArray<Ability>
 
   constructor(ask: Ask, options: PeersOptions) {
@@ -46,41 +47,46 @@ export class Peers {
 
   /** Records an announcement, ignoring the abilities that only a later release knows. */
   readonly onAnnounced = ({ boot, id }: Peer, announced: unknown): void => {
-    if (this.#announced.size >= MAX_RUNS) {
-      for (const run of this.#announced.keys()) if (this.#runOf(nodeOf(run)) !== run) this.#announced.delete(run)
+    if (this.#abilitiesBySection.size >= MAX_KNOWN_BOOTS) {
+      for (const section of this.#abilitiesBySection.keys()) {
+        if (this.#sectionOf(nodeOf(section)) !== section) this.#abilitiesBySection.delete(section)
+      }
     }
     const peerAbilities = asArray(announced)
-    this.#announced.set(sectionId(id, boot), ALL_ABILITIES.filter((ability) => peerAbilities.includes(ability)))
+    this.#abilitiesBySection.set(
+      sectionId(id, boot),
+      ALL_ABILITIES.filter((ability) => peerAbilities.includes(ability))
+    )
   }
 
   /** Whether a node has an ability, or `undefined` until that node has announced its abilities. */
   can(node: string, ability: Ability): boolean | undefined {
-    const run = this.#runOf(node)
-    return run === undefined ? undefined : this.runCan(run, ability)
+    const section = this.#sectionOf(node)
+    return section === undefined ? undefined : this.runCan(section, ability)
   }
 
-  /** Like `can`, for one run of a node, which need not be a member. */
-  runCan(run: SectionId, ability: Ability): boolean | undefined {
-    return this.#announced.get(run)?.includes(ability)
+  /** Like `can`, but for one boot of a node, which need not be a member. */
+  runCan(section: SectionId, ability: Ability): boolean | undefined {
+    return this.#abilitiesBySection.get(section)?.includes(ability)
   }
 
   /**
-   * Whether all these runs have `sleepingNames`. The result is `undefined` if a run has not responded, and no other run
-   * is known to lack the option.
+   * Whether all these node boots have the option `sleepingNames`. The result is `undefined` if a node has not
+   * responded, and no other node is known to lack the option.
    */
-  allLetSleep(runs: ReadonlyArray<SectionId>, timeoutMs: number): Effect.Effect<boolean | undefined> {
+  allLetSleep(sections: ReadonlyArray<SectionId>, timeoutMs: number): Effect.Effect<boolean | undefined> {
     if (this.#options.letsSleep === undefined) return Exit.succeed(true)
-    const hasSleepingNames = (run: SectionId): Effect.Effect<boolean | undefined> =>
-      this.#announced.has(run)
-        ? Exit.succeed(this.runCan(run, "sleepingNames"))
-        : Effect.orElseSucceed(this.#ask(nodeOf(run), Method.letsSleep, {}, timeoutMs), () => undefined)
+    const hasSleepingNames = (section: SectionId): Effect.Effect<boolean | undefined> =>
+      this.#abilitiesBySection.has(section)
+        ? Exit.succeed(this.runCan(section, "sleepingNames"))
+        : Effect.orElseSucceed(this.#ask(nodeOf(section), Method.letsSleep, {}, timeoutMs), () => undefined)
     return Effect.map(
-      Effect.forEach(runs, hasSleepingNames, { concurrency: "unbounded" }),
+      Effect.forEach(sections, hasSleepingNames, { concurrency: "unbounded" }),
       (responses) => responses.includes(false) ? false : responses.includes(undefined) ? undefined : true
     )
   }
 
-  #runOf(node: string): SectionId | undefined {
+  #sectionOf(node: string): SectionId | undefined {
     const member = this.#options.member(node)
     return member === undefined ? undefined : sectionId(node, member.boot)
   }

@@ -45,8 +45,9 @@ export const makeRequests = (exchange: Exchange, options: PeersOptions): Request
   exchange.announce(peers.own, peers.onAnnounced)
 
   /**
-   * The handlers for each request number. A handler whose body has no constants comes last, and receives the requests
-   * that no other handler matches.
+   * The handlers for each request number. Requests that share a number are told apart by constant fields in their
+   * bodies. A handler for a body without constant fields comes last, and receives the requests that no other handler
+   * matches.
    */
   const handlers = new Map<number, ReadonlyArray<TypedHandler>>()
   const answer: Requests["answer"] = ({ body: { decode, matches }, number, reply }, handler) => {

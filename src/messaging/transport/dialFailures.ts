@@ -6,7 +6,10 @@ import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const MAX_ADDRESSES = 1000
 
-/** How long the dials to a member must fail before that is logged. A member that has only died is usually gone by then. */
+/**
+ * How long the connection attempts to a member must fail before the failure is logged. A member that has simply died is
+ * usually removed from the cluster by then.
+ */
 export const MEMBER_PATIENCE_MS = 10_000
 
 interface FailingAddress {
@@ -14,6 +17,7 @@ interface FailingAddress {
   readonly loggedReasons: Set<string>
 }
 
+/** Logs failed connection attempts, once for each address and reason. */
 export class DialFailures {
   readonly #nowMs: () => number
   readonly #failures = new OrderedMap<string, FailingAddress>(MAX_ADDRESSES)

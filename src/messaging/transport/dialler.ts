@@ -18,17 +18,20 @@ interface DialResult {
   readonly untilMs: number
 }
 
+/**
+ * Connects to addresses, and backs off from those that lead only to this node or to nodes that are already connected.
+ */
 export class Dialler {
   readonly #transport: Transport
   readonly #now: () => number
-  readonly #restMs: number
+  readonly #firstBackoffMs: number
   readonly #results = new Map<string, DialResult>()
 
   /** `restMs` is the first backoff for an address that led to no new node. */
   constructor(transport: Transport, now: () => number, restMs: number) {
     this.#transport = transport
     this.#now = now
-    this.#restMs = restMs
+    this.#firstBackoffMs = restMs
   }
 
   /** Completes when a node at the address is connected, or immediately if it is too early for a retry. */
@@ -38,11 +41,11 @@ export class Dialler {
       const lastResult = this.#results.get(address)
       // A node without peers retries its own address without a backoff, because a load balancer may lead to another
       // node each time.
-      const isKnown = lastResult !== undefined &&
+      const leadsToKnownNode = lastResult !== undefined &&
         (lastResult.peer === undefined ? connected.size > 0 : connected.has(lastResult.peer))
-      if (isKnown && this.#now() < lastResult.untilMs) return Effect.void
+      if (leadsToKnownNode && this.#now() < lastResult.untilMs) return Effect.void
       const record = (peer: string | undefined): void =>
-        this.#recordResult(address, peer, isKnown ? lastResult.restMs : 0)
+        this.#recordResult(address, peer, leadsToKnownNode ? lastResult.restMs : 0)
       return Effect.matchEffect(this.#connect(address, limitMs), {
         onSuccess: ({ id }) =>
           Effect.sync(() => {
@@ -54,9 +57,12 @@ export class Dialler {
     })
   }
 
-  #recordResult(address: string, peer: string | undefined, previousRestMs: number): void {
+  #recordResult(address: string, peer: string | undefined, previousBackoffMs: number): void {
     if (this.#results.size >= MAX_ADDRESSES) this.#results.clear()
-    const restMs = Math.min(Math.max(2 * previousRestMs, this.#restMs), MAX_BACKOFF_FACTOR * this.#restMs)
+    const restMs = Math.min(
+      Math.max(2 * previousBackoffMs, this.#firstBackoffMs),
+      MAX_BACKOFF_FACTOR * this.#firstBackoffMs
+    )
     this.#results.set(address, { peer, restMs, untilMs: this.#now() + restMs })
   }
 

@@ -2,13 +2,17 @@
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 
 /**
- * The grace period before a report, because a restarted node may have a new id before its earlier run is known to be
- * dead.
+ * How long two members must share an address before a warning is logged. A restarted node may join with a new id before
+ * its earlier boot is known to be dead.
  */
 const GRACE_MS = 30_000
 
+/** Detects members that can't be reached because another member advertises the same address. */
 export class SharedAddresses {
-  /** When each member became unreachable for this reason, or `undefined` once that has been reported. */
+  /**
+   * For each member at whose address another node answers, the time when that was first seen, or `undefined` once it
+   * has been reported.
+   */
   readonly #shadowedSince = new Map<string, number | undefined>()
 
   /** Returns a warning for each newly detected member. `reachable` contains this node and its connected peers. */

@@ -41,7 +41,7 @@ interface VirtualLinksOptions extends Weather {
   readonly pace?: Pace | undefined
 }
 
-/** A node's end of the network. */
+/** A node's endpoint on the virtual network. */
 export interface Station {
   readonly host: string
   peer: Peer
@@ -59,7 +59,10 @@ export type VirtualFrame = readonly [channel: number, body: Uint8Array]
 interface VirtualLink {
   readonly to: Station
   open: boolean
-  /** Set once the owner has silently dropped the connection, after which no frame gets through. */
+  /**
+   * Set once the node that owns this link has dropped the connection without telling its peer, after which no frame
+   * gets through.
+   */
   isForgotten: boolean
   /** The arrival time of the last frame in flight, which later frames must not overtake. */
   lastArrivalMs: number
@@ -74,14 +77,15 @@ const DELIVERIES_PER_YIELD = 1024
 /** The prefix of a virtual address, which the name of the host follows. */
 export const SCHEME = "virtual:"
 
+/** The connections between the nodes of a virtual network, with simulated delays, losses and faults. */
 export class VirtualLinks {
   /** The attached nodes, by address. */
   readonly stations: Map<string, Station> = new Map()
   readonly pace: Pace
   readonly #options: VirtualLinksOptions
   readonly #random: () => number
-  readonly #cuts = new Set<string>()
-  readonly #stalled = new Set<string>()
+  readonly #cutLinks = new Set<string>()
+  readonly #stalledHosts = new Set<string>()
   weather: Weather
   delivered = 0
   #deliveries = 0
@@ -97,20 +101,20 @@ export class VirtualLinks {
   // ---- faults, as `VirtualNetwork` describes them
 
   cut(from: string, to: string): void {
-    this.#cuts.add(`${from}>${to}`)
+    this.#cutLinks.add(`${from}>${to}`)
     this.#armSilenceTimeouts(from, to)
   }
 
-  /** Cuts both ways. */
+  /** Cuts the link between two hosts in both directions. */
   sever(a: string, b: string): void {
-    this.#cuts.add(`${b}>${a}`)
+    this.#cutLinks.add(`${b}>${a}`)
     this.cut(a, b)
   }
 
   heal(a?: string, b?: string): void {
-    if (a === undefined || b === undefined) return this.#cuts.clear()
-    this.#cuts.delete(`${a}>${b}`)
-    this.#cuts.delete(`${b}>${a}`)
+    if (a === undefined || b === undefined) return this.#cutLinks.clear()
+    this.#cutLinks.delete(`${a}>${b}`)
+    this.#cutLinks.delete(`${b}>${a}`)
   }
 
   forget(from: string, to: string): void {
@@ -130,19 +134,19 @@ export class VirtualLinks {
   }
 
   stall(host: string, isStalled: boolean): void {
-    if (!isStalled) return void this.#stalled.delete(host)
-    this.#stalled.add(host)
+    if (!isStalled) return void this.#stalledHosts.delete(host)
+    this.#stalledHosts.add(host)
     for (const { to } of this.stations.get(SCHEME + host)?.links.values() ?? []) this.#armSilenceTimeouts(to.host, host)
   }
 
   // ---- frames and connections
 
   isCut(from: string, to: string): boolean {
-    return this.#cuts.has(`${from}>${to}`)
+    return this.#cutLinks.has(`${from}>${to}`)
   }
 
   isUnreachable(from: string, to: string): boolean {
-    return this.isCut(from, to) || this.isCut(to, from) || this.#stalled.has(to)
+    return this.isCut(from, to) || this.isCut(to, from) || this.#stalledHosts.has(to)
   }
 
   #happens(probability: number | undefined): boolean {
@@ -177,7 +181,7 @@ export class VirtualLinks {
       link.queue.push(frame)
       if (link.queue.length > 1) return
       const mustYield = this.#options.pace === undefined && ++this.#deliveries % DELIVERIES_PER_YIELD === 0
-      // This is a real timer, because the clock of a test may stand still.
+      // The yield uses a real `setTimeout`, because the clock of a test may stand still.
       if (mustYield) setTimeout(() => this.#drain(from, link), 0)
       else queueMicrotask(() => this.#drain(from, link))
       return
@@ -208,10 +212,10 @@ export class VirtualLinks {
   }
 
   /**
-   * Whether a station is connected to another run of a node that now connects. If that run is silent, its connection
-   * ends soon.
+   * Whether `station` is still connected to another boot of the node that is now connecting. If that other boot is
+   * unreachable, this method also schedules the end of its connection.
    */
-  #hasOtherRun(station: Station, { peer }: Station): boolean {
+  #hasOtherBoot(station: Station, { peer }: Station): boolean {
     const link = station.links.get(peer.id)
     if (link === undefined || !link.open || link.to.peer.boot === peer.boot) return false
     const { host, peer: { address } } = link.to
@@ -226,15 +230,18 @@ export class VirtualLinks {
     return true
   }
 
-  /** Connects two stations. If another run of either node is still connected, returns that node's id instead. */
+  /**
+   * Connects two nodes. If either node is still connected to another boot of the other node, no connection opens, and
+   * the contested node id is returned.
+   */
   open(a: Station, b: Station): string | undefined {
     if (a.peer.id === b.peer.id) {
       const { hasJoined, peer: { boot } } = b
       this.notify(a, (events) => events.contested?.({ boot, hasJoined }))
       return a.peer.id
     }
-    if (this.#hasOtherRun(a, b)) return b.peer.id
-    if (this.#hasOtherRun(b, a)) {
+    if (this.#hasOtherBoot(a, b)) return b.peer.id
+    if (this.#hasOtherBoot(b, a)) {
       this.notify(a, (events) => events.contested?.(undefined))
       return a.peer.id
     }
@@ -263,7 +270,7 @@ export class VirtualLinks {
     return undefined
   }
 
-  /** Lets each side time out by itself, if nothing gets through for long enough. */
+  /** Makes each side of a connection close it independently, if no frame gets through for `silenceTimeoutMs`. */
   #armSilenceTimeouts(a: string, b: string): void {
     const { silenceTimeoutMs } = this.#options
     if (silenceTimeoutMs === undefined) return

@@ -1,7 +1,7 @@
 /**
  * Collects the recorded metrics and events of all nodes for the dashboard. While the dashboard is open, this node
  * requests each node's new data and caches the last hour, which takes about 100 KB per node. Members respond only to
- * members, so a visitor gets no records.
+ * members, so a visitor gets no data.
  */
 import { Effect } from "effect"
 import { isRoutine, type LoggedEvent } from "../../node/eventLog.ts"
@@ -17,21 +17,21 @@ export { POINT_MS }
 
 const REQUEST_TIMEOUT_MS = 1000
 const REQUEST_CONCURRENCY = 32
-/** The records of nodes beyond this number are omitted. */
+/** The maximum number of nodes whose metrics and events are collected. Further nodes are omitted. */
 const MAX_NODES = 500
 /** Each node gets at most one request in this time, however many dashboards are open. */
 const FRESH_MS = 1000
-/** The cached records are dropped when nobody has requested them for this long. */
+/** The cached metrics and events of other nodes are dropped when nobody has requested them for this long. */
 const CACHE_MS = 60_000
 const MAX_EVENTS = 600
 /** Every node logs the same membership events, so only this many of the oldest nodes are asked to send them. */
-const OBSERVERS = 2
+const MEMBERSHIP_REPORTER_COUNT = 2
 
 export interface NodeRecord {
   readonly node: string
   /** Whether the node has failed to respond to the latest request. */
   readonly isSilent: boolean
-  /** The node's data points, oldest first. Their slots are converted to this node's clock. */
+  /** The node's data points, oldest first. Their time slots are converted to this node's clock. */
   readonly points: ReadonlyArray<Point>
   /** The node's events. The array keeps its identity until an event changes. */
   readonly events: ReadonlyArray<LoggedEvent>
@@ -44,18 +44,18 @@ export interface NodeMessages {
 }
 
 export interface ClusterRecord {
-  /** Returns the number of the current period. See `Point.slot`. */
+  /** Returns the number of the current time slot (see `Point.slot`). */
   readonly slot: () => number
   readonly nodes: Effect.Effect<ReadonlyArray<NodeRecord>>
   readonly messages: (minutes: number) => Effect.Effect<ReadonlyArray<NodeMessages>>
 }
 
-/** The cached record of another node. */
+/** This node's cache of the metrics and events that another node has recorded. */
 class CachedRecord {
   readonly node: string
   /** The node's section id, which changes when the node restarts. */
   #section = ""
-  /** The number of slots by which the node's clock is ahead of this node's. */
+  /** The number of time slots by which the other node's clock is ahead of this node's clock. */
   #slotsAhead = 0
   #lastSlot = 0
   #eventsVersion = 0
@@ -68,7 +68,10 @@ class CachedRecord {
     this.node = node
   }
 
-  /** The position up to which the record is cached. The next request asks for everything after this position. */
+  /**
+   * The position up to which the other node's metrics and events are cached. The next request asks for everything after
+   * this position.
+   */
   get position(): Pick<SentRecord, "section" | "slot" | "version"> {
     return { section: this.#section, slot: this.#lastSlot, version: this.#eventsVersion }
   }
@@ -115,13 +118,13 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   if (isVisitor) return { slot, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }
   requests.answer(Method.record, (position) =>
     Effect.sync(() => {
-      const isSameRun = position.section === node.section
+      const isSameBoot = position.section === node.section
       return {
         section: node.section,
         slot: recorder.slot,
         version: core.reports.log.version,
-        points: recorder.since(isSameRun ? position.slot : 0),
-        events: core.reports.log.since(isSameRun ? position.version : 0, position.withNodes)
+        points: recorder.since(isSameBoot ? position.slot : 0),
+        events: core.reports.log.since(isSameBoot ? position.version : 0, position.withNodes)
       }
     }))
   requests.answer(Method.recordedMessages, ({ minutes }) => Effect.sync(() => recorder.messages(minutes)))
@@ -131,7 +134,7 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
   const cachedRecords = new Map<string, CachedRecord>()
   let lastRequestMs = 0
   let isEvictionScheduled = false
-  /** Drops the cached records when nobody has requested them for `CACHE_MS`. */
+  /** Drops the cached metrics and events when nobody has requested them for `CACHE_MS`. */
   const evictWhenUnused = Effect.gen(function* () {
     while (nowMs() - lastRequestMs < CACHE_MS) yield* Effect.sleep(CACHE_MS)
     cachedRecords.clear()
@@ -160,11 +163,15 @@ export const makeClusterRecord = (core: Core, recorder: Recorder): ClusterRecord
       fork(evictWhenUnused)
     }
     const otherMembers = presentMembers().filter(({ id }) => id !== node.id)
-    const observers = otherMembers.toSorted((a, b) => a.boot - b.boot).slice(0, OBSERVERS)
-    const fetchUpdates = Effect.forEach(otherMembers, (member) => fetchUpdate(member, observers.includes(member)), {
-      concurrency: REQUEST_CONCURRENCY,
-      discard: true
-    })
+    const membershipReporters = otherMembers.toSorted((a, b) => a.boot - b.boot).slice(0, MEMBERSHIP_REPORTER_COUNT)
+    const fetchUpdates = Effect.forEach(
+      otherMembers,
+      (member) => fetchUpdate(member, membershipReporters.includes(member)),
+      {
+        concurrency: REQUEST_CONCURRENCY,
+        discard: true
+      }
+    )
     return Effect.map(fetchUpdates, () => {
       const aliveIds = new Set(otherMembers.map(({ id }) => id))
       for (const record of cachedRecords.values()) if (!aliveIds.has(record.node)) record.markGone(recorder.slot)

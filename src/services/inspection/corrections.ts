@@ -1,7 +1,8 @@
 /**
- * Applies an operator's correction of a stored state, as a commit that replaces the row that the operator has seen. The
- * node that holds the process freezes it, makes the commit, and then starts the process from the new row. Stored
- * responses, timers, sends and collections are unchanged.
+ * Applies an operator's correction of a stored state. The correction is a conditional write that replaces the process's
+ * row in the snapshot store, if that row is still the one that the operator has seen. The process's node pauses the
+ * process, writes the row, and then starts the process from the new row. Stored responses, timers, sends and
+ * collections are unchanged.
  */
 import { Effect, Result } from "effect"
 import { type BodyOf, Method } from "../../messaging/requests/table.ts"
@@ -21,12 +22,15 @@ import { NO_STATE, plainStateOf, revisionOf } from "./storedStates.ts"
 
 const REQUEST_TIMEOUT_MS = 8000
 const FREEZE_TIMEOUT_MS = 5000
-/** Added to the sequence number, so that the corrected snapshot outranks all replicas of the same epoch. */
+/**
+ * The amount that a correction adds to the snapshot's sequence number, so that the corrected snapshot outranks all
+ * replicas of the same epoch.
+ */
 const SEQ_STEP = 2 ** 32
 const MAX_READS = 4
 
-const CHANGED = "it has changed since it was read: get it again, and repeat your correction"
-const BUSY = "it is busy, starting or moving just now: try again in a moment"
+const STATE_CHANGED_REASON = "it has changed since it was read: get it again, and repeat your correction"
+const BUSY_REASON = "it is busy, starting or moving just now: try again in a moment"
 
 export type Correction = BodyOf<typeof Method.correct>
 
@@ -43,7 +47,7 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
     const storedRow: ProcessRow | undefined = yield* Effect.mapError(rows.read(correction, base?.over), detailOf)
     if (storedRow === undefined || isEmptyRow(storedRow)) return yield* Effect.fail(NO_STATE)
     const { data, row, type } = yield* plainStateOf(parts.processes.hosted(correction.sworm), storedRow)
-    if (revisionOf(row, mask(type.state, data)) !== correction.revision) return yield* Effect.fail(CHANGED)
+    if (revisionOf(row, mask(type.state, data)) !== correction.revision) return yield* Effect.fail(STATE_CHANGED_REASON)
     const state = withOtherState(row.state, yield* Effect.fromResult(unmask(type.state, data, correction.state)))
     const snapshot = { ...row, state, seq: row.seq + SEQ_STEP, takenMs: Math.floor(parts.wallMs()) }
     const reason = Result.merge(Result.map(stateIn(snapshot, type), (corrected) => whyUnindexable(type, corrected)))
@@ -53,23 +57,24 @@ const commit = Effect.fnUntraced(function* ({ parts }: Core, rows: RowStore, cor
     base = rows.baseOf(correction, storedRow, base?.over)
     if ((yield* rows.commit(correction, base, change)) !== undefined) return
   }
-  return yield* Effect.fail(BUSY)
+  return yield* Effect.fail(BUSY_REASON)
 })
 
 export const makeCorrect = ({ core, finalStates, merger, rows, takeovers }: InspectedParts): Correct => {
   const { operations, parts: { directory, fork, node, processes, requests } } = core
 
   const correctWhileFrozen = Effect.fnUntraced(function* (process: LocalProcess, correction: Correction) {
-    // A deferred start would replace the corrected state.
-    if (process.deferredStart !== undefined) return yield* Effect.fail(BUSY)
+    // The correction is rejected while the process's start is still deferred, since that start would replace the
+    // corrected state.
+    if (process.deferredStart !== undefined) return yield* Effect.fail(BUSY_REASON)
     yield* Effect.timeoutOption(process.lifecycle.freeze("correction"), FREEZE_TIMEOUT_MS)
-    if (!process.lifecycle.isStopped) return yield* Effect.fail(BUSY)
+    if (!process.lifecycle.isStopped) return yield* Effect.fail(BUSY_REASON)
     yield* commit(core, rows!, correction)
-    if (!(yield* merger.takeRow(process))) yield* release(process)
+    if (!(yield* merger.takeRow(process))) yield* closeInstance(process)
   }, (effect, process) => Effect.ensuring(effect, Effect.sync(() => process.lifecycle.resume())))
 
-  /** Closes the instance, so that a failover starts the process again from its row. */
-  const release = (process: LocalProcess): Effect.Effect<void> =>
+  /** Closes the instance, so that a failover starts the process again from its row in the snapshot store. */
+  const closeInstance = (process: LocalProcess): Effect.Effect<void> =>
     Effect.suspend(() => finalStates.exit(process, "corrected"))
 
   const correctLocally: Correct = Effect.fnUntraced(function* (correction) {
@@ -80,28 +85,30 @@ export const makeCorrect = ({ core, finalStates, merger, rows, takeovers }: Insp
     }
     const correct = (): Effect.Effect<void, CorrectionFailure> =>
       process === undefined || process.isPaused
-        ? Effect.andThen(commit(core, rows, correction), process === undefined ? Effect.void : release(process))
+        ? Effect.andThen(commit(core, rows, correction), process === undefined ? Effect.void : closeInstance(process))
         : correctWhileFrozen(process, correction)
-    // After a write with an unknown outcome, only the row shows the current state, so the instance is closed.
+    // If the outcome of the write is unknown, the instance is closed, since only the process's row in the snapshot
+    // store shows which state is current.
     const handleUnknownOutcome = Effect.andThen(
       about(
         { sworm, name, node: core.parts.node.id },
         warn(`An operator may have replaced the state of "${name}" of "${sworm}": the store has not answered`)
       ),
-      () => process === undefined ? Effect.void : release(process)
+      () => process === undefined ? Effect.void : closeInstance(process)
     )
     const handleFailure = (reason: CorrectionFailure): Effect.Effect<never, string> =>
       typeof reason === "string"
         ? Effect.fail(reason)
         : Effect.andThen(handleUnknownOutcome, Effect.fail(`${reason.detail}. It may be stored: get it again`))
-    yield* operations.run(sworm, name, () => Effect.catch(correct(), handleFailure)) ?? Effect.fail(BUSY)
+    yield* operations.run(sworm, name, () => Effect.catch(correct(), handleFailure)) ?? Effect.fail(BUSY_REASON)
     yield* about(
       { sworm, name, node: core.parts.node.id },
       warn(
         `An operator has replaced the state of "${name}" of "${sworm}", which had the revision ${correction.revision}`
       )
     )
-    // A process whose state was unreadable would otherwise wait for its next scheduled retry.
+    // A process that is not running is restarted now. If its state was unreadable, it would otherwise wait for its next
+    // scheduled retry.
     const restart = process === undefined ? takeovers.reset(sworm, name) : undefined
     if (restart !== undefined) fork(Effect.ignore(restart))
   })

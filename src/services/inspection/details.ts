@@ -69,7 +69,8 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
       : yield* inspectAt(core, ref.node, sworm, slot.name)
     const waiting = inspection?.waiting ?? (yield* witnesses.mailboxLength(sworm, slot.name, ref.node))
     const { mailbox, sends, views } = inspection ?? {}
-    // Only the node that holds a durable process knows its current timers, so the claim is requested from that node.
+    // The summary of a durable process is requested from the node that runs it, since only that node knows the
+    // process's current timers.
     const holderSummary = waiting !== undefined && directory.isStored(sworm) &&
       (yield* findAsleep(engine, sworm, slot.name))
     return { ...holderSummary || summary, waiting, mailbox, views, sends }

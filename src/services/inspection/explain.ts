@@ -21,7 +21,7 @@ import { whyWaiting } from "../../supervisor/whyWaiting.ts"
 import { findAsleep } from "./sleepingNames.ts"
 import { presentNames } from "../../node/directory/presentNames.ts"
 
-const ASLEEP = "it sleeps: only the store of names knows it, and its next message wakes it"
+const ASLEEP_REASON = "it sleeps: only the store of names knows it, and its next message wakes it"
 
 const statusOf = ({ parts: { directory } }: Core, top: Held | undefined, isClaimed: boolean): Explanation["status"] => {
   if (top === undefined) return isClaimed ? "waiting" : "not registered"
@@ -31,19 +31,24 @@ const statusOf = ({ parts: { directory } }: Core, top: Held | undefined, isClaim
   return top.claim.extras?.isDown === true ? "down" : "running"
 }
 
-/** Combines this node's view of a process with the status and history that its holder and other nodes report. */
+/**
+ * Explains where a process runs and why. Combines this node's view of the process with the status and history that the
+ * process's node and other nodes report.
+ */
 export const explain = Effect.fnUntraced(
   function* (engine: InspectedParts, sworm: string, name: string): Effect.fn.Return<Explanation> {
     const { core: { hosts, parts: { directory } }, witnesses } = engine
     const slot = directory.resolve(sworm, name)
-    // A name that the registry lacks has no holder and no history, but its process may be asleep in the store.
+    // A name that is missing from the registry is looked up in the name store, since its process may be asleep. Such a
+    // process has no node and no history.
     if (slot === undefined) {
       const storedEntry = (yield* storedEntryOf(engine, sworm, name)) ?? (yield* findAsleep(engine, sworm, name))
       const explanation = { ...localExplanation(engine, sworm, storedEntry?.name ?? name), history: [] }
       if (storedEntry === undefined) return explanation
-      // Every readable record has a type, so a missing type means that the record is unreadable.
+      // A missing type means that the name's record in the name store is unreadable, since every readable record has a
+      // type.
       const why = storedEntry.type === undefined ? UNREADABLE_RECORD : whyTypeIsMissing(hosts, sworm, storedEntry.type)
-      return { ...explanation, status: why === undefined ? "passive" : "waiting", why: why ?? ASLEEP }
+      return { ...explanation, status: why === undefined ? "passive" : "waiting", why: why ?? ASLEEP_REASON }
     }
     const holder = directory.ref(sworm, name)?.node
     const reports = [
@@ -63,8 +68,9 @@ export const explain = Effect.fnUntraced(
 )
 
 /**
- * Requests the explanation from a node that knows more. Only the hosts of a sworm know its placement, and only the home
- * of a waiting process knows why its start fails.
+ * Requests the explanation of a process from a node that knows more than this node. Only the hosts of a sworm know its
+ * placement. If the process is waiting to start, only the node that placement has picked for it knows why the start
+ * fails.
  */
 const remoteExplanation = (
   engine: InspectedParts,
@@ -116,25 +122,25 @@ export const localExplanation = (
   const { directory, node, processes } = core.parts
   const slot = directory.resolve(sworm, name)
   const top = slot?.top
-  const primary = slot?.name ?? name
+  const registeredName = slot?.name ?? name
   const claims = slot?.view.claims ?? []
   const hosted = processes.hosted(sworm)
   const type = claims.find(({ claim }) => claim.spec !== undefined)?.claim.spec?.type
   const isSticky = hosted?.placement.isSticky === true
   const home = hosted === undefined || type === undefined || isSticky
     ? undefined
-    : core.placing.home(hosted, primary, type)?.id
+    : core.placing.home(hosted, registeredName, type)?.id
   const placement = hosted?.placement.name ?? remotePlacementName(core, sworm) ?? "unknown"
   const holder = slot === undefined ? undefined : directory.ref(sworm, name)
-  const process = processes.get(sworm, primary)
+  const process = processes.get(sworm, registeredName)
   const status = statusOf(core, top, claims.length > 0)
   const isHolderCordoned = core.hosts.of(sworm).some(({ id, isCordoned }) => id === holder?.node && isCordoned)
   const moveTarget = process === undefined
     ? holder !== undefined && home !== undefined && home !== holder.node && !isHolderCordoned ? home : undefined
     : redistribution.target(process)
-  const offeredType = type !== undefined && hasSendsMark(directory, sworm, primary) ? markedType(type) : type
+  const offeredType = type !== undefined && hasSendsMark(directory, sworm, registeredName) ? markedType(type) : type
   return {
-    name: primary,
+    name: registeredName,
     home,
     holder,
     status,
@@ -143,7 +149,7 @@ export const localExplanation = (
         holder!.node
       }" is cordoned and keeps its processes: this process stays there until the node is drained or uncordoned`
       : status === "waiting"
-      ? whyWaiting(core, takeovers, sworm, primary)
+      ? whyWaiting(core, takeovers, sworm, registeredName)
       : placementReason(core, sworm, status, holder?.node, home),
     placement,
     candidates: core.hosts.candidates(sworm, offeredType).map(({ id, load }) => ({ node: id, load })),
@@ -204,7 +210,10 @@ interface PlannedNode extends Candidate {
   readonly max: number
 }
 
-/** Returns the nodes that would be candidates after the change. Their loads are updated as processes are placed. */
+/**
+ * Returns the nodes on which processes could be placed after the simulated change. `plan` updates the nodes' loads as
+ * it places processes.
+ */
 const candidatesOf = (core: Core, sworm: string, change: PlanChange): Array<PlannedNode> => {
   const removedIds = new Set(change.without ?? [])
   const hosts = core.hosts.of(sworm).filter(({ id }) => !removedIds.has(id))
@@ -270,7 +279,7 @@ export const plan = (core: Core, sworm: string, change: PlanChange): Plan | unde
     if (claim.spec === undefined || cordonedIds.has(from)) continue
     if (!place(name, from)) unplaced.push([name, from])
   }
-  // The moves may have made room, so the processes without a node are tried again.
+  // The processes that found no node are tried again, since the simulated moves may have made room.
   const homeless = unplaced.filter(([name, from]) => !place(name, from)).map(([name]) => name)
   return { moves, homeless, loads: new Map(candidates.map(({ id, load }) => [id, load])) }
 }

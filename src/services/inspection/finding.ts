@@ -98,7 +98,10 @@ export const findNames = (
 ): Effect.Effect<FoundNames> =>
   Effect.suspend(() => {
     const search = new NameSearch(directory, text, maxResults)
-    /** The exact match in each sworm, by sworm id. If `text` is an alias, the match is the name of its process. */
+    /**
+     * The name that matches `text` exactly in each sworm, by sworm id. If `text` is an alias, the value is the name of
+     * the aliased process.
+     */
     const exactMatches = new Map<string, string>()
     for (const id of text === "" ? [] : sworm === undefined ? directory.sworms() : [sworm]) {
       const slot = directory.resolve(id, text)

@@ -1,6 +1,9 @@
 /** Merges warnings that differ only in names and numbers, so that each cause takes one line. */
 
-/** Matches the suffix of a line that stands for further warnings, in the log or after merging. */
+/**
+ * Matches the suffix "(and N more like this)", which the logger or `foldWarnings` appends to a warning that stands for
+ * several.
+ */
 const REPEAT_SUFFIX = / \(and (\d+) more like this(?:, not logged)?\)$/
 
 /**
@@ -9,7 +12,10 @@ const REPEAT_SUFFIX = / \(and (\d+) more like this(?:, not logged)?\)$/
 export const shapeOf = (text: string): string =>
   text.replace(REPEAT_SUFFIX, "").replace(/(\bof "[^"]*")|"[^"]*"|\d+(?:\.\d+)?/g, "$1")
 
-/** Returns the latest warning of each shape, oldest first, each with the number of similar warnings. */
+/**
+ * Groups the warnings that differ only in names and numbers. Returns the latest warning of each group, oldest first,
+ * each with the number of similar warnings.
+ */
 export const foldWarnings = (texts: ReadonlyArray<string>): ReadonlyArray<string> => {
   const byShape = new Map<string, { readonly text: string; readonly others: number }>()
   for (const text of texts) {

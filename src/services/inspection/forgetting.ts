@@ -1,10 +1,16 @@
-/** Evicts a dead member before `forgetAfter` (PROTOCOL R11), for an operator who knows that it never returns. */
+/**
+ * Lets an operator evict a dead member before `forgetAfter` has passed (rule R11 in protocol.md), if the operator knows
+ * that the member will never return.
+ */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 import { Unavailable } from "../../SwormError.ts"
 
-/** Returns the dead members that gossip still waits for. Idle names and tombstones stay in memory for their sake. */
+/**
+ * Returns the dead members that the gossip backend has not evicted yet. Idle processes and the markers of deleted
+ * processes (tombstones) stay in memory, in case these members return.
+ */
 export const awaitedMembers = ({ parts: { convergence, members } }: Core): ReadonlyArray<MemberRecord> =>
   convergence === undefined
     ? []
@@ -18,7 +24,8 @@ export const forgetMember = ({ parts: { convergence, members } }: Core, id: stri
     if (member.status !== "dead" && member.status !== "left") {
       return reject(`it is ${member.status}, and can be reached. Stop it, or wait until it counts as dead`)
     }
-    // A strict backend retains nothing for a node without a lease, so there is nothing to evict.
+    // There is nothing to evict in three cases: the backend is strict and retains nothing for a node without a lease,
+    // the member has left, or the member has already been evicted.
     if (convergence === undefined || member.status === "left" || member.forgotten === true) return Effect.void
     if (convergence.forget === undefined) return reject("ask a member of the cluster, not a visitor")
     return Effect.flatMap(

@@ -50,18 +50,27 @@ export interface Page {
 }
 
 export interface Inside extends ConditionRequests {
-  /** Whether the node has caught up and all members know it. If not, the call makes the node announce itself. */
+  /**
+   * Whether this node has caught up with the cluster, and all members know this node. If not, calling this function
+   * makes the node announce itself.
+   */
   readonly isReady: () => boolean
-  /** Returns the reason while all starts of processes on this node fail. */
+  /**
+   * Returns the reason why every start of a process on this node currently fails, or `undefined` if that is not the
+   * case.
+   */
   readonly whyFailing: () => string | undefined
   readonly obstacles: () => ReadonlyArray<Obstacle>
-  /** Sets the obstacles that an adapter has found on this node. */
+  /** Sets the problems that an adapter has found on this node, and that need an operator's attention. */
   readonly setObstacles: (found: ReadonlyArray<Obstacle>) => void
   /** Evicts a dead member. */
   readonly forget: (id: string) => Effect.Effect<void, Unavailable>
   /** Counts the processes and states that were lost when this node left, because no other node took them over. */
   readonly ended: () => { readonly processes: number; readonly states: number }
-  /** Returns the reason while the node can't join its cluster because another run uses its id. */
+  /**
+   * Returns the reason why this node can't join its cluster, for example because another running node has its id.
+   * Returns `undefined` if there is no such reason.
+   */
   readonly outside: () => string | undefined
   /** Returns the sworms that any node hosts, or that still have registered names. */
   readonly sworms: () => ReadonlyArray<string>
@@ -109,7 +118,9 @@ export interface Inside extends ConditionRequests {
 
 export const inside: unique symbol = Symbol("sworm/inside")
 
-/** A node's own `Membership`, or a copy of it, gives access to the node's internals. */
+/**
+ * A `Membership` service that also gives access to the node's internals, as the node's own service and its copies do.
+ */
 export interface InspectedMembership {
   readonly [inside]: Inside
 }

@@ -25,7 +25,10 @@ export interface SendTotals {
   readonly oldestMs: number
 }
 
-/** The age is clamped at 0, because the send's time comes from the clock of the sending node, which may be ahead. */
+/**
+ * Returns how long a send has been pending. The age is clamped at 0, because the send's time comes from the clock of
+ * the sending node, which may be ahead.
+ */
 const ageOf = (process: LocalProcess, send: StoredSend): number =>
   Math.max(0, Math.floor(process.wallMs()) - sentMs(send))
 
@@ -48,7 +51,7 @@ const summarize = ({ pending, process, why }: SendsOfProcess): ReadonlyArray<Sen
 export const sendsOf = (sends: StoredSends, process: LocalProcess): SendsSummary | undefined => {
   const processSends = sends.of(process)
   if (processSends === undefined) return undefined
-  // A sender that was deleted and registered again has several records, so duplicates are removed.
+  // The senders are deduplicated by name, since a sender that was deleted and registered again has several entries.
   const records = process.image.parts.ledger?.senders ?? []
   const senders = [...new Map(records.map(({ name, sworm }) => [keyOf(sworm, name), { sworm, name }])).values()]
   return processSends.pending.length + senders.length === 0 ? undefined : {

@@ -16,11 +16,13 @@ import { timerAheadOf } from "../../process/timers/queue.ts"
 /** How long a logged warning is shown. */
 const WARNINGS_MS = 10 * 60_000
 /**
- * How long a failure or an overload is shown. The calls that it has delayed count in the call times for equally long.
+ * How long a failure or an overload is reported as a problem. The calls that it has delayed stay in the recent call
+ * times for equally long.
  */
 const FAILURES_MS = 60_000
 /**
- * A timer's message that waits or runs for longer than this is reported, because it has no caller that would time out.
+ * A timer's message is reported as a problem if it waits or runs for longer than this, because it has no caller that
+ * would time out.
  */
 const HANGING_MINUTES = 15
 
@@ -51,7 +53,7 @@ export interface Obstacle {
   /** An `ObstacleKind`, or another string that an adapter or a later release has added. */
   readonly kind: string
   readonly count: number
-  /** The description of one example. */
+  /** The description of one example of this kind of problem. */
   readonly text: string
 }
 
@@ -101,7 +103,8 @@ export const obstaclesOf = (
       add("unreadable state", `"${name}" of "${sworm}" waits with a state that no node can read`)
     }
   }
-  // Only hosts report these problems, because the names of a sworm that a deployment has removed would wait for ever.
+  // Waiting and overdue processes are reported only for the sworms that this node hosts. The processes of a sworm that
+  // a deployment has removed would wait forever, which is not a problem.
   for (const sworm of processes.sworms()) {
     add("waiting name", reconciler.longWaits.describe(sworm.id))
     add("skipping timer", names.due.skippingTimer(sworm.id))

@@ -1,6 +1,6 @@
 /**
- * Records a node's metrics as one point every 5 seconds for an hour, which takes about 200 KB. Calls and events are
- * recorded elsewhere. Nothing is sent until another node requests the record.
+ * Records a node's metrics as one data point every 5 seconds for an hour, which takes about 200 KB. Calls and events
+ * are recorded elsewhere. Nothing is sent until another node requests the data points.
  */
 import { type Context, Effect, Latch, Metric } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -22,7 +22,10 @@ interface RoomTotals {
   readonly events: number
 }
 
-/** Finds the metrics of the room adapter by name, since the engine imports no adapter. Returns `undefined` until one is used. */
+/**
+ * Reads the metrics of the room adapter. They are found by their names, since the engine imports no adapter. Returns
+ * `undefined` until the program has used one of these metrics.
+ */
 const roomTotalsOf = (services: Context.Context<never>): RoomTotals | undefined => {
   const totals = { connections: 0, events: 0 }
   const metrics = Metric.snapshotUnsafe(services).filter(({ id }) => id.startsWith("sworm_room_"))
@@ -33,6 +36,7 @@ const roomTotalsOf = (services: Context.Context<never>): RoomTotals | undefined 
   return metrics.length === 0 ? undefined : totals
 }
 
+/** Samples this node's metrics once per period of `POINT_MS`, and keeps the data points of the last hour. */
 export class Recorder {
   readonly #core: Core
   readonly #points: Array<Point> = []
@@ -42,7 +46,7 @@ export class Recorder {
   /** The total numbers of moves at the time of the last point. */
   #movesAtLastPoint = { arrived: 0, departed: 0 }
   #roomEventsAtLastPoint = 0
-  /** The services of `run`, which have the registry of metrics. */
+  /** The services with which `run` was started. They contain Effect's registry of metrics. */
   #services: Context.Context<never> | undefined
   #lagMs = 0
   #isPaused = false
@@ -65,7 +69,8 @@ export class Recorder {
     if (!this.#isPaused) return
     this.#isPaused = false
     this.#lastActiveMs = this.#core.parts.nowMs()
-    // The idle periods are closed first, so that the work that has woken the recorder counts for the current period.
+    // The data points of the idle periods are recorded first, so that the work that has woken the recorder counts for
+    // the current period.
     this.#recordEndedPeriods()
     this.#wakeLatch.openUnsafe()
   }
@@ -77,14 +82,15 @@ export class Recorder {
   readonly run: Effect.Effect<never> = Effect.gen({ self: this }, function* () {
     const { nowMs, wallMs } = this.#core.parts
     this.#services = yield* Effect.context<never>()
-    // The program's metrics can be older than this node.
+    // The count of room events starts from its current total, since the program's metrics can be older than this node.
     this.#roomEventsAtLastPoint = roomTotalsOf(this.#services)?.events ?? 0
     while (true) {
       const pauseMs = LAG_EVERY_MS - wallMs() % LAG_EVERY_MS
       const beganMs = nowMs()
       yield* Effect.sleep(pauseMs)
       this.#lagMs = Math.max(this.#lagMs, nowMs() - beganMs - pauseMs)
-      // The loop pauses only right after a new point. All calls are counted then, so the next call wakes the loop.
+      // The loop pauses only if the node is idle and a data point has just been recorded. All calls have been counted
+      // at that moment, so the next call wakes the loop.
       if (!this.#recordEndedPeriods() || nowMs() - this.#lastActiveMs < IDLE_AFTER_MS) continue
       this.#wakeLatch.closeUnsafe()
       this.#isPaused = true
@@ -96,7 +102,7 @@ export class Recorder {
   #recordEndedPeriods(): boolean {
     const { slot } = this
     if (slot === this.#nextSlot) return false
-    // The clock was set back, so the times of the existing points are wrong.
+    // If the wall clock was set back, all data points are discarded, since their times are wrong.
     if (slot < this.#nextSlot) {
       this.#points.length = 0
       this.#nextSlot = slot

@@ -12,8 +12,8 @@ import type { Failed } from "../../process/envelope.ts"
 
 const REQUEST_TIMEOUT_MS = 5000
 
-const PASSIVE = "it is passive, so there is nothing to restart: its next message starts it, and runs its init"
-const BUSY = "it is not running just now: try again in a moment"
+const PASSIVE_REASON = "it is passive, so there is nothing to restart: its next message starts it, and runs its init"
+const BUSY_REASON = "it is not running just now: try again in a moment"
 
 export type RestartProcess = (sworm: string, name: string) => Effect.Effect<void, NotRegistered | Unavailable>
 
@@ -26,7 +26,8 @@ export const makeRestart = (engine: InspectedParts): RestartProcess => {
     const isHeldBack = process.probation?.quarantine !== undefined ||
       (process.status === "passive" && stuckTimersOf(process).length > 0)
     if (!isHeldBack && process.status !== "running") return false
-    // A process that is held back is woken by its timers.
+    // A quarantined process, or a passive process with stuck timers, is not crashed. Retrying its timers wakes it
+    // instead.
     if (!isHeldBack) process.crash(Exit.die(new Error("a restart was requested")) as Failed)
     process.timetable.retryTimers()
     return true
@@ -41,7 +42,7 @@ export const makeRestart = (engine: InspectedParts): RestartProcess => {
         ({ status, why }): Effect.Effect<never, NotRegistered | Unavailable> =>
           status === "not registered"
             ? Effect.fail(new NotRegistered({ sworm, name }))
-            : reject(status === "passive" ? PASSIVE : status === "waiting" ? why : BUSY)
+            : reject(status === "passive" ? PASSIVE_REASON : status === "waiting" ? why : BUSY_REASON)
       )
       const ref = directory.ref(sworm, name)
       if (ref === undefined) return failWithReason

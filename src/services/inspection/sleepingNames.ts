@@ -1,4 +1,7 @@
-/** Reads the claim of a durable process from its holder or from the stores, without waking the process. */
+/**
+ * Reads the registry entry (claim) of a durable process from the process's node or from the stores, without waking the
+ * process.
+ */
 import { Effect } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
@@ -23,11 +26,15 @@ export const summaryOf = (name: string, claim: Claim): ClaimSummary => {
   }
 }
 
-/** Reads a summary of a claim. A string result is the reason why the store can't be read. */
+/**
+ * Reads a summary of a process's registry entry: its type, aliases, groups, metadata and timers. A string result is the
+ * reason why the store can't be read.
+ */
 type ReadAsleep = (engine: InspectedParts, sworm: string, name: string) => Effect.Effect<ReplyOf<typeof Method.asleep>>
 
 /**
- * The holder of a process responds from its own claim. Other nodes combine the name's record with the row, because the
+ * Reads the summary of a process on this node. If the process runs here, its registry entry in memory is used.
+ * Otherwise, the name's record in the name store is combined with the process's row in the snapshot store, because the
  * record may lack the latest changes of timers.
  */
 export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waking }, sworm, name) {
@@ -49,7 +56,8 @@ export const cannotWait: Effect.Effect<boolean> = Effect.withFiber(({ cache: { s
 )
 
 /**
- * Runs `readAsleep` on a node that can read the claim. A caller that can't wait (`Effect.runSync`) gets `undefined`.
+ * Runs `readAsleep` on the process's node, or else on a node that has the sworm's name store. A caller that can't wait
+ * (`Effect.runSync`) gets `undefined`.
  */
 export const requestAsleep: ReadAsleep = (engine, sworm, name) =>
   Effect.flatMap(cannotWait, (isSync) => {

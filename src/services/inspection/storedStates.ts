@@ -31,7 +31,10 @@ export interface ShownState {
   readonly unreadable?: string | undefined
 }
 
-/** A line of an export. */
+/**
+ * One line of an export of stored states: a process's state, an entry of one of its collections, or an entry of one of
+ * its logs.
+ */
 export type ExportLine =
   & { readonly name: string; readonly unreadable?: string | undefined }
   & (
@@ -40,7 +43,7 @@ export type ExportLine =
     | { readonly log: string; readonly key: number; readonly value: string }
   )
 
-/** A state with its collections. */
+/** A process's stored state, with the names of its collections and a function that reads their entries. */
 export interface OpenedState {
   readonly shown: ShownState
   readonly collections: ReadonlyArray<string>
@@ -56,7 +59,10 @@ export interface StateReading {
 export const revisionOf = ({ continuity }: ProcessRow, { shown }: MaskedValue): string =>
   payloadFingerprint([continuity, shown])
 
-/** Returns the state of a row as plain data, with the codec of its type. */
+/**
+ * Unpacks the state from a process's row in the snapshot store, without decoding it by its schema. Also returns the
+ * process's type.
+ */
 export const plainStateOf = (
   hosted: Hosted | undefined,
   row: ProcessRow | undefined

@@ -1,6 +1,6 @@
 /**
- * Implements `States.check`: decodes the row and the record of a process as a node would, and reports the parts that
- * fail.
+ * Implements `States.check`: decodes a process's row in the snapshot store and its record in the name store as a node
+ * would, and reports the parts that fail to decode.
  */
 import { Clock, Effect, type Exit, Option, Result, Stream } from "effect"
 import { NameStore, type StoredName } from "../../NameStore.ts"
@@ -25,7 +25,7 @@ import { findRow, scanEntries, type ScannedRow, stateIn } from "../../storage/sn
 import { describe } from "../../util/describe.ts"
 
 const RECORDS_PER_PAGE = 100
-/** At most this many failures are reported for one row, which may have millions of stored responses. */
+/** At most this many decoding failures are reported for one process, which may have millions of stored responses. */
 const MAX_FAILURES = 100
 
 type CheckedSworm = DeclaredSworm & { readonly id: string; readonly store: SnapshotStore }
@@ -35,7 +35,8 @@ type Failures = ReadonlyArray<string>
 const failureOf = (subject: string, decoded: Exit.Exit<unknown, unknown> | undefined): Failures =>
   decoded?._tag === "Success" ? [] : [`${subject}: ${decoded ? describe(decoded) : "this program has no such message"}`]
 
-// Sworm's internal timers have an empty tag and no payload to check.
+// Describes why a timer's payload fails to decode, if it does. Sworm's internal timers have an empty tag and no
+// payload, and are skipped.
 const timerFailures = ({ messages }: HostedType, { id, payload, tag }: Timer): Failures =>
   tag === "" ? [] : failureOf(`its timer "${ownId({ id })}"`, messages.get(tag)?.payload.decode(payload))
 
@@ -69,7 +70,10 @@ const attachmentFailures = (sworm: CheckedSworm, type: HostedType, wallMs: numbe
   ]
 }
 
-/** Checks the state, timers, sends and stored responses of a row. Identical failures are listed once. */
+/**
+ * Checks that the state, timers, sends and stored responses in a process's row in the snapshot store can be decoded.
+ * Identical failures are listed once.
+ */
 export const unreadableInRow = (
   sworm: CheckedSworm,
   { name, row }: ScannedRow
@@ -122,7 +126,8 @@ const recordFailures = (
 }
 
 /**
- * Checks the names, args, metadata and timers in the name store. Failures that a row's check also reports are omitted.
+ * Checks that the names, args, metadata and timers in the name store can be decoded. Failures that `unreadableInRow`
+ * also reports are omitted.
  */
 export const unreadableInRecords = (
   sworm: CheckedSworm,

@@ -9,7 +9,10 @@ import type { AnyView } from "../../View.ts"
  */
 const MAX_REMOTE_VIEWS = 100
 
-/** Returns `undefined` if no process has the name, or if this node knows that the process's type has no such view. */
+/**
+ * Finds a view of a process by the view's name. Returns `undefined` if no process has the name, or if this node knows
+ * that the process's type has no such view.
+ */
 export type FindView = (sworm: string, name: string, view: string) => AnyView | undefined
 
 export const makeFindView = ({ parts: { directory, processes } }: Core): FindView => {
@@ -22,8 +25,8 @@ export const makeFindView = ({ parts: { directory, processes } }: Core): FindVie
     const key = `${type}\n${view}`
     let remoteView = remoteViews.get(key)
     if (remoteView === undefined) {
-      // A placeholder suffices, because the process's node computes the view that it has declared, and sends encoded
-      // values.
+      // This node doesn't host the sworm, so it uses a placeholder for the view. That suffices, because the process's
+      // node computes the real view and sends encoded values.
       remoteView = { type: { name: type } as Process.Any, name: view, schema: Schema.Unknown, show: () => undefined }
       remoteViews.set(key, remoteView)
       for (const oldestKey of remoteViews.keys()) if (remoteViews.size > MAX_REMOTE_VIEWS) remoteViews.delete(oldestKey)

@@ -8,11 +8,17 @@ import { Method, type ReplyOf, type RequestKind } from "../../messaging/requests
 import type { Child } from "../../Supervisor.ts"
 
 const REQUEST_TIMEOUT_MS = 1000
-/** At most this many nodes are queried: the holder of the process, and then the oldest nodes. */
+/**
+ * The maximum number of nodes that are asked about a process. The process's own node is asked first, and then the
+ * oldest nodes.
+ */
 const MAX_QUERIED_NODES = 16
 /** A response lists at most this many processes that are not running. */
 const MAX_LISTED_PROCESSES = 10_000
-/** While a commit waits for an unavailable store, a failure is recorded at least this often. */
+/**
+ * A process's turn counts as blocked by the store if the store has failed within this time. While a commit waits for an
+ * unavailable store, a failure is recorded at least this often.
+ */
 const STORE_FAILURE_WINDOW_MS = 10_000
 
 const STATUSES: Readonly<Record<LocalProcess["status"], Child["status"]>> = {
@@ -34,10 +40,14 @@ type ProcessReport = ReplyOf<typeof Method.testimony>
 
 const EMPTY_REPORT: ProcessReport = { waiting: 0, status: undefined, accounts: [] }
 
+/** Asks other nodes what they know about a process: its status, its mailbox and its history. */
 export interface Witnesses {
   /** Requests the length of a process's mailbox. Returns `undefined` if the process's node doesn't respond. */
   readonly mailboxLength: (sworm: string, name: string, node: string) => Effect.Effect<number | undefined>
-  /** Combines the reports of several nodes about a process. `status` and `holdUp` come from the holder's report. */
+  /**
+   * Combines the reports of several nodes about a process. `status` and `holdUp` (the reason why the process is
+   * blocked) come from the report of the process's own node.
+   */
   readonly collectReports: (
     sworm: string,
     name: string,
@@ -79,7 +89,7 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
   requests.answer(Method.testimony, ({ name, sworm }) => Exit.succeed(reportOn(sworm, name)))
   requests.answer(Method.statuses, ({ sworm }) => Exit.succeed(nonRunningProcesses(sworm)))
 
-  const requestOr = <Body, Reply, Else>(
+  const requestWithFallback = <Body, Reply, Else>(
     nodeId: string,
     kind: RequestKind<Body, Reply>,
     body: NoInfer<Body>,
@@ -102,14 +112,16 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
     mailboxLength: Effect.fnUntraced(function* (sworm, name, nodeId) {
       if (nodeId === node.id) return reportOn(sworm, name).waiting
       const isPresent = (yield* reachableMembers).some(({ id }) => id === nodeId)
-      return isPresent ? yield* requestOr(nodeId, Method.mailbox, { sworm, name }, undefined) : undefined
+      return isPresent ? yield* requestWithFallback(nodeId, Method.mailbox, { sworm, name }, undefined) : undefined
     }),
     collectReports: Effect.fnUntraced(function* (sworm, name, holder) {
       const queriedMembers = (yield* reachableMembers).toSorted((a, b) =>
         Number(b.id === holder) - Number(a.id === holder) || a.boot - b.boot
       )
         .slice(0, MAX_QUERIED_NODES)
-      const queries = queriedMembers.map(({ id }) => requestOr(id, Method.testimony, { sworm, name }, EMPTY_REPORT))
+      const queries = queriedMembers.map(({ id }) =>
+        requestWithFallback(id, Method.testimony, { sworm, name }, EMPTY_REPORT)
+      )
       const responses = yield* Effect.all(queries, { concurrency: "unbounded" })
       const ownReport = reportOn(sworm, name)
       const holderReport = holder === node.id
@@ -124,7 +136,7 @@ export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
       if (holders.length === 0) return children
       const statusesAt = ({ id }: MemberRecord) =>
         Effect.map(
-          requestOr(id, Method.statuses, { sworm }, []),
+          requestWithFallback(id, Method.statuses, { sworm }, []),
           (nonRunningProcesses) => [id, new Map(nonRunningProcesses)] as const
         )
       const byNode = new Map(yield* Effect.forEach(holders, statusesAt, { concurrency: MAX_QUERIED_NODES }))

@@ -11,7 +11,7 @@ const standardScheduler = new Scheduler.MixedScheduler()
 type Task = () => void
 
 /** The part of the simulation's timeline that a machine uses. */
-interface TrueTime {
+interface MachineTimeline {
   readonly nowMs: number
   /** Schedules `run` for the given time. Returns a function that cancels the timer. */
   at(atMs: number, run: () => void, cancelled: () => void): () => void
@@ -29,25 +29,28 @@ const NANOS_PER_MS = 1_000_000n
 /** A simulated machine, with a scheduler and a clock of its own. */
 export class Machine {
   readonly id: string
-  readonly #timeline: TrueTime
+  readonly #timeline: MachineTimeline
   readonly #random: () => number
   #tasks: Array<Task> = []
-  #heldSinceMs: number | undefined
-  #heldMs = 0
-  /** The true time until which the processor is busy. */
+  #suspendedSinceMs: number | undefined
+  #suspendedMs = 0
+  /** The simulation time until which this machine's processor is busy. */
   #busyUntilMs = 0
   #isDead = false
-  /** How far the wall clock is ahead of the true time, in ms. */
+  /** How far this machine's wall clock is ahead of the simulation's time, in ms. */
   #aheadMs = 0
-  /** The speed of the wall clock and the monotonic clock relative to the true time, since `#rateChangedAt`. */
-  #rate = 1
+  /**
+   * The speed of this machine's wall clock and monotonic clock relative to the simulation's time, since
+   * `#rateChangedAt`.
+   */
+  #clockRate = 1
   #rateChangedAt = { trueMs: 0, localMs: 0 }
   /** The number of this machine's pending timers. */
   #pendingTimerCount = 0
   /** The lines that were logged at the level `Warn` or above. */
   readonly warnings: Array<string> = []
 
-  constructor(id: string, timeline: TrueTime, seed: number) {
+  constructor(id: string, timeline: MachineTimeline, seed: number) {
     this.id = id
     this.#timeline = timeline
     this.#random = seededRandom(seed)
@@ -65,12 +68,12 @@ export class Machine {
   }
 
   get isHeld(): boolean {
-    return this.#heldSinceMs !== undefined
+    return this.#suspendedSinceMs !== undefined
   }
 
   /** The total time for which the machine was suspended. */
   get heldMs(): number {
-    return this.#heldMs + (this.#heldSinceMs === undefined ? 0 : this.nowMs - this.#heldSinceMs)
+    return this.#suspendedMs + (this.#suspendedSinceMs === undefined ? 0 : this.nowMs - this.#suspendedSinceMs)
   }
 
   /** The number of pending timers and tasks. It is 0 when everything on the machine has finished. */
@@ -81,8 +84,8 @@ export class Machine {
   /** Suspends or resumes the machine, like SIGSTOP and SIGCONT: nothing runs, and timers that were due fire late. */
   hold(isHeld: boolean): void {
     if (isHeld === this.isHeld) return
-    if (!isHeld) this.#heldMs = this.heldMs
-    this.#heldSinceMs = isHeld ? this.nowMs : undefined
+    if (!isHeld) this.#suspendedMs = this.heldMs
+    this.#suspendedSinceMs = isHeld ? this.nowMs : undefined
   }
 
   /** Simulates code that takes processor time: the machine's clocks advance, and its other tasks wait. */
@@ -91,7 +94,10 @@ export class Machine {
     this.#timeline.at(this.#busyUntilMs, () => {}, () => {})
   }
 
-  /** The true time that the running code has reached. */
+  /**
+   * The simulation time as the running code sees it, which includes the processor time that the code has used (see
+   * `work`).
+   */
   get #reachedMs(): number {
     return Math.max(this.#timeline.nowMs, this.#busyUntilMs)
   }
@@ -111,7 +117,7 @@ export class Machine {
   drift(rate: number): void {
     const trueMs = this.#reachedMs
     this.#rateChangedAt = { trueMs, localMs: this.#localMs() }
-    this.#rate = rate
+    this.#clockRate = rate
   }
 
   // ---- running code
@@ -135,7 +141,7 @@ export class Machine {
   /** Schedules a task after this many ms of the machine's own time. */
   later(millis: number, task: Task): () => void {
     this.#pendingTimerCount++
-    return this.#timeline.at(this.#reachedMs + millis / this.#rate, () => {
+    return this.#timeline.at(this.#reachedMs + millis / this.#clockRate, () => {
       this.#pendingTimerCount--
       this.soon(task)
     }, () => void this.#pendingTimerCount--)
@@ -158,7 +164,7 @@ export class Machine {
   // ---- Effect's Clock and Scheduler
 
   #localMs(): number {
-    return this.#rateChangedAt.localMs + (this.#reachedMs - this.#rateChangedAt.trueMs) * this.#rate
+    return this.#rateChangedAt.localMs + (this.#reachedMs - this.#rateChangedAt.trueMs) * this.#clockRate
   }
 
   /**

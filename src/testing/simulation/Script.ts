@@ -32,7 +32,7 @@ export type Fault =
   /** Changes how stores behave. Without `condition`, the fault removes the condition with this scope. */
   | { readonly _tag: "Store"; readonly scope: StoreScope; readonly condition?: StoreCondition | undefined }
 
-/** The kinds of faults from which a storm chooses. */
+/** The kinds of faults from which `storm` chooses. */
 export type FaultKind = "crash" | "leave" | "hold" | "cut" | "part" | "weather" | "jump" | "drift" | "store"
 
 /** The kinds that `storm` selects from by default: all but `"store"`, which only matters to nodes that use stores. */
@@ -100,7 +100,7 @@ export interface StormOptions {
   readonly incidents?: number | undefined
 }
 
-/** Creates faults of several kinds, each with its repair. */
+/** Generates a random list of faults of several kinds, together with the steps that repair them. */
 export const storm = <Operation>(dice: Dice, options: StormOptions): Array<Step<Operation>> => {
   const { forMs, nodes } = options
   const kinds = options.kinds ?? dice.shuffled(faultKinds).slice(0, 1 + dice.below(4))
@@ -109,14 +109,14 @@ export const storm = <Operation>(dice: Dice, options: StormOptions): Array<Step<
   for (let i = 0; i < count; i++) {
     const atMs = Math.round(dice.between(0, forMs))
     const endMs = Math.round(atMs + dice.between(100, forMs))
-    const [begin, end] = incident(dice, dice.pick(kinds), nodes)
+    const [begin, end] = randomFaultWithRepair(dice, dice.pick(kinds), nodes)
     steps.push({ atMs, fault: begin })
     if (end !== undefined) steps.push({ atMs: endMs, fault: end })
   }
   return steps
 }
 
-const incident = (
+const randomFaultWithRepair = (
   dice: Dice,
   kind: FaultKind,
   nodes: ReadonlyArray<string>
@@ -149,12 +149,12 @@ const incident = (
         node: dice.chance(0.3) ? node : undefined,
         store: dice.chance(0.5) ? dice.pick(["snapshots", "names", "strict"] as const) : undefined
       }
-      return [{ _tag: "Store", scope, condition: badCondition(dice) }, { _tag: "Store", scope }]
+      return [{ _tag: "Store", scope, condition: randomStoreFault(dice) }, { _tag: "Store", scope }]
     }
   }
 }
 
-const badCondition = (dice: Dice): StoreCondition =>
+const randomStoreFault = (dice: Dice): StoreCondition =>
   dice.pick<StoreCondition>([
     { delay: { minMs: 1, maxMs: dice.pick([50, 300, 2000]) } },
     { failures: dice.between(0.1, 0.6) },

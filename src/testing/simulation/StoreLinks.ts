@@ -37,7 +37,7 @@ export interface StoreCondition {
   readonly capacity?: { readonly requests?: number | undefined; readonly bytes?: number | undefined } | undefined
 }
 
-/** The requests that a condition applies to. Default: those of all nodes to all stores. */
+/** Selects the requests to which a `StoreCondition` applies. Default: the requests of all nodes to all stores. */
 export interface StoreScope {
   readonly node?: string | undefined
   readonly store?: StoreKind | undefined
@@ -62,6 +62,7 @@ const HEALTHY_DELAY = { minMs: 0.5, maxMs: 5 }
 /** The time after which a client gives up on a silent store. */
 export const SILENCE_MS = 10_000
 
+/** Carries requests from simulated nodes to the stores, with the configured delays, failures and throughput. */
 export class StoreLinks {
   readonly listeners: Set<(arrival: StoreArrival) => void> = new Set()
   readonly #timeline: Timeline
@@ -92,7 +93,7 @@ export class StoreLinks {
     failure: (detail: string) => E
   ): Effect.Effect<A, E> {
     return Effect.callback<A, E>((resume) => {
-      this.#travel(request, (transfer) => {
+      this.#carryToStore(request, (transfer) => {
         const respond = (afterMs: number, exit: Exit.Exit<A, E>): void =>
           this.#after(afterMs + transfer(exit), () => machine.soon(() => resume(exit)))
         const { away, failures = 0, lostAnswers = 0, outliers } = this.#conditionOf(request)
@@ -115,7 +116,10 @@ export class StoreLinks {
    * Carries a request to its store and through the store's queue. `serve` must call `transfer`, which returns the time
    * that the transfer of the response takes.
    */
-  #travel(request: StoreRequest, serve: (transfer: (response: Exit.Exit<unknown, unknown>) => number) => void): void {
+  #carryToStore(
+    request: StoreRequest,
+    serve: (transfer: (response: Exit.Exit<unknown, unknown>) => number) => void
+  ): void {
     this.#after(this.#delayOf(request), () => {
       const { capacity } = this.#conditionOf(request)
       if (capacity === undefined || request.method === "keepAlive") return serve(() => 0)

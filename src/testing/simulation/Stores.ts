@@ -16,7 +16,7 @@ import {
   withTransactions
 } from "../../model/rows/transactions.ts"
 
-/** The stores of a world, as one run of a node accesses them. */
+/** The simulated stores, as one boot of a node accesses them. */
 export interface NodeStores {
   /** Provides `snapshots` and `names` to a backend. */
   readonly layer: Layer.Layer<SnapshotStore.SnapshotStore | NameStore.NameStore>
@@ -92,7 +92,7 @@ export class Stores {
     this.#links.change(condition, scope)
   }
 
-  /** Removes all conditions. */
+  /** Removes all conditions that `change` has set, so that all stores are healthy again. */
   heal(): void {
     this.#links.heal()
   }
@@ -147,7 +147,7 @@ export class Stores {
   }
 
   /** Returns a function that turns a method of a store into a request from this machine. */
-  #remote<E>(machine: Machine, store: StoreKind, failure: (detail: string) => E) {
+  #remoteMethodsFor<E>(machine: Machine, store: StoreKind, failure: (detail: string) => E) {
     return <Args extends ReadonlyArray<unknown>, A>(
       method: string,
       execute: StoreMethod<Args, A, E>
@@ -163,7 +163,7 @@ export class Stores {
    * the new database.
    */
   #databaseOf(machine: Machine, store: StoreKind) {
-    const remote = this.#remote(machine, store, snapshotStoreError)
+    const remote = this.#remoteMethodsFor(machine, store, snapshotStoreError)
     return <Method extends keyof SimulatedDatabase>(method: Method) =>
       remote(method, (...args) => executeOn(this.#database, method, args)) as SimulatedDatabase[Method]
   }
@@ -200,7 +200,11 @@ export class Stores {
   }
 
   #strictOf(machine: Machine): SharedStore {
-    const remote = this.#remote<StoreError>(machine, "strict", (message) => ({ reason: "Unreachable", message }))
+    const remote = this.#remoteMethodsFor<StoreError>(
+      machine,
+      "strict",
+      (message) => ({ reason: "Unreachable", message })
+    )
     const store = this.#strict
     const changes = remote("watch", (...args: Parameters<StrictStore["changes"]>) => {
       return Effect.succeed(store.changes(...args))
@@ -216,7 +220,8 @@ export class Stores {
       revoke: remote("revoke", (lease) => Effect.succeed(store.revoke(lease))),
       txn: remote("txn", (transaction) => Effect.fromResult(store.txn(transaction))),
       range: remote("range", (keys, _options) => Effect.succeed(store.range(keys))),
-      // Each batch counts as a request, so that a watch suffers the same delays and failures as other requests.
+      // Each batch of changes counts as a request, so that a watch suffers the same delays and failures as other
+      // requests.
       watch: (keys, { from }) =>
         Stream.unfold(from, (next) =>
           awaitRevision(next).pipe(

@@ -34,12 +34,13 @@ const isWithin = (key: string, { from, to }: Keys): boolean => compareKeys(key, 
 const leaseNotFound = (id: string): Result.Result<never, StoreError> =>
   Result.fail({ reason: "LeaseNotFound", message: `the lease ${id} has ended` })
 
+/** An in-memory store with leases, transactions and a history of changes, for simulations of strict backends. */
 export class StrictStore {
   readonly #timeline: Timeline
   readonly #keys = new Map<string, { readonly kv: KeyValue; readonly lease: string | undefined }>()
   readonly #leases = new Map<string, { readonly ttlSeconds: number; readonly cancelEnd: () => void }>()
   #compactedRevision = 0
-  /** Invariant: `#history[r - 1 - #compacted]` has the events of revision `r`. */
+  /** The events of each revision. Invariant: `#history[r - 1 - #compactedRevision]` has the events of revision `r`. */
   readonly #history: Array<ReadonlyArray<WatchEvent>> = [[]]
   readonly #waiters = new Set<{ readonly revision: number; readonly wake: () => void }>()
   #lastLeaseId = 0

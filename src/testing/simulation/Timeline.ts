@@ -20,9 +20,10 @@ const atNextTurn: (run: () => void) => unknown = "setImmediate" in globalThis
 const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void atNextTurn(resolve))
 
 /** This many consecutive microtasks are enough for the promises of Effect and Sworm to settle. */
-const MICROTASKS = 4
+const MICROTASKS_TO_SETTLE = 4
 /**
- * The simulation yields to the real event loop at least once in this many rounds, because test runners depend on that.
+ * The simulation yields to the real event loop at least once in this many rounds of running its machines, because test
+ * runners need the event loop to run.
  */
 const ROUNDS_PER_YIELD = 1000
 
@@ -95,7 +96,7 @@ export class Timeline {
         machine!.turn()
       }
       if (this.#hasPromises || ++this.#roundCount % ROUNDS_PER_YIELD === 0) await yieldToEventLoop()
-      else for (let i = 0; i < MICROTASKS; i++) await undefined
+      else for (let i = 0; i < MICROTASKS_TO_SETTLE; i++) await undefined
     }
   }
 

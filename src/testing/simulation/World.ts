@@ -52,7 +52,7 @@ export interface Running<A, E> {
   exit: Exit.Exit<A, E> | undefined
 }
 
-/** One run of a node, from its start to its end. */
+/** One boot of a simulated node, from its start until it stops or crashes. */
 export interface NodeRun<A> {
   readonly id: string
   readonly machine: Machine
@@ -72,7 +72,7 @@ export class World<A, E = never> {
   readonly trace: Trace = new Trace()
   readonly network: VirtualNetwork.VirtualNetwork
   readonly stores: Stores
-  /** The current run of each node that was ever started. */
+  /** The latest boot of each node that was ever started, by node id. */
   readonly nodes: Map<string, NodeRun<A>> = new Map()
   readonly #options: WorldOptions<A, E>
   readonly #random: () => number
@@ -112,7 +112,7 @@ export class World<A, E = never> {
 
   /** Starts a node, or restarts a node that has stopped. */
   start(id: string, seeds: ReadonlyArray<string>): NodeRun<A> {
-    this.#retire(id)
+    this.#discardPreviousMachine(id)
     this.trace.note(this.timeline.nowMs, `start ${id}`)
     const machine = new Machine(id, this.timeline, Math.floor(this.#random() * 0x7fffffff))
     const scope = Effect.runSync(Scope.make())
@@ -133,7 +133,7 @@ export class World<A, E = never> {
     return run
   }
 
-  #retire(id: string): void {
+  #discardPreviousMachine(id: string): void {
     const previousRun = this.nodes.get(id)
     if (previousRun === undefined) return
     previousRun.machine.die()
@@ -192,13 +192,13 @@ export class World<A, E = never> {
       endedMs: undefined,
       exit: undefined
     }
-    const recorded = Effect.onExit(effect, (exit) =>
+    const effectWithRecording = Effect.onExit(effect, (exit) =>
       Effect.sync(() => {
         running.exit = exit
         running.endedMs = this.timeline.nowMs
       }))
     const context = Context.merge(node.machine.context, services) as Context.Context<A>
-    node.machine.soon(() => void Effect.runForkWith(context)(recorded))
+    node.machine.soon(() => void Effect.runForkWith(context)(effectWithRecording))
     return running
   }
 }

@@ -37,7 +37,10 @@ export const drainProgress = fields({
 
 // ---- health
 
-/** `busy` is included in `waiting`, so that the sum is right on nodes of releases that know only four parts. */
+/**
+ * The wire format of the phases of a call's duration. On the wire, `busy` is included in `waiting`, so that the sum is
+ * right on nodes of releases that know only the first four phases.
+ */
 export const parts: WireFormat<Parts> = format<Parts>("parts", (value) => {
   const [waiting = 0, handler = 0, replicas = 0, store = 0, busy = 0] = asArray(value).slice(0, 5).map(asMillis)
   return { waiting: Math.max(0, waiting - busy), handler, replicas, store, busy }
@@ -56,7 +59,7 @@ const callTimes = fields({
 export const nodeTimes = fields({ forMs: millis, messages: list(callTimes), processes: list(callTimes) })
 export type SentTimes = ValueOf<typeof nodeTimes>
 
-/** Limit of warnings in a node's problems. */
+/** The maximum number of warnings that a node reports with its problems. */
 export const MAX_WARNINGS = 10
 
 export const condition = fields({
@@ -91,7 +94,7 @@ export type SentCondition = ValueOf<typeof condition>
 
 const STATUSES: ReadonlyArray<Child["status"]> = ["starting", "moving", "running", "restarting", "passive"]
 
-/** Later releases may add statuses, which count as missing. */
+/** The status of a process. Later releases may add statuses, which this release decodes as missing. */
 const status = maybe(format("status", (value) => STATUSES.find((known) => known === value)))
 
 const account = fields({ epoch: count, section: text, isEnd: flag, rank: count, atMs: millis, what: text })
@@ -118,10 +121,16 @@ export const inspection = fields({
     /** The number of pending sends. `oldest` lists the oldest of them. */
     pending: count,
     oldest: list(fields({ ...named, message: text, ageMs: count, why: text })),
-    /** The number of senders on record. `firstSenders` lists the first of them. */
+    /**
+     * The number of processes whose sends this process has received and still tracks. `firstSenders` lists the first of
+     * those processes.
+     */
     senders: count,
     firstSenders: list(fields(named)),
-    /** Whether the process has stopped, and remains only until its sends and senders are finished. */
+    /**
+     * Whether the process has stopped, and remains only until its own sends are delivered and its senders have
+     * confirmed that they are done.
+     */
     isEnding: flag
   }))
 })
@@ -135,12 +144,12 @@ export const claimSummary = fields({
   timers: list(fields({ id: text, message: text, atMs: millis, everyMs: maybe(millis) }))
 })
 
-// ---- records
+// ---- recorded metrics and events
 
 const latencies = list(millis)
 
 const point = fields({
-  /** The start of the point's interval, in units of `POINT_MS` since 1970. */
+  /** The start of the interval that this data point covers, in units of `POINT_MS` since 1970. */
   slot: count,
   calls: count,
   errors: count,
@@ -151,15 +160,20 @@ const point = fields({
   departed: count,
   memoryBytes: count,
   lagMs: millis,
-  /** The connections to rooms whose sockets the node has, and the events of its rooms. A program without rooms omits both. */
+  /**
+   * The number of room connections whose sockets are on the node, and the number of events of its rooms. A program
+   * without rooms omits both fields.
+   */
   roomConnections: omissible(count),
   roomEvents: omissible(count)
 })
 
 const event = fields({
-  /** The number of the entry. The numbers of one node increase. */
+  /** The id of the entry in the node's event log. The ids of one node increase. */
   id: count,
-  /** The version, which increases with each change of an entry. */
+  /**
+   * The version of the event log at which this entry last changed. The version increases with each change of any entry.
+   */
   version: count,
   /** A tag of `SupervisorEvent`, or one of those of `node/eventLog.ts`. */
   kind: text,
@@ -174,7 +188,10 @@ const event = fields({
   detail: text
 })
 
-/** A position in a node's record: the node's section, the slot of its last point, and the version of its events. */
+/**
+ * A position in a node's recorded metrics and events: the node's section id (its id and boot), the time slot of its
+ * last data point, and the version of its event log.
+ */
 export const recordPosition = { section: text, slot: count, version: count }
 
 export const record = fields({ ...recordPosition, points: list(point), events: list(event) })
