@@ -1,6 +1,6 @@
 /**
- * Retries cluster-wide changes until the nodes agree and the change is replicated. This file also checks the size
- * limits of names and metadata.
+ * Retries changes of the registry, such as a registration, until the nodes agree and the change is replicated. This
+ * file also checks the size limits of names and metadata.
  */
 import { Effect, Exit, Random } from "effect"
 import { whyNotPlain } from "../protocol/wire/plain.ts"
@@ -22,7 +22,7 @@ export const again: Effect.Effect<typeof AGAIN> = Effect.succeed(AGAIN)
 /** Timeout of a request that runs no user code. */
 export const ASK_TIMEOUT_MS = 3000
 
-/** Total time for which a change is retried. */
+/** The total time for which a change of the registry, such as a registration, is retried. */
 export const CHANGE_TIMEOUT_MS = 10_000
 
 /** Sends a request that runs no user code. Returns `undefined` if the request fails or times out. */
@@ -34,7 +34,7 @@ export const tryAsk = <Body, Reply>(
 ): Effect.Effect<Reply | undefined> =>
   Effect.orElseSucceed(parts.requests.ask(node, kind, body, ASK_TIMEOUT_MS), () => undefined)
 
-const isGoneOrSuspected = ({ parts: { members } }: Core, section: SectionId): boolean =>
+const isNodeGoneOrSuspected = ({ parts: { members } }: Core, section: SectionId): boolean =>
   members.isGone(section) || members.member(nodeOf(section))?.status === "suspect"
 
 /**
@@ -50,12 +50,12 @@ export const askWhileAlive = <Body, Reply>(
   knowsOutcome: () => boolean
 ): Effect.Effect<Reply, NoAnswer> => {
   const node = nodeOf(section)
-  const untilResponseIsMoot = Effect.repeat(Effect.sleep(ASK_TIMEOUT_MS), {
-    until: () => isGoneOrSuspected(core, section) || knowsOutcome()
+  const waitUntilResponseIsUnneeded = Effect.repeat(Effect.sleep(ASK_TIMEOUT_MS), {
+    until: () => isNodeGoneOrSuspected(core, section) || knowsOutcome()
   })
   return Effect.raceFirst(
     core.parts.requests.ask(node, kind, body, timeoutMs),
-    Effect.flatMap(untilResponseIsMoot, () => Exit.fail(new NoAnswer(node, "it has not responded")))
+    Effect.flatMap(waitUntilResponseIsUnneeded, () => Exit.fail(new NoAnswer(node, "it has not responded")))
   )
 }
 
@@ -79,29 +79,30 @@ export const untilAwake = (
   sworm: string,
   name: string
 ): Effect.Effect<void> => {
-  const nextStep = (): Effect.Effect<void> | undefined => {
+  const nextWait = (): Effect.Effect<void> | undefined => {
     const location = directory.find(sworm, name)
     if (location === undefined) return directory.isClaimed(sworm, name) ? directory.changed(sworm, name) : undefined
     return operations.isUnderWay(sworm, location.name) ? operations.unlocked(sworm, location.name) : undefined
   }
-  // Each wait is resumed from inside the start of the process, so this fiber yields to let the start finish its step.
+  // The start of the process resumes each of these waits synchronously. This fiber therefore yields after each wait, so
+  // that the start can finish its current step first.
   const awaitStart: Effect.Effect<void> = Effect.suspend(() =>
-    nextStep()?.pipe(Effect.andThen(Effect.yieldNow), Effect.andThen(awaitStart)) ?? Exit.void
+    nextWait()?.pipe(Effect.andThen(Effect.yieldNow), Effect.andThen(awaitStart)) ?? Exit.void
   )
   return directory.isStored(sworm) ? Effect.asVoid(Effect.timeoutOption(awaitStart, MAX_PAUSE_MS)) : Exit.void
 }
 
 /**
  * Retries an operation with backoff and jitter until it succeeds, fails permanently or times out. The first attempt
- * begins synchronously, and usually suffices. If `hasLimit` returns true, the first attempt has its own time limit, and
- * `timeoutMs` interrupts only later attempts. `why` supplies the reason for the error after a timeout.
+ * begins synchronously, and usually suffices. If `hasOwnTimeout` returns true, the first attempt has its own time
+ * limit, and `timeoutMs` interrupts only later attempts. `why` supplies the reason for the error after a timeout.
  */
 export const retrying = <A, E>(
   core: Core,
   operation: string,
   timeoutMs: number,
   attempt: () => Effect.Effect<A | typeof AGAIN, E>,
-  hasLimit: () => boolean = () => false,
+  hasOwnTimeout: () => boolean = () => false,
   why: () => string | undefined = () => undefined
 ): Effect.Effect<A, E | Unavailable> => {
   const firstResult = attempted(attempt)
@@ -119,12 +120,13 @@ export const retrying = <A, E>(
   const failWithTimeout = () => unavailable(why() ?? `the nodes did not agree on it within ${timeoutMs} ms`)
   const retryAfter = (startedAttempt: typeof firstResult, spentMs: number): Effect.Effect<A, E | Unavailable> => {
     const limitMs = Math.max(0, timeoutMs - spentMs)
-    // On a strict backend every change waits for the store, so a timer for each would be a notable part of its cost.
+    // A strict backend uses its shared deadlines instead of a new timer. Every operation there waits for the store, so
+    // a timer for each operation would be a notable part of its cost.
     return authority?.deadlines === undefined || limitMs === 0
       ? Effect.timeoutOrElse(repeat(startedAttempt, 10), { duration: limitMs, orElse: failWithTimeout })
       : within(authority.deadlines, limitMs, repeat(startedAttempt, 10), Effect.suspend(failWithTimeout))
   }
-  if (!hasLimit()) return retryAfter(firstResult, 0)
+  if (!hasOwnTimeout()) return retryAfter(firstResult, 0)
   const sinceMs = nowMs()
   return Effect.flatMap(
     firstResult,
@@ -132,7 +134,10 @@ export const retrying = <A, E>(
   )
 }
 
-/** The position of a write: the writer's section, and the version that the write has in that section. */
+/**
+ * Identifies a write to the registry by the writing node's section (the part of the registry that only that node
+ * writes), and by the version that the write has in that section.
+ */
 export interface WritePosition {
   readonly section: SectionId
   readonly version: number
@@ -148,20 +153,21 @@ export const retryingUntilReplicated = <A extends WritePosition, E>(
   operation: string,
   timeoutMs: number,
   attempt: () => Effect.Effect<A | typeof AGAIN, E>,
-  hasLimit?: () => boolean,
+  hasOwnTimeout?: () => boolean,
   why?: () => string | undefined
 ): Effect.Effect<A, E | Unavailable> => {
   const writeAndReplicate = (): Effect.Effect<A | typeof AGAIN, E | Unavailable> =>
     Effect.flatMapEager(
-      retrying(core, operation, timeoutMs, attempt, hasLimit, why),
+      retrying(core, operation, timeoutMs, attempt, hasOwnTimeout, why),
       (written) => replicatedUnlessLost(core, written, operation)
     )
   return retrying(core, operation, timeoutMs, writeAndReplicate, () => true, why)
 }
 
 /**
- * Waits until a second node has a write: any other node if this node is the writer, and otherwise this node. Returns
- * `AGAIN` if the wait fails and the writer is dead or suspected.
+ * Waits until a second node has received a write to the registry. If this node is the writer, any other node will do.
+ * Otherwise this node itself must receive the write. Returns `AGAIN` if the wait fails and the writer is dead or
+ * suspected.
  */
 export const replicatedUnlessLost = <A extends WritePosition>(
   core: Core,
@@ -174,17 +180,20 @@ export const replicatedUnlessLost = <A extends WritePosition>(
     ? sections.stored(version, operation)
     : sections.have(section, version, operation)
   if (isDone(replication)) return Exit.succeed(written)
-  return Effect.catchIf(Effect.as(replication, written), () => isGoneOrSuspected(core, section), () => again)
+  return Effect.catchIf(Effect.as(replication, written), () => isNodeGoneOrSuspected(core, section), () => again)
 }
 
-/** Metadata is replicated to every node, so it must be plain data of limited size. */
+/** Checks that metadata is JSON-like data of limited size, because metadata is replicated to every node. */
 export const checkMetadata = (name: string, metadata: unknown, maxBytes: number): InvalidInput | undefined => {
   const reason = whyNotPlain(metadata)
   const detail = reason ?? (weigh(metadata) <= maxBytes ? undefined : `it takes more than ${maxBytes} bytes`)
   return detail === undefined ? undefined : new InvalidInput({ what: `metadata of "${name}"`, detail })
 }
 
-/** Groups and aliases of a process are replicated as whole lists, so each list has a size limit. */
+/**
+ * Checks that one more group or alias fits into a process's list. The size is limited because each list is replicated
+ * as a whole.
+ */
 export const checkListSize = (
   what: string,
   existingItems: ReadonlyArray<string>,

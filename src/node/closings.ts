@@ -2,8 +2,9 @@
  * Tracks the processes of this node that are still closing. This node doesn't start a new instance until the old one
  * has closed, since both would hold their resources at the same time.
  *
- * If the registration has ended (PROTOCOL R2), this node also replicates a closing mark for the name, which prevents
- * other nodes from starting it. The mark also stays while the stored state is being deleted.
+ * If the process is being deleted (rule R2 in protocol.md), this node also replicates a _closing mark_: a registry
+ * entry that prevents other nodes from starting a process with the same name. The mark also stays while the stored
+ * state is being deleted.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
@@ -13,22 +14,26 @@ import { isDone } from "../util/done.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { CoreParts } from "./parts.ts"
 
-/** Waiters also poll at this interval, because nothing wakes them if the node that has marked a name dies. */
+/** `awaitFree` also polls at this interval, because no event wakes it if the node with the closing instance dies. */
 const POLL_EVERY_MS = 250
-/** One request waits at most this long for a name to become free. */
+/** The longest time for which one request waits until the previous instance of a process has closed. */
 const MAX_WAIT_MS = 5000
 
 type ClosingsParts = Pick<CoreParts, "directory" | "fork" | "sections">
 
+/** Closes this node's processes, and blocks their names until the closing has finished. */
 export class Closings {
   readonly #parts: ClosingsParts
   /** Processes of this node that are closing. */
   readonly #closingProcesses = new Map<LocalProcess, Deferred.Deferred<void>>()
-  /** The most recent close of each name in `#closingProcesses`, by the key of the name's mark. */
+  /**
+   * For each name, the `Deferred` that completes when its most recent instance has closed. The key is the name's
+   * `closingKey`.
+   */
   readonly #latestCloseByName = new Map<string, Deferred.Deferred<void>>()
-  /** The keys of the marks that have been written for closing processes. */
+  /** The registry keys of the closing marks, which stop other nodes from reusing the name of a closing process. */
   readonly #markedKeys = new Set<string>()
-  /** The background tasks that keep each mark in place, by the mark's key. */
+  /** The background tasks during which a name must stay blocked, by the name's `closingKey`. */
   readonly #tasksByMark = new Map<string, Set<Deferred.Deferred<void>>>()
 
   constructor(parts: ClosingsParts) {
@@ -36,20 +41,20 @@ export class Closings {
   }
 
   /**
-   * Writes the closing mark of a process. Call this method before writing the end of the registration, so that no node
-   * sees the end without the mark.
+   * Writes the closing mark, which stops other nodes from reusing the name while the process closes. Call this method
+   * before writing the tombstone, so that no node sees the deletion without the mark.
    */
   mark(process: LocalProcess): void {
-    const takesTime = process.status === "closed"
+    const closesAsynchronously = process.status === "closed"
       ? this.#closingProcesses.has(process)
       : !process.lifecycle.closesImmediately
-    if (!takesTime) return
+    if (!closesAsynchronously) return
     const key = closingKey(process.sworm, process.name)
     this.#markedKeys.add(key)
     this.#parts.sections.write(key, true)
   }
 
-  /** Runs `work` in the background, and keeps the closing mark of the name in place until `work` has ended. */
+  /** Runs `work` in the background, and stops all nodes from reusing the name until `work` has finished. */
   hold(sworm: string, name: string, work: Effect.Effect<void>): void {
     const key = closingKey(sworm, name)
     const done = Deferred.makeUnsafe<void>()
@@ -81,19 +86,23 @@ export class Closings {
       return closing
     }
     const closed = Deferred.makeUnsafe<void>()
-    this.#add(process, closed)
-    this.#parts.fork(Effect.ensuring(closing, this.#delete(process, closed)))
+    this.#trackClose(process, closed)
+    this.#parts.fork(Effect.ensuring(closing, this.#finishClose(process, closed)))
     return Deferred.await(closed)
   }
 
-  /** Begins a close that continues on the fiber that runs the result. An interruption of that fiber ends all waits for the close. */
+  /**
+   * Begins to close a process. The fiber that runs the returned effect finishes the closing. If that fiber is
+   * interrupted, everyone who waits for the process to close is released.
+   */
   closeInForeground(process: LocalProcess, reason: StopReason): Effect.Effect<void> {
     const closing = process.lifecycle.close(reason)
     if (isDone(closing)) return closing
     const closed = Deferred.makeUnsafe<void>()
-    // The entry is added only once its finalizer is in place, since a leaked entry would block the name.
-    const addEntry = Effect.sync(() => this.#add(process, closed))
-    return Effect.ensuring(Effect.andThen(addEntry, closing), this.#delete(process, closed))
+    // The process is recorded as closing only once the finalizer that removes it is in place, since a leaked entry
+    // would block the name forever.
+    const addEntry = Effect.sync(() => this.#trackClose(process, closed))
+    return Effect.ensuring(Effect.andThen(addEntry, closing), this.#finishClose(process, closed))
   }
 
   /**
@@ -105,12 +114,12 @@ export class Closings {
     return closed && Deferred.await(closed)
   }
 
-  #add(process: LocalProcess, closed: Deferred.Deferred<void>): void {
+  #trackClose(process: LocalProcess, closed: Deferred.Deferred<void>): void {
     this.#closingProcesses.set(process, closed)
     this.#latestCloseByName.set(closingKey(process.sworm, process.name), closed)
   }
 
-  #delete(process: LocalProcess, closed: Deferred.Deferred<void>): Effect.Effect<void> {
+  #finishClose(process: LocalProcess, closed: Deferred.Deferred<void>): Effect.Effect<void> {
     return Effect.sync(() => {
       const key = closingKey(process.sworm, process.name)
       this.#closingProcesses.delete(process)
@@ -140,7 +149,7 @@ export class Closings {
     })
   }
 
-  // ---- on any node
+  // ---- names whose instances are closing on any node
 
   /** Returns the node on which an instance of the name is still closing. */
   closingNodeOf(sworm: string, name: string): string | undefined {
@@ -151,7 +160,7 @@ export class Closings {
     return undefined
   }
 
-  /** The reason why the name is not free, for the error of a timeout. */
+  /** Explains why the name can't be registered yet, for the error that a caller gets after a timeout. */
   whyNotFree(sworm: string, name: string): string | undefined {
     const node = this.closingNodeOf(sworm, name)
     return node === undefined ? undefined : `its previous instance is still closing on "${node}" (see shutdownTimeout)`

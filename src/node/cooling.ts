@@ -5,8 +5,8 @@ import { Effect } from "effect"
 import type { CoreParts } from "./parts.ts"
 
 /**
- * Returns a function that starts a pass. The first batch runs synchronously, and further batches run in the background,
- * yielding between them.
+ * Returns a function that starts moving unchanged names to the registry's compact cold storage. The first batch runs
+ * synchronously, and further batches run in the background, yielding between them.
  */
 export const makeCool = ({ directory, fork, sections }: CoreParts): () => void => {
   let isCooling = false

@@ -73,7 +73,10 @@ export class Core {
     return this.parts.authority?.accepted(version) ?? Effect.succeed(true)
   }
 
-  /** Runs a step of this node's shutdown with a clock that lets its waits end even under a `TestClock`. */
+  /**
+   * Runs a step of this node's shutdown with a special clock, so that the step's timeouts expire even under a
+   * `TestClock`.
+   */
   shuttingDown<A>(step: Effect.Effect<A>): Effect.Effect<A> {
     return withClosingClock(step, { awaitsIo: () => this.parts.workload.store.openRequests > 0 })
   }

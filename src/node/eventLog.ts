@@ -7,7 +7,7 @@ import type { MemberRecord } from "../protocol/rules/members.ts"
 import { Signal } from "../util/signal.ts"
 import type { SentRecord } from "../messaging/requests/messages/reports.ts"
 
-/** Each of the two buffers has this many entries. */
+/** The capacity of the buffer of important events, and of the buffer of routine events. */
 const MAX_ENTRIES = 300
 const MAX_NAMES = 3
 /** Longer names are omitted, and longer details are truncated. */
@@ -40,8 +40,10 @@ const IMPORTANT_KINDS: ReadonlySet<string> = new Set([
 /** Whether an event is routine, and therefore belongs in the buffer of unimportant events. */
 export const isRoutine = ({ kind }: Pick<LoggedEvent, "kind">): boolean => !IMPORTANT_KINDS.has(kind)
 
-const isOpen = ({ atMs }: LogEntry, nowMs: number): boolean => Math.abs(nowMs - atMs) < GROUPING_WINDOW_MS
+const isWithinGroupingWindow = ({ atMs }: LogEntry, nowMs: number): boolean =>
+  Math.abs(nowMs - atMs) < GROUPING_WINDOW_MS
 
+/** A bounded log of the node's recent events, in which similar events share one entry. */
 export class EventLog {
   /** This signal is emitted for each event. */
   readonly activity: Signal = new Signal()
@@ -49,7 +51,7 @@ export class EventLog {
   readonly #importantEntries: Array<LogEntry> = []
   readonly #routineEntries: Array<LogEntry> = []
   /** The latest entry for each kind, node and sworm, to which further similar events are added. */
-  readonly #openEntries = new Map<string, LogEntry>()
+  readonly #latestEntries = new Map<string, LogEntry>()
   #lastEntry: LogEntry | undefined
   #version = 0
   #nextId = 0
@@ -71,13 +73,15 @@ export class EventLog {
 
   #entryFor(kind: string, sworm: string, node: string, nowMs: number): LogEntry {
     const last = this.#lastEntry
-    if (last?.kind === kind && last.sworm === sworm && last.node === node && isOpen(last, nowMs)) return last
+    if (last?.kind === kind && last.sworm === sworm && last.node === node && isWithinGroupingWindow(last, nowMs)) {
+      return last
+    }
     const key = `${kind}\n${node}\n${sworm}`
-    let entry = this.#openEntries.get(key)
-    if (entry === undefined || !isOpen(entry, nowMs)) {
+    let entry = this.#latestEntries.get(key)
+    if (entry === undefined || !isWithinGroupingWindow(entry, nowMs)) {
       const id = this.#nextId++
       entry = { id, version: 0, kind, atMs: nowMs, untilMs: nowMs, count: 0, sworm, node, names: [], detail: "" }
-      this.#openEntries.set(key, entry)
+      this.#latestEntries.set(key, entry)
       this.#push(isRoutine(entry) ? this.#routineEntries : this.#importantEntries, entry)
     }
     return this.#lastEntry = entry
@@ -88,10 +92,10 @@ export class EventLog {
     if (entries.length <= MAX_ENTRIES) return
     const { kind, node, sworm, ...droppedEntry } = entries.shift()!
     const key = `${kind}\n${node}\n${sworm}`
-    if (this.#openEntries.get(key)?.id === droppedEntry.id) this.#openEntries.delete(key)
+    if (this.#latestEntries.get(key)?.id === droppedEntry.id) this.#latestEntries.delete(key)
   }
 
-  /** Logs what has changed about a member. */
+  /** Logs an event if a cluster member's status has changed, or if the member was cordoned or uncordoned. */
   addMemberChange({ cordoned = false, id, status }: MemberRecord, before: MemberRecord | undefined): void {
     const kind = status !== before?.status
       ? memberEvent(status, before?.status)

@@ -15,6 +15,9 @@ interface FailedStart {
   readonly detail: string
 }
 
+/**
+ * Tracks failed starts until the first process has started on this node, and reports the node as not ready meanwhile.
+ */
 export class FirstStarts {
   readonly #parts: Pick<CoreParts, "directory" | "node">
   readonly #warn: (text: string, kind: string) => void

@@ -1,4 +1,4 @@
-/** Starts processes on this node, and removes those that have never served or whose names have ended. */
+/** Starts processes on this node, and removes processes that have never served or that have been deleted. */
 import { Effect, Exit, type Latch } from "effect"
 import type { Claim, Spec } from "../protocol/rules/claims.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
@@ -28,23 +28,28 @@ export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailabl
 /** An adopted name: something that runs here and was not started by Sworm. */
 export interface Adopted {
   readonly ref: ProcessRef
-  /** The stamp of its `adopt`, which orders adoptions. Its claims have it as their `continuity`. */
+  /**
+   * The timestamp of the `adopt` call, which orders competing adoptions. The registry entries of this adoption have the
+   * timestamp as their `continuity`.
+   */
   readonly since: number
   readonly options: { readonly replace?: boolean | undefined }
-  /** Ends the adoption immediately. The returned effect waits until other nodes know of the end. */
+  /**
+   * Unregisters the adopted name immediately. The returned effect waits until other nodes know that the name is free.
+   */
   readonly end: (isReplaced?: boolean) => Effect.Effect<void>
   /**
-   * Called just before the adoption's claim is written. Returns `false` if the adoption isn't waiting for this
-   * registration.
+   * Called just before the registry entry of the adopted name is written. Returns `false` if the call of `adopt` isn't
+   * waiting for the registration `reg`.
    */
   readonly accept: (reg: RegistrationId) => boolean
-  /** Called when a registration of its name has ended here. */
+  /** Called when this node has removed a registration of the adopted name. */
   readonly ended: () => void
-  /** Called when this node has lost its lease in the external store, which ends the name. */
+  /** Called when this node has lost its lease in the external store, and with it the adopted name. */
   readonly leaseLost: () => void
   /**
-   * Called when other nodes considered this node dead, and ended the registration or reassigned the name. `before` is
-   * the claim that this node had until then.
+   * Called when other nodes considered this node dead, and have unregistered or reassigned the adopted name. `before`
+   * is the registry entry that this node had until then.
    */
   readonly lost: (before?: Claim) => void
   /** This latch opens once the call of `adopt` has succeeded or failed. */
@@ -73,7 +78,10 @@ export class Launcher {
     this.#core = core
   }
 
-  /** Creates a process and runs its `init`. The process is in the table before that, so that `init` can join groups. */
+  /**
+   * Creates a process and runs its `init`. The process is added to this node's process table first, so that `init` can
+   * join groups.
+   */
   start(
     sworm: string,
     name: string,
@@ -115,7 +123,8 @@ export class Launcher {
     }
     const previousInstance = processes.get(sworm, name)
     if (previousInstance !== undefined) {
-      // The instance is closing, or its registration has ended and the reconciler has yet to close it.
+      // The previous instance is removed and closed first. Either it is closing already, or it has been deleted and the
+      // reconciler has yet to close it.
       this.#remove(previousInstance)
       closings.close(previousInstance, "Unregistered")
     }
@@ -167,7 +176,10 @@ export class Launcher {
       : new TooManyProcesses({ sworm, node: node.id, max })
   }
 
-  /** Closes a process that is no longer wanted once it has started, and releases its name in the external store. */
+  /**
+   * Closes a process that has finished starting but is not wanted any more, and releases its name in the external
+   * store.
+   */
   abandon(process: LocalProcess): Effect.Effect<void> {
     const { closings, parts: { authority, processes } } = this.#core
     processes.remove(process)
@@ -177,14 +189,14 @@ export class Launcher {
     )
   }
 
-  /** Notifies the adopted names that the external store has granted or ended this node's lease. */
+  /** Notifies this node's adopted processes that the node has gained or lost its lease in the external store. */
   leaseChanged(isHeld: boolean): void {
     for (const adopted of [...this.#core.adopted.values()]) isHeld ? adopted.lost() : adopted.leaseLost()
   }
 
   /**
-   * Removes the process of a name that has ended, or notifies its adoption. The caller closes the process. `lost` is
-   * set if other nodes ended the name while this node was unreachable.
+   * Removes a deleted process from this node's process table, or notifies the adopted process with that name. The
+   * caller closes the process. `lost` is set if other nodes deleted the process while this node was unreachable.
    */
   removeEnded(
     sworm: string,

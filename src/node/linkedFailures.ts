@@ -27,12 +27,12 @@ export class LinkedFailures {
     this.#names = names
   }
 
-  /** Whether a process must restart because one that it depends on has failed. */
+  /** Whether a process must restart because a linked process on which it depends has failed. */
   mustRestart(process: LocalProcess, link: Link): boolean {
     return mustRestartForLink(process.name, link, this.#failedAt(process, link), this.#handledFailures.get(process))
   }
 
-  /** Whether a process must end because a process that it depends on has failed permanently. */
+  /** Whether a process must be deleted because a process that it depends on has failed permanently. */
   mustEnd(process: LocalProcess, link: Link): boolean {
     return mustRestartForLink(
       process.name,
@@ -43,8 +43,8 @@ export class LinkedFailures {
   }
 
   /**
-   * Records a restart, and returns the process's new link. If the process itself has failed, the link makes its
-   * dependents restart, too.
+   * Records that a linked process restarts, and returns the new link data for its registry entry. If the process itself
+   * has failed, that data makes its dependents restart, too.
    */
   recordRestart(process: LocalProcess, link: Link, hasFailed: boolean): Link {
     const { name, sworm } = process
@@ -60,7 +60,10 @@ export class LinkedFailures {
     return handledFailures.link
   }
 
-  /** Returns the timestamps of the handled failures, which a moving process takes to its target. */
+  /**
+   * Returns the timestamps of the linked processes' failures for which a process has already restarted. A moving
+   * process takes the timestamps to its new node.
+   */
   exportStamps(process: LocalProcess, { extras }: Claim): ReadonlyArray<number> | undefined {
     const handledFailures = this.#handledFailures.get(process)
     return extras?.link === undefined || handledFailures === undefined
@@ -68,7 +71,9 @@ export class LinkedFailures {
       : stampsOf(extras.link, handledFailures)
   }
 
-  /** Restores the handled failures of a process that has moved here. */
+  /**
+   * Restores, for a process that has moved here, the failures of linked processes for which it has already restarted.
+   */
   importStamps(process: LocalProcess, { extras }: Claim, stamps: ReadonlyArray<number>): void {
     if (extras?.link !== undefined) this.#handledFailures.set(process, failuresFromStamps(extras.link, stamps))
   }

@@ -56,7 +56,7 @@ export const lineOf = (event: SupervisorEvent, store = ""): LogLine | undefined 
 }
 
 /**
- * Returns the line that an event adds to the history of its process. `History` records changes of the holder
+ * Returns the line that an event adds to the history of its process. `History` records starts, moves and deletions
  * separately.
  */
 export const historyLineOf = (event: SupervisorEvent): string | undefined => {

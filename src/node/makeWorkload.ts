@@ -10,8 +10,8 @@ import { ticking } from "../util/ticking.ts"
 import type { Memory } from "./memory.ts"
 
 /**
- * Creates the workload of a node. `isIdle` returns whether a stall would go unnoticed, so that stall detection can
- * pause. Its result changes only when `changed` is emitted.
+ * Creates the workload of a node. Stall detection pauses while `isIdle` returns `true`, which means that no other node
+ * or store would notice a stall. The result of `isIdle` changes only when `changed` is emitted.
  */
 export const makeWorkload = Effect.fnUntraced(function* (
   isIdle: () => boolean,

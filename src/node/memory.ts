@@ -12,9 +12,15 @@ import type { MemoryUse, ReadMemory } from "../util/memory.ts"
  * program's limit is higher, since a program rarely returns memory to the system.
  */
 const FULL_FRACTIONS: Readonly<Record<MemoryUse["of"], number>> = { heap: 0.85, program: 0.95 }
-/** A node logs that it has recovered only when its fullness falls below this value, so that the log doesn't flap. */
+/**
+ * A full node logs that it has recovered only when its memory use falls below this fraction of the limit, so that the
+ * log doesn't flap.
+ */
 const RECOVERED_FULLNESS = 0.95
-/** New connections, streams and followers are rejected at this fullness, so that they leave room for processes to wake. */
+/**
+ * New connections, streams and followers are rejected from this fraction of the memory limit on, so that memory remains
+ * for waking processes.
+ */
 const MAX_FULLNESS_FOR_STREAMS = 0.9
 const MEASUREMENT_TTL_MS = 10
 const CHECK_EVERY_MS = 1000
@@ -26,6 +32,7 @@ export const UNMEASURED_MEMORY_WARNING: string =
 
 const megabytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`
 
+/** Measures the program's memory use, and decides whether the node has room for more processes. */
 export class Memory {
   readonly #readMemory: ReadMemory
   readonly #maxBytes: number | undefined
@@ -35,7 +42,7 @@ export class Memory {
   #fullness = 0
   #hasWarned = false
 
-  /** `maxBytes` replaces the default limit of the program. */
+  /** `maxBytes` replaces the default limit on the memory of the whole program. */
   constructor(read: ReadMemory, maxBytes: number | undefined, nowMs: () => number) {
     this.#readMemory = read
     this.#maxBytes = maxBytes

@@ -1,7 +1,7 @@
 /**
  * Applies the state machine of `protocol/rules/transitions.ts`. This is the only file that writes this node's claims
- * and tombstones. Other modules pass events to `Names`, which validates each event, writes the result into this node's
- * section, and lets the process serve.
+ * (its registry entries for the processes that it runs) and tombstones. Other modules pass events to `Names`, which
+ * validates each event, writes the result into this node's section of the registry, and lets the process serve.
  */
 import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
 import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
@@ -15,26 +15,28 @@ import type { CoreParts } from "./parts.ts"
 import { areSameTimers } from "../protocol/rules/timers.ts"
 import { HASH_SEED } from "../util/hashSeed.ts"
 
-/** The age of a tombstone of this node. */
+/** Records since when this node has had a tombstone for a name, so that old tombstones can be dropped. */
 export interface TombstoneAge {
   readonly sworm: string
   readonly name: string
   readonly sinceMs: number
   /**
-   * The newest registration in the tombstone at `sinceMs`. Registrations that are added later expire in a later round.
+   * The newest registration that the tombstone listed at `sinceMs`. Registrations that are added later are dropped in a
+   * later round of garbage collection.
    */
   readonly last: string | undefined
 }
 
 const NO_FAILURES = { answered: 0, failed: 0 }
 
+/** Reads and writes the registry entries of this node. */
 export class Names {
   readonly #parts: CoreParts
-  /** Names with a tombstone in this node's section, oldest first. */
+  /** The names for which this node has written a tombstone, oldest first. */
   readonly tombs: OrderedMap<string, TombstoneAge> = OrderedMap.large(HASH_SEED)
   /**
-   * Entries whose timers haven't been written to the section yet, by sworm and name. Each `entry` replaces its
-   * `written` entry locally, until the next event writes it.
+   * Registry entries whose changed timers haven't been replicated yet, by sworm and name. This node reads `entry` in
+   * place of the replicated entry `written`, until the next write of the name replicates the timers.
    */
   readonly #deferredEntries = new Map<string, Map<string, { readonly written: NameEntry; readonly entry: NameEntry }>>()
   #maxAllowedEpoch = 0
@@ -53,8 +55,8 @@ export class Names {
   }
 
   /**
-   * Returns the claim under which a process serves, or `undefined` if the process has lost its name or is about to get
-   * another epoch.
+   * Returns this node's registry entry (its claim) for a running process. Returns `undefined` if the process has lost
+   * its name or is about to get another epoch.
    */
   claimOf(process: LocalProcess): Claim | undefined {
     const { epoch, name, sworm } = process
@@ -64,8 +66,8 @@ export class Names {
   }
 
   /**
-   * Returns the extras of this node's claim. This is faster than `entry`, because names in cold storage have no extras
-   * and needn't be read.
+   * Returns the optional fields of this node's registry entry for a name, such as aliases and timers. This is faster
+   * than `entry`, because names in cold storage have no such fields and needn't be read.
    */
   extras(sworm: string, name: string): Extras | undefined {
     const { directory, sections } = this.#parts
@@ -74,8 +76,8 @@ export class Names {
   }
 
   /**
-   * Changes the timers of a claim locally, without replicating them. Other nodes must read the timers from the stored
-   * row.
+   * Changes the timers in this node's registry entry for a name, without replicating them. Other nodes must read the
+   * timers from the process's row in the snapshot store.
    */
   deferTimers(sworm: string, name: string, timers: Extras["timers"]): NameEntry | undefined {
     const written = this.#parts.directory.entryAt(this.#parts.sections.replica.own, sworm, name)
@@ -85,7 +87,10 @@ export class Names {
     return entry
   }
 
-  /** Applies an event that must be valid, and returns the version of this node's section that contains the result. */
+  /**
+   * Applies a transition to this node's registry entry for a name, and logs a bug if the transition is invalid. Returns
+   * the version of this node's registry entries that contains the result.
+   */
   apply(sworm: string, name: string, event: Transition): number {
     const version = this.attempt(sworm, name, event)
     if (version !== undefined) return version
@@ -96,11 +101,12 @@ export class Names {
   }
 
   /**
-   * Applies an event that may be outdated. Returns the section's version, or `undefined` if the event doesn't apply any
-   * more.
+   * Applies a transition that may be outdated to this node's registry entry for a name. Returns the version of this
+   * node's registry entries that contains the result, or `undefined` if the transition doesn't apply any more.
    */
   attempt(sworm: string, name: string, event: Transition): number | undefined {
-    // A name can't be declined while its process exists here. The process has to be closed first.
+    // `Decline` gives the name up for other nodes to take, so it is rejected while the process still exists on this
+    // node. The process has to be closed first.
     if (event._tag === "Decline" && this.#parts.processes.get(sworm, name) !== undefined) return undefined
     const before = this.entry(sworm, name)
     const after = transition(before, event)
@@ -109,7 +115,8 @@ export class Names {
     if (event._tag === "End" && event.isStored !== true) {
       this.#parts.listener.part.onEnded(sworm, name, event.epoch, event.registrations, event.reason)
     }
-    // The registrations that remain in the tombstone start a new retention period.
+    // `Drop` removes expired registrations from a tombstone. The tombstone's age is reset, so that the remaining
+    // registrations get a new retention period.
     if (event._tag === "Drop") this.tombs.delete(keyOf(sworm, name))
     const version = this.#write(sworm, name, before, after)
     const output = outputOf(event)
@@ -119,8 +126,8 @@ export class Names {
   }
 
   /**
-   * Returns a new claim with the changes that the process requested before it had a claim, and with the timers of its
-   * image.
+   * Completes the first registry entry (claim) of a process. Adds the process's timers, and the changes of groups,
+   * aliases or metadata that the process requested before it had an entry.
    */
   withEarlyChanges(process: LocalProcess, claim: Claim): Claim {
     const [changedClaim, timers] = [
@@ -130,7 +137,10 @@ export class Names {
     return areSameTimers(timers, extrasOf(changedClaim).timers) ? changedClaim : withExtras(changedClaim, { timers })
   }
 
-  /** Drops all claims and tombstones of this node, which rejoins as a new incarnation (PROTOCOL R11). */
+  /**
+   * Drops all registry entries and tombstones of this node, before the node rejoins the cluster as a new member (rule
+   * R11 in protocol.md).
+   */
   clear(): void {
     const { sections } = this.#parts
     for (const key of [...sections.replica.keysOf(sections.replica.own)]) {
@@ -146,8 +156,8 @@ export class Names {
   }
 
   /**
-   * Returns a version of the section that contains the name's entry. A strict backend accepts or rejects each write
-   * separately, so it needs the version of this name's own write rather than the latest.
+   * Returns a version of this node's registry entries that includes the name's entry. A strict backend accepts or
+   * rejects each write separately, so it needs the version of this name's own write rather than the latest version.
    */
   #versionWith(sworm: string, name: string): number {
     const { authority, sections: { replica } } = this.#parts
@@ -157,7 +167,8 @@ export class Names {
   #write(sworm: string, name: string, before: NameEntry | undefined, entry: NameEntry): number {
     const { claim, tombstone } = entry
     const value = claim === undefined && tombstone === undefined ? undefined : entry
-    // An epoch beyond the limit for the current time would make other nodes reject this section.
+    // An implausibly high epoch is not written, because other nodes would then reject this node's registry entries. The
+    // highest valid epoch depends on the current time.
     if (!this.#isEpochAllowed(Math.max(claim?.epoch ?? 0, tombstone?.epoch ?? 0))) {
       throw new BadFrame(`Expected an epoch of "${name}" that is not from the future`)
     }
@@ -175,8 +186,8 @@ export class Names {
   }
 
   /**
-   * Writes the claim of a new process straight to cold storage, if nothing on this node depends on its name. A process
-   * with snapshots is excluded, because its claim would change again immediately.
+   * Writes the registry entry of a new process straight to compact cold storage, if nothing on this node depends on its
+   * name. A process with snapshots is excluded, because its entry would change again immediately.
    */
   #writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
     const { directory, processes, sections } = this.#parts
@@ -199,8 +210,8 @@ export class Names {
   }
 
   /**
-   * Whether a name without a claim still has a process here, because this node is rejoining (R11) and is about to
-   * register the name again.
+   * Whether a process still runs here without a registry entry, because this node is rejoining the cluster (rule R11 in
+   * protocol.md) and is about to register the process again.
    */
   isReturning(sworm: string, name: string): boolean {
     return this.#parts.authority === undefined && this.#parts.processes.get(sworm, name) !== undefined
@@ -211,7 +222,7 @@ export class Names {
   }
 
   /**
-   * Returns a timestamp that is later than all known failures in the links of these names, even if this node's clock is
+   * Returns a timestamp that is later than all known failures of these linked processes, even if this node's clock is
    * behind.
    */
   stampAfter(sworm: string, names: ReadonlyArray<string>): number {

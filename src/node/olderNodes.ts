@@ -35,10 +35,12 @@ export interface OlderNodesParts {
  */
 const PROBE = { ...Method.mailbox, body: { ...Method.mailbox.body, encode: () => null } }
 
+/** Finds out which release each member runs, and drains the members whose release is too old. */
 export class OlderNodes implements ReleaseChecks {
   readonly #parts: OlderNodesParts
   /**
-   * The verdicts on the members that aren't known to be compatible. A verdict is `undefined` during the first probe.
+   * The result of probing the release of each member that isn't known to be compatible. The result is `undefined`
+   * during the first probe.
    */
   readonly #verdicts = new Map<SectionId, ReleaseVerdict | undefined>()
 
@@ -105,7 +107,10 @@ export class OlderNodes implements ReleaseChecks {
     }
   })
 
-  /** A relayed connection has no version. The announcement of `clock`, which 0.3.0 introduced, then identifies the release. */
+  /**
+   * Whether a member runs 0.3.0 or later. A relayed connection has no protocol version, so a member also counts as
+   * compatible if it announces the `clock` request, which 0.3.0 introduced.
+   */
   #isCompatible({ boot, id }: MemberRecord): boolean {
     const { requests, transport } = this.#parts
     return (transport.versionWith?.(id) ?? 0) >= OLDEST_COMPATIBLE ||

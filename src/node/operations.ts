@@ -53,7 +53,8 @@ export class Operations {
    */
   run<A, E>(sworm: string, name: string, begin: () => Effect.Effect<A, E>): Effect.Effect<A, E> | undefined {
     if (this.isUnderWay(sworm, name)) return undefined
-    // An operation may synchronously start an operation on another name, which then has to use the set.
+    // An operation may synchronously start an operation on another name. `#currentName` is then occupied, so the nested
+    // operation is recorded in `#lockedKeys`.
     const isNested = this.#currentName !== undefined
     if (isNested) this.#lockedKeys.add(keyOf(sworm, name))
     else {

@@ -26,9 +26,9 @@ export interface NameListener {
   readonly onCreated: (process: LocalProcess) => void
   /** Called when an operation has unlocked a name, so that the reconciler can examine the name. */
   readonly onUnlocked: (sworm: string, name: string) => void
-  /** Called before this node's claim of a name is written or erased. */
+  /** Called before this node writes or erases its registry entry (its claim) for a name. */
   readonly onClaimChange: (sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined) => void
-  /** Called with the ending registrations before their tombstone is written, unless their end is already stored. */
+  /** Called before this node writes the tombstone of a deleted process, unless the deletion is already in the store. */
   readonly onEnded: (
     sworm: string,
     name: string,
@@ -37,8 +37,8 @@ export interface NameListener {
     reason: EndReason
   ) => void
   /**
-   * Called once for each tombstone of a dead node, which may not have finished the deletion. `isMine` is true on the
-   * one node that is responsible for finishing it.
+   * Called once for each tombstone that a dead node has written, since that node may not have finished deleting the
+   * process. `isMine` is true on the one node that is responsible for finishing the deletion.
    */
   readonly onOrphanedTombstone: (sworm: string, name: string, tombstone: Tombstone, isMine: boolean) => void
 }

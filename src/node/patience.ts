@@ -13,8 +13,8 @@ import * as Plain from "../util/plain.ts"
 /** An operation is cancelled after this time, even if it has continued without its caller. */
 const MAX_TIMEOUT_MS = 30_000
 /**
- * An awaited write may take this long while the store's queue is advancing, since a retry would go to the end of the
- * queue.
+ * A write with `isAwaited` may take this long while the store is working through a long queue, since a retry would go
+ * to the end of the queue.
  */
 const MAX_QUEUED_WRITE_MS = 300_000
 /** The timeout is this multiple of the slowest recent response time. */
@@ -29,8 +29,8 @@ export interface TimedOperation<A, E> {
   begin(): Effect.Effect<A, E>
   readonly isWrite?: boolean
   /**
-   * The record that the operation writes. If the write times out, the next write of the record waits for it, since a
-   * late write could otherwise overwrite a newer one.
+   * The key of the stored value that the operation writes. If the write times out, the next write with this key waits
+   * for it, since a late write could otherwise overwrite a newer value.
    */
   readonly record?: string | undefined
   /** Whether the caller keeps waiting after the timeout. `onLate` is then called each time that the timeout elapses. */
@@ -47,21 +47,24 @@ const startOperation = <A, E>(operation: TimedOperation<A, E>): Effect.Effect<A,
   }
 }
 
-/** One run of an operation. */
-class TimedRun<A, E> implements Plain.Interruptible {
-  readonly #patience: Patience
+/** A store operation that is in progress, with its caller and its timeout. */
+class RunningOperation<A, E> implements Plain.Interruptible {
+  readonly #adaptiveTimeout: Patience
   readonly operation: TimedOperation<A, E>
   readonly requester: Plain.Requester<A, E | string>
   readonly sinceMs: number
   readonly limitMs: number
   work: Plain.Interruptible | undefined
   /**
-   * The alarm for the timeout, which is cancelled once the caller has left. An operation that ends synchronously gets
-   * no alarm, and isn't measured.
+   * The alarm for the timeout, which is cancelled once the caller has stopped waiting. An operation that finishes
+   * synchronously gets no alarm, and isn't measured.
    */
   alarm: Alarm | undefined
   blockedFrom = 0
-  /** Completes when an operation that goes on without its caller has ended. */
+  /**
+   * This `Deferred` exists only if the caller has stopped waiting. It completes when the operation finishes in the
+   * background.
+   */
   ended: Deferred.Deferred<void> | undefined
 
   constructor(
@@ -71,7 +74,7 @@ class TimedRun<A, E> implements Plain.Interruptible {
     sinceMs: number,
     limitMs: number
   ) {
-    this.#patience = patience
+    this.#adaptiveTimeout = patience
     this.operation = operation
     this.requester = requester
     this.sinceMs = sinceMs
@@ -79,11 +82,12 @@ class TimedRun<A, E> implements Plain.Interruptible {
   }
 
   interrupt(): Effect.Effect<void> {
-    if (!this.alarm!.isCancelled) this.#patience.abandon(this)
+    if (!this.alarm!.isCancelled) this.#adaptiveTimeout.abandon(this)
     return Effect.void
   }
 }
 
+/** Runs the operations of one store with a timeout that adapts to the store's recent response times. */
 export class Patience {
   readonly #parts: PatienceParts
   readonly #minTimeoutMs: number
@@ -91,8 +95,8 @@ export class Patience {
   readonly #requestKinds: { readonly read: StoreRequestKind; readonly write: StoreRequestKind }
   #slowestResponse = { tookMs: 0, atMs: 0 }
   /**
-   * The operations that continue after their callers have left, by record. One late read also continues, under the key
-   * `undefined`, so that the store's response time can be measured.
+   * The store operations that continue after their callers have stopped waiting, by the key that they write. One late
+   * read also continues, under the key `undefined`, so that the store's response time can be measured.
    */
   readonly #lateOperations = new Map<string | undefined, Deferred.Deferred<void>>()
 
@@ -140,8 +144,8 @@ export class Patience {
       )
       return void requester.answer(Effect.andThen(awaitLateWrite, this.run(operation)))
     }
-    const run = new TimedRun(this, operation, requester, sinceMs, limitMs)
-    run.work = Plain.start(requester.context, startOperation(operation), this, this.#end<A, E>, run)
+    const run = new RunningOperation(this, operation, requester, sinceMs, limitMs)
+    run.work = Plain.start(requester.context, startOperation(operation), this, this.#onOperationExit<A, E>, run)
     if (run.work === undefined) return undefined
     run.blockedFrom = blocked.begin()
     store.openRequests++
@@ -149,7 +153,7 @@ export class Patience {
     return run
   }
 
-  #end<A, E>(exit: Exit.Exit<A, E>, run: TimedRun<A, E>): void {
+  #onOperationExit<A, E>(exit: Exit.Exit<A, E>, run: RunningOperation<A, E>): void {
     const { alarm, ended, operation, requester } = run
     if (alarm === undefined) return requester.answer(exit)
     const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
@@ -165,9 +169,10 @@ export class Patience {
   }
 
   /** Returns the alarm's callback for a timeout that has begun at `fromMs`. */
-  #timeoutHandlerFor<A, E>(run: TimedRun<A, E>, fromMs: number): () => void {
+  #timeoutHandlerFor<A, E>(run: RunningOperation<A, E>, fromMs: number): () => void {
     return () => {
-      // After a stall, the response may have arrived without having been read.
+      // The timeout is extended if the event loop has stalled, since the response may have arrived without having been
+      // read. It is also extended while the caller is willing to wait longer.
       if (this.#hasStalledSince(fromMs) || this.#keepsWaiting(run)) {
         run.alarm = this.#alarms.in(run.limitMs, this.#timeoutHandlerFor(run, this.#parts.nowMs() + 1))
       } else {
@@ -177,14 +182,17 @@ export class Patience {
     }
   }
 
-  #keepsWaiting<A, E>({ limitMs, operation, sinceMs }: TimedRun<A, E>): boolean {
+  #keepsWaiting<A, E>({ limitMs, operation, sinceMs }: RunningOperation<A, E>): boolean {
     const { isAwaited = false, record } = operation
     if (isAwaited) operation.onLate?.(timeoutMessage(limitMs))
     return this.#parts.nowMs() - sinceMs < this.#maxWaitMs(record, isAwaited)
   }
 
-  /** Called when the caller of a run stops waiting. */
-  abandon<A, E>(run: TimedRun<A, E>): void {
+  /**
+   * Called when the caller stops waiting for a store operation. The operation continues in the background, unless
+   * another late operation has the same key.
+   */
+  abandon<A, E>(run: RunningOperation<A, E>): void {
     const { alarm, operation: { record }, sinceMs, requester, work } = run
     this.#alarms.cancel(alarm!)
     const cancel = (): void => void Effect.runForkWith(requester.context)(Plain.interrupt(work))
@@ -211,7 +219,8 @@ export class Patience {
   #maxWaitMs(record: string | undefined, isAwaited: boolean): number {
     const { isLong } = this.#parts.workload.store
     if (isAwaited) return isLong ? MAX_QUEUED_WRITE_MS : MAX_TIMEOUT_MS
-    // A read also keeps its place while the store's queue is advancing.
+    // A read (an operation without `record`) also keeps waiting while the store is working through a long queue, so
+    // that the read doesn't lose its place.
     return record === undefined && isLong ? MAX_TIMEOUT_MS : 0
   }
 

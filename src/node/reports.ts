@@ -38,12 +38,16 @@ export const eventCounters: Partial<Record<SupervisorEvent["_tag"], Metric.Count
   })
 }
 
+/** Passes the events of this node to subscribers, metrics, the log and the dashboard. */
 export class Reports {
   readonly log: EventLog
   readonly storeFailures: StoreFailures
   /** The numbers of processes that have moved to this node and away from it. */
   readonly moves = { arrived: 0, departed: 0 }
-  /** The obstacles that adapters have found. The node reports them with its own. */
+  /**
+   * The problems that adapters have found on this node. The node reports them to operators together with the problems
+   * that it finds itself.
+   */
   obstacles: ReadonlyArray<{ readonly kind: string; readonly count: number; readonly text: string }> = []
   /**
    * The last timer whose message failed and won't be retried, with a time of the monotonic clock. It is recorded here

@@ -17,6 +17,7 @@ export interface StoreFailure {
   readonly atMs: number
 }
 
+/** Logs the failures of the stores, and remembers the last failure of each store. */
 export class StoreFailures {
   readonly #nowMs: () => number
   readonly #warn: (text: string, kind: string) => void

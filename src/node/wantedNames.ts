@@ -1,6 +1,7 @@
 /**
- * Tracks the names that no node runs and that a caller is waiting for. Their home starts them ahead of the other queued
- * takeovers (`supervisor/takeoverLine.ts`). A caller reports its name on every lookup, so a lost request does no harm.
+ * Tracks the processes that no node runs and that a caller is waiting for. During a failover, their home node starts
+ * them ahead of the other queued processes (`supervisor/takeoverLine.ts`). A caller reports the name again on every
+ * lookup, so a lost report does no harm.
  */
 import { Effect } from "effect"
 import type { Hosts } from "./placement/hosts.ts"
@@ -8,7 +9,10 @@ import { Method } from "../messaging/requests/table.ts"
 import type { CoreParts } from "./parts.ts"
 import { Port } from "../util/port.ts"
 
-/** Other nodes are notified only after this delay. By then, most processes are running and need no request. */
+/**
+ * Other nodes are told only after this delay that a caller is waiting for a process. By then, most processes are
+ * running, and no request is needed.
+ */
 const SEND_AFTER_MS = 100
 /** Limit of names in one request. */
 const MAX_NAMES_PER_REQUEST = 200
@@ -16,10 +20,11 @@ const TIMEOUT_MS = 1000
 
 type WantedListener = (sworm: string, name: string) => void
 
+/** Tells the hosts of a sworm which processes callers are waiting for, so that a failover starts those first. */
 export class WantedNames {
   readonly #parts: CoreParts
   readonly #hosts: Hosts
-  /** Names for the next request, by sworm. */
+  /** The names that callers are waiting for and that the next request will report to the other hosts, by sworm. */
   readonly #unsentNames = new Map<string, Set<string>>()
   /** This listener is called with each name for which a caller on any node is waiting. */
   readonly listener: Port<WantedListener> = new Port()
@@ -36,8 +41,8 @@ export class WantedNames {
   /** Reports that a caller on this node is waiting for a name. */
   note(sworm: string, name: string): void {
     const { fork, hasSnapshotStore, processes } = this.#parts
-    // Takeovers are queued only if the sworm has a snapshot store. All hosts have the same store, so a host without one
-    // can skip the report.
+    // A host without a snapshot store skips the report. Failovers are queued only if there is a snapshot store, and all
+    // hosts of a sworm have the same store.
     if (!hasSnapshotStore && processes.hosted(sworm) !== undefined) return
     this.listener.connected?.(sworm, name)
     const names = this.#unsentNames.get(sworm)

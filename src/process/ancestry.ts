@@ -13,12 +13,16 @@ import {
 
 const NONE: ReadonlyArray<never> = []
 
+/** Tracks which states of other instances are included in the state of one instance. */
 export class Ancestry {
   #mergedClaims: ReadonlyArray<ClaimId> = NONE
-  /** The claims in `#mergedClaims` from whose states this instance descends. The other states have lost a conflict. */
+  /**
+   * The subset of `#mergedClaims` from whose states this instance descends. The other merged instances have lost a
+   * conflict.
+   */
   #ancestorClaims: ReadonlyArray<ClaimId> = this.#mergedClaims
 
-  /** The claims whose states have been merged into the state of this instance. */
+  /** The ids of the instances (their claims) whose states have been merged into the state of this instance. */
   get after(): ReadonlyArray<ClaimId> {
     return this.#mergedClaims
   }
@@ -28,7 +32,10 @@ export class Ancestry {
     return includesState(this.#ancestorClaims, snapshot)
   }
 
-  /** Records that the states of these claims were merged. With `isAncestor`, this instance also descends from them. */
+  /**
+   * Records that the states of the instances with these claim ids were merged into this instance. With `isAncestor`,
+   * this instance also descends from those states.
+   */
   recordMerge(claims: ReadonlyArray<ClaimId>, isAncestor: boolean): void {
     const wereListsSame = this.#ancestorClaims === this.#mergedClaims
     this.#mergedClaims = withMergedStates([...this.#mergedClaims, ...claims], [])

@@ -28,7 +28,7 @@ export const isUninterruptible = ({ annotations }: Rpc.AnyWithProps): boolean =>
 const hasPrimaryKey = ({ payloadSchema }: Rpc.AnyWithProps): boolean =>
   PrimaryKey.symbol in ((payloadSchema as { readonly prototype?: object }).prototype ?? {})
 
-/** Whether the message is executed once for each key. */
+/** Whether the message has an idempotency key, so that its handler runs only once for each key. */
 export const isKeyed = (rpc: Rpc.AnyWithProps): boolean =>
   hasPrimaryKey(rpc) && !isRead(rpc) && !RpcSchema.isStreamSchema(rpc.successSchema)
 

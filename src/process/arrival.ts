@@ -1,6 +1,6 @@
 /**
- * The target's side of a move (PROTOCOL R6). The new instance is prepared, serves once the move is committed, and
- * receives the messages that were queued at the source.
+ * The target's side of a move (rule R6 in protocol.md). The new instance is prepared, serves once the move is
+ * committed, and receives the messages that were queued at the source.
  */
 import type { Effect } from "effect"
 import type { StartFailed } from "../SwormError.ts"
@@ -9,8 +9,8 @@ import type { SectionId } from "../protocol/rules/ids.ts"
 import type { ProcessBasics } from "./basics.ts"
 
 /**
- * How long an instance waits for the next part of a move's commit. The instance already serves during that wait,
- * because the source has released its claim.
+ * How long a moved instance waits for the next commit request, which brings more of the messages that were queued on
+ * the old node. The instance already serves during that wait, because the old node has released the name.
  */
 const COMMIT_PART_TIMEOUT_MS = 2000
 
@@ -31,6 +31,7 @@ interface ArrivingProcess extends ProcessBasics {
   readonly code: { startWithoutInit(state: GivenState | undefined): Effect.Effect<void, StartFailed> }
 }
 
+/** Tracks the progress of a move for the new instance of the process. */
 export class Arrival {
   readonly #process: ArrivingProcess
   #source: SectionId | undefined
@@ -46,7 +47,7 @@ export class Arrival {
     this.#process = process
   }
 
-  /** Records the source of the move, and the epoch of the claim that it has offered. */
+  /** Records the node from which the process is moving, and the epoch of the instance on that node. */
   prepared(from: SectionId, offeredEpoch: number): void {
     this.#source = from
     this.#offeredEpoch = offeredEpoch
@@ -57,12 +58,12 @@ export class Arrival {
     return this.#preparedAtMs
   }
 
-  /** Section of the source node, until this instance serves. */
+  /** The section id (node id and boot) of the node from which the process is moving, until this instance serves. */
   get preparedFrom(): SectionId | undefined {
     return this.#source
   }
 
-  /** The epoch of the claim that the source has offered. This instance has a higher epoch. */
+  /** The epoch that the process had on the node from which it is moving. This instance has a higher epoch. */
   get preparedAbove(): number {
     return this.#offeredEpoch
   }
@@ -73,7 +74,10 @@ export class Arrival {
     this.#source = undefined
   }
 
-  /** Records a part of the move's commit. Returns `false` if this part, or a later part, has already arrived. */
+  /**
+   * Records the arrival of one of the numbered requests that commit a move. Returns `false` if this request, or a later
+   * one, has already arrived.
+   */
   acceptCommitPart(epoch: number, part: number): boolean {
     if (this.#lastCommitEpoch > epoch || (this.#lastCommitEpoch === epoch && this.#lastCommitPart >= part)) return false
     this.#lastCommitEpoch = epoch
@@ -81,12 +85,15 @@ export class Arrival {
     return true
   }
 
-  /** Called when the messages of a part of the commit are in the mailbox. No more are expected after the last part. */
+  /**
+   * Called when the messages that came with one commit request of a move are in the mailbox. No more messages are
+   * expected after the last request.
+   */
   onCommitPartReceived(isLast: boolean): void {
     this.#nextPartDeadlineMs = isLast ? 0 : this.#process.nowMs() + COMMIT_PART_TIMEOUT_MS
   }
 
-  /** Whether messages that were queued at the source may still arrive with the commit. */
+  /** Whether messages that were queued on the old node may still arrive with the requests that commit the move. */
   awaitsCommit(nowMs: number): boolean {
     return this.#process.status === "prepared" || this.#nextPartDeadlineMs > nowMs
   }
@@ -99,7 +106,7 @@ export class Arrival {
     return this.#process.code.startWithoutInit(deferredStart.state)
   }
 
-  /** The deferred start, until the process has started here. */
+  /** The start that is waiting for the old instance to close, or `undefined` once the process has started here. */
   get deferredStart(): DeferredStart | undefined {
     return this.#deferredStart
   }

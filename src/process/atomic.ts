@@ -1,6 +1,6 @@
 /**
- * The image and the timetable of an _atomic_ process, which stores each turn before it replies
- * (`snapshot: "eachCall"`). `nonAtomic.ts` has those of all other processes.
+ * The _image_ (the state and the other data that a snapshot contains) and the timers of an _atomic_ process, which
+ * stores each turn before it replies (`snapshot: "eachCall"`). `nonAtomic.ts` has those of all other processes.
  *
  * - Timers and `stop` are part of the stored image, and a timer counts only once it is stored.
  * - A turn can be rolled back until it is stored, even if it has changed the state in place.
@@ -16,6 +16,7 @@ import { ProcessImage, type StoredImage, type Turn, type Writer } from "./proces
 import { deletesProcess } from "./status.ts"
 import { type ImageOrigin, isMessageOf, type TimedProcess, Timetable } from "./timers/timetable.ts"
 
+/** Holds the state and the other stored data of a process that stores each turn before it replies. */
 export class AtomicImage extends ProcessImage {
   get committedTimers(): List.TimerList {
     return this.history.committedTimers
@@ -45,7 +46,8 @@ export class AtomicImage extends ProcessImage {
 
   override beginTurn(): Turn {
     const history = this.ownHistory
-    // The handler that waits for a nested call may have changed the state in place.
+    // The state is encoded before the turn, so that the turn can be rolled back. An existing encoding isn't reused
+    // during a nested call, because the waiting handler may have changed the state in place.
     const isSaved = history.packed !== undefined && history.turns.length === 0
     if (!isSaved || history.stored === undefined) this.#saveBeforeTurn()
     return super.beginTurn()
@@ -55,7 +57,8 @@ export class AtomicImage extends ProcessImage {
     const saved = this.save()
     const history = this.ownHistory
     if (history.stored !== undefined || history.turns.length > 0 || typeof saved === "string") return
-    // The changes of a turn or a stream may yet be rolled back.
+    // The encoded state becomes the fallback only if it has no changes of a turn or a stream, since those changes may
+    // yet be rolled back.
     if (!history.hasChangeOfWriter) history.beforeTurn = { ...saved, version: ++history.version }
   }
 
@@ -67,13 +70,14 @@ export class AtomicImage extends ProcessImage {
   override markStored(stored: StoredImage): void {
     super.markStored(stored)
     const history = this.ownHistory
-    // Both images have the same state, so they share one buffer to save memory.
+    // If nothing has changed since the snapshot was taken, the current state shares the snapshot's buffer, to save
+    // memory.
     if (stored.version === history.version) history.packed = stored.packed
     history.committedTimers = (stored.image.agenda ?? NO_AGENDA).timers
     this.release(stored.version)
   }
 
-  // ---- loose changes
+  // ---- changes made outside a turn
 
   protected beforeLooseChange(): void {
     if (this.process.status === "closed") this.#warnOfClose()
@@ -106,6 +110,7 @@ export class AtomicImage extends ProcessImage {
   }
 }
 
+/** Manages the timers of a process that stores each turn. A timer takes effect only once it is stored. */
 export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   override inherit(claimed: List.TimerList, origin: ImageOrigin): void {
     const { image, snapshots } = this.process
@@ -113,12 +118,18 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
     super.inherit(claimed, origin)
   }
 
-  /** Each tick stores a snapshot, so an instance that starts from its args can't have missed a tick. */
+  /**
+   * Whether the timer in the registry entry has the correct next tick. Each tick stores a snapshot, so an instance that
+   * starts from its args can't have missed a tick.
+   */
   protected claimHasNextTick(_: Timer, origin: ImageOrigin): boolean {
     return origin === "args"
   }
 
-  /** The timers of `init` need no commit, since the next instance would set them again. */
+  /**
+   * Returns the timers for the process's first registry entry. The timers that `init` has set count without being
+   * stored, since the next instance would set them again.
+   */
   override forNewClaim(): List.TimerList {
     const { image, status } = this.process
     if (status === "starting") image.commitTimers(image.timers)
@@ -135,7 +146,10 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
     return this.process.isFree || !this.hasMessageOf(timer)
   }
 
-  /** A replaced timer counts only if its own handler has replaced it. A queued message is dropped with its timer. */
+  /**
+   * Whether a timer that has been replaced must fire nevertheless. That is the case only if the timer's own handler has
+   * replaced it. A timer message that is still queued is dropped with its timer.
+   */
   protected mustStillFire(replaced: Timer, writer: Writer | undefined): boolean {
     const { currentEnvelope } = this.process
     return writer === currentEnvelope?.turn && isMessageOf(currentEnvelope, replaced)

@@ -1,6 +1,7 @@
 /**
- * An _attempt_ is work that Sworm repeats by itself after a failover: a timer, a send or `run`. A process on probation
- * submits each attempt to its probation, since that work may have killed the previous node.
+ * An _attempt_ is work that Sworm repeats by itself after a failover: a timer, a send or `run`. That work may have
+ * killed the previous node, so a process that was taken over is on _probation_: a monitor decides when each of its
+ * attempts may begin.
  */
 import { Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
@@ -11,7 +12,10 @@ import { ownEnvelope } from "./ownTurns.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Attachments } from "./image/image.ts"
 
-/** How long messages wait for a `run` that a probation delays. Usually `run` only waits until the claim is stored. */
+/**
+ * How long messages wait while the start of `run` is delayed after a failover. Usually `run` waits only until the
+ * process's registry entry is stored.
+ */
 const MAX_WAIT_FOR_RUN_MS = 500
 
 export interface Attempt {
@@ -30,14 +34,20 @@ export interface Attempt {
    * Called in place of `begin` during a quarantine. Without this callback, the attempt waits until the quarantine ends.
    */
   readonly quarantined?: ((quarantineReason: string, release: () => void) => void) | undefined
-  /** Whether the state that was just stored shows that `run` has got past this attempt. Only `run` has this check. */
+  /**
+   * Whether the state that was just stored shows that `run` has made progress beyond the work that this attempt covers.
+   * Only attempts of `run` have this check.
+   */
   readonly isOver?: () => boolean
 }
 
-/** Watches the attempts of a process that was taken over: see `supervisor/probations.ts`. */
+/**
+ * Monitors the timers, sends and `run` of a process after a failover, since that work may have killed the previous
+ * node. See `supervisor/probations.ts`.
+ */
 export interface Probation {
   attempt(attempt: Attempt): void
-  /** Whether attempts need no more watching. */
+  /** Whether the process has proved harmless, so that its work needs no more monitoring. */
   readonly isOver: boolean
   /** The reason for the quarantine of the process, or `undefined` if the process is not in quarantine. */
   readonly quarantine: string | undefined
@@ -56,7 +66,8 @@ export const attemptOfSend = (
 ): Attempt | undefined => {
   const { message: { tag }, payload } = envelope
   if (tag !== "Deliver" && tag !== "TakeBack") return undefined
-  // A repeated delivery only fetches its receipt, without which a process in quarantine could not be deleted.
+  // A send that was delivered before is not monitored, because its delivery only fetches the receipt. Without that
+  // receipt, a process in quarantine could not be deleted.
   if (tag === "Deliver" && isRepeated(process.image.parts.ledger ?? EMPTY_LEDGER, payload as SendBatch)) {
     return undefined
   }
@@ -80,7 +91,10 @@ export interface RunningProcess extends ProcessBasics {
   readonly timetable: { readonly isBusy: boolean }
 }
 
-/** Returns the `run` of a process on probation. */
+/**
+ * Returns the `run` effect of a process that is monitored after a failover, since `run` may have killed the previous
+ * node.
+ */
 export const runOnProbation = (
   process: RunningProcess,
   probation: Probation,

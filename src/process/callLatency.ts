@@ -42,7 +42,10 @@ export interface Timing {
   readonly sinceMs: number
   beganMs: number | undefined
   handledMs: number | undefined
-  /** The value that `BlockedTime.begin` has returned for this call, while that measurement runs. */
+  /**
+   * The value that `BlockedTime.begin` returned for this call. It is set while the time for which the event loop is
+   * blocked is being measured.
+   */
   blockedFrom: number | undefined
   /** The number of requests and replies that were waiting for the store when this call's reply began to wait. */
   waitingAhead: number
@@ -59,12 +62,13 @@ interface TimedTarget {
 const SLOW_MS = 1
 const SAMPLE_EVERY = 64
 /**
- * Calls that only wait for their commit are sampled while at least this many wait, since they have similar latencies.
+ * If at least this many fast calls are waiting for their commits, only one in this many is timed, since such calls have
+ * similar latencies.
  */
 const SAMPLED_COMMITS = 16
 const SLOW_COMMIT_MS = 100
 const HALF_PERIOD_MS = 30_000
-/** Maximum number of processes with totals, for each half of the recent period. */
+/** The most processes whose call totals are tracked in each 30-second half of the reporting period. */
 const MAX_PROCESSES = 64
 
 interface MutableSum extends CallTotals {
@@ -95,12 +99,15 @@ const addToMessage = (sums: Map<string, MutableSum>, sample: Sample, calls: numb
   addSample(sums.get(key)!, sample, calls)
 }
 
-/** The totals of 30 seconds. The recent period consists of the current and the previous half. */
+/** The call totals of 30 seconds. Reports of recent calls combine the current and the previous `HalfPeriod`. */
 interface HalfPeriod {
   readonly sinceMs: number
   readonly messages: Map<string, MutableSum>
   readonly processes: Map<string, MutableSum>
-  /** A lower bound of the total time of each process, once there are `MAX_PROCESSES`. */
+  /**
+   * Once `processes` is full, a new process is added only if its total call time exceeds this lower bound of the
+   * existing totals.
+   */
   minTotalMs: number
 }
 
@@ -164,7 +171,8 @@ export class Timings {
    */
   awaitsSnapshot(timing: Timing): void {
     timing.waitingAhead = this.blocked.measurements
-    // The call may have ended already, if its snapshot needed no other node.
+    // Blocked time is measured only for a call that is still open. A call may have finished already if its snapshot
+    // needed no other node.
     if (!timing.hasEnded) timing.blockedFrom ??= this.blocked.begin()
   }
 
@@ -181,10 +189,10 @@ export class Timings {
     const tookMs = now - sinceMs
     const blockedMs = blockedFrom === undefined ? 0 : Math.min(now - handlerEndMs, this.blocked.end(blockedFrom))
     const store = Math.min(now - handlerEndMs - blockedMs, storeMs)
-    const isQuick = tookMs < SLOW_MS
+    const isFastCall = tookMs < SLOW_MS
     const sharesCommit = handlerEndMs - sinceMs < SLOW_MS && tookMs < SLOW_COMMIT_MS &&
       Math.max(timing.waitingAhead, this.blocked.measurements) >= SAMPLED_COMMITS
-    message.timedEvery = isQuick ? SAMPLE_EVERY : sharesCommit ? SAMPLED_COMMITS : 1
+    message.timedEvery = isFastCall ? SAMPLE_EVERY : sharesCommit ? SAMPLED_COMMITS : 1
     if (message.timedEvery === 1) timeNextCall(message)
     const { name, sworm, type } = target
     const cachedKind = this.#lastSamples.get(message)?.kind

@@ -1,5 +1,6 @@
 /**
- * Runs the commits of a process one at a time. A read that a commit has overtaken before can also delay new commits.
+ * Runs the commits of a process one at a time. A read can also delay new commits, which it does when it is retried
+ * because a commit has overtaken it.
  */
 import { Deferred, Effect, Exit, Latch } from "effect"
 import { attempted } from "../util/done.ts"
@@ -16,13 +17,14 @@ interface QueuedCommit<A> {
   readonly requester: Plain.Requester<A, never>
 }
 
+/** A lock that serializes the commits of one process. */
 export class CommitLock {
   /**
    * The running commit, followed by the waiting commits. Each `Deferred` completes when its commit reaches the front.
    */
   #queue: ReadonlyArray<Deferred.Deferred<void>> = NONE
   #readerCount = 0
-  /** The gate at which new commits wait while there are readers. */
+  /** New commits wait at this latch while reads hold the lock. */
   #gate: Latch.Latch | undefined
 
   get isBusy(): boolean {

@@ -1,8 +1,8 @@
 /**
- * Ends a process at its own request. The process's code calls `stop`, which takes effect after the current message. A
- * process with pending sends then _drains_: it handles only the internal messages of those sends. Finally, the end is
- * committed if another instance could have changes that this instance lacks. A `permanent` process starts again from
- * its args instead of ending.
+ * Deletes a process at its own request. The process's code calls `stop`, which takes effect after the current message.
+ * A process with pending sends then _drains_: it handles only the internal messages of those sends. Finally, the
+ * deletion is committed to the store if another instance could have changes that this instance lacks. A `permanent`
+ * process starts again from its args instead of being deleted.
  */
 import { Effect, Exit, Fiber, Schedule } from "effect"
 import type { MovedCall } from "../protocol/rules/calls.ts"
@@ -18,11 +18,15 @@ interface EndingProcess<P> extends ProcessBasics {
   readonly lifecycle: ProcessBasics["lifecycle"] & { startOver(): void }
 }
 
+/** Carries out `self.stop` for one process, from the call until the process is deleted. */
 export class OwnEnd<P extends EndingProcess<P>> {
   readonly #process: P
   #isDraining = false
   #awaitsShutdown = false
-  /** The fiber that commits the end after a `stop`. Its result says whether the store has accepted the end. */
+  /**
+   * The fiber that stores the deletion of the process after a `stop`. Its result says whether the store has accepted
+   * the deletion.
+   */
   #commitFiber: Fiber.Fiber<boolean> | undefined
   #heldResponse: MovedCall | undefined
 
@@ -30,7 +34,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
     this.#process = process
   }
 
-  /** Ends the process normally after the current message. */
+  /** Schedules the `stop` of the process for after the current message. */
   stopSoon(): void {
     // A passive process stops immediately, since it has no current message to wait for.
     if (this.#process.status === "passive") return this.stop()
@@ -38,7 +42,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
     if (this.#process.isFree) this.#process.pump()
   }
 
-  /** Ends the process after its code has called `stop`; a `permanent` one restarts. */
+  /** Deletes the process after its code has called `stop`. A `permanent` process restarts from its args instead. */
   stop(): void {
     const process = this.#process
     this.#process.image.setStopDue(false)
@@ -49,15 +53,15 @@ export class OwnEnd<P extends EndingProcess<P>> {
     if (!this.delayEndForSends()) {
       const commitEnd = this.#hasStoredStop && !process.owner.storage!.hasLife(process) ? undefined : this.commit()
       if (commitEnd === undefined) return process.owner.ended(process, "Ended", "")
-      if (this.#commitFiber === undefined) this.#endAfterCommit(commitEnd)
+      if (this.#commitFiber === undefined) this.#deleteAfterCommit(commitEnd)
     }
     process.code.stopRun()
     process.pump()
   }
 
   /**
-   * Cancels a `stop` after the process has loaded the row of another instance, since the `stop` was based on outdated
-   * data.
+   * Cancels a `stop` after the process has loaded a snapshot that another instance has stored, since the `stop` was
+   * based on outdated data.
    */
   invalidate(): void {
     this.#process.image.setStopDue(false)
@@ -71,7 +75,10 @@ export class OwnEnd<P extends EndingProcess<P>> {
     return this.#awaitsShutdown
   }
 
-  /** Leaves timers and sends to the next instance, since a turn would consume them even if its callee had closed. */
+  /**
+   * Stops handling timers and sends because the node is shutting down, and leaves them to the next instance. A turn
+   * would otherwise consume a timer or a send even if a process that the turn calls had already closed.
+   */
   announceShutdown(): void {
     this.#awaitsShutdown = true
   }
@@ -86,7 +93,7 @@ export class OwnEnd<P extends EndingProcess<P>> {
 
   /**
    * Whether the process may handle a message. A process that awaits its shutdown handles no timers or sends. A draining
-   * process handles only the internal messages of sends, and no message while its end is being committed.
+   * process handles only the internal messages of sends, and no message while its deletion is being stored.
    */
   admits(envelope: Envelope | undefined): boolean {
     const isOfSends = envelope?.message.isOfSends === true
@@ -97,8 +104,8 @@ export class OwnEnd<P extends EndingProcess<P>> {
   // ---- pending sends
 
   /**
-   * Delays the end of a process that has unsettled sends, and returns whether the end is delayed. The `stop` is stored,
-   * so the process ends after those sends on whichever node runs it.
+   * Delays the deletion of a process that has pending sends, and returns whether the deletion is delayed. The `stop` is
+   * stored, so the process is deleted after those sends on whichever node runs it.
    */
   delayEndForSends(): boolean {
     const process = this.#process
@@ -119,8 +126,8 @@ export class OwnEnd<P extends EndingProcess<P>> {
   }
 
   /**
-   * Whether a reset would drop the records of senders. A reset drops them only to let the process end, since a sender
-   * without a record may deliver a send twice.
+   * Whether a reset would drop the process's list of senders, which detects duplicate sends. A reset drops that list
+   * only to let a delayed deletion finish, since a forgotten sender may deliver a send twice.
    */
   get forgetsSenders(): boolean {
     return (this.#process.image.parts.ledger?.senders.length ?? 0) > 0 &&
@@ -133,14 +140,14 @@ export class OwnEnd<P extends EndingProcess<P>> {
     return this.#commitFiber !== undefined
   }
 
-  /** Whether the process has decided to end, but the store may still reject that end. */
+  /** Whether the process has decided to delete itself, but the store may still reject the deletion. */
   get isUnconfirmed(): boolean {
     return this.isCommitting || (this.#process.image.isStopping && !this.#hasStoredStop)
   }
 
   /**
-   * The reply that waits until the end is stored. Each write of the row includes it, or a failover would repeat its
-   * call.
+   * The response to the call that has stopped the process, while it waits until the deletion is stored. Each snapshot
+   * includes the response, or the call would run again after a failover.
    */
   get heldResponse(): MovedCall | undefined {
     return this.#heldResponse
@@ -151,8 +158,8 @@ export class OwnEnd<P extends EndingProcess<P>> {
   }
 
   /**
-   * Commits an end that the process has decided, and returns whether the store has accepted it. Returns `undefined` if
-   * the end needs no commit.
+   * Stores the deletion that the process has requested, and returns whether the store has accepted it. Returns
+   * `undefined` if the deletion needs no commit.
    */
   commit(): Effect.Effect<boolean> | undefined {
     const attempt = this.#process.snapshots && this.#process.owner.storage!.commitEnd(this.#process)
@@ -167,8 +174,11 @@ export class OwnEnd<P extends EndingProcess<P>> {
     return this.#process.image.stored?.image.agenda?.isStopping === true
   }
 
-  /** Rejects messages until the end of the process is committed or cancelled. */
-  #endAfterCommit(commitEnd: Effect.Effect<boolean>): void {
+  /**
+   * Deletes the process once the store has accepted the deletion. The process handles no messages until the commit has
+   * finished or is cancelled.
+   */
+  #deleteAfterCommit(commitEnd: Effect.Effect<boolean>): void {
     const process = this.#process
     const ended = Effect.tap(
       commitEnd,
@@ -184,8 +194,8 @@ export class OwnEnd<P extends EndingProcess<P>> {
   }
 
   /**
-   * Waits for the end of the process to be stored, and returns whether that has succeeded. Returns `undefined` if there
-   * is nothing to wait for.
+   * Waits until the deletion of the process is stored, and returns whether that has succeeded. Returns `undefined` if
+   * there is nothing to wait for.
    */
   awaitStored(): Effect.Effect<boolean> | undefined {
     const process = this.#process

@@ -37,7 +37,7 @@ export interface Envelope {
   readonly forward: () => Forwarded
   /** Builds the entry of the deduplication table for a remote call with this reply. */
   readonly record?: ((exit: Exit.Exit<unknown, unknown>) => MovedCall) | undefined
-  /** The received form of a numbered cast. */
+  /** If the message is a cast with a sequence number, the cast as it was received. */
   readonly cast?: Numbered | undefined
   /** The sender's span, if the message is part of a trace. */
   readonly span?: Tracer.AnySpan | undefined
@@ -56,8 +56,8 @@ export interface Envelope {
    */
   firingSinceMs?: number | undefined
   /**
-   * The exit of the handler that has consumed that timer. The reply doesn't show whether a `CallError` is the handler's
-   * own.
+   * The exit of the handler that has consumed the timer in `firing`. The exit is needed because the reply doesn't show
+   * whether a `CallError` came from the handler itself or from Sworm.
    */
   firingExit?: Exit.Exit<unknown, unknown> | undefined
   /** The turn of the message while its handler runs, if the handler's changes can be rolled back. */
@@ -69,9 +69,14 @@ export interface Envelope {
   /** The time limit of a call. A call arrives with one of the two fields, and gets the other when it is queued. */
   deadlineMs?: number | undefined
   timeoutMs?: number | undefined
-  /** Whether a turn has already stored the state for this read-only message. */
+  /**
+   * Whether this read-only message has already waited for a turn that stores the state, so that it needn't wait again.
+   */
   hasWaitedForStore?: boolean | undefined
-  /** Whether the probation of the receiving process has allowed this send to begin. */
+  /**
+   * Whether this send may be handled although the receiver's work is being monitored after a failover (see
+   * `Probation`).
+   */
   readonly isAdmitted?: boolean | undefined
   /** Whether the reply waits for a commit while later messages may be handled. */
   isHeld?: boolean | undefined
@@ -80,7 +85,7 @@ export interface Envelope {
    * `AsyncLocalStorage` context.
    */
   isDirect?: boolean | undefined
-  /** Set if the call is timed. */
+  /** The latency measurement of this call, if the call was sampled. */
   timing?: Timing | undefined
   /**
    * The error with which the message was rejected before its handler ran. No other error of the turn reaches the caller
@@ -89,7 +94,7 @@ export interface Envelope {
   refusal?: CallError | undefined
 }
 
-/** The chain of a message for which no process waits. */
+/** The `chain` of a message for whose reply no process is waiting. */
 export const NO_CHAIN: ReadonlyArray<string> = []
 
 /**
@@ -108,7 +113,7 @@ export const callError = (
 /** The reply to a message whose handler has not begun. */
 export const rejectedCall: typeof callError = ({ name }, reason, detail) => Exit.fail(notRun(name, reason, detail))
 
-/** Fails a message in its turn, in place of its handler. */
+/** Fails a message that has reached its turn, without running its handler. */
 export const rejectInTurn = (envelope: Envelope, error: CallError): Exit.Exit<never, CallError> => {
   envelope.refusal = error
   return Exit.fail(error)

@@ -17,6 +17,7 @@ interface FollowedProcess extends ProcessBasics {
   readonly code: { readonly isActive: boolean }
 }
 
+/** Publishes the state of one process to the clients that follow its views. */
 export class Followers {
   readonly #process: FollowedProcess
   /** The views of the state that are followed; `undefined` if there are none. */
@@ -63,9 +64,11 @@ export class Followers {
       // The process may have been closed before the stream is read.
       if (process.status === "closed") return Stream.fromEffect(rejectedCall(process, "Stopped", ""))
       if (process.isAtomic && !process.snapshots!.isStoredInEpoch) {
-        // The present value is withdrawn, since the new reader may have seen a later state of another instance.
+        // The views' current values are withdrawn until this instance has stored a state, since the new follower may
+        // already have seen a later state of another instance.
         this.#published?.withdraw()
-        // The view needs a stored state, and the first snapshot would otherwise be taken only after a message.
+        // A snapshot is requested now, because followers see only stored states, and the first snapshot would otherwise
+        // be taken only after a message.
         process.snapshots?.schedule(0)
       }
       this.#published ??= new PublishedViews(this, (run) => void Effect.runForkWith(process.type.context)(run))
@@ -92,7 +95,7 @@ export class Followers {
     if (!isAtomic && (isFree || code.isActive)) this.#published?.publishSoon()
   }
 
-  /** Called after each message. */
+  /** Publishes the state after each message, unless the process shows only stored states. */
   handled(): void {
     if (!this.#process.isAtomic) this.publish()
   }

@@ -48,12 +48,16 @@ interface HandlingProcess extends InvokedProcess, ReplyingProcess, WaitingProces
 }
 
 let lastHandlerId = 0
-/** Arguments of `ProcessHandlers.#recordFiberAndRun`, set right before the handler's fiber starts. */
+/**
+ * These two variables pass the arguments to `ProcessHandlers.#recordFiberAndRun`. They are set right before the
+ * handler's fiber starts.
+ */
 let nextHandlers: ProcessHandlers | undefined
 let nextEffect: Effect.Effect<unknown, unknown> = Effect.void
 
 /**
- * The value of `#settledState` while no handler runs. Holding no state then lets an earlier state be garbage-collected.
+ * This marker is the value of `#stateBeforeHandlers` while no handler runs, and means that the process's current state
+ * should be read. Storing a marker instead of a state lets an earlier state be garbage-collected.
  */
 const USE_WORKING_STATE = Symbol()
 
@@ -68,12 +72,16 @@ class ConcurrentHandlers {
   nested: Map<Envelope, RunningHandler> | undefined
   /** The fibers of the running read-only messages. */
   reads: Map<Envelope, HandlerFiber> | undefined
-  /** Crash of a reentrant call, which takes effect when the waiting handler has ended. */
+  /**
+   * The crash of a reentrant call. It crashes the process only once the outer handler, which is waiting for that call,
+   * has finished.
+   */
   pendingCrash: Failed | undefined
   /** The callbacks that roll back interrupted turns, once the reentrant calls within those turns have ended. */
   postponed: Array<() => void> = []
 }
 
+/** Runs the handlers of one process, commits or rolls back their changes, and sends their replies. */
 export class ProcessHandlers {
   readonly #process: HandlingProcess
   #current: Envelope | undefined
@@ -84,7 +92,7 @@ export class ProcessHandlers {
   /** The state before the current message, which read-only messages see. */
   #stateBeforeMessage: unknown
   /** The state when the running handlers began, or were last partially committed. */
-  #settledState: unknown = USE_WORKING_STATE
+  #stateBeforeHandlers: unknown = USE_WORKING_STATE
   #concurrent: ConcurrentHandlers | undefined
 
   constructor(process: HandlingProcess) {
@@ -123,7 +131,8 @@ export class ProcessHandlers {
     const fiber = this.#current === envelope
       ? this.#fiber
       : this.#concurrent?.nested?.get(envelope)?.fiber ?? this.#concurrent?.reads?.get(envelope)
-    // Sends are not interrupted, or a handler that takes longer than the delivery's timeout would never finish.
+    // The handler of a send is not interrupted, or a handler that takes longer than the delivery's timeout would never
+    // finish.
     if (envelope.message.isOfSends !== true) fiber?.interruptUnsafe()
     return fiber !== undefined
   }
@@ -135,29 +144,30 @@ export class ProcessHandlers {
    * visible.
    */
   get settledState(): unknown {
-    // A middleware may still be running after the response of a turn has been remembered.
-    const hasEnded = this.#settledState === USE_WORKING_STATE ||
+    // The current state is used once the turn can't be rolled back any more. That can be the case while a middleware is
+    // still running, after the response has been remembered for an idempotency key.
+    const hasEnded = this.#stateBeforeHandlers === USE_WORKING_STATE ||
       this.#current?.turn?.needsRollback(Exit.interrupt()) === false
-    return hasEnded ? Ref.getUnsafe(this.#process.state) : this.#settledState
+    return hasEnded ? Ref.getUnsafe(this.#process.state) : this.#stateBeforeHandlers
   }
 
   /**
-   * Protects the changes so far from a rollback, since other code has built on them. `inner` is the reentrant turn that
-   * has ended.
+   * Protects the changes that the running turns have made so far from a rollback, since other code has built on those
+   * changes. `inner` is the turn of the reentrant call that has just finished.
    */
   commitPartially(inner?: Turn): void {
     this.#process.image.splitTurns(inner)
-    this.#markStateSettled()
+    this.#acceptChangesSoFar()
   }
 
-  #markStateSettled(): void {
-    this.#settledState = this.#process.isFree ? USE_WORKING_STATE : Ref.getUnsafe(this.#process.state)
+  #acceptChangesSoFar(): void {
+    this.#stateBeforeHandlers = this.#process.isFree ? USE_WORKING_STATE : Ref.getUnsafe(this.#process.state)
     this.#process.image.noteHandled()
   }
 
   /**
-   * The replies that retries of half-done calls get if this node is lost. Each snapshot includes these replies until
-   * the calls are answered.
+   * The `OutcomeUnknown` replies for the running calls that have already committed some of their changes. Each snapshot
+   * includes these replies, so that a retry after the loss of this node doesn't run such a call again.
    */
   get halfDone(): ReadonlyArray<MovedCall> {
     if (this.#concurrent?.nested === undefined) return []
@@ -168,29 +178,34 @@ export class ProcessHandlers {
   }
 
   /**
-   * Waits for the turns before the present one, and returns whether they are stored; `undefined` if no reply is held.
+   * An effect that waits until the earlier turns are committed, and returns whether they were stored. This is
+   * `undefined` if no earlier turn is waiting for its commit.
    */
   get heldTurns(): Effect.Effect<boolean> | undefined {
     return (this.#concurrent?.heldReplies ?? 0) === 0 ? undefined : this.#process.snapshots?.commits?.earlier
   }
 
   /**
-   * Postpones a rollback while a reentrant call within that turn is running, since the call builds on the turn's
-   * changes.
+   * Postpones the rollback of a turn while a reentrant call within that turn is running, since the call builds on the
+   * turn's changes. Returns whether the rollback is postponed.
    */
   #postponeRollback(envelope: Envelope, exit: HandlerOutcome, onEnded: AfterHandler): boolean {
     if (this.#concurrent?.nested === undefined || envelope.turn?.needsRollback(exit) !== true) return false
-    // A call that only waits for its commit is part of this turn's checkpoint already.
-    const innermost = this.running.findLast(({ envelope: { turn }, fiber, hasBegun }) =>
+    // A reentrant call that is only waiting for its commit doesn't delay the rollback, because the state to which this
+    // turn rolls back already includes that call's changes.
+    const innermostHandler = this.running.findLast(({ envelope: { turn }, fiber, hasBegun }) =>
       turn === undefined
         ? hasBegun && fiber?.pollUnsafe() === undefined
         : this.#process.image.history.turns.includes(turn)
     )
-    if (innermost?.envelope === envelope) return false
+    if (innermostHandler?.envelope === envelope) return false
     return this.#concurrent.postponed.push(() => onEnded.call(this, envelope, exit)) > 0
   }
 
-  /** Ends the turn of a message, and consumes its timer. Returns the reply if there is nothing to commit. */
+  /**
+   * Finishes the turn of a message, and consumes the timer that has sent the message, if any. Returns the reply if
+   * there is nothing to commit.
+   */
   #endTurn(envelope: Envelope, handlerExit: HandlerOutcome): HandlerOutcome | undefined {
     const { firing, turn } = envelope
     if (turn === undefined && firing === undefined) return undefined
@@ -217,7 +232,8 @@ export class ProcessHandlers {
   #rollBack({ isAnswered, message, turn }: Envelope, exit: HandlerOutcome): HandlerOutcome {
     const process = this.#process
     const { error, isHalfDone, isVoid } = turn!
-    // A void turn was rolled back already, but its handler may have mutated the state since.
+    // A turn that a restart or a rejected commit has invalidated was rolled back already, but its handler may have
+    // mutated the state in place since. Its checkpoint is therefore renewed before this second rollback.
     if (isVoid) turn!.advance()
     process.image.rollBack(turn!)
     process.snapshots?.onRolledBack()
@@ -231,17 +247,22 @@ export class ProcessHandlers {
 
   /**
    * Commits a turn. Returns `undefined` if the reply can be sent now. Otherwise `reply` is called later, and the result
-   * is `"shareable"` if the next turn may begin before the commit has ended.
+   * says whether the next turn may begin before the commit has finished (`"shareable"`) or not (`"alone"`).
    */
   #commit(envelope: Envelope, exit: HandlerOutcome, reply: AfterHandler): "alone" | "shareable" | undefined {
     const { owner: { timings }, snapshots } = this.#process
     const { timing } = envelope
     if (timing !== undefined) timing.handledMs = timings.nowMs
     if (snapshots!.commits === undefined) return void (Exit.hasDies(exit) || snapshots!.handled())
-    const isSealed = snapshots!.commits.add(envelope, exit, (finalExit) => reply.call(this, envelope, finalExit))
+    const isFrozenForCommit = snapshots!.commits.add(
+      envelope,
+      exit,
+      (finalExit) => reply.call(this, envelope, finalExit)
+    )
     if (timing !== undefined) timings.awaitsSnapshot(timing)
-    // Until the first commit, read-only messages have no stored image to read.
-    return isSealed && snapshots!.isStored ? "shareable" : "alone"
+    // The next turn must wait for the process's first commit, since read-only messages have no stored state to read
+    // until then.
+    return isFrozenForCommit && snapshots!.isStored ? "shareable" : "alone"
   }
 
   // ---- the current message
@@ -266,21 +287,23 @@ export class ProcessHandlers {
     this.#handlerId = ++lastHandlerId
     // A call that an earlier handler has abandoned may still run, but the new handler doesn't wait for that call.
     this.#process.existing.waits?.waitFor(undefined)
-    if (this.#process.type.hasState) this.#settledState = Ref.getUnsafe(this.#process.state)
+    if (this.#process.type.hasState) this.#stateBeforeHandlers = Ref.getUnsafe(this.#process.state)
     if (this.#process.type.hasReads === true) this.#stateBeforeMessage = Ref.getUnsafe(this.#process.state)
-    this.#launch(envelope, this.#onHandlerEnded)
+    this.#runHandler(envelope, this.#onHandlerEnded)
   }
 
   #onHandlerEnded(envelope: Envelope, exit: HandlerOutcome): void {
     this.#fiber = undefined
     if (this.#postponeRollback(envelope, exit, this.#onHandlerEnded)) return
     const replyWithoutCommit = this.#endTurn(envelope, exit)
-    if (replyWithoutCommit !== undefined) return this.#finish(envelope, replyWithoutCommit)
-    // A reentrant call may have outlived this handler.
+    if (replyWithoutCommit !== undefined) return this.#finishMessage(envelope, replyWithoutCommit)
+    // The changes so far are protected from a rollback, since a reentrant call may have outlived this handler and could
+    // still fail.
     if (this.#concurrent !== undefined && !Exit.hasDies(exit)) this.commitPartially()
-    const commitMode = this.#process.snapshots && this.#commit(envelope, exit, this.#finish)
-    if (commitMode === undefined) return this.#finish(envelope, exit)
-    // The message of a timer remains the current message until it is stored, so that the timer doesn't fire again.
+    const commitMode = this.#process.snapshots && this.#commit(envelope, exit, this.#finishMessage)
+    if (commitMode === undefined) return this.#finishMessage(envelope, exit)
+    // The next message may begin while this reply waits for its commit, unless this message came from a timer. A
+    // timer's message remains the current message until it is stored, so that the timer doesn't fire again.
     const isHeld = commitMode === "shareable" && this.#current === envelope && this.#mayShareCommit(envelope) &&
       envelope.timer === undefined && (this.#concurrent?.nested?.size ?? 0) === 0
     if (isHeld) {
@@ -291,14 +314,14 @@ export class ProcessHandlers {
     }
   }
 
-  #finish(envelope: Envelope, exit: HandlerOutcome): void {
+  #finishMessage(envelope: Envelope, exit: HandlerOutcome): void {
     const process = this.#process
     if (envelope.isHeld === true) this.#concurrent!.heldReplies--
     else this.#current = undefined
     envelope.isHeld &&= false
     const pendingCrash = this.takeCrash()
     const crash = crashOf(exit) ?? pendingCrash
-    if (crash === undefined && envelope.message.isRead !== true) this.#markStateSettled()
+    if (crash === undefined && envelope.message.isRead !== true) this.#acceptChangesSoFar()
     if (crash === undefined) process.existing.followers?.handled()
     answer(process, envelope, exit, crash)
     this.#continueMailbox()
@@ -306,14 +329,17 @@ export class ProcessHandlers {
 
   #continueMailbox(): void {
     const process = this.#process
-    if (process.isFree) this.#settledState = USE_WORKING_STATE
+    if (process.isFree) this.#stateBeforeHandlers = USE_WORKING_STATE
     if (process.status === "frozen" && process.isFree) process.lifecycle.handlersEnded()
     process.pump()
   }
 
   // ---- messages that only read
 
-  /** Whether a read can begin now. A state that is not stored is read after a turn has stored it. */
+  /**
+   * Whether a read-only message can begin now. A process that stores each turn shows only stored states, so a read has
+   * to wait until an unstored state has been stored.
+   */
   get mayRead(): boolean {
     const process = this.#process
     if (!process.isAtomic) return true
@@ -341,7 +367,7 @@ export class ProcessHandlers {
       )
     }
     if (isStackDeep()) return queueMicrotask(() => this.#process.receive(envelope))
-    this.#launch(envelope, this.#onReadEnded, reads)
+    this.#runHandler(envelope, this.#onReadEnded, reads)
   }
 
   #onReadEnded(envelope: Envelope, exit: HandlerOutcome): void {
@@ -363,7 +389,9 @@ export class ProcessHandlers {
     if (nested.size >= concurrencyLimit(process)) {
       return envelope.answer(rejectedCall(process, "MailboxFull", `${nested.size} reentrant calls are already running`))
     }
-    // A restart would drop the changes of this call, and its commit would include those of a failed turn.
+    // The reentrant call is rejected if the process is about to restart, since the restart would drop the call's
+    // changes. It is also rejected if an outer turn has failed, since the call's commit would include that turn's
+    // changes.
     const isRestartPending = process.status === "restarting" && !process.isFree
     if (isRestartPending || process.image.history.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(
@@ -372,7 +400,7 @@ export class ProcessHandlers {
     }
     if (!process.isResident) return envelope.answer(rejectedCall(process, "Stopped", ""))
     if (isStackDeep()) return queueMicrotask(() => this.beginNested(envelope, ready))
-    if (process.isFree) this.#settledState = Ref.getUnsafe(process.state)
+    if (process.isFree) this.#stateBeforeHandlers = Ref.getUnsafe(process.state)
     callStack.depth++
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     try {
@@ -400,10 +428,10 @@ export class ProcessHandlers {
     this.commitPartially(envelope.turn)
     const commitMode = snapshots && this.#commit(envelope, exit, this.#finishNested)
     if (commitMode === undefined) this.#finishNested(envelope, exit)
-    else this.#endPostponedTurns()
+    else this.#runPostponedRollbacks()
   }
 
-  #endPostponedTurns(): void {
+  #runPostponedRollbacks(): void {
     for (const end of this.#concurrent!.postponed.splice(0)) end()
   }
 
@@ -416,7 +444,7 @@ export class ProcessHandlers {
     if (!isOutermost) concurrent.pendingCrash ??= crashOf(exit)
     answer(process, envelope, exit, isOutermost ? crashOf(exit) : undefined)
     if (concurrent.pendingCrash !== undefined) this.#fiber?.interruptUnsafe()
-    this.#endPostponedTurns()
+    this.#runPostponedRollbacks()
     process.existing.followers?.handled()
     this.#continueMailbox()
   }
@@ -430,14 +458,18 @@ export class ProcessHandlers {
 
   // ---- fibers
 
-  /** Runs the current handler, or one of the `reads`, and calls `onEnded` with its exit. */
-  #launch(envelope: Envelope, onEnded: AfterHandler, reads?: Map<Envelope, HandlerFiber>): void {
-    // A direct call is in its caller's async context already, and entering another context would slow it down.
-    if (envelope.isDirect === true) this.#launchInCurrentContext(envelope, onEnded, reads)
-    else this.#process.type.inLayer(this.#launchInCurrentContext.bind(this, envelope, onEnded, reads))
+  /**
+   * Runs the handler of the current message, or of a read-only message if `reads` is given, and calls `onEnded` with
+   * its exit.
+   */
+  #runHandler(envelope: Envelope, onEnded: AfterHandler, reads?: Map<Envelope, HandlerFiber>): void {
+    // A direct local call runs in its caller's `AsyncLocalStorage` context, because entering the context of the
+    // process's layer would slow the call down.
+    if (envelope.isDirect === true) this.#runHandlerInCurrentContext(envelope, onEnded, reads)
+    else this.#process.type.inLayer(this.#runHandlerInCurrentContext.bind(this, envelope, onEnded, reads))
   }
 
-  #launchInCurrentContext(
+  #runHandlerInCurrentContext(
     envelope: Envelope,
     onEnded: AfterHandler,
     reads: Map<Envelope, HandlerFiber> | undefined
@@ -475,7 +507,10 @@ export class ProcessHandlers {
     return ProcessHandlers.#recordFiberAndRun
   }
 
-  /** First step of the current handler's fiber: records that fiber. One shared effect saves a closure per message. */
+  /**
+   * The first step of the current handler's fiber, which stores that fiber in `#fiber`. All messages share this effect,
+   * which saves a closure per message.
+   */
   static readonly #recordFiberAndRun: Effect.Effect<unknown, unknown> = Effect.withFiber((handlerFiber) => {
     nextHandlers!.#fiber = handlerFiber
     return nextEffect
@@ -495,8 +530,8 @@ export class ProcessHandlers {
   }
 
   /**
-   * Sends a reply from a fiber's observer. The reply resumes the caller, whose end may send the next reply, so the
-   * depth of the stack is limited (`callStack.ts`).
+   * Sends a reply from a fiber's observer. The reply resumes the caller, which may finish and send the next reply, so
+   * this method limits the depth of the stack (`callStack.ts`).
    */
   #replyFromObserver(answer: () => void): void {
     if (isStackDeep()) return queueMicrotask(() => this.#replyFromObserver(answer))

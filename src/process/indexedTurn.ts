@@ -8,18 +8,19 @@ import { CallError } from "../SwormError.ts"
 import { CurrentWriter, type Writer } from "./processImage.ts"
 import type { ProcessBasics } from "./basics.ts"
 
-/** Aborts a writer if its changes have made the key of an index invalid. */
+/** Makes a turn or a stream fail if its changes to the state have made the key of an index invalid. */
 export const rejectIfUnindexable = (process: ProcessBasics, writer: Writer | undefined): void => {
   const { image, name, state, sworm, type } = process
   const wasInvalid = (index: DeclaredIndex): boolean => {
-    // The changes of a handler that waits for a nested call count as new, too.
+    // For a reentrant call, the comparison is with the stored state, because the uncommitted changes of the outer
+    // handler count as new, too.
     const before = writer === image.history.turns[0] ? writer?.checkpoint : image.stored ?? writer?.checkpoint
     return before !== undefined &&
       typeof indexKeyOf(index, (image.decode(before.packed) ?? before.image).state) === "string"
   }
   const reason = whyUnindexable(type, Ref.getUnsafe(state), wasInvalid)
   if (reason === undefined) return
-  // A cast or a timer has no caller that would get the error.
+  // The rejection is also logged, since a cast or a timer has no caller that would get the error.
   process.warn(`A turn of "${name}" of "${sworm}" is refused: ${reason}`, `index ${sworm}`)
   writer?.abort(new CallError({ name, reason: "Encoding", detail: `${reason}. This message has changed nothing` }))
 }

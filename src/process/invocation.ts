@@ -1,5 +1,6 @@
 /**
- * Calls the handler of a message, within its span, its turn, its middleware and the check of its key, in this order.
+ * Calls the handler of a message, within its span, its turn, its middleware and the check of its idempotency key, in
+ * this order.
  */
 import { Context, Effect, Exit, type Ref, Scope, Stream, Tracer } from "effect"
 import { hasCollections } from "../model/hosted/collections.ts"
@@ -32,7 +33,7 @@ export interface InvokedProcess extends StreamingProcess, KeyedProcess {
   readingSelf(state: Ref.Ref<unknown>): Self<unknown, never>
 }
 
-/** Returns an exit if the handler is synchronous, otherwise the effect to run. */
+/** Calls the handler of a message. Returns an `Exit` if the handler is synchronous, and otherwise the effect to run. */
 export const invoke = (process: InvokedProcess, envelope: Envelope): InvocationEffect =>
   envelope.span !== undefined || (envelope.timer !== undefined && hasTracer(process.type.context))
     ? inSpan(process, envelope)
@@ -63,7 +64,8 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect =
       return rejectInTurn(envelope, notRun(process.name, "Encoding", `its payload ${nestingError}`))
     }
     envelope.turn = process.image.beginTurn()
-    // `run` shares the objects of the state by design, and a rollback leaves its mutations in place.
+    // The check for in-place mutations is skipped while `run` is active. `run` shares the objects of the state by
+    // design, and a rollback leaves its mutations in place.
     if (process.isAtomic && !process.hasRun && process.image.stored !== undefined) {
       checkForMutation(process.type, envelope.turn)
     }

@@ -38,7 +38,7 @@ import { notRun } from "./untaken.ts"
 type KeyedResult = Effect.Effect<unknown, unknown>
 
 /** The remembered responses that are in the store, because there was no room for them in memory. */
-interface SpilledAnswers {
+interface StoredResponses {
   readonly hasRoom: boolean
   /** Looks a response up. Returns `undefined` if the store is known to have no response with this id. */
   readonly find: (
@@ -56,9 +56,9 @@ export interface KeyedProcess extends ProcessBasics {
 
 /** Deletes the expired responses of a process, and returns whether any responses remain. */
 export const expireResponses = (process: KeyedProcess): boolean => {
-  const remembered = process.image.parts.answers
-  remembered?.expire(process.nowMs())
-  return remembered !== undefined && remembered.size > 0
+  const rememberedResponses = process.image.parts.answers
+  rememberedResponses?.expire(process.nowMs())
+  return rememberedResponses !== undefined && rememberedResponses.size > 0
 }
 
 const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
@@ -100,13 +100,13 @@ const handleForCaller = (
   const origin = caller === undefined && fingerprintExit === undefined
     ? undefined
     : { caller, fingerprint: fingerprintExit?.value }
-  const replayResponse = (remembered: KeyedAnswers | undefined): KeyedResult | undefined => {
+  const replayResponse = (rememberedResponses: KeyedAnswers | undefined): KeyedResult | undefined => {
     const nowMs = process.nowMs()
-    if (origin !== undefined && remembered?.hasDifferentPayload(id, nowMs, origin) === true) {
+    if (origin !== undefined && rememberedResponses?.hasDifferentPayload(id, nowMs, origin) === true) {
       const error = new KeyReused({ name, reason: "Encoding", detail: OTHER_PAYLOAD, mayHaveRun: false })
       return rejectMessage(process, envelope, error)
     }
-    const answer = remembered?.get(id, nowMs, caller)
+    const answer = rememberedResponses?.get(id, nowMs, caller)
     return answer && decodeResponse(process, message, answer)
   }
   if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
@@ -115,45 +115,49 @@ const handleForCaller = (
   }
   const responseInMemory = replayResponse(process.image.parts.answers)
   if (responseInMemory !== undefined) return responseInMemory
-  const runFirstTime = (): KeyedResult => handleFirst(process, envelope, id, origin, handle)
-  const storedLookup = spilledAnswersOf(process)?.find(id, caller)
+  const runFirstTime = (): KeyedResult => handleFirstCallOfKey(process, envelope, id, origin, handle)
+  const storedLookup = storedResponsesOf(process)?.find(id, caller)
   return storedLookup === undefined
     ? runFirstTime()
     : Effect.flatMap(storedLookup, (found) => replayResponse(found) ?? runFirstTime())
 }
 
-const handleFirst = (
+const handleFirstCallOfKey = (
   process: KeyedProcess,
   envelope: Envelope,
   id: string,
   origin: Origin | undefined,
   handle: () => KeyedResult
 ): KeyedResult => {
-  const [{ message }, caller, remembered] = [envelope, origin?.caller, process.image.openResponses()]
+  const [{ message }, caller, rememberedResponses] = [envelope, origin?.caller, process.image.openResponses()]
   const callerScopedId = scopedId(id, caller)
-  const isFull = remembered.isFull(process.nowMs(), process.owner.maxAnswerBytes)
-  let spilled = isFull ? spilledAnswersOf(process) : undefined
-  if (isFull && spilled?.hasRoom !== true) return rejectMessage(process, envelope, overloadedError(process, remembered))
+  const isFull = rememberedResponses.isFull(process.nowMs(), process.owner.maxAnswerBytes)
+  let overflowStore = isFull ? storedResponsesOf(process) : undefined
+  if (isFull && overflowStore?.hasRoom !== true) {
+    return rejectMessage(process, envelope, overloadedError(process, rememberedResponses))
+  }
   envelope.turn?.whenHalfDone(() => {
-    if (!remembered.running.has(callerScopedId)) return
-    remember(process, remembered, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)
-    // The final response has to replace this provisional response, so it must be remembered in memory, too.
-    spilled = undefined
+    if (!rememberedResponses.running.has(callerScopedId)) return
+    remember(process, rememberedResponses, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)
+    // The response that was just remembered is provisional. The final response has to replace it, so the final response
+    // must go to memory too, and not to the store.
+    overflowStore = undefined
   })
   const trackedHandler = Effect.suspend(() => {
-    remembered.running.add(callerScopedId)
+    rememberedResponses.running.add(callerScopedId)
     return handle()
   })
   return Effect.onExit(trackedHandler, (exit) =>
     Effect.map(CurrentWriter, (turn) => {
-      remembered.running.delete(callerScopedId)
+      rememberedResponses.running.delete(callerScopedId)
       const response = encodeResponse(message, exit)
-      // A handler may continue after a send has found the outbox full, but its turn is rolled back.
+      // No response is remembered if the turn will be rolled back. That can happen even if the handler has finished
+      // normally, for example after a send has found the outbox full.
       if (response === undefined || turn?.error !== undefined) return
-      const answers = spilled === undefined ? remembered : new KeyedAnswers()
+      const answers = overflowStore === undefined ? rememberedResponses : new KeyedAnswers()
       remember(process, answers, id, response, origin)
       envelope.turn?.markResponseRemembered()
-      if (turn?.isVoid !== true) spilled?.add(id, caller, answers)
+      if (turn?.isVoid !== true) overflowStore?.add(id, caller, answers)
     }))
 }
 
@@ -185,20 +189,20 @@ const unsendableResponse = (reason: string): PlainResponse => [
 
 const remember = (
   process: KeyedProcess,
-  remembered: KeyedAnswers,
+  rememberedResponses: KeyedAnswers,
   id: string,
   answer: PlainResponse,
   origin?: Origin
 ): void => {
   const add = (response: PlainResponse): void =>
-    remembered.add(id, response, momentOf(process), process.type.options.rememberKeysMs, origin)
+    rememberedResponses.add(id, response, momentOf(process), process.type.options.rememberKeysMs, origin)
   try {
     add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE : answer)
   } catch (error) {
     // A value that its schema accepts may still be impossible to encode, such as a cyclic object or a symbol.
     add(unsendableResponse(textOf(error)))
   }
-  if (remembered.size === 1) process.onResponseRemembered()
+  if (rememberedResponses.size === 1) process.onResponseRemembered()
 }
 
 const overloadedError = (
@@ -278,12 +282,15 @@ export const makeResponseExpiry = (fork: (effect: Effect.Effect<void>) => void):
 const READ_AHEAD = 128
 const MAX_KEY_LENGTH = 200
 
-/** The keys that the last read of a process has not found. */
+/**
+ * For each process, the idempotency keys that its last read of the store has not found, so that they needn't be read
+ * again.
+ */
 const missingKeysByProcess = new WeakMap<object, { readonly epoch: number; readonly keys: Set<string> }>()
 
 /**
- * Returns the entry keys of a response. It is also stored without its caller, for a retry that reaches a deployment
- * without `KeyPerCaller`.
+ * Returns the keys under which a response is stored. A response is also stored without its caller's id, for a retry
+ * that reaches a deployment without `KeyPerCaller`.
  */
 const entryKeysOf = (id: string, caller: string | undefined): ReadonlyArray<string> =>
   (caller === undefined ? [id] : [id, scopedId(id, caller)]).map((key) =>
@@ -292,7 +299,7 @@ const entryKeysOf = (id: string, caller: string | undefined): ReadonlyArray<stri
       : `${key.slice(0, MAX_KEY_LENGTH).toWellFormed()} ${payloadFingerprint(key)}`
   )
 
-const spilledAnswersOf = (process: ProcessBasics): SpilledAnswers | undefined => {
+const storedResponsesOf = (process: ProcessBasics): StoredResponses | undefined => {
   const access = process.snapshots?.items
   if (access === undefined) return undefined
   const entries = new ProcessEntries(process)

@@ -2,9 +2,9 @@
  * The life cycle of a process. This is the only module that changes a status; `status.ts` has the transitions, and the
  * table that drives the stop sequence.
  *
- * A process serves once its claim is written. Whatever makes it stop serving runs the same sequence of steps, and a
- * later stop overtakes an earlier one. A frozen process then resumes or is closed, a passive process wakes with its
- * next message, and a crashed process restarts under a higher epoch.
+ * A process serves once its registry entry (its claim) is written. Whatever makes it stop serving runs the same
+ * sequence of steps, and a later stop overtakes an earlier one. A frozen process then resumes or is closed, a passive
+ * process wakes with its next message, and a crashed process restarts under a higher epoch.
  *
  * - Beyond its `restartLimit`, a process fails permanently. With a durable name it keeps its data, and rejects messages
  *   for a growing pause.
@@ -63,7 +63,7 @@ interface ManagedProcess<P> extends ProcessBasics {
   takeWaiting(): ReadonlyArray<Envelope>
 }
 
-/** One run of the stop sequence. */
+/** One execution of the steps by which a process stops serving, for example for a move, a crash or a shutdown. */
 interface Stop {
   readonly plan: Status.StopPlan
   /** The status before the stop. */
@@ -71,25 +71,33 @@ interface Stop {
   /** The reason that the `stop` hook and the readers of streams get. */
   readonly reason: StopReason
   step: Status.StopStep
-  /** Completes when the handlers have ended. It exists once the sequence has had to wait for them. */
+  /**
+   * This `Deferred` completes when the running handlers have finished. It exists only once the stop has had to wait for
+   * them.
+   */
   handlersEnded?: Deferred.Deferred<void>
-  /** The image from which the process restarts. Without one, it starts from its args. */
+  /** The state with which the process restarts. If this is `undefined`, the process starts from its args. */
   restartsFrom?: GivenState | undefined
   /**
-   * Whether the process has failed to start after a move, so that neither its restart policy nor its limit may end it.
+   * Whether the process has failed to start after a move, in which case neither its restart policy nor its restart
+   * limit may delete it.
    */
   mustNotEnd?: boolean
-  /** The image that a move or a shutdown has taken. */
+  /** The state and other data that a move or a shutdown has captured for the next instance. */
   finalImage?: Checkpoint | undefined
-  /** The latch at which streams wait while the image differs from `finalImage`. */
+  /**
+   * Reply streams wait at this latch while the process has changes that `finalImage` lacks, since the next instance
+   * won't have those changes.
+   */
   heldStreams?: Latch.Latch | undefined
 }
 
+/** Moves one process between its statuses: starts it serving, freezes, restarts, wakes and closes it. */
 export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleFacts {
   readonly #process: P
   #status: Status.ProcessStatus = "starting"
-  /** The stop that has caused the status, if any. */
-  #stop: Stop | undefined
+  /** The stop (a move, crash, passivation or close) that has led to the current status, if any. */
+  #currentStop: Stop | undefined
   #restartBudget: RestartBudget | undefined
   /** The fiber of the last restart or wake-up. */
   #startFiber: Fiber.Fiber<void> | undefined
@@ -111,56 +119,63 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     }
     this.#releaseStreams()
     this.#status = status
-    this.#stop = stop
+    this.#currentStop = stop
   }
 
   /**
    * Whether the process has ever served on this node. Until then, the previous node or the store still has its state.
    */
   get hasServed(): boolean {
-    const status = this.#stop?.from ?? this.#status
+    const status = this.#currentStop?.from ?? this.#status
     return status !== "starting" && status !== "prepared"
   }
 
   get stopReason(): StopReason | undefined {
-    return this.#stop?.reason
+    return this.#currentStop?.reason
   }
 
   get step(): Status.StopStep | undefined {
-    return this.#status === "frozen" ? this.#stop!.step : undefined
+    return this.#status === "frozen" ? this.#currentStop!.step : undefined
   }
 
-  /** Whether a freeze has completed, so that its caller may take or replace the image. */
+  /**
+   * Whether the process is frozen and none of its code is running any more, so that a move or a merge may read or
+   * replace its state.
+   */
   get isStopped(): boolean {
     return this.step === "done"
   }
 
-  /** Called when a move or a shutdown takes the image with which the next instance starts. */
+  /** Called when a move or a shutdown captures the state with which the next instance starts. */
   noteFinalImage(): void {
-    if (this.#stop !== undefined) this.#stop.finalImage = this.#process.image.checkpoint()
+    if (this.#currentStop !== undefined) this.#currentStop.finalImage = this.#process.image.checkpoint()
     this.#releaseStreams()
   }
 
   get isChangedTooLate(): boolean {
-    const finalImage = this.#stop?.finalImage
+    const finalImage = this.#currentStop?.finalImage
     return finalImage !== undefined && this.#process.image.isChangedSince(finalImage)
   }
 
   holdStream(): Effect.Effect<void> {
-    return (this.#stop!.heldStreams ??= Latch.makeUnsafe()).await
+    return (this.#currentStop!.heldStreams ??= Latch.makeUnsafe()).await
   }
 
-  /** The streams continue in a microtask, so that they see the process after the change that is under way. */
+  /**
+   * Resumes the reply streams that were held back. They continue in a microtask, so that they see the process after the
+   * current change of its status.
+   */
   #releaseStreams(): void {
-    const latch = this.#stop?.heldStreams
+    const latch = this.#currentStop?.heldStreams
     if (latch === undefined) return
-    this.#stop!.heldStreams = undefined
+    this.#currentStop!.heldStreams = undefined
     queueMicrotask(() => latch.openUnsafe())
   }
 
   /**
-   * Whether a freeze waits for the process's code. That code may change its own registration although the name is
-   * locked, since the claim is read afterwards.
+   * Whether the process is being frozen, and is waiting for its own code to finish. That code may still change the
+   * process's groups, aliases and metadata although the name is locked, since the registry entry is read only
+   * afterwards.
    */
   get acceptsOwnChanges(): boolean {
     return this.step === "handlers" || this.step === "streams" || this.step === "run"
@@ -180,7 +195,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     this.#setStatus("prepared")
   }
 
-  /** Handles messages from now on, queued ones first. During a restart or wake-up, only the epoch is set. */
+  /**
+   * Lets the process handle messages from now on, beginning with the queued messages. During a restart or wake-up, only
+   * the epoch is set.
+   */
   serve(epoch: number): void {
     if (this.#status === "restarting" || this.#status === "waking") this.#process.raiseEpoch(epoch)
     else if (this.#process.owner.admits?.(this.#process, epoch) !== false) this.#beginServing(epoch)
@@ -201,7 +219,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     if (arrivalKind !== undefined) process.beginProbation(arrivalKind === "moved")
     if (deferredStart !== undefined) {
       if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
-      // `acquire` may take long, and the source may be gone by then, so the state is stored first.
+      // The moved state is stored before the process starts, since `acquire` may take long, and the previous node may
+      // be gone by then.
       if (deferredStart.state !== undefined) snapshots?.onServing()
       return this.wake()
     }
@@ -217,7 +236,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     process.markAsUsed()
     if (arrivalKind !== undefined) owner.arrived?.(process, arrivalKind)
     if (this.#status !== "passive") return process.pump()
-    // `run` may have to act on a state that has come from another instance.
+    // A passive process is woken if it has work to do. That includes a state from another instance, on which `run` may
+    // have to act.
     const hasChangeForRun = process.isAtomic && snapshots!.isChangeDue && process.type.implementation?.run !== undefined
     if (process.queued.length > 0 || process.timetable.isBusy || hasChangeForRun) this.wake()
   }
@@ -231,17 +251,18 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
    */
   freeze(cause: Status.FreezeCause): Effect.Effect<void> {
     const { isMovable, isServing, isYetToStart } = this.#process
-    // Other operations try again after a wake, but a shutdown is the last chance to store the image.
+    // A process that is waking can be frozen only for a shutdown, which is the last chance to store its state. Moves
+    // and merges try again after the wake-up.
     const mayFreeze = cause === "shutdown" ? isServing : isMovable || isYetToStart
     if (this.#status !== "frozen" && !mayFreeze) return Exit.void
     if (this.#status === "waking") this.#startFiber?.interruptUnsafe()
-    return this.#advance(this.#beginStop(cause, cause === "shutdown" ? "Shutdown" : "Moved"))
+    return this.#runStopSteps(this.#beginStop(cause, cause === "shutdown" ? "Shutdown" : "Moved"))
   }
 
   /** Whether `freeze` would have nothing to wait for. */
   freezesImmediately(cause: Status.FreezeCause): boolean {
     const plan = Status.STOP_PLANS[cause]
-    return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#awaitsClosing(plan) &&
+    return this.#process.isFree && !this.endsBackgroundWork(cause) && !this.#mustAwaitPassivation(plan) &&
       !this.#needsCommit(plan) && this.#awaitPendingWrite(plan) === undefined
   }
 
@@ -252,32 +273,33 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   /** Cancels a freeze that waits for a handler, since that handler may be waiting for the lock of its name. */
   cancelFreeze(): void {
-    if (this.step !== "handlers" || this.#stop!.plan.handlers !== "await") return
-    this.#stop!.step = "cancelled"
+    if (this.step !== "handlers" || this.#currentStop!.plan.handlers !== "await") return
+    this.#currentStop!.step = "cancelled"
     this.handlersEnded()
   }
 
   /** Releases the resources of an idle process, and keeps its state. */
   sleep(): void {
     const stop = this.#beginStop("sleep", "Idle")
-    Effect.runForkWith(this.#process.type.context)(this.#advance(stop))
+    Effect.runForkWith(this.#process.type.context)(this.#runStopSteps(stop))
   }
 
   /**
-   * Ends the process on this node for good. The sequence begins immediately. If its wait is interrupted, the hooks
-   * still run.
+   * Closes this instance of the process permanently. The closing begins immediately. If the returned effect is
+   * interrupted, the `stop` hook and the finalizers still run.
    */
   close(reason: StopReason): Effect.Effect<void> {
     if (this.#status === "closed") return Exit.void
     const process = this.#process
-    const finalImage = this.#stop?.finalImage
+    const finalImage = this.#currentStop?.finalImage
     const stop = Object.assign(this.#beginStop("close", reason), { finalImage })
-    // The source of a withdrawn offer still has the changes that the offer has brought.
+    // If a move to this node is cancelled, the unstored changes that came with the move aren't reported as lost, since
+    // the source node still has them.
     if (stop.from === "prepared" && reason === "Superseded") process.image.release(0)
     process.image.closed()
     process.snapshots?.abandonWrites()
     process.existing.followers?.end(reason)
-    const closed = Effect.flatMapEager(this.#interruptStart(), () => this.#advance(stop))
+    const closed = Effect.flatMapEager(this.#interruptStart(), () => this.#runStopSteps(stop))
     return isDone(closed) ? closed : Effect.onInterrupt(closed, () => Exit.succeed(process.code.closeUnawaited(reason)))
   }
 
@@ -305,7 +327,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     this.#restart(this.#beginStop("startOver", "Ended"), "it ends again and again", true)
   }
 
-  /** Ends the pauses of the process and its timers, for an operator. Returns whether the process was paused. */
+  /**
+   * Ends the pause after too many crashes, and retries the failed timers, at an operator's request. Returns whether the
+   * process was paused.
+   */
   endPause(): boolean {
     this.#process.timetable.retryTimers()
     return this.#restartBudget?.resume(false) === true
@@ -314,7 +339,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   /** Starts the process from its args, for an operator. Returns `false` if that is impossible now. */
   reset(): boolean {
     if (this.#status === "restarting") return this.#restartBudget?.resume(true) === true
-    // A reset replaces any row, so it would store the end that an outdated instance has decided.
+    // A reset is rejected while the store has yet to accept a `stop`. A reset overwrites whatever snapshot is stored,
+    // so it would store the deletion even if this instance were outdated.
     if (!this.#process.isMovable || this.#process.ending.isUnconfirmed) return false
     // Timers survive a reset, so the timers that the interrupted handlers have set must be rolled back. The rollback
     // comes first, since it would restore the dropped sends.
@@ -327,13 +353,13 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   // ---- the stop sequence
 
   /**
-   * Begins a stop, and closes admission. Timers and commits are removed from the mailbox, since they are retried
-   * wherever the process serves next.
+   * Begins the stop sequence, so that no further message starts. Messages of timers and of `Process.commit` are removed
+   * from the mailbox, since they are retried wherever the process serves next.
    */
   #beginStop(cause: Status.StopCause, reason: StopReason): Stop {
     const [process, plan] = [this.#process, Status.STOP_PLANS[cause]]
     const stop: Stop = { plan, from: this.#status, reason, step: "rollback" }
-    const overtakenWait = this.#stop?.handlersEnded
+    const overtakenWait = this.#currentStop?.handlersEnded
     this.#setStatus(plan.status, stop)
     if (overtakenWait !== undefined) queueMicrotask(() => Deferred.doneUnsafe(overtakenWait, Exit.void))
     if (plan.messages === "wake") return stop
@@ -345,18 +371,19 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     process.owner.onServingChanged(process, false)
     process.probation?.onStoppedServing()
     if (plan.messages === "queue") return stop
-    // Finalizers that call each other would otherwise wait until they time out.
+    // A process that is shutting down rejects its queued and later messages. Otherwise, the finalizers of processes
+    // that call each other would wait until they time out.
     if (plan.status === "frozen") process.ending.drain(true)
     for (const envelope of process.takeWaiting()) envelope.answer(rejectedCall(process, "Stopped", reason))
     return stop
   }
 
-  /** Takes the remaining steps, unless the stop is cancelled or overtaken. */
-  #advance(stop: Stop, nextStep = 0): Effect.Effect<void> {
-    while (this.#stop === stop && stop.step !== "cancelled" && stop.step !== "done") {
+  /** Runs the remaining steps of a stop, unless the stop is cancelled or a later stop replaces it. */
+  #runStopSteps(stop: Stop, nextStep = 0): Effect.Effect<void> {
+    while (this.#currentStop === stop && stop.step !== "cancelled" && stop.step !== "done") {
       stop.step = Status.STOP_STEPS[nextStep++] ?? "done"
       const wait = this.#takeStep(stop)
-      if (wait !== undefined && !isDone(wait)) return Effect.flatMap(wait, () => this.#advance(stop, nextStep))
+      if (wait !== undefined && !isDone(wait)) return Effect.flatMap(wait, () => this.#runStopSteps(stop, nextStep))
     }
     return Exit.void
   }
@@ -376,7 +403,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       case "run":
         if (plan.run === "end in time") return code.finishRun()
         if (plan.run === "end briefly") return code.stopRunBriefly()
-        if (this.#awaitsClosing(plan)) return code.awaitClosed()
+        if (this.#mustAwaitPassivation(plan)) return code.awaitClosed()
         return plan.run === "end" ? code.stopRun() : undefined
       case "commit":
         return this.#needsCommit(plan) ? this.#commit(stop) : this.#awaitPendingWrite(plan)
@@ -388,8 +415,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   /**
-   * Waits for commits that are under way, since the store would otherwise get an image that the restarted process
-   * lacks.
+   * Rolls the state back before a restart. Commits in progress are awaited first, since the store would otherwise get a
+   * state that the restarted process lacks.
    */
   #rollBack(stop: Stop): Effect.Effect<void> {
     const process = this.#process
@@ -401,7 +428,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const pendingWrites = stop.plan.image === "reset at once" ? undefined : snapshots?.awaitWrites()
     const wait = pendingWrites === undefined ? Effect.succeedNone : Effect.timeoutOption(pendingWrites, COMMIT_MS)
     return Effect.mapEager(wait, () => {
-      if (this.#stop !== stop) return
+      if (this.#currentStop !== stop) return
       if (stop.plan.image === "roll back") stop.restartsFrom = process.image.recover()
       else if (stop.plan.image !== "keep") this.#resetImage()
       snapshots?.abandonWrites()
@@ -419,34 +446,40 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   handlersEnded(): void {
-    if (this.#stop?.handlersEnded !== undefined) Deferred.doneUnsafe(this.#stop.handlersEnded, Exit.void)
+    if (this.#currentStop?.handlersEnded !== undefined) Deferred.doneUnsafe(this.#currentStop.handlersEnded, Exit.void)
   }
 
   #cancelHandlers(stop: Stop): Effect.Effect<void> {
     const process = this.#process
     const { currentEnvelope, ending, isAtomic, name, sworm } = process
-    // The outermost handler goes first, or it would commit with the error of an interrupted nested call.
+    // The outermost handler is interrupted first. Otherwise it would see the error of an interrupted nested call, and
+    // commit.
     if (isAtomic && currentEnvelope !== undefined) process.cancel(currentEnvelope)
     return Effect.gen({ self: this }, function* () {
-      // Periodic snapshots have no rollback, so the handlers of such a process get time to finish.
+      // Handlers are interrupted only if their turns can be rolled back. With periodic snapshots they can't be, so the
+      // handlers get time to finish.
       if (isAtomic) yield* process.code.interruptHandlers()
       const ended: Effect.Effect<unknown> = ending.awaitStored() ?? this.#awaitHandlers(stop)
       yield* Effect.timeoutOption(Effect.exit(ended), COMMIT_MS)
-      if (this.#stop !== stop) return
+      if (this.#currentStop !== stop) return
       if (!process.isFree) {
         stop.step = "cancelled"
         const text = `"${name}" of "${sworm}" stops during a handler, and loses the changes since its last snapshot`
         if (!isAtomic) process.warn(`${text}. Leave out the option snapshot, to store each turn`, "last snapshot")
         return
       }
-      // A `stop` counts only if it precedes the finalizers of `run`, since a shutdown must not delete a name.
+      // A call of `stop` is recorded now, and later calls are ignored. The finalizers of `run` come next, and a `stop`
+      // in them must not turn a shutdown into the deletion of the process.
       if (process.isStopDue) process.image.markStopping()
       process.image.setStopDue(false)
     })
   }
 
-  /** Whether the `run` that a plan has to end is part of the cleanup of a process that has just become passive. */
-  #awaitsClosing({ run }: Status.StopPlan): boolean {
+  /**
+   * Whether a stop that has to interrupt `run` must wait for a passivation in progress, which is already interrupting
+   * `run`.
+   */
+  #mustAwaitPassivation({ run }: Status.StopPlan): boolean {
     return run === "end" && this.#process.code.isClosing
   }
 
@@ -462,17 +495,17 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       return history.hasUnstored || !isAtomic || snapshots.row.orders.length > 0 || snapshots.current === undefined
     }
     if (image !== "commit if needed") return image === "commit"
-    // Until the instance's first commit, its claim doesn't list its predecessors, so the target would mistake their row
-    // for the row of a conflicting instance.
+    // A move first commits if this instance has not stored a snapshot yet. Until then, its registry entry doesn't list
+    // the earlier instances, so the target node would mistake their stored snapshot for that of a conflicting instance.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstWriteDue && snapshots.storage.hasStore)) return true
-    // Changes outside turns are transferred with the image, but the collection entries that a stream has written are
-    // not.
+    // A move also commits the changes of turns and streams, since their writes to collections don't move with the
+    // state. Changes made outside a turn do move with the state, and need no commit.
     return history.hasChangeOfWriter
   }
 
   /**
-   * Waits for a write in progress before a move, since the target would mistake a late row for the row of a conflicting
-   * instance.
+   * Before a move, waits for a snapshot write in progress. If that write arrived late, the target node would mistake it
+   * for the snapshot of a conflicting instance.
    */
   #awaitPendingWrite({ image }: Status.StopPlan): Effect.Effect<unknown> | undefined {
     if (image !== "commit if needed" || !this.#process.isAtomic) return undefined
@@ -484,7 +517,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   #commit(stop: Stop): Effect.Effect<unknown> {
     const [{ commit }, { image }] = [this.#process.snapshots!, stop.plan]
-    // A move continues even if the commit fails, since it takes the image along.
+    // A move continues even if the commit fails, since the move transfers the state itself.
     if (image === "commit if needed") return commit
     if (image === "commit") return Effect.map(commit, (outcome) => outcome === STORED || (stop.step = "cancelled"))
     this.noteFinalImage()
@@ -498,25 +531,25 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   #restart(stop: Stop, crashDetail: string, countsTowardsLimit: boolean): void {
     const process = this.#process
     const { code, owner } = process
-    this.#fork(Effect.gen({ self: this }, function* () {
-      yield* this.#advance(stop)
+    this.#forkStart(Effect.gen({ self: this }, function* () {
+      yield* this.#runStopSteps(stop)
       code.abandonClosing()
-      const mayEnd = stop.mustNotEnd !== true
+      const mayDelete = stop.mustNotEnd !== true
       const isTemporary = process.spec.restart === "temporary"
-      if (mayEnd && isTemporary && stop.reason === "Crashed" && !process.ending.delayEndForSends()) {
+      if (mayDelete && isTemporary && stop.reason === "Crashed" && !process.ending.delayEndForSends()) {
         if (yield* process.ending.commit() ?? Exit.succeed(true)) return owner.ended(process, "Crashed", crashDetail)
       }
       for (let isFollowing = stop.reason === "Followed";; countsTowardsLimit = true, isFollowing = false) {
         const budget = this.#restartBudget ??= new RestartBudget()
         if (countsTowardsLimit && !(yield* budget.allow(process.options, process.nowMs()))) {
-          if (mayEnd && process.hosted.names !== "durable") return owner.ended(process, "GivenUp", crashDetail)
+          if (mayDelete && process.hosted.names !== "durable") return owner.ended(process, "GivenUp", crashDetail)
           yield* this.#pause(stop, budget, crashDetail)
         }
-        const epoch = this.#stop === stop ? owner.renew(process, isFollowing) : undefined
+        const epoch = this.#currentStop === stop ? owner.renew(process, isFollowing) : undefined
         if (epoch === undefined) return
         process.raiseEpoch(epoch)
         const exit = yield* Effect.exit(code.start(stop.restartsFrom))
-        if (this.#stop !== stop) return yield* code.closeNow("Superseded")
+        if (this.#currentStop !== stop) return yield* code.closeNow("Superseded")
         if (exit._tag === "Success") {
           process.snapshots?.initialized()
           return this.#beginServing(process.epoch)
@@ -527,7 +560,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     }))
   }
 
-  /** Rejects messages until the pause is over, or an operator ends it. */
+  /**
+   * Pauses a process that has crashed too often. Messages are rejected until the pause is over, or until an operator
+   * ends it.
+   */
   #pause(stop: Stop, budget: RestartBudget, crashDetail: string): Effect.Effect<void> {
     const process = this.#process
     const pause = budget.pause(crashDetail, process.nowMs())
@@ -542,8 +578,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   /**
-   * Ends a pause for a move, with the image from which the process would restart. If the move fails, the process
-   * restarts on this node.
+   * Freezes a process that is paused after too many crashes, so that it can move with the state from which it would
+   * restart. If the move fails, the process restarts on this node.
    */
   freezePaused(): boolean {
     const process = this.#process
@@ -551,7 +587,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     if (epoch === undefined) return false
     this.#startFiber?.interruptUnsafe()
     process.raiseEpoch(epoch)
-    process.arrival.deferStart({ from: process.owner.node.section, state: this.#stop!.restartsFrom, tried: [] })
+    process.arrival.deferStart({ from: process.owner.node.section, state: this.#currentStop!.restartsFrom, tried: [] })
     this.#beginStop("move", "Moved")
     return true
   }
@@ -560,9 +596,9 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const process = this.#process
     const { code, deferredStart, owner } = process
     this.#setStatus("waking")
-    const interrupted = this.#interruptStart()
-    this.#fork(Effect.gen({ self: this }, function* () {
-      yield* interrupted
+    const previousStartEnded = this.#interruptStart()
+    this.#forkStart(Effect.gen({ self: this }, function* () {
+      yield* previousStartEnded
       // The old resources are released before `init` acquires them again.
       yield* code.awaitClosed()
       // A finalizer may have called `stop`, or changed the state.
@@ -572,7 +608,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
         : process.type.hasState
         ? process.image.capture()
         : undefined
-      // A snapshot during `init` must not see what an overdue hook writes to the previous `Ref`.
+      // The state is put into a new `Ref`, since an overdue `stop` hook may still write to the previous `Ref`, and a
+      // snapshot during `init` must not see that write.
       if (deferredStart === undefined && image !== undefined) process.image.start(image)
       const exit = yield* Effect.exit(code.start(image))
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
@@ -592,8 +629,11 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     }))
   }
 
-  /** The fiber is recorded before its first step, since that step may begin the next start, or close the process. */
-  #fork(start: Effect.Effect<void>): void {
+  /**
+   * Forks a restart or a wake-up. The fiber is recorded before its first step, since that step may begin the next
+   * start, or close the process.
+   */
+  #forkStart(start: Effect.Effect<void>): void {
     Effect.runForkWith(this.#process.type.context)(Effect.withFiber((fiber) => {
       this.#startFiber = fiber as Fiber.Fiber<void>
       return start

@@ -1,4 +1,4 @@
-/** The processes of this node, by sworm and name, and the sworms that it hosts. */
+/** The table of this node's processes, by sworm and name, and of the sworms that this node hosts. */
 import { keyOf } from "../util/keyOf.ts"
 import { LargeMap } from "../protocol/table/largeMap.ts"
 import { HASH_SEED } from "../util/hashSeed.ts"
@@ -9,7 +9,7 @@ import type { LocalProcess } from "./localProcess.ts"
 export class LocalProcesses {
   readonly #sworms = new Map<string, Hosted>()
   readonly #processes = new Map<string, LargeMap<LocalProcess>>()
-  /** Adopted objects that handle messages, by key. */
+  /** The adopted processes that have message handlers, by sworm and name. */
   readonly #adopted = new Map<string, AdoptedProcess>()
   /** Number of processes whose states are replicated or stored. */
   #snapshottedCount = 0

@@ -1,10 +1,10 @@
 /**
- * The image and the timetable of a process that has periodic snapshots, or none. `atomic.ts` has those of a process
- * that stores each turn.
+ * The _image_ (the state and the other data of a snapshot) and the timers of a process that has periodic snapshots, or
+ * none. `atomic.ts` has those of a process that stores each turn.
  *
- * - The claim holds the timers, and is updated immediately after each change. A timer is consumed however its handler
- *   ends.
- * - Only a message with a key has a turn, which can be rolled back only while it runs.
+ * - The process's registry entry (its claim) holds the timers, and is updated immediately after each change. A timer is
+ *   consumed however its handler ends.
+ * - Only a message with an idempotency key has a turn, which can be rolled back only while it runs.
  * - A crash may lose any change since the last snapshot, so no single change is tracked or reported.
  */
 import type { Exit } from "effect"
@@ -15,11 +15,12 @@ import { ProcessImage, type Turn } from "./processImage.ts"
 import { type ImageOrigin, type TimedProcess, Timetable } from "./timers/timetable.ts"
 
 /**
- * A process can leave memory between two ticks of a timer with at least this period, so the claim records each such
- * tick.
+ * A process can go to sleep between two ticks of a timer with at least this period, so its registry entry is updated
+ * after each such tick.
  */
 const LONG_PERIOD_MS = 30_000
 
+/** Holds the state and the other data of a process that doesn't store each turn. */
 export class NonAtomicImage extends ProcessImage {
   get committedTimers(): List.TimerList {
     return this.timers
@@ -42,7 +43,7 @@ export class NonAtomicImage extends ProcessImage {
     if (this.history.turns.length === 0) this.ownHistory.forgetUpTo(Infinity)
   }
 
-  // These steps concern only stored turns.
+  // These methods do nothing, because only a process that stores each turn needs them.
   markStopping(): void {}
   closed(): void {}
   protected beforeLooseChange(): void {}
@@ -50,6 +51,7 @@ export class NonAtomicImage extends ProcessImage {
   protected recovered(): void {}
 }
 
+/** Manages the timers of a process that doesn't store each turn. The process's registry entry holds the timers. */
 export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   protected claimHasNextTick({ everyMs = Infinity }: Timer, origin: ImageOrigin): boolean {
     return this.process.hosted.durable === true && origin !== "move" && everyMs >= LONG_PERIOD_MS
@@ -76,7 +78,8 @@ export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> 
     const { image } = this.process
     const { length } = image.timers
     this.consume(envelope, exit)
-    // For a short period, the claim needs only the phase of the ticks, so it is not updated after each tick.
+    // The registry entry isn't updated after each tick of a timer with a short period, since the next tick can be
+    // computed from any earlier tick.
     const isShortTick = (envelope.firing!.everyMs ?? Infinity) < LONG_PERIOD_MS && image.timers.length === length
     if (!isShortTick) this.publish()
   }

@@ -1,6 +1,7 @@
 /**
- * The output gate of group commit. A handler that has seen the changes of earlier turns may reach other processes only
- * once those changes are stored. This can't deadlock, since their commit never waits for the handler.
+ * The _output gate_ delays the outgoing calls of a handler under group commit. A handler that has seen the changes of
+ * earlier turns may reach other processes only once those changes are stored. This can't deadlock, since the commit of
+ * those turns never waits for the handler.
  */
 import { Effect, type Fiber } from "effect"
 import { CurrentWriter } from "./processImage.ts"

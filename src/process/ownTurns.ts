@@ -16,7 +16,9 @@ export const POLL_MS = 10
 
 const NOT_ENCODED: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
 
-/** The message of a commit. Its payload is a function that returns the change. */
+/**
+ * The internal message by which `Process.commit` runs a turn. Its payload is a function that returns the effect to run.
+ */
 export const OwnTurn: Message = {
   type: "~own",
   tag: "Commit",
@@ -60,9 +62,10 @@ const requestTurn = (
 ): Effect.Effect<unknown, unknown> =>
   Effect.suspend(() => {
     const { hasRun, isServing, lifecycle, status } = process
-    // A stop waits for the finalizers of streams and then for those of `run`, so their commits can't wait for the stop.
-    const mayBeAwaited = isOfStream ? lifecycle.step === "streams" : !hasRun
-    if (status === "closed" || (status === "frozen" && mayBeAwaited)) {
+    // A commit is rejected if a move or a shutdown may be waiting for the code that has requested it, such as the
+    // finalizer of a stream or of `run`. Waiting until the process serves again would be a deadlock.
+    const mayBlockFreeze = isOfStream ? lifecycle.step === "streams" : !hasRun
+    if (status === "closed" || (status === "frozen" && mayBlockFreeze)) {
       return rejectedCall(process, "Stopped", "it moves or ends")
     }
     const retryLater = () => Effect.delay(requestTurn(process, change, isOfStream, deliver), POLL_MS)

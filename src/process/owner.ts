@@ -24,38 +24,45 @@ export interface SendArguments {
   readonly options: SendOptions<unknown> | undefined
 }
 
-/** The node's part in the stored sends of a process. */
+/** The operations on stored sends that a node provides to its processes. */
 export interface SendsOwner<P> {
   send(process: P, request: SendArguments): Effect.Effect<void>
-  /** Runs the turn of an internal message. */
+  /** Runs the turn of one of Sworm's internal messages about sends, such as a delivery or the return of a send. */
   handle(process: P, envelope: Envelope): Effect.Effect<unknown>
   /**
    * Responds to an internal message without queueing it, if the message needs no turn. Returns whether it has
    * responded.
    */
   respondWithoutTurn(process: P, envelope: Envelope): boolean
-  /** Repeats the changes of the ledger that a rollback has removed, since they may be stored already. */
+  /**
+   * Called after a rollback. Repeats the removed changes to the process's data about sends, since those changes may be
+   * stored already.
+   */
   rolledBack(process: P): void
-  /** Adds changes of the ledger to a turn that is about to be stored. */
+  /** Adds the outstanding changes to the process's data about sends to a turn that is about to be stored. */
   beforeCommit(process: P): void
   stored(process: P): void
   /**
-   * Whether pending sends or the records of senders delay the end of the process. Both are settled only between turns.
+   * Whether the deletion of the process has to wait for its pending sends, or for processes that have sent to it. Both
+   * are resolved only between turns.
    */
   isBound(process: P): boolean
   /**
-   * Like `isBound`, for a process that has decided to end. If the end is delayed, `ending.stop` is called once the
-   * sends are settled.
+   * Like `isBound`, for a process that has called `stop`. If the deletion is delayed, `ending.stop` is called again
+   * once the sends are resolved.
    */
   delaysEnd(process: P): boolean
   /**
-   * Drains the process for a limited time, and returns whether it may end now. Returns `undefined` if nothing delays
-   * the end.
+   * Lets the process finish its sends for a limited time, and returns whether it may be deleted now. Returns
+   * `undefined` if nothing delays the deletion.
    */
   settle(process: P): Effect.Effect<boolean> | undefined
   /** Reports the pending sends of a state that is about to be reset. */
   dropped(process: P): void
-  /** Whether an end of the process is waiting for its sends or senders, or has waited for them in vain. */
+  /**
+   * Whether a deletion of the process is waiting for its pending sends or for its senders, or has timed out waiting for
+   * them.
+   */
   hasDelayedEnd(process: P): boolean
 }
 
@@ -69,7 +76,10 @@ export interface OwnerOf<P> {
    * the process may always serve.
    */
   readonly admits?: ((process: P, epoch: number) => boolean) | undefined
-  /** Returns the continuity of the process's claim, or `undefined` if another instance may have the same continuity. */
+  /**
+   * Returns the `continuity` in the process's registry entry, which is the timestamp of the start from which its state
+   * descends. Returns `undefined` if another instance may have the same value.
+   */
   readonly continuityOf?: ((process: P) => number | undefined) | undefined
   /**
    * Raises the epoch above a stored fencing token if no other instance exists, and returns whether the epoch is higher
@@ -82,19 +92,22 @@ export interface OwnerOf<P> {
   /** Durations of calls. */
   readonly timings: Timings
   readonly workload: Workload
-  /** Returns the epoch of a restart, or `undefined` if the process has lost its name. */
+  /** Assigns a new epoch for a restart, and returns it. Returns `undefined` if the process has lost its name. */
   readonly renew: (process: P, followsLink: boolean) => number | undefined
   /** Called when a handler or a start has died. `movesOn` says that a move follows instead of a restart. */
   readonly crashed: (process: P, exit: Failed, movesOn?: boolean) => void
-  /** Called when the process ends for good: normally, beyond its restart limit, or by a crash of a `temporary` one. */
+  /**
+   * Called when the process is to be deleted: after a `stop`, beyond its restart limit, or after a crash if it is
+   * `temporary`.
+   */
   readonly ended: (process: P, how: "Ended" | "GivenUp" | "Crashed", detail: string) => void
   /** Called when a process with a durable name exceeds its restart limit, and pauses. */
   readonly paused?: ((process: P, detail: string, forMs: number) => void) | undefined
   /** Called when a `permanent` process with a state has called `stop`, and starts from its args. */
   readonly droppedState?: ((process: P) => void) | undefined
   /**
-   * Writes timers into the process's claim. `isStored` says that a commit has stored them, so other nodes may not need
-   * them.
+   * Writes timers into the process's registry entry. `isStored` says that a commit has stored the timers, in which case
+   * they may not need to be replicated.
    */
   readonly listTimers: (process: P, timers: TimerList, isStored: boolean) => void
   /** Replaces the alarms of the process. `alarms` has the due time of each timer, by id. */
@@ -114,8 +127,8 @@ export interface OwnerOf<P> {
   /** Moves a process that failed to start here back, or to a third node; `false` if no node is left to try. */
   readonly moveOn: (process: P, deferredStart: DeferredStart, detail: string) => boolean
   /**
-   * Returns the probation of a process before it first serves on this node. This is absent if processes are never taken
-   * over.
+   * Returns the monitor for the timers, sends and `run` of a process that is about to serve here for the first time, in
+   * case that work has killed the previous node. This is absent if processes are never taken over.
    */
   readonly probationOf?: ((process: P, isMoved: boolean) => Probation | undefined) | undefined
   /** Called on each use of a process that becomes passive when idle. */
@@ -126,7 +139,9 @@ export interface OwnerOf<P> {
   readonly onLastReaderLeft?: ((process: P) => void) | undefined
   /** The storage for snapshots. This is absent if the owner's processes have no snapshots. */
   readonly storage?: StorageOwner<P> | undefined
-  /** Waits until the end of a durable name is stored; `undefined` for other names. */
+  /**
+   * Waits until the deletion of a durable process is stored. Returns `undefined` for a process without a durable name.
+   */
   readonly awaitEnd?: ((process: P) => Effect.Effect<boolean> | undefined) | undefined
   /** The maximum total size of the responses that a process remembers for idempotency keys. */
   readonly maxAnswerBytes: number

@@ -9,8 +9,8 @@ import type { LocalProcess } from "./localProcess.ts"
 
 const SWEEP_EVERY_MS = 100
 /**
- * A sweep of a sworm stops checking overdue processes once this many are still busy. The next sweep continues with the
- * others.
+ * One pass over a sworm stops checking the processes that are past their idle timeout once it has found this many still
+ * busy. The next pass continues with the others.
  */
 const MAX_STILL_BUSY = 256
 
@@ -19,16 +19,25 @@ type LastUses = OrderedMap<LocalProcess, number>
 
 const timeoutOf = (process: LocalProcess): number => process.options.idleTimeoutMs ?? Infinity
 
-/** An already passive process counts too, since it is listed again after it has been frozen. */
+/**
+ * Whether a process may be passivated. A process that is passive already qualifies too, since a failed move or a merge
+ * puts it back into the lists of resident processes.
+ */
 const maySleep = (process: LocalProcess): boolean => process.isIdle || process.status === "passive"
 
 /** The resident processes of one sworm. Invariant: each process is in exactly one list. */
 class Residents {
-  /** Invariant: no list is empty, and each begins with its least recently used process. */
+  /**
+   * The processes by their idle timeout. Invariant: no list is empty, and each begins with its least recently used
+   * process.
+   */
   readonly byTimeout = new Map<number, LastUses>()
   /** Processes that were busy at their timeout, for example with a slow handler. */
   readonly overdue: LastUses = new OrderedMap()
-  /** Overdue processes with an open stream. Sweeps skip them, since the end of the stream is reported. */
+  /**
+   * Processes that are past their idle timeout, but have an open stream. The periodic check skips them, since
+   * `onLastReaderLeft` is called when the stream ends.
+   */
   readonly streaming: LastUses = new OrderedMap()
 
   get size(): number {
@@ -41,14 +50,20 @@ class Residents {
     return this.size - (list.oldest?.[0].hosted.maxResident ?? Infinity)
   }
 
-  /** Whether a process may become ready to sleep at any moment, without notifying the sweeper. */
+  /**
+   * Whether the periodic idle check has to keep running, because a busy process may become idle at any moment without a
+   * notification.
+   */
   get needsSweeps(): boolean {
     const hasNoStream = ([process]: readonly [LocalProcess, number]): boolean => !process.code.hasReadStreams
     return this.overdue.size > 0 ||
       (this.excess > 0 && [...this.byTimeout.values()].some((list) => Iterable.some(list, hasNoStream)))
   }
 
-  /** Records a use of the process, and returns whether the sweeps have not been tracking the process until now. */
+  /**
+   * Records a use of the process. Returns `true` if the periodic idle check has not been tracking the process until
+   * now.
+   */
   use(process: LocalProcess, nowMs: number): boolean {
     let list = this.byTimeout.get(timeoutOf(process))
     if (list === undefined) this.byTimeout.set(timeoutOf(process), list = new OrderedMap())
@@ -94,7 +109,7 @@ export class Residency {
     if (residents.use(process, this.#nowMs())) this.#ticker.wake()
   }
 
-  /** Resumes the sweeps for a process that an open stream may have kept resident. */
+  /** Resumes the periodic idle check for a process that an open stream may have kept from becoming passive. */
   onLastReaderLeft(process: LocalProcess): void {
     const residents = this.#sworms.get(process.sworm)
     if (residents === undefined) return
@@ -152,7 +167,8 @@ export class Residency {
    * so that they don't block the next sweep.
    */
   #passivateIdle(residents: Residents, list: LastUses, untilMs: number, maxBusy: number): void {
-    // The size limits the loop, since a process may return to the end of the list.
+    // The number of iterations is limited to the initial size of the list, since a busy process may return to the end
+    // of the list.
     for (let remaining = list.size, busyCount = 0; remaining > 0 && list.size > 0 && busyCount < maxBusy; remaining--) {
       const [process, usedAtMs] = list.oldest!
       if (usedAtMs > untilMs) return

@@ -1,7 +1,7 @@
 /**
  * The collections of one process (`protocol/rules/collections.ts`). A turn reads the store and its pending writes;
- * other code reads the store alone. Each read also returns the id of the row, so an instance never mixes its state with
- * the entries of another.
+ * other code reads the store alone. Each read also returns the id of the process's stored snapshot, so an instance
+ * never mixes its state with the entries of another instance.
  *
  * An operation that fails interrupts the calling code, so that no fallback runs, and passes the error to its turn or
  * reader (`readers.ts`). Other code, such as `run`, has no caller that could get the error. Such code waits while the
@@ -43,7 +43,10 @@ interface EntryView {
   readonly generations: Generations
 }
 
-/** A read fails with `"overtaken"` if the store's response comes from another commit than the view does. */
+/**
+ * One attempt to read from a collection. It fails with `"overtaken"` if the store's response reflects another commit
+ * than the one that the reading code has seen.
+ */
 type ReadAttempt<A> = Effect.Effect<A, CallError | "overtaken">
 
 const OVERTAKEN = Exit.fail("overtaken" as const)
@@ -61,14 +64,19 @@ const NOT_SHARED =
 const contains = ({ from, to }: ItemRange, key: string): boolean =>
   compareUtf8(from, key) <= 0 && compareUtf8(key, to) < 0
 
-/** The part of a range that a read passes before it finds its first key. */
+/**
+ * Returns the part of a key range that comes before `first` in reading order, and that is therefore known to be empty.
+ */
 const partBefore = (range: ItemRange, first: string | undefined, isReversed: boolean): ItemRange =>
   first === undefined ? range : isReversed ? { ...range, from: keyAfter(first) } : { ...range, to: first }
 
 const covers = (outer: ItemRange, inner: ItemRange): boolean =>
   compareUtf8(outer.from, inner.from) <= 0 && compareUtf8(inner.to, outer.to) <= 0
 
-/** Returns the rest of a read after an empty part, or `undefined` if the read doesn't begin in that part. */
+/**
+ * Returns the part of `range` that remains to be read after skipping `emptyRange`, or `undefined` if the read doesn't
+ * begin within `emptyRange`.
+ */
 const partAfter = (range: ItemRange, emptyRange: ItemRange, isReversed: boolean): ItemRange | undefined => {
   const { from, to } = range
   if (covers(emptyRange, range)) return { from, to: from }
@@ -78,6 +86,7 @@ const partAfter = (range: ItemRange, emptyRange: ItemRange, isReversed: boolean)
     : undefined
 }
 
+/** Reads and writes the entries of one process's collections. */
 export class ProcessEntries implements EntryAccess {
   readonly #process: ProcessBasics
 
@@ -96,7 +105,9 @@ export class ProcessEntries implements EntryAccess {
     })
   }
 
-  /** Returns the values of each key in all collections that expire, by one read. */
+  /**
+   * Looks each key up in all expiring collections (which hold remembered responses), with a single read of the store.
+   */
   getExpiring(keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<ReadonlyArray<Uint8Array>>> {
     return this.#withView((view) => {
       const prefixes = [...view.generations].flatMap(([name, generation]) =>
@@ -135,9 +146,9 @@ export class ProcessEntries implements EntryAccess {
     return this.#withView((view) => {
       const generation = view.generations.get(collection)
       const reader = view.turn ?? view.reader
-      const isBesideTurns = view.turn?.kind !== "turn"
+      const isOutsideTurn = view.turn?.kind !== "turn"
       if (
-        isBesideTurns && previousPage !== undefined && previousPage.reader === reader &&
+        isOutsideTurn && previousPage !== undefined && previousPage.reader === reader &&
         previousPage.generation !== generation
       ) {
         const detail = `"${collection}" was cleared between two of its pages: read it again`
@@ -163,12 +174,19 @@ export class ProcessEntries implements EntryAccess {
     limit: number
   ): ReadAttempt<ReadonlyArray<RangeEntry>> {
     const { lastWrite } = view
-    // A loop that removes page after page must not read and walk all earlier pages again.
-    const emptyingWrite = findEmptied(lastWrite, (emptyRange) => partAfter(range, emptyRange, isReversed) !== undefined)
-    const remainingRange = emptyingWrite === undefined ? range : partAfter(range, emptyingWrite.emptied!, isReversed)!
-    const summarizingWrite = emptyingWrite?.summarized !== undefined && covers(emptyingWrite.summarized, range)
-      ? emptyingWrite
-      : undefined
+    // A key range that the pending writes are known to have emptied is skipped. Otherwise, a loop that removes page
+    // after page would read all earlier pages again each time.
+    const writeWithEmptyRange = findEmptied(
+      lastWrite,
+      (emptyRange) => partAfter(range, emptyRange, isReversed) !== undefined
+    )
+    const remainingRange = writeWithEmptyRange === undefined
+      ? range
+      : partAfter(range, writeWithEmptyRange.emptied!, isReversed)!
+    const summarizingWrite =
+      writeWithEmptyRange?.summarized !== undefined && covers(writeWithEmptyRange.summarized, range)
+        ? writeWithEmptyRange
+        : undefined
     const pending = pendingItems(lastWrite, (key) => contains(range, key), summarizingWrite)
     const writtenEntries: Array<RangeEntry> = []
     let removedCount = 0
@@ -206,15 +224,15 @@ export class ProcessEntries implements EntryAccess {
   }
 
   /**
-   * The generation of each collection, including the pending writes. This is `undefined` until the process has read its
-   * row.
+   * The current generation of each collection: an id that prefixes its keys, and changes when the collection is
+   * cleared. Pending writes are included. This is `undefined` until the process has read its stored snapshot.
    */
   get generations(): Generations | undefined {
     const lastWrite = this.#process.image.parts.lastWrite
     return isPending(lastWrite) ? lastWrite!.generations : this.#process.snapshots!.row.collections
   }
 
-  /** Adds a write to the running turn, once `generations` is known. */
+  /** Adds a write to the running turn. Call this method only once `generations` is defined. */
   append(collection: string, key: string | undefined, value: Uint8Array | undefined): void {
     let generations = this.generations!
     if (!generations.has(collection) && value === undefined) return
@@ -252,7 +270,7 @@ export class ProcessEntries implements EntryAccess {
 
   reject(detail: string): Effect.Effect<never> {
     const { name, sworm } = this.#process
-    // A cast or a timer has no caller that would get the error.
+    // The error is also logged, since a cast or a timer has no caller that would get it.
     this.#process.warn(`"${name}" of "${sworm}" can't use a collection: ${detail}`, `collection ${sworm}`)
     return this.#fail(new CallError({ name, reason: "Encoding", detail: detail + UNCHANGED_NOTE }))
   }
@@ -282,8 +300,9 @@ export class ProcessEntries implements EntryAccess {
   }
 
   /**
-   * Runs an operation on a consistent view. If a commit overtakes the operation, it is retried while new commits wait.
-   * If another instance has made that commit, the retry follows a `confirm`.
+   * Runs an operation on a consistent view of the collections. If a commit happens during the operation, the operation
+   * is retried while new commits wait. If that fails too, the store must first confirm that this is the latest
+   * instance.
    */
   #withView<A>(use: (view: EntryView) => ReadAttempt<A>): Effect.Effect<A> {
     const { snapshots } = this.#process
@@ -292,7 +311,8 @@ export class ProcessEntries implements EntryAccess {
     const failAsUnconfirmed = () => this.#unavailable(NOT_CONFIRMED)
     return attempt.pipe(
       Effect.catchIf(isOvertaken, attemptUnderLock),
-      // The confirming commit reads the row of a process that has moved, and starts the reload of an outdated instance.
+      // `confirm` makes a commit. That commit makes a process that has moved here read its stored snapshot, and makes
+      // an outdated instance reload its state.
       Effect.catchIf(
         isOvertaken,
         () => Effect.flatMap(snapshots!.confirm, (isLatest) => isLatest ? attemptUnderLock() : failAsUnconfirmed())
@@ -316,15 +336,15 @@ export class ProcessEntries implements EntryAccess {
       const current = fiber.getRef(CurrentWriter)
       if (current?.isVoid === true) return Effect.interrupt
       const [turn, reader] = [this.#process.image.ifOpen(current), fiber.getRef(CurrentReader)]
-      const seesPending = turn instanceof StreamWriter ? turn.hasWrittenEntries : turn !== undefined
-      const generations = seesPending ? this.generations : snapshots!.row.collections
+      const seesPendingWrites = turn instanceof StreamWriter ? turn.hasWrittenEntries : turn !== undefined
+      const generations = seesPendingWrites ? this.generations : snapshots!.row.collections
       if (generations === undefined) return OVERTAKEN
       return use({
         access,
         turn,
         reader,
         generations,
-        lastWrite: seesPending ? this.#process.image.parts.lastWrite : undefined
+        lastWrite: seesPendingWrites ? this.#process.image.parts.lastWrite : undefined
       })
     })
   }
@@ -335,16 +355,18 @@ export class ProcessEntries implements EntryAccess {
     // Before its first commit a process has only the entries that are pending.
     if (cursor.isAnew) return Exit.succeed([])
     const head = cursor.base?.head
-    // The sweeper may have deleted the entries of a generation that a commit has dropped, even before the response to
-    // that commit has arrived.
+    // A read is valid only if the collection still has the same generation. The entries of a cleared collection are
+    // deleted in the background, possibly before the response to the clearing commit has arrived.
     const hasSameGeneration = (otherGenerations: Generations | undefined): boolean =>
       otherGenerations?.get(collection) === generations.get(collection)
-    // Code outside the turns may have read a commit whose response has not arrived yet, so it must not get an older
-    // page from the cache.
-    const mayBeAhead = "keys" in query && lastWrite === undefined && isPending(this.#process.image.parts.lastWrite)
-    const cachedPage = head === undefined || mayBeAhead ? undefined : access.cache.get(head, query)
+    // The cache is bypassed for code outside a turn while a commit is pending. That code may already have read the
+    // commit's result from the store, and must not then get an older page.
+    const mayHaveReadNewerCommit = "keys" in query && lastWrite === undefined &&
+      isPending(this.#process.image.parts.lastWrite)
+    const cachedPage = head === undefined || mayHaveReadNewerCommit ? undefined : access.cache.get(head, query)
     return Effect.flatMap(cachedPage ? Exit.succeed(cachedPage) : this.#readPages(access, query), ({ id, items }) => {
-      // A store that has lost commits responds with an earlier commit of this instance.
+      // The read is rejected if the store responds with an earlier commit of this instance, which happens if the store
+      // has lost commits.
       if (id === undefined || (head !== undefined && isBefore({ id }, head))) return OVERTAKEN
       const isConsistent = (id === head?.id && hasSameGeneration(head.collections)) ||
         (isCommitAmong(cursor.included, { id }) && hasSameGeneration(this.generations))

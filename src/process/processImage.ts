@@ -1,5 +1,6 @@
 /**
- * The data of a process, and the code that writes it. Only `ProcessImage` and its two implementations change an image.
+ * The _image_ of a process (its state, timers, sends and remembered responses), and the code that writes it. Only
+ * `ProcessImage` and its two implementations change an image.
  *
  * - All code of the process shares one _working_ image, so a stream and a handler see each other's changes.
  * - `seal` freezes the working image for a commit. `markStored` makes a sealed image the _stored_ image.
@@ -24,7 +25,7 @@ import { type Agenda, type Attachments, type GivenState, type Image, NO_AGENDA }
 import { bytesOf, haveSameState, type PackedState } from "./image/packedState.ts"
 import type { LifecycleFacts, ProcessStatus } from "./status.ts"
 
-/** The members of a process that its image needs. */
+/** The members of a process that `ProcessImage` needs. */
 export interface ImageOwner {
   readonly sworm: string
   readonly name: string
@@ -38,9 +39,9 @@ export interface ImageOwner {
   readonly snapshots: { readonly isStoredInEpoch: boolean; scheduleLooseChange(): void } | undefined
   /** Called when the process has remembered responses, so that they expire even without further messages. */
   onResponseRemembered(): void
-  /** Called when the working image has gone back to a checkpoint. */
+  /** Called when the process's data has been rolled back to a checkpoint. */
   rolledBack(): void
-  /** Called when the code has set a watched state. */
+  /** Called when the process's code has set the state, if `watchState` is intercepting such writes. */
   stateWritten(): void
   nowMs(): number
   wallMs(): number
@@ -49,8 +50,8 @@ export interface ImageOwner {
 }
 
 /**
- * An image to which the process can roll back. A handler may mutate its objects, so the checkpoint also has their
- * bytes.
+ * A version of a process's data to which the process can roll back. A handler may mutate the state in place, so the
+ * checkpoint also has the encoded state.
  */
 export interface Checkpoint {
   readonly image: WorkingImage
@@ -58,24 +59,28 @@ export interface Checkpoint {
   readonly version: number
 }
 
-/** An image that is frozen for a commit. */
+/** A version of a process's data that has been frozen for a commit. */
 export interface SealedImage extends Savepoint {
   readonly version: number
 }
 
-/** The image from which the process restarts after a crash. */
+/** The stored version of a process's data, from which the process restarts after a crash. */
 export interface StoredImage extends Checkpoint {
   readonly packed: PackedState
   /** The time at which the snapshot was taken, in ms since 1970. */
   readonly takenMs: number
 }
 
+/** The current data of a process, which all of its code shares and changes. */
 interface WorkingImage extends Image {
   /** Whether the code has called `stop`, which takes effect after the current message. */
   readonly isStopDue?: boolean | undefined
 }
 
-/** The unstored changes of one writer, or the loose changes of one subject. */
+/**
+ * The range of versions in which one turn or stream has made changes that aren't stored yet. Changes made outside a
+ * turn are grouped by what they change instead.
+ */
 interface UnstoredChanges {
   readonly first: number
   readonly last: number
@@ -85,37 +90,46 @@ interface UnstoredChanges {
 
 const NO_TURNS: ReadonlyArray<Turn> = []
 
-/** The versions, journal and running turns of an image. Only processes with turns or snapshots need a history. */
+/**
+ * Tracks the versions of a process's data, its unstored changes and its running turns. Only processes with turns or
+ * snapshots need this object.
+ */
 class ImageHistory {
   version = 0
-  /** The version of the last sealed image. */
+  /** The version of the data that was most recently frozen for a commit. */
   sealed = 0
-  /** Sealed images up to this version must not be stored, since the process has replaced its image. */
+  /**
+   * Commits of versions up to this one must not be stored, since the process has replaced its data, for example after a
+   * crash.
+   */
   voided = 0
   stored: StoredImage | undefined
-  /** The image before the running turn, as long as no image is stored. */
+  /** The checkpoint before the running turn. A rollback needs it only as long as no snapshot is stored. */
   initial: Checkpoint | undefined
-  /** The last image before a turn that is safe to commit, as long as no image is stored. */
+  /**
+   * The last version of the data that has no changes of an unfinished turn, and is therefore safe to commit. It is
+   * needed only as long as no snapshot is stored.
+   */
   beforeTurn: SealedImage | undefined
   /** The encoded working state, or `undefined` if the state has been set since it was encoded. */
   packed: PackedState | undefined
   /**
-   * The timers of the stored image or of the claim. Until the process has started, these are the timers of its
-   * predecessor.
+   * The timers in the stored snapshot or in the registry entry. Until the process has started, these are the timers of
+   * its previous instance.
    */
   committedTimers: TimerList = NO_AGENDA.timers
   journal: Map<Writer | string, UnstoredChanges> | undefined
   /**
-   * Whether a move has brought a loose change that is not stored yet. No rollback removes that change, so the journal
-   * doesn't list it.
+   * Whether the process has moved here with an unstored change that was made outside a turn. No rollback removes that
+   * change, so `journal` doesn't list it.
    */
   hasInheritedChange = false
   /** The turns that have not ended, the outermost first. */
   turns: ReadonlyArray<Turn> = NO_TURNS
-  /** The object through which the code uses the memo, once the code has asked for it. */
+  /** The object behind `Process.memo`, once the process's code has used it. */
   memo: ProcessMemo | undefined
 
-  /** The image that can be committed during a turn if none is stored yet. */
+  /** The data that can be committed while a turn is running, if no snapshot is stored yet. */
   get first(): SealedImage | undefined {
     return this.beforeTurn === undefined || this.isVoid(this.beforeTurn.version) ? undefined : this.beforeTurn
   }
@@ -128,7 +142,10 @@ class ImageHistory {
     return version <= this.voided
   }
 
-  /** Returns the writers, and the subjects of loose changes, that have unstored changes after a version. */
+  /**
+   * Returns who has made unstored changes after a version: turns and streams, and for changes made outside a turn, a
+   * string that says what was changed.
+   */
   authorsSince(version: number): ReadonlyArray<Writer | string> {
     return [...this.journal ?? []].flatMap(([author, { last }]) => last > version ? [author] : [])
   }
@@ -157,7 +174,7 @@ class ImageHistory {
   }
 }
 
-/** The read-only view of the history for the other parts of a process. Only the image changes its history. */
+/** The read-only view of `ImageHistory` for the other parts of a process. Only `ProcessImage` changes the history. */
 export type HistoryView = Readonly<
   Omit<ImageHistory, "beforeTurn" | "forgetUpTo" | "initial" | "journal" | "packed" | "sealed" | "stored" | "voided">
 >
@@ -170,8 +187,8 @@ const NOT_STARTED = Symbol()
 const STATE_CHANGED = Symbol()
 
 /**
- * The journal's subject for loose changes of the state. They can't be repeated after a rollback, since they depend on
- * the state that they have read.
+ * The key in `journal` for state changes made outside a turn. Such changes can't be repeated after a rollback, since
+ * they depend on the state that they have read.
  */
 export const STATE = "state"
 
@@ -184,9 +201,15 @@ export abstract class ProcessImage {
   #ref: Ref.Ref<unknown> | undefined
   /** The state until `ref` is first read. Many processes never get a message, and need no `Ref`. */
   #stateBeforeRef: unknown
-  /** The state that `init` has returned, as long as a start from the args would lose nothing but a replaced state. */
+  /**
+   * The state that `init` has returned, so that `isInitial` can tell whether a start from the args would lose anything.
+   * A marker replaces it before the start, and once the state may have been mutated or was inherited.
+   */
   #initialState: unknown = NOT_STARTED
-  /** The working image without its state. Each change replaces this object, but responses are added in place. */
+  /**
+   * The current data of the process other than its state. Each change replaces this object, but remembered responses
+   * are added in place.
+   */
   #parts = NO_PARTS
   #history = NO_HISTORY
 
@@ -214,7 +237,10 @@ export abstract class ProcessImage {
     return (this.#parts.agenda ?? NO_AGENDA).timers
   }
 
-  /** Whether the image has a `stop`, so that the process ends wherever it starts next. */
+  /**
+   * Whether the process's data records a call of `stop`, so that the process is deleted on whichever node it starts
+   * next.
+   */
   get isStopping(): boolean {
     return this.#parts.agenda?.isStopping === true
   }
@@ -224,7 +250,7 @@ export abstract class ProcessImage {
     return this.#initialState === NOT_STARTED
   }
 
-  /** Returns the parts of the working image that belong in a snapshot. */
+  /** Returns the current state and the other data that belongs in a snapshot. */
   capture(): Image {
     const { answers, form, lastWrite, ledger, memo } = this.#parts
     const state = Ref.getUnsafe(this.ref)
@@ -232,14 +258,14 @@ export abstract class ProcessImage {
   }
 
   /**
-   * The image from which the process restarts after a crash: the last stored image, or else the image with which it
-   * started.
+   * The data from which the process restarts after a crash: the last stored snapshot, or else the data with which this
+   * instance started.
    */
   get stored(): StoredImage | undefined {
     return this.#history.stored
   }
 
-  /** The timers that may fire, and that the claim lists. */
+  /** The timers that may fire, and that the process's registry entry lists. */
   abstract get committedTimers(): TimerList
 
   /** The versions, the unstored changes and the running turns. */
@@ -248,7 +274,7 @@ export abstract class ProcessImage {
   }
 
   /**
-   * Decodes the bytes of an image into new objects. Returns `undefined` if there are no bytes, or they can't be
+   * Decodes the bytes of a snapshot into new objects. Returns `undefined` if there are no bytes, or if they can't be
    * decoded.
    */
   decode(packed: PackedState | undefined): Image | undefined {
@@ -258,13 +284,17 @@ export abstract class ProcessImage {
 
   // ---- for the code of the process: its state, timers, keys, sends, collections and memo
 
-  /** Returns the writer if it belongs to this process and is still running, and otherwise `undefined`. */
+  /**
+   * Returns `writer` (a turn or a stream) if it belongs to this process and is still running, and otherwise
+   * `undefined`.
+   */
   ifOpen(writer: Writer | undefined): Writer | undefined {
     return writer?.image === this && writer.isOpen ? writer : undefined
   }
 
   /**
-   * Makes a change for a writer, or else a loose change of the subject. Returns `undefined` if the change is ignored.
+   * Changes the process's data on behalf of a turn or a stream. If `writer` isn't running, the change counts as made
+   * outside a turn, and `subject` names what it changes. Returns `undefined` if the change is ignored.
    */
   write<A>(writer: Writer | undefined, subject: string, change: () => A): A | undefined {
     const { status } = this.process
@@ -272,7 +302,8 @@ export abstract class ProcessImage {
       return writer.write(() => this.#recordChange(writer, change, undefined))
     }
     this.beforeLooseChange()
-    // The changes of the first `init` belong to the image with which the process starts.
+    // The changes that the first `init` makes aren't tracked, since they are part of the data with which the process
+    // starts.
     return status === "starting"
       ? change()
       : this.#recordChange(subject, change, subject === STATE ? undefined : change)
@@ -286,11 +317,12 @@ export abstract class ProcessImage {
     return change()
   }
 
-  /** Called when the code sets a watched `Ref` of the state. */
+  /** Called when the process's code sets the `Ref` of the state, if `watchState` is intercepting such writes. */
   onWrite(ref: Ref.Ref<unknown>, state: unknown): void {
     const { isAtomic, isResident, status } = this.process
     const writer = Fiber.getCurrent()?.getRef(CurrentWriter)
-    // A writer may have changed the state in place before it sets it.
+    // Setting the same object again is ignored only outside a turn or a stream, which may have mutated the state in
+    // place before setting it.
     if (Object.is(state, Ref.getUnsafe(ref)) && this.ifOpen(writer) === undefined) return
     const isReplaced = ref !== this.#ref || status === "restarting" || (status === "waking" && isResident)
     const change = (): void => {
@@ -322,7 +354,7 @@ export abstract class ProcessImage {
     this.set({ agenda: { ...this.#parts.agenda ?? NO_AGENDA, ...change } })
   }
 
-  /** Marks timers as committed because a claim has them, although this instance has not stored them. */
+  /** Lets timers fire that the process's registry entry lists, although this instance has not stored them. */
   commitTimers(timers: TimerList): void {
     if (timers !== this.#history.committedTimers) this.ownHistory.committedTimers = timers
   }
@@ -373,15 +405,15 @@ export abstract class ProcessImage {
   }
 
   /**
-   * Called before the working image is committed for a nested call or a stream. The running turns can't roll back
-   * beyond that commit, so the turns that have changed something, or whose nested calls have, are recorded as half
-   * done. `inner` is the nested turn that has ended.
+   * Called before the process's data is committed for a nested call or a stream. The running turns can't roll back
+   * beyond that commit, so each turn that has changed something, itself or through a nested call, is recorded as half
+   * done. `inner` is the nested turn that has finished.
    */
   splitTurns(inner?: Turn): void {
     const { turns } = this.#history
     if (turns.length === 0) return
-    const innermost = turns.concat(inner ?? []).findLastIndex((turn) => this.#hasChangesOf(turn))
-    for (const turn of turns.slice(0, innermost + 1)) turn.markHalfDone()
+    const lastChangedTurnIndex = turns.concat(inner ?? []).findLastIndex((turn) => this.#hasChangesOf(turn))
+    for (const turn of turns.slice(0, lastChangedTurnIndex + 1)) turn.markHalfDone()
     for (const turn of turns) turn.advance()
   }
 
@@ -408,17 +440,18 @@ export abstract class ProcessImage {
   }
 
   /**
-   * Rolls back a writer's changes, and all changes since. Remembered responses stay, since only a handler that has
-   * ended adds a response.
+   * Rolls back the changes of a turn or a stream, and all later changes. Remembered responses stay, since only a
+   * handler that has finished adds a response.
    */
   rollBack(writer: Writer): void {
     const { checkpoint } = writer
-    // The state is not replaced by a decoded copy while `run` may hold its objects, unless the process is ending.
-    const mayDecode = writer.kind === "stream" || !this.process.hasRun || this.process.isDraining
-    const decoded = mayDecode && this.#isChangedInPlace(checkpoint) ? this.decode(checkpoint.packed) : undefined
+    // In-place mutations are undone by decoding the checkpoint into new objects. For a turn, that is skipped while
+    // `run` may hold the old objects, unless the process is being deleted.
+    const mayReplaceObjects = writer.kind === "stream" || !this.process.hasRun || this.process.isDraining
+    const decoded = mayReplaceObjects && this.#isChangedInPlace(checkpoint) ? this.decode(checkpoint.packed) : undefined
     this.#restoreCheckpoint(checkpoint, { ...decoded ?? checkpoint.image, answers: this.#parts.answers }, writer)
     if (decoded === undefined) return
-    // The waiting handlers may hold the objects that have just been replaced.
+    // The other running turns fail, since their handlers may hold the state objects that have just been replaced.
     const reason = "a reentrant call was rolled back after it had changed the state in place. Replace the state instead"
     for (const turn of this.#history.turns) if (turn !== writer) turn.fail(reason)
   }
@@ -434,14 +467,17 @@ export abstract class ProcessImage {
       (typeof currentSavepoint === "string" || !haveSameState(currentSavepoint.state, packed!))
   }
 
-  /** Installs a checkpoint. The second argument replaces the objects that may have been changed in place. */
+  /**
+   * Resets the process's data to a checkpoint. The state and the responses are taken from the second argument, since
+   * the checkpoint's own objects may have been mutated in place.
+   */
   #restoreCheckpoint({ image, packed, version }: Checkpoint, { answers, form, state }: Image, cause?: Writer): void {
     const { agenda, isStopDue, lastWrite, ledger, memo } = image
     const { stored } = this
     setUnwatched(this.ref, state)
     this.set({ agenda, answers, form, isStopDue, lastWrite, ledger, memo })
     this.ownHistory.packed = packed
-    // Reads get the objects of the stored image, so they need the restored ones.
+    // The stored checkpoint also gets the restored state object, since read-only messages read the state from there.
     if (state !== image.state && stored !== undefined && packed !== undefined && haveSameState(packed, stored.packed)) {
       this.ownHistory.stored = { ...stored, image: { ...stored.image, state, form } }
     }
@@ -452,8 +488,8 @@ export abstract class ProcessImage {
   // ---- for the snapshots: commits
 
   /**
-   * Encodes the working image, or returns why that fails. The process keeps only the unknown fields that the result
-   * has.
+   * Encodes the current state, or returns why that fails. Unknown fields (those of other program versions) that the
+   * result lacks are forgotten.
    */
   save(): Savepoint | string {
     const saved = savepointOf(this.process.type, this.capture(), this.stored?.packed)
@@ -475,7 +511,9 @@ export abstract class ProcessImage {
     history.initial = history.beforeTurn = undefined
   }
 
-  /** Makes the working image the image to restart from, although it has not been stored yet. */
+  /**
+   * Makes the current data the data from which the process restarts after a crash, although it has not been stored yet.
+   */
   rebase(takenMs: number): void {
     const saved = this.save()
     if (typeof saved === "string") this.replaceStored(this.stored)
@@ -499,8 +537,8 @@ export abstract class ProcessImage {
   }
 
   /**
-   * Called on the target of a move whose source has not stored a loose change. This instance reports the loss of that
-   * change.
+   * Called after a move if the previous node had an unstored change that was made outside a turn. If that change is
+   * lost, this instance logs the loss.
    */
   inheritLooseChange(): void {
     this.ownHistory.hasInheritedChange = true
@@ -512,7 +550,8 @@ export abstract class ProcessImage {
     this.#stateBeforeRef = state
     if (this.#parts.memo !== undefined) this.set({ memo: undefined })
     if (this.#initialState === NOT_STARTED) this.#initialState = state
-    // The previous state may have been encoded since the rollback. No later turn must go back to those bytes.
+    // The cached encoding is dropped, since it may be that of the previous instance's state, to which no later turn
+    // must roll back.
     if (this.#history.packed !== this.stored?.packed) this.#history.packed = undefined
     if (form !== this.#parts.form) this.set({ form })
   }
@@ -537,8 +576,8 @@ export abstract class ProcessImage {
   }
 
   /**
-   * Rolls back to the stored image after a crash, and returns that image. The state stays until the restart, since the
-   * `stop` hook may read it.
+   * Rolls back to the stored snapshot after a crash, and returns the data with which to restart. The state in the `Ref`
+   * stays until the restart, since the `stop` hook may read it.
    */
   recover(): GivenState | undefined {
     const { type } = this.process
@@ -567,8 +606,8 @@ export abstract class ProcessImage {
   }
 
   /**
-   * Installs the result of a merge. `dropsOwnChanges` says that the result is the other instance's image, which lacks
-   * the changes of this instance.
+   * Installs the result of merging two instances. `dropsOwnChanges` says that the result is the other instance's data,
+   * which lacks the changes of this instance.
    */
   replace({ answers, form, lastWrite, ledger, state }: Image, dropsOwnChanges: boolean): void {
     setUnwatched(this.ref, state)
@@ -580,10 +619,7 @@ export abstract class ProcessImage {
     this.reportRemoved(this.stored?.version ?? 0, reason, false)
   }
 
-  /**
-   * Removes the changes up to a version from the journal, because they are stored, dropped, or passed to another
-   * instance.
-   */
+  /** Stops tracking the changes up to a version, because they are stored, dropped, or passed to another instance. */
   release(version: number): void {
     this.#history.hasInheritedChange &&= false
     this.#history.forgetUpTo(version)
@@ -594,10 +630,10 @@ export abstract class ProcessImage {
 
   // ---- for the two implementations
 
-  /** The agenda that belongs in a snapshot. */
+  /** The timers and the pending `stop` that belong in a snapshot. */
   protected abstract get agendaToStore(): Agenda | undefined
 
-  /** Whether the journal needs the next change. */
+  /** Whether the next change has to be tracked, because a rollback could remove it. */
   protected abstract get recordsChanges(): boolean
 
   /** The version up to which no rollback can remove a change. */
@@ -608,10 +644,16 @@ export abstract class ProcessImage {
   /** Called with the bytes of the working state, which a rollback needs if a turn changes the state in place. */
   protected abstract retainBytes(packed: PackedState | undefined): void
 
-  /** Called when a crash has restored the responses and the sends. `restored` has new objects for the stored image. */
+  /**
+   * Called when a crash has restored the remembered responses and the sends. `restored` is a freshly decoded copy of
+   * the stored snapshot.
+   */
   protected abstract recovered(restored: Image | undefined): void
 
-  /** Allocates the history, which most processes without turns or snapshots never need. */
+  /**
+   * The history of changes, for writing. It is allocated on first use, since most processes without turns or snapshots
+   * never need it.
+   */
   protected get ownHistory(): ImageHistory {
     return this.#history === NO_HISTORY ? this.#history = new ImageHistory() : this.#history
   }
@@ -621,7 +663,9 @@ export abstract class ProcessImage {
     if (parts.answers !== undefined && parts.answers.size > 0) this.process.onResponseRemembered()
   }
 
-  /** Voids the sealed images, and replaces the stored image. */
+  /**
+   * Replaces the checkpoint from which the process restarts, and invalidates all commits that are still in progress.
+   */
   protected replaceStored(stored: Omit<StoredImage, "version"> | undefined): void {
     const history = this.ownHistory
     history.voided = history.version
@@ -630,8 +674,8 @@ export abstract class ProcessImage {
   }
 
   /**
-   * Notifies the authors of the changes after a version that those changes were removed. The writer that has caused the
-   * removal is not notified.
+   * Handles the changes after `version` that a rollback has removed. Each affected turn or stream is notified, except
+   * for `cause`. A change made outside a turn is repeated if possible, and otherwise logged as lost.
    */
   protected reportRemoved(version: number, reason: string, mayRepeat: boolean, cause?: Writer): void {
     const { journal } = this.#history
@@ -648,7 +692,7 @@ export abstract class ProcessImage {
 
 // ---- the memo
 
-/** Implements `Process.memo`. The value is a field of the image, so it is rolled back with the image. */
+/** Implements `Process.memo`. The value is held with the process's state, so that it is rolled back with the state. */
 export class ProcessMemo implements Memo<unknown> {
   readonly #image: ProcessImage
   readonly #process: Pick<ImageOwner, "snapshots">
@@ -661,13 +705,16 @@ export class ProcessMemo implements Memo<unknown> {
     this.#process = process
   }
 
-  /** The turn of the calling fiber. This is `undefined` for a stream, although a stream is a writer. */
+  /** The turn in which the calling fiber runs. This is `undefined` in a stream, and outside a turn. */
   get #turn(): Writer | undefined {
     const writer = this.#image.ifOpen(Fiber.getCurrent()?.getRef(CurrentWriter))
     return writer?.kind === "turn" ? writer : undefined
   }
 
-  /** Whether the store has confirmed the image. An inherited image counts as `stored` even before that confirmation. */
+  /**
+   * Whether the store has accepted a snapshot of this instance. Data inherited from another instance appears in
+   * `image.stored` even before that.
+   */
   get #isConfirmed(): boolean {
     return this.#process.snapshots?.isStoredInEpoch === true
   }
@@ -687,7 +734,7 @@ export class ProcessMemo implements Memo<unknown> {
     this.#listener = listener
   }
 
-  /** Called when a new image is stored. */
+  /** Notifies the listener of the memo's value after a new snapshot has been stored. */
   publish(): void {
     if (this.#isConfirmed) this.#listener?.(this.#image.stored?.image.memo)
   }
@@ -695,12 +742,12 @@ export class ProcessMemo implements Memo<unknown> {
 
 // ---- writers
 
-/** The writer whose code runs on a fiber, or has forked it. */
+/** The turn or the stream whose code runs on the current fiber, or has forked that fiber. */
 export const CurrentWriter: Context.Reference<Writer | undefined> = Context.Reference("sworm/CurrentWriter", {
   defaultValue: (): Writer | undefined => undefined
 })
 
-/** Code whose changes take effect together. */
+/** A turn or a reply stream: code whose changes to a process are committed or rolled back together. */
 export abstract class Writer {
   abstract readonly kind: "turn" | "stream"
   readonly image: ProcessImage
@@ -712,26 +759,34 @@ export abstract class Writer {
     this.#checkpoint = image.checkpoint()
   }
 
-  /** Whether the writer's code is still running. Later changes by the fibers that it has forked are loose changes. */
+  /**
+   * Whether this turn or stream is still running. Afterwards, changes by the fibers that it has forked count as made
+   * outside a turn.
+   */
   abstract readonly isOpen: boolean
-  /** Whether the writer's changes are ignored. */
+  /**
+   * Whether the changes of this turn or stream are ignored, for example because the process has restarted meanwhile.
+   */
   abstract readonly isVoid: boolean
-  /** Makes a change, or ignores it and returns `undefined` if the writer's changes no longer count. */
+  /** Runs `change`, or returns `undefined` without running it if the changes of this turn or stream are ignored. */
   abstract write<A>(change: () => A): A | undefined
-  /** Called when a rollback to a version has removed a change of this writer. */
+  /** Called when a rollback to `version` has removed a change that this turn or stream had made. */
   abstract onRolledBack(version: number): void
 
-  /** The image before the writer's pending changes. */
+  /** The process's data as it was before the uncommitted changes of this turn or stream. */
   get checkpoint(): Checkpoint {
     return this.#checkpoint
   }
 
-  /** Moves the writer's checkpoint to the present working image. */
+  /**
+   * Moves the checkpoint to the process's current data, so that a rollback of this turn or stream keeps the changes so
+   * far.
+   */
   advance(): void {
     this.#checkpoint = this.image.checkpoint()
   }
 
-  /** Makes the writer fail with an error, however its code continues. */
+  /** Makes this turn or stream fail with an error, however its code continues. */
   abort(error: CallError): void {
     this.#error ??= error
   }
@@ -798,7 +853,7 @@ export class Turn extends Writer {
     )
   }
 
-  /** Aborts a running turn that has lost changes. */
+  /** Makes a running turn fail with `OutcomeUnknown`, because some of its changes have been rolled back. */
   fail(detail: string): void {
     if (this.isOpen) this.abort(new CallError({ name: this.#name, reason: "OutcomeUnknown", detail }))
   }
@@ -849,7 +904,10 @@ export class Turn extends Writer {
     return this.#isHalfDone
   }
 
-  /** Sets the function that records the turn's idempotency key or timer as half done in the working image. */
+  /**
+   * Sets the function that is called if a nested call commits some of this turn's changes. The function records that
+   * the turn's idempotency key or timer must not run again.
+   */
   whenHalfDone(record: () => void): void {
     this.#recordHalfDone = record
   }

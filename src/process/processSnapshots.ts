@@ -1,9 +1,11 @@
 /**
- * Takes the images of one process to its replicas and its store, in order. `storage/commit/committer.ts` writes a
- * snapshot, and `storage/snapshots/recall.ts` restores it.
+ * Writes the snapshots of one process to its replicas and to the snapshot store, in order. A process's _image_ is its
+ * state with its timers, sends and remembered responses. `storage/commit/committer.ts` writes a snapshot, and
+ * `storage/snapshots/recall.ts` restores it.
  *
  * With `snapshot: "eachCall"`, each turn ends with a snapshot, for which its reply waits (`TurnCommits`). All other
- * snapshots are scheduled, and taken between two messages: periodic ones, those of loose changes, and retries.
+ * snapshots are scheduled, and taken between two messages: periodic ones, those after changes made outside a turn, and
+ * retries.
  *
  * - If a replica does not acknowledge a snapshot, the write is retried after `RETRY_MS`, with another node if there is
  *   one.
@@ -47,7 +49,7 @@ import type { Workload } from "./workload.ts"
 const CHECKED_SNAPSHOTS = 8
 /** The delay after the store has rejected a snapshot. It is long, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
-/** How soon an `"eachCall"` process stores a loose change. */
+/** The delay after which an `"eachCall"` process stores a change that was made outside a turn. */
 export const LOOSE_CHANGE_MS = 1000
 /**
  * The delay of the first snapshot while the store is overloaded. Usually the call that has woken the process commits
@@ -56,8 +58,8 @@ export const LOOSE_CHANGE_MS = 1000
 const OVERLOADED_FIRST_MS = 10_000
 
 /**
- * How long an order (a change of metadata, groups, aliases or a lease) waits for its commit. After that time, the order
- * succeeds anyway, and is committed later.
+ * How long a change of metadata, groups, aliases or a lease (an `Order`) waits for its commit. After that time, the
+ * change succeeds anyway, and is committed later.
  */
 export const ORDER_TIMEOUT_MS = 2000
 
@@ -74,11 +76,14 @@ export interface SnapshottedProcess extends ImageOwner {
   readonly isServing: boolean
   readonly isMovable: boolean
   cancel(envelope: Envelope): boolean
-  /** Called when a new image is stored. */
+  /** Called when a new snapshot has been stored. */
   stored(): void
 }
 
-/** Whether `commitLedger` may write. A freeze takes the image only after the handlers have ended. */
+/**
+ * Whether `commitLedger` may store a change to the process's data about sends. That is also allowed while a freeze
+ * waits for the handlers, since the state is captured only after they have finished.
+ */
 export const mayCommitLedger = ({ lifecycle, status }: ImageOwner): boolean =>
   status === "running" || lifecycle.step === "handlers"
 
@@ -91,9 +96,12 @@ class PendingSnapshot implements TakenSnapshot {
   before: ReplicatedState | undefined
   /** The epoch of the process when the write began. */
   epoch = 0
-  /** The number of calls of `expire` when the write began. */
+  /**
+   * The value of `ProcessSnapshots.#rewriteRequestCount` when the write began. A higher value later means that the
+   * snapshot has to be written again.
+   */
   expiryCount = 0
-  /** Whether this snapshot differs from the stored image. */
+  /** Whether this snapshot differs from the previous stored snapshot. */
   isChanged = false
 
   constructor(source: ProcessImage, next: StoredImage, seq: number, answered: ReadonlyArray<MovedCall>) {
@@ -120,30 +128,44 @@ class PendingSnapshot implements TakenSnapshot {
   }
 }
 
+/** Takes the snapshots of one process, writes them in order, and tracks what the store and the replicas have. */
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
   readonly ancestry: Ancestry = new Ancestry()
   readonly row: RowCursor = new RowCursor()
   readonly storage: StorageOwner<SnapshottedProcess>
-  /** `undefined` unless replies wait for snapshots. */
+  /** The turns whose replies wait for a commit. This is `undefined` unless the process stores each turn. */
   readonly commits: TurnCommits | undefined
   /** The lock that prevents a later snapshot from overtaking an earlier snapshot. */
   readonly lock: CommitLock = new CommitLock()
   readonly #process: SnapshottedProcess
   #seq = 0
-  /** The snapshot that has the stored image; `undefined` until this instance has written that image. */
+  /**
+   * The id of the last snapshot that this instance has written, or `undefined` until it has written the state with
+   * which it started.
+   */
   #lastSnapshotId: SnapshotId | undefined
   /**
-   * The first snapshot that had the stored image. This is `undefined` as long as the process has its starting image.
+   * The id of the last snapshot in which this instance has changed something. This is `undefined` as long as the
+   * process has the data with which it started.
    */
   #lastChangeId: SnapshotId | undefined
-  /** The number of calls of `expire` so far, and the value of that counter when the last successful write began. */
-  #expiryCount = 0
-  #confirmedExpiryCount = -1
-  /** Whether the store may have a change that the stored image lacks. */
-  #isStoreInDoubt = false
-  #isRefused = false
-  /** Whether the stored image is a change that no turn has made, and has yet to be written. */
+  /**
+   * `expire` increments the first counter to request that the snapshot be written again. The second counter is the
+   * value that the first had when the last successful write began.
+   */
+  #rewriteRequestCount = 0
+  #confirmedRewriteCount = -1
+  /**
+   * Whether the store may have a newer snapshot than this instance knows to be stored, because a write hasn't been
+   * confirmed.
+   */
+  #mayStoreBeAhead = false
+  #isRejectedByStore = false
+  /**
+   * Whether the process has a change that no turn has made, such as the result of a merge, and that has yet to be
+   * written.
+   */
   #isChangeDue = false
   /** Whether the process restarts from its args while the replicas still have an earlier state. */
   #isReset = false
@@ -151,11 +173,14 @@ export class ProcessSnapshots {
   #isSnapshotOverdue = false
   /** Whether a warning was logged that the state can't be encoded. */
   #hasWarnedOfEncoding = false
-  /** The earliest timer of the images that the store may have instead of the stored one. */
-  #uncertainDueMs = Infinity
+  /**
+   * The earliest due time of a timer in any other snapshot that the store may have, while this instance can't be sure
+   * which snapshot is stored.
+   */
+  #earliestPossibleDueMs = Infinity
   /** Nodes whose calls the process has handled. There are few, and even an empty `Set` takes 150 bytes. */
   #callers: ReadonlyArray<SectionId> = NONE
-  /** Callbacks of `onceStored`. */
+  /** The callbacks that `onceStored` has registered, which wait for this instance's first snapshot write. */
   #firstWriteCallbacks: Array<(isStored: boolean) => void> | undefined
 
   constructor(plan: SnapshotPlan, process: SnapshottedProcess, storage: StorageOwner<SnapshottedProcess>) {
@@ -165,7 +190,10 @@ export class ProcessSnapshots {
     this.commits = this.isAtomic ? new TurnCommits(process, this) : undefined
   }
 
-  /** The access to the items in the process's row, or `undefined` unless its turns are committed by transactions. */
+  /**
+   * Reads the collection entries that are stored with the process's snapshot. This is `undefined` unless the process's
+   * turns are committed by database transactions.
+   */
   get items(): ItemAccess | undefined {
     return this.storage.itemsOf(this.#process)
   }
@@ -191,7 +219,7 @@ export class ProcessSnapshots {
 
   // ---- what the store has
 
-  /** The bytes of the stored image. */
+  /** The bytes of the snapshot from which the process would restart after a crash. */
   get packed(): PackedState | undefined {
     return this.#process.image.stored?.packed
   }
@@ -207,46 +235,54 @@ export class ProcessSnapshots {
     return this.storage.hasStore && !this.row.hasOrigin && !this.row.hasMovedHere
   }
 
-  /** Whether the process has started from a given image, and has not written that image yet. */
+  /**
+   * Whether the process has started with the state of an earlier instance, and has not written a snapshot of that state
+   * yet.
+   */
   get isFirstWriteDue(): boolean {
     return this.packed !== undefined && !this.isStored
   }
 
   /**
-   * Whether this instance has written the stored image to the replicas and the store, so that readers may see the
-   * image.
+   * Whether this instance has written its restart snapshot to the replicas and the store, so that readers may see that
+   * state.
    */
   get isStored(): boolean {
     return this.#lastSnapshotId !== undefined
   }
 
   /**
-   * Whether the stored image was written under the present epoch. Until then, an instance whose epoch has risen may
+   * Whether the last snapshot was written under the current epoch. Until then, an instance whose epoch has risen may
    * lack the changes of another instance.
    */
   get isStoredInEpoch(): boolean {
     return this.#lastSnapshotId?.epoch === this.#process.epoch
   }
 
-  /** Whether the present replicas have the stored image, under the present epoch. */
-  get #isCurrent(): boolean {
-    return this.#confirmedExpiryCount === this.#expiryCount
+  /**
+   * Whether the current replicas have the last snapshot, under the current epoch, so that it needn't be written again.
+   */
+  get #isStoredUpToDate(): boolean {
+    return this.#confirmedRewriteCount === this.#rewriteRequestCount
   }
 
-  /** Whether the store has the stored image, and no later image is being written. */
+  /** Whether the store has the last snapshot, and no later snapshot is being written. */
   get isSettled(): boolean {
     const { image } = this.#process
-    return this.#isCurrent && !image.history.isSealedSince(image.stored!.version)
+    return this.#isStoredUpToDate && !image.history.isSealedSince(image.stored!.version)
   }
 
-  /** Whether the process is about to restart from its args, although it has had a stored image. */
+  /** Whether the process is about to restart from its args, although it has had a snapshot. */
   get isReset(): boolean {
     return this.#isReset
   }
 
-  /** Whether the store has rejected a turn, and has not accepted both the row and the record since. */
+  /**
+   * Whether the store has rejected a turn, and has not since accepted both a snapshot and the process's record in the
+   * name store.
+   */
   get isRefused(): boolean {
-    return this.#isRefused
+    return this.#isRejectedByStore
   }
 
   /** Whether a turn has ended, and its reply waits until it is stored. */
@@ -259,29 +295,31 @@ export class ProcessSnapshots {
     return this.#isChangeDue
   }
 
-  /** The id of the last snapshot if the image has not changed since; otherwise `undefined`. */
+  /** The id of the last snapshot, or `undefined` if the process's data has changed since. */
   get current(): SnapshotId | undefined {
-    // A running turn may yet put back a struct that it has removed, so `image.save` must not forget its unknown fields.
+    // The state is encoded without `image.save`, which would forget the unknown fields (those of other program
+    // versions) of a removed struct. A running turn may yet put that struct back.
     const saved = this.packed && savepointOf(this.#process.type, this.#process.image.capture(), this.packed)
     return typeof saved === "object" && arePackedStatesEqual(packSavepoint(saved), this.packed!)
       ? this.#lastSnapshotId
       : undefined
   }
 
-  /** The earliest time at which a timer or a `stop` is due, in any image that the store may have. */
+  /** The earliest time at which a timer or a `stop` is due, in any snapshot that the store may have. */
   get dueMs(): number {
     const { stored } = this.#process.image
-    return Math.min(this.#uncertainDueMs, dueMsOf(stored?.image.agenda, stored?.takenMs ?? 0))
+    return Math.min(this.#earliestPossibleDueMs, dueMsOf(stored?.image.agenda, stored?.takenMs ?? 0))
   }
 
-  /** Records that the store may have an image with a timer at this time. */
+  /** Records that the store may have a snapshot with a timer that is due at `atMs`. */
   mayBeDue(atMs: number): void {
-    this.#uncertainDueMs = Math.min(this.#uncertainDueMs, atMs)
+    this.#earliestPossibleDueMs = Math.min(this.#earliestPossibleDueMs, atMs)
   }
 
   /**
-   * Whether a state that has merged the claims in `after` includes every change that this instance has acknowledged.
-   * The result is always `false` without `"eachCall"`, since only that mode tracks the changes.
+   * Whether another instance's state includes every change that this instance has acknowledged. `after` lists the
+   * instances from which that state was merged. The result is always `false` without `"eachCall"`, since only that mode
+   * tracks the changes.
    */
   isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
     if (!this.isAtomic || !includesAllStates(after, this.ancestry.after)) return false
@@ -289,8 +327,8 @@ export class ProcessSnapshots {
   }
 
   /**
-   * Registers a callback for the first write of the image. The callback gets `false` if the process stops before that
-   * write.
+   * Registers a callback for this instance's first snapshot write. The callback gets `false` if the process stops
+   * before that write.
    */
   get onceStored(): (settle: (isStored: boolean) => void) => void {
     return (settle) =>
@@ -305,24 +343,24 @@ export class ProcessSnapshots {
 
   // ---- replaced images
 
-  /** Called when the epoch or the replicas change: the image must be written again. */
+  /** Marks the snapshot as having to be written again, for example because the epoch or the replicas have changed. */
   expire(): void {
-    this.#expiryCount++
+    this.#rewriteRequestCount++
   }
 
   /**
-   * Disowns the commits that are under way: if such a commit reaches the store, its row counts as the row of another
-   * instance.
+   * Abandons the commits that are in progress. If such a commit still reaches the store, it is treated like the commit
+   * of another instance.
    */
   #disownCommits(): void {
     this.row.voidCommits()
-    this.#isStoreInDoubt = false
+    this.#mayStoreBeAhead = false
     this.expire()
   }
 
   /**
-   * Called when the process has got its image from elsewhere. It restarts from that image until it has stored a later
-   * one.
+   * Called when the process has received its state from a move, a snapshot or a merge. After a crash, the process
+   * restarts from that state until it has stored a later one.
    */
   begin(ageMs = 0): void {
     this.#process.image.rebase(this.#process.wallMs() - ageMs)
@@ -331,14 +369,14 @@ export class ProcessSnapshots {
     this.#disownCommits()
   }
 
-  /** Called when a merge has changed the image. */
+  /** Called when the state of another instance has been merged into this process. */
   merged(): void {
     this.row.isAnew = false
     this.begin()
     this.countAsChanged()
   }
 
-  /** Makes the image count as a change by this instance once it is written, although no turn has made that change. */
+  /** Makes the next snapshot count as a change by this instance, although no turn has made that change. */
   countAsChanged(): void {
     this.#isChangeDue = true
   }
@@ -360,50 +398,53 @@ export class ProcessSnapshots {
   }
 
   /**
-   * Called when the store has rejected the waiting turns. Timers wait for the next successful write, so one is
-   * scheduled.
+   * Called when the store has rejected the commit of the waiting turns, which are rolled back. Timers don't fire until
+   * the next successful write, so a write is scheduled.
    */
   refused(): void {
     this.#disownCommits()
     this.#process.image.rollBackUnstored()
-    this.#isRefused = true
+    this.#isRejectedByStore = true
     if (this.#process.image.timers.length > 0) this.schedule(RETRY_MS)
   }
 
-  /** Waits for the changes that are on their way to the store; `undefined` if there are none. */
+  /** Returns an effect that waits for the snapshot writes in progress, or `undefined` if there are none. */
   awaitWrites(): Effect.Effect<unknown> | undefined {
     return this.commits?.earlier ??
-      (this.isAtomic && this.#isStoreInDoubt ? this.lock.write(() => Exit.void) : undefined)
+      (this.isAtomic && this.#mayStoreBeAhead ? this.lock.write(() => Exit.void) : undefined)
   }
 
-  /** Called when the process restarts or ends: the calls that wait for their commit fail with `OutcomeUnknown`. */
+  /** Called when the process restarts or is closed. The calls that wait for their commit fail with `OutcomeUnknown`. */
   abandonWrites(): void {
-    if (this.isCommitting || (this.isAtomic && this.#isStoreInDoubt)) this.#disownCommits()
+    if (this.isCommitting || (this.isAtomic && this.#mayStoreBeAhead)) this.#disownCommits()
     if (this.isCommitting) this.commits!.giveUp()
   }
 
   // ---- commits
 
   /**
-   * Writes the working image. During a turn, a restart, or before `init`, the stored image is written instead, since
-   * the working image is incomplete then.
+   * Writes a snapshot of the process's current data. During a turn, a restart, or before `init`, the previous snapshot
+   * is written again instead, since the current data is incomplete then.
    */
   get commit(): Effect.Effect<CommitOutcome> {
     const process = this.#process
     return Effect.suspend(() =>
       process.isFree && process.status !== "restarting" && !process.image.awaitsInit
-        ? this.#commitWorking()
-        : this.#commitStored()
+        ? this.#commitCurrentImage()
+        : this.#recommitStoredImage()
     )
   }
 
-  #commitWorking(): Effect.Effect<CommitOutcome> {
+  #commitCurrentImage(): Effect.Effect<CommitOutcome> {
     this.#isSnapshotOverdue = false
     const sealed = this.#process.image.seal()
     return typeof sealed === "string" ? Exit.succeed({ _tag: "Unfit", detail: sealed }) : this.commitSealed(sealed, [])
   }
 
-  /** Commits a sealed image. `answered` has the replies that wait for this image, and that are stored with it. */
+  /**
+   * Commits data that `image.seal` has frozen. `answered` has the replies that wait for this commit, and that are
+   * stored with it.
+   */
   commitSealed(sealed: SealedImage, answered: ReadonlyArray<MovedCall>): Effect.Effect<CommitOutcome> {
     const { image, version } = sealed
     const takenMs = this.#process.wallMs()
@@ -411,17 +452,18 @@ export class ProcessSnapshots {
     return this.lock.write(() => this.#write({ image, packed: packSavepoint(sealed), version, takenMs }, answered))
   }
 
-  #commitStored(): Effect.Effect<CommitOutcome> {
+  #recommitStoredImage(): Effect.Effect<CommitOutcome> {
     return this.lock.write(() => {
       const { history: { first }, stored } = this.#process.image
-      // An order that waited for the end of the first turn could override a later order of another instance.
+      // Changes of metadata, groups, aliases or the lease are committed now, with the state from before the first turn.
+      // If they waited for the end of that turn, they could override a later change by another instance.
       if (first !== undefined && this.row.orders.length > 0 && !this.isCommitting) {
         return this.#write(this.#toStoredImage(first), [])
       }
-      if (stored === undefined || this.#isCurrent) return Exit.succeed(STORED)
-      // The store may already have a later turn with its entries, whose commit is being retried. An older image must
-      // not overwrite that turn.
-      return this.#isStoreInDoubt && this.isCommitting
+      if (stored === undefined || this.#isStoredUpToDate) return Exit.succeed(STORED)
+      // The previous snapshot isn't written again while the commit of a later turn is being retried. The store may
+      // already have that turn and its collection entries, and an older snapshot must not overwrite them.
+      return this.#mayStoreBeAhead && this.isCommitting
         ? Exit.succeed(FAILED)
         : this.#write(stored, this.commits?.storedAnswers ?? [])
     })
@@ -437,20 +479,22 @@ export class ProcessSnapshots {
   }
 
   /**
-   * Stores a change of the ledger without waiting for the running turn, and without the changes of that turn. The
-   * working image gets the change in the same moment, so no later commit undoes it. If a commit is under way, that
-   * commit may store the change instead.
+   * Stores a change to the process's data about sends (its ledger), without waiting for the running turn, and without
+   * that turn's changes. The data in memory gets the change at the same moment, so no later commit undoes it. If a
+   * commit is in progress, that commit may store the change instead.
    *
-   * Returns whether the store has the stored image. With `needsProof`, only a write that begins after this call counts.
+   * Returns whether the store has the latest snapshot. With `needsProof`, only a write that begins after this call
+   * counts.
    */
   commitLedger(change: (ledger: Ledger) => Ledger, needsProof: boolean): Effect.Effect<boolean> {
     const process = this.#process
     const { image } = process
-    const requiredExpiryCount = needsProof ? ++this.#expiryCount : this.#expiryCount
+    const requiredRewriteCount = needsProof ? ++this.#rewriteRequestCount : this.#rewriteRequestCount
     const awaitEarlierTurns = Effect.suspend(() => this.commits!.earlier ?? Effect.void)
     const write = (): Effect.Effect<unknown> => {
       const base = image.stored ?? (image.history.first && this.#toStoredImage(image.history.first))
-      // An image that is already sealed may lack the change, and would be written after this write.
+      // Nothing is written if a later commit is already waiting. That commit may lack the change, and would overwrite
+      // this write.
       if (base === undefined || !mayCommitLedger(process) || image.history.isSealedSince(base.version)) return Exit.void
       image.changeLedger(change)
       const ledger = base.image.ledger && change(base.image.ledger)
@@ -462,25 +506,29 @@ export class ProcessSnapshots {
     return awaitEarlierTurns.pipe(
       Effect.andThen(() => this.lock.write(write)),
       Effect.andThen(awaitEarlierTurns),
-      Effect.map(() => this.isStoredInEpoch && this.#confirmedExpiryCount >= requiredExpiryCount)
+      Effect.map(() => this.isStoredInEpoch && this.#confirmedRewriteCount >= requiredRewriteCount)
     )
   }
 
-  /** Stores the image by a write that begins after this moment; `true` proves that no other instance has written. */
+  /**
+   * Writes a snapshot, beginning after this moment. The result `true` proves that no other instance has written in the
+   * meantime.
+   */
   get confirm(): Effect.Effect<boolean> {
     return Effect.suspend(() => {
-      const requiredExpiryCount = ++this.#expiryCount
+      const requiredRewriteCount = ++this.#rewriteRequestCount
       return Effect.map(this.commit, (outcome) => {
-        // The scheduled snapshot tries again, and begins the merge of an outdated instance.
+        // After a failure, a scheduled snapshot tries again. If this instance is outdated, that snapshot also starts
+        // its merge.
         if (outcome !== STORED) this.schedule(RETRY_MS)
-        return outcome === STORED && this.#confirmedExpiryCount >= requiredExpiryCount
+        return outcome === STORED && this.#confirmedRewriteCount >= requiredRewriteCount
       })
     })
   }
 
   /**
-   * Commits an order that was applied to the claim. The commit never waits for a turn, since that turn may have made
-   * the order.
+   * Commits a change of metadata, groups, aliases or the lease that was already applied to the registry entry. The
+   * commit never waits for a turn, since that turn may have made the change.
    */
   commitOrder(order: Order): Effect.Effect<void> {
     if (!this.storage.storesOrders(this.#process)) return Effect.void
@@ -488,13 +536,13 @@ export class ProcessSnapshots {
     this.expire()
     const { isMovable, status, type } = this.#process
     if (status === "closed") return Effect.void
-    const commit: Effect.Effect<unknown> = isMovable ? this.confirm : this.#commitStored()
+    const commit: Effect.Effect<unknown> = isMovable ? this.confirm : this.#recommitStoredImage()
     return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_TIMEOUT_MS))
   }
 
   /**
-   * Schedules a commit if the store may have a deletion that this instance doesn't know of. The commit either finds
-   * that deletion, or makes the store reject it.
+   * Schedules a commit if the store may have a deletion of the process that this instance doesn't know of. The commit
+   * either finds that deletion, or makes the store reject it.
    */
   commitAgain(): void {
     this.expire()
@@ -509,16 +557,16 @@ export class ProcessSnapshots {
     if (stored !== undefined && version < stored.version) return Exit.succeed(STORED)
     const isChanged = stored === undefined || !arePackedStatesEqual(state, stored.packed) ||
       isPending(next.image.lastWrite)
-    if (!isChanged && this.#isCurrent && !this.#isStoreInDoubt) {
+    if (!isChanged && this.#isStoredUpToDate && !this.#mayStoreBeAhead) {
       image.markStored({ ...stored, image: next.image, version })
       return Exit.succeed(STORED)
     }
-    this.#isStoreInDoubt ||= isChanged
+    this.#mayStoreBeAhead ||= isChanged
     const pending = new PendingSnapshot(image, next, ++this.#seq, answered)
     pending.before = stored && this.#lastSnapshotId &&
       { epoch: this.#lastSnapshotId.epoch, seq: this.#lastSnapshotId.seq, state: stored.packed }
     pending.epoch = epoch
-    pending.expiryCount = this.#expiryCount
+    pending.expiryCount = this.#rewriteRequestCount
     pending.isChanged = isChanged
     return Plain.andThen(this.storage.commit(this.#process, pending), this, this.#onWritten, pending)
   }
@@ -530,11 +578,11 @@ export class ProcessSnapshots {
     this.#process.image.markStored(next)
     this.commits?.noteStored(answered)
     this.#lastSnapshotId = { epoch, seq }
-    this.#uncertainDueMs = Infinity
-    this.#confirmedExpiryCount = expiryCount
+    this.#earliestPossibleDueMs = Infinity
+    this.#confirmedRewriteCount = expiryCount
     if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId
-    this.#isChangeDue = this.#isStoreInDoubt = false
-    if (this.#isRefused) this.schedule(0)
+    this.#isChangeDue = this.#mayStoreBeAhead = false
+    if (this.#isRejectedByStore) this.schedule(0)
     this.#process.stored()
     this.notifyFirstWrite(true)
     return Exit.succeed(STORED)
@@ -542,7 +590,7 @@ export class ProcessSnapshots {
 
   // ---- snapshots for which no reply waits
 
-  /** Schedules a snapshot; an earlier time that is already scheduled stays. */
+  /** Schedules a snapshot, unless a snapshot is already scheduled for an earlier time. */
   schedule(inMs: number): void {
     this.storage.schedule(this.#process, inMs)
   }
@@ -579,11 +627,11 @@ export class ProcessSnapshots {
   handled(): void {
     // An overdue snapshot is taken before the next message begins, since a process with a busy mailbox is never free.
     if (this.#isSnapshotOverdue) {
-      Effect.runForkWith(this.#process.type.context)(this.#commitAndScheduleNext(this.#commitWorking()))
+      Effect.runForkWith(this.#process.type.context)(this.#commitAndScheduleNext(this.#commitCurrentImage()))
     } else this.schedule(this.plan.everyMs)
   }
 
-  /** Called when the scheduled time has come. */
+  /** Takes the snapshot that `schedule` has requested, when its time has come. */
   takeScheduled(): Effect.Effect<void> {
     const { isFree, isServing } = this.#process
     if (!isServing) return Effect.void
@@ -595,7 +643,8 @@ export class ProcessSnapshots {
   #commitAndScheduleNext(commit: Effect.Effect<CommitOutcome>): Effect.Effect<void> {
     return Effect.flatMap(commit, (outcome) => {
       const { hasRun, image, name, sworm } = this.#process
-      // Reading the name store starts the merge with an instance that only the store knows of.
+      // Another instance has written. `isOutdated` reads the name store, which starts the merge with that instance even
+      // if this node can't reach it.
       if (outcome === SUPERSEDED) {
         const isOutdated = this.storage.isOutdated(this.#process)
         return Effect.map(isOutdated, (isOutdated) => this.schedule(isOutdated ? REFUSED_RETRY_MS : RETRY_MS))
@@ -612,18 +661,19 @@ export class ProcessSnapshots {
           warn(`The state of "${name}" of "${sworm}" is not kept elsewhere: ${encodingError}`)
         )
       }
-      return outcome === STORED && this.#isRefused ? this.#clearRejection() : Effect.void
+      return outcome === STORED && this.#isRejectedByStore ? this.#clearRejection() : Effect.void
     })
   }
 
   /**
-   * Ends the rejected state once the name's record is written, too. A store that accepts the row may still have the
-   * record of another instance, and would then reject the next turn.
+   * Lets the process's timers fire again after a rejected commit, once its record in the name store has been written,
+   * too. A store that accepts the snapshot may still have the record of another instance, and would then reject the
+   * next turn.
    */
   #clearRejection(): Effect.Effect<void> {
     return Effect.map(this.storage.awaitRecord(this.#process), (outcome) => {
-      if (outcome !== STORED || !this.#isCurrent) return this.schedule(RETRY_MS)
-      this.#isRefused = false
+      if (outcome !== STORED || !this.#isStoredUpToDate) return this.schedule(RETRY_MS)
+      this.#isRejectedByStore = false
       this.#process.stored()
     })
   }
@@ -645,50 +695,56 @@ export class ProcessSnapshots {
 
 type HandlerExit = Exit.Exit<unknown, unknown>
 
-interface EndedTurn {
+interface FinishedTurn {
   readonly envelope: Envelope
   readonly exit: HandlerExit
   readonly sendReply: (reply: HandlerExit) => void
   readonly hasDied: boolean
-  /** Whether the turn has written entries, or its image differs from the image of the previous waiting turn. */
+  /**
+   * Whether the turn has written to a collection, or has changed the state or the timers since the previous waiting
+   * turn.
+   */
   readonly isChange: boolean
   /** The turn's entry in the deduplication table, if its call came from another node. */
   readonly answered: MovedCall | undefined
-  /** Completes with whether the turn was stored. It is allocated only when a later handler waits for the turn. */
+  /**
+   * This `Deferred` completes with whether the turn was stored. It is allocated only when a later handler waits for the
+   * turn.
+   */
   stored?: Deferred.Deferred<boolean>
 }
 
 /** The number of turns that a commit has stored, or the reason why the commit has stored no turn. */
-type Settlement = number | { readonly why: string; readonly isRolledBack: boolean }
+type TurnsOutcome = number | { readonly why: string; readonly isRolledBack: boolean }
 
 const PROCESS_ENDED = { why: "its process ended before its changes were stored", isRolledBack: false }
 
-const rejectedSettlement = (why: string): Effect.Effect<Settlement> =>
+const rejectedOutcome = (why: string): Effect.Effect<TurnsOutcome> =>
   Exit.succeed({ why: `its change is not stored: ${why}`, isRolledBack: true })
 
-/** The commit of the turns that wait. */
+/** The commit in progress, for the finished turns whose replies are waiting. */
 interface RunningCommit {
-  /** The stored image before the waiting turns. */
+  /** The snapshot that was stored before the waiting turns. */
   readonly before: PackedState | undefined
   /** The number of turns in the present attempt. */
   turns: number
   work: Plain.Interruptible | undefined
 }
 
-/** Nothing is ever added to this array: see `TurnCommits.#enqueue`. */
-const NO_TURNS: Array<EndedTurn> = []
+/** A shared empty array, to which nothing is ever added. `TurnCommits.#enqueue` replaces it instead. */
+const NO_TURNS: Array<FinishedTurn> = []
 
 /** The turns of an `"eachCall"` process whose replies wait for a commit. */
 export class TurnCommits {
   readonly #process: SnapshottedProcess
   readonly #snapshots: ProcessSnapshots
   #turns = NO_TURNS
-  /** The image after the turns that wait. */
+  /** The process's data after the last of the turns that are waiting for their commit. */
   #latestImage: SealedImage | undefined
   /** The commit that is under way. */
   #runningCommit: RunningCommit | undefined
   #isReplying = false
-  /** The responses that were stored with the last image. */
+  /** The responses to remote calls that were stored with the last snapshot. */
   #lastStoredResponses: ReadonlyArray<MovedCall> | undefined
 
   constructor(process: SnapshottedProcess, snapshots: ProcessSnapshots) {
@@ -700,15 +756,18 @@ export class TurnCommits {
     return this.#latestImage !== undefined
   }
 
-  /** Waits for the turns that have ended so far, and returns whether they are stored; `undefined` if there are none. */
+  /**
+   * An effect that waits until the turns that have finished so far are committed, and returns whether they were stored.
+   * This is `undefined` if no turn is waiting.
+   */
   get earlier(): Effect.Effect<boolean> | undefined {
     const last = this.#turns.at(-1)
     return last && Deferred.await(last.stored ??= Deferred.makeUnsafe())
   }
 
   /**
-   * The waiting responses that belong to the stored image. If that image were written again without them, a failover
-   * would repeat their calls.
+   * The responses that are still waiting to be sent, but are part of the last stored snapshot. If that snapshot were
+   * written again without them, their calls would run again after a failover.
    */
   get storedAnswers(): ReadonlyArray<MovedCall> {
     return this.#turns.flatMap(({ answered }) => answered ?? []).filter((answer) =>
@@ -748,7 +807,7 @@ export class TurnCommits {
   }
 
   /** Adds a waiting turn. Most commits have one turn, and `push` would make an empty array allocate room for 17. */
-  #enqueue(turn: EndedTurn): void {
+  #enqueue(turn: FinishedTurn): void {
     if (this.#turns.length === 0) this.#turns = [turn]
     else this.#turns.push(turn)
   }
@@ -756,7 +815,7 @@ export class TurnCommits {
   /** Fails the waiting calls with `OutcomeUnknown`. */
   giveUp(): void {
     Effect.runForkWith(this.#process.type.context)(Plain.interrupt(this.#runningCommit?.work))
-    this.#settle(PROCESS_ENDED)
+    this.#replyToTurns(PROCESS_ENDED)
   }
 
   get #isProcessActive(): boolean {
@@ -770,74 +829,80 @@ export class TurnCommits {
     commit.work = Plain.start(this.#process.type.context, this.#attempt(commit), this, this.#onCommitEnded, commit)
   }
 
-  #onCommitEnded(exit: Exit.Exit<Settlement>, commit: RunningCommit): void {
-    if (this.#runningCommit === commit) this.#settle(exit._tag === "Success" ? exit.value : PROCESS_ENDED)
+  #onCommitEnded(exit: Exit.Exit<TurnsOutcome>, commit: RunningCommit): void {
+    if (this.#runningCommit === commit) this.#replyToTurns(exit._tag === "Success" ? exit.value : PROCESS_ENDED)
   }
 
   /** Commits the waiting turns, and retries until the commit succeeds or fails permanently. */
-  #attempt(commit: RunningCommit): Effect.Effect<Settlement> {
+  #attempt(commit: RunningCommit): Effect.Effect<TurnsOutcome> {
     commit.turns = this.#turns.length
     const answered: Array<MovedCall> = []
     for (const turn of this.#turns) {
       if (turn.answered !== undefined) answered.push(turn.answered)
-      // Changes that cancel each other out need a write, too, since only the store can detect an outdated instance.
+      // A write is forced for each turn that has changed something, even if later turns have reverted the change, since
+      // only the store can detect an outdated instance.
       if (turn.isChange) this.#snapshots.expire()
     }
-    return Plain.andThen(this.#snapshots.commitSealed(this.#latestImage!, answered), this, this.#awaitRecord, commit)
+    return Plain.andThen(
+      this.#snapshots.commitSealed(this.#latestImage!, answered),
+      this,
+      this.#awaitNameRecord,
+      commit
+    )
   }
 
-  #awaitRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
+  #awaitNameRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<TurnsOutcome> {
     if (outcome !== STORED) return this.#afterFailure(outcome, commit)
-    return Plain.andThen(this.#snapshots.storage.awaitRecord(this.#process), this, this.#afterRecord, commit)
+    return Plain.andThen(this.#snapshots.storage.awaitRecord(this.#process), this, this.#afterNameRecord, commit)
   }
 
-  #afterRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
+  #afterNameRecord(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<TurnsOutcome> {
     return outcome === STORED ? Exit.succeed(commit.turns) : this.#afterFailure(outcome, commit)
   }
 
-  #afterFailure(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<Settlement> {
+  #afterFailure(outcome: CommitOutcome, commit: RunningCommit): Effect.Effect<TurnsOutcome> {
     const { before } = commit
     const { storage } = this.#snapshots
-    if ("detail" in outcome) return rejectedSettlement(outcome.detail)
+    if ("detail" in outcome) return rejectedOutcome(outcome.detail)
     if (!this.#isProcessActive) return Exit.succeed(PROCESS_ENDED)
     const retryLater = Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#attempt(commit))
     if (outcome !== SUPERSEDED) return retryLater
-    // A frozen instance doesn't retry, since conflict resolution waits for its replies. The turns are left out of the
-    // merge, because their callers may have retried them at the surviving instance. Without a store they are not rolled
-    // back, since the survivor may have started from them, and would lose them in the merge.
+    // An instance that is frozen for a merge doesn't retry the commit, since the merge waits for its replies. The turns
+    // are rolled back, because their callers may have retried them at the surviving instance. Without a store they are
+    // not rolled back, since the survivor may have started from them, and would lose them in the merge.
     if (this.#process.status === "frozen") return Exit.succeed({ ...PROCESS_ENDED, isRolledBack: storage.hasStore })
     return Effect.flatMap(storage.isOutdated(this.#process), (isOutdated) => {
       if (!isOutdated) return retryLater
       // An outdated instance runs until the partition heals, and answers calls that change nothing.
       const isUnchanged = before !== undefined && this.#turns.every(({ isChange }) => !isChange) &&
         arePackedStatesEqual(packSavepoint(this.#latestImage!), before)
-      return isUnchanged ? Exit.succeed(this.#turns.length) : rejectedSettlement(
+      return isUnchanged ? Exit.succeed(this.#turns.length) : rejectedOutcome(
         "the store rejected the write, because another instance behind a network partition owns this process"
       )
     })
   }
 
-  /** Removes and returns the first turns. */
-  #takeTurns(count: number): ReadonlyArray<EndedTurn> {
+  /** Removes and returns the oldest `count` turns that are waiting for their replies. */
+  #takeTurns(count: number): ReadonlyArray<FinishedTurn> {
     const turns = this.#turns
     if (count < turns.length) return turns.splice(0, count)
     this.#turns = NO_TURNS
     return turns
   }
 
-  #settle(settlement: Settlement): void {
-    const isStored = typeof settlement === "number"
-    // The current turn builds on the rejected turns, so it is void, too.
-    const voidedMessage = !isStored && settlement.isRolledBack ? this.#process.currentEnvelope : undefined
-    if (!isStored && settlement.isRolledBack) this.#snapshots.refused()
-    const turns = this.#takeTurns(isStored && this.#turns[settlement]?.hasDied !== true ? settlement : Infinity)
+  #replyToTurns(turnsOutcome: TurnsOutcome): void {
+    const isStored = typeof turnsOutcome === "number"
+    // If the waiting turns are rolled back, the running turn is cancelled too, since it builds on their changes.
+    const voidedMessage = !isStored && turnsOutcome.isRolledBack ? this.#process.currentEnvelope : undefined
+    if (!isStored && turnsOutcome.isRolledBack) this.#snapshots.refused()
+    const turns = this.#takeTurns(isStored && this.#turns[turnsOutcome]?.hasDied !== true ? turnsOutcome : Infinity)
     if (this.#turns.length === 0) this.#latestImage = this.#lastStoredResponses = undefined
     this.#runningCommit = undefined
     let remainingReplies = turns.length
     for (const { exit, sendReply, hasDied } of turns) {
       // The next commit waits until the last reply, so that callers that call again immediately can share it.
       this.#isReplying = --remainingReplies > 0
-      sendReply(isStored || hasDied ? exit : callError(this.#process, "OutcomeUnknown", settlement.why))
+      sendReply(isStored || hasDied ? exit : callError(this.#process, "OutcomeUnknown", turnsOutcome.why))
     }
     if (voidedMessage !== undefined && this.#process.currentEnvelope === voidedMessage) {
       this.#process.cancel(voidedMessage)

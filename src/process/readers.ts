@@ -9,17 +9,26 @@ import type { CallError } from "../SwormError.ts"
 /** How often a handler is retried if its collection is cleared between two pages of a read. */
 const MAX_REPETITIONS = 10
 
-/** A `Deferred` that fails with the reader's first error, or succeeds when the reader's message has ended. */
+/**
+ * A `Deferred` that fails with the first collection error of a read-only message or a stream, or succeeds when that
+ * message has finished.
+ */
 export type EntryReader = Deferred.Deferred<void, CallError>
 
-/** The reader whose code runs on a fiber. */
+/**
+ * The `Deferred` through which a failed collection read is reported to the read-only message or stream that runs on the
+ * current fiber.
+ */
 export const CurrentReader: Context.Reference<EntryReader | undefined> = Context.Reference("sworm/CurrentReader", {
   defaultValue: (): EntryReader | undefined => undefined
 })
 
 type ReadHandler = Effect.Effect<unknown, unknown>
 
-/** Runs the handler of a read-only message as a reader. */
+/**
+ * Runs the handler of a read-only message that may read collections. If such a read fails, the message fails or is
+ * retried.
+ */
 export const asReader = (handle: () => ReadHandler, repetitions = 0): ReadHandler => {
   const handled = handle()
   if (Exit.isExit(handled)) return handled

@@ -1,6 +1,7 @@
 /**
- * Records the calls of the last hour by message and minute, and the totals since the node's last data point. At most
- * 100 kinds of message are recorded in a minute, which takes up to 4 MB for the hour.
+ * Records the statistics of the calls of the last hour by message and minute, and the totals since the node last
+ * reported them to the dashboard. At most 100 kinds of message are recorded in a minute, which takes up to 4 MB for the
+ * hour.
  */
 import {
   addLatency,
@@ -60,7 +61,10 @@ type KeyedKind = MessageKind & { readonly key: string }
 /** A timed call, which also stands for the untimed calls after it. */
 export interface Sample {
   readonly kind: KeyedKind
-  /** The messages of timers are not among the node's calls, since nobody waits for them. */
+  /**
+   * Whether a timer has sent the message. Such messages don't count towards the node's totals, since nobody waits for
+   * them.
+   */
   readonly isTimerMessage: boolean
   readonly tookMs: number
   readonly parts: Parts
@@ -110,6 +114,7 @@ const keyOf = ({ message, sworm, type }: MessageKind): string => `${sworm}\n${ty
 /** Adds the map key to a kind of message. */
 export const withKey = (kind: MessageKind): KeyedKind => ({ ...kind, key: keyOf(kind) })
 
+/** Holds the call statistics of the last hour, by message and minute. */
 export class RecordedCalls {
   /** This signal is emitted just before calls are added to the totals. */
   readonly onCallsAdded: Signal = new Signal()

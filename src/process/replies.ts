@@ -9,8 +9,8 @@ import { exitForCaller } from "./untaken.ts"
 import { repeatWhile } from "../util/loops.ts"
 import { POLL_MS } from "./ownTurns.ts"
 
-/** How long a reply waits for an end that a move has delayed. */
-const END_AFTER_MOVE_MS = 2000
+/** How long a reply waits for the deletion of a process that has called `stop` during a move. */
+const DELETION_AFTER_MOVE_MS = 2000
 
 const FENCED_DETAIL =
   "its node has lost the quorum, or its lease: it is cut off, or was stalled. The call was not executed: repeat it"
@@ -80,28 +80,31 @@ export const answer = (
     process.crash(crash, envelope)
   } else if (process.isStopDue && process.status === "running" && process.isFree) {
     process.ending.stop()
-    const endStored = process.ending.awaitStored()
-    if (endStored !== undefined) return replyAfterEnd(process, endStored, envelope, reply)
+    const awaitStoredDeletion = process.ending.awaitStored()
+    if (awaitStoredDeletion !== undefined) return replyAfterDeletion(process, awaitStoredDeletion, envelope, reply)
   } else if (process.isStopDue && process.status === "frozen" && process.isFree && process.isAtomic) {
-    if (!process.isDraining) return replyAfterEnd(process, awaitEndAfterMove(process), envelope, reply)
+    if (!process.isDraining) return replyAfterDeletion(process, awaitDeletionAfterMove(process), envelope, reply)
   }
   envelope.answer(reply)
 }
 
 /**
- * Waits for the end of a process that has called `stop` during a move. The move is then abandoned, and the process ends
- * on this node. The `stop` is stored, so the reply is valid in any case.
+ * Waits for the deletion of a process that has called `stop` during a move. The move is then abandoned, and the process
+ * is deleted on this node. The `stop` is stored, so the reply is valid in any case.
  */
-const awaitEndAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
+const awaitDeletionAfterMove = (process: ReplyingProcess): Effect.Effect<boolean> =>
   repeatWhile(() => process.isStopDue && process.status !== "closed", () => Effect.sleep(POLL_MS)).pipe(
     Effect.andThen(() => process.ending.awaitStored() ?? Effect.void),
-    Effect.timeoutOption(END_AFTER_MOVE_MS),
+    Effect.timeoutOption(DELETION_AFTER_MOVE_MS),
     Effect.as(true),
     Effect.provideContext(process.type.context)
   )
 
-/** Replies once the end is stored, since a caller that has ended a process relies on finding it deleted afterwards. */
-const replyAfterEnd = (
+/**
+ * Replies once the deletion of the process is stored, since a caller whose message has stopped a process relies on
+ * finding it deleted afterwards.
+ */
+const replyAfterDeletion = (
   process: ReplyingProcess,
   end: Effect.Effect<boolean>,
   envelope: Envelope,

@@ -15,6 +15,7 @@ interface Pause {
   readonly resumed: Deferred.Deferred<boolean>
 }
 
+/** Decides whether a crashed process may restart, and how long it has to wait first. */
 export class RestartBudget {
   #pause: Pause | undefined
   #pauseMs = 0
@@ -60,7 +61,7 @@ export class RestartBudget {
     )
   }
 
-  /** Ends the pause; `false` if there is none. */
+  /** Ends the pause after too many crashes early. Returns `false` if the process is not paused. */
   resume(dropsState: boolean): boolean {
     return this.#pause !== undefined && Deferred.doneUnsafe(this.#pause.resumed, Effect.succeed(dropsState))
   }

@@ -10,8 +10,8 @@ import { Effect, Exit, Fiber, Scope } from "effect"
 import type { ProcessBasics } from "./basics.ts"
 
 /**
- * The minimum time for which an execution waits for the previous execution. A short `shutdownTimeout` alone would have
- * passed before a move fails and the process resumes.
+ * The minimum time for which a new execution of `run` waits for the previous execution to finish. A short
+ * `shutdownTimeout` alone would already have passed by the time a move fails and the process resumes.
  */
 export const MIN_WAIT_MS = 60_000
 
@@ -21,19 +21,23 @@ type RunFiber = Fiber.Fiber<unknown, unknown>
 /** Runs code with the services of the instance. */
 type ForkInInstance = (code: RunCode) => RunFiber
 
+/** Starts and stops the `run` function of one instance, so that two executions never overlap. */
 export class RunSequence {
   readonly #process: ProcessBasics
   readonly #fork: ForkInInstance
-  /** The execution that runs or waits for its turn, until it ends or is interrupted. */
+  /**
+   * The fiber of the execution of `run` that is running or waiting for the previous execution, until it finishes or is
+   * interrupted.
+   */
   #activeFiber: RunFiber | undefined
-  /** The last fiber that has begun to run the user's code: an execution, or the finalizers of its scope. */
+  /** The last fiber that has begun to run the user's code: either `run`, or the finalizers of the scope of `run`. */
   #lastFiber: RunFiber | undefined
   /**
    * The time at which `#lastFiber` is abandoned. It is set when the next execution first waits, so further moves don't
    * extend the wait.
    */
   #deadlineMs = Infinity
-  /** The scope of the last execution that has begun, until it begins to close. */
+  /** The scope of the most recent execution of `run`, until that scope begins to close. */
   #scope: Scope.Closeable | undefined
 
   constructor(process: ProcessBasics, fork: ForkInInstance) {
@@ -45,7 +49,7 @@ export class RunSequence {
     return this.#activeFiber !== undefined
   }
 
-  /** Whether no execution is active or still ending. */
+  /** Whether `run` is neither active nor still finishing after an interruption. */
   get isOver(): boolean {
     return this.#activeFiber === undefined && this.#unendedFiber === undefined
   }
@@ -55,7 +59,7 @@ export class RunSequence {
     return this.isOver && (this.#scope === undefined || this.#scope.state._tag === "Empty")
   }
 
-  /** Whether a fiber runs an execution or closes its scope, so that a move waits for that fiber. */
+  /** Whether a fiber executes `run` or its finalizers, so that a move waits for that fiber. */
   isAwaited(fiber: RunFiber): boolean {
     return fiber === this.#lastFiber
   }
@@ -68,7 +72,9 @@ export class RunSequence {
     return Math.max(this.#process.options.shutdownTimeoutMs, MIN_WAIT_MS)
   }
 
-  /** Starts an execution, unless one is active. `onFailure` is called if it fails without having been interrupted. */
+  /**
+   * Starts `run`, unless it is active already. `onFailure` is called if `run` fails without having been interrupted.
+   */
   start(run: RunCode, onFailure: (exit: Exit.Failure<unknown, unknown>) => void): void {
     if (this.#activeFiber !== undefined) return
     const begin = () => this.#trackAsLast(Effect.provideService(run, Scope.Scope, this.#scope = Scope.makeUnsafe()))
@@ -85,8 +91,8 @@ export class RunSequence {
   }
 
   /**
-   * Interrupts the active execution, and waits until the user's code has ended. After `limitMs`, or by default when the
-   * next execution would stop waiting, that code is abandoned with a warning.
+   * Interrupts `run`, and waits until it has finished. After `limitMs`, `run` is abandoned with a warning. By default,
+   * the limit is the time at which the next execution of `run` would stop waiting.
    */
   stop(limitMs?: number): Effect.Effect<void> {
     const active = this.#activeFiber
@@ -95,7 +101,7 @@ export class RunSequence {
     return this.#awaitLast(limitMs)
   }
 
-  /** Takes the scope of the last execution, which the caller must close. */
+  /** Removes and returns the scope of the most recent execution of `run`. The caller must close the scope. */
   takeScope(): Scope.Closeable | undefined {
     const scope = this.#scope
     this.#scope = undefined
@@ -111,7 +117,8 @@ export class RunSequence {
   }
 
   /**
-   * Closes the scope on a fiber of its own, so that the finalizers continue if the waiting execution is interrupted.
+   * Closes the scope of the previous execution of `run`. That happens on a separate fiber, so that the finalizers
+   * continue if the next execution is interrupted while it waits.
    */
   #closePreviousScope(): Effect.Effect<void> {
     const scope = this.takeScope()

@@ -22,6 +22,7 @@ interface OwnProcess extends TimerOwner, Pick<Self<unknown, never>, "node" | "to
 
 type SendFn = (to: Declared, key: unknown, tag: string, payload?: unknown, options?: SendOptions<unknown>) => unknown
 
+/** The `self` object that the handlers and hooks of a process receive. */
 export class ProcessSelf implements Self<unknown, never> {
   /** The name is an own property, so that logs and copies of `self` have it. */
   readonly name: string
@@ -30,8 +31,8 @@ export class ProcessSelf implements Self<unknown, never> {
   readonly #stateToRead: Ref.Ref<unknown> | undefined
   #args: unknown
   /**
-   * The members of the old instance. They are set if the process has restarted without waiting for the hooks that use
-   * this `self`.
+   * The values that this `self` had when its instance was closed. They are set if the process has restarted without
+   * waiting for the `stop` hook or the finalizers that still use this `self`.
    */
   #retiredMembers:
     | Pick<Self<unknown, never>, "epoch" | "state" | "timers" | "token"> & { readonly held: unknown }
@@ -120,7 +121,8 @@ export class ProcessSelf implements Self<unknown, never> {
 
   #commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R> {
     const process = this.#process
-    // A commit that a hook has requested in time waits for the next instance, and is an ordinary turn there.
+    // If a hook has requested the commit before its instance was abandoned, the commit runs as an ordinary turn of the
+    // next instance. During that turn, this `self` refers to the next instance.
     const turn = Effect.suspend(() => {
       const retired = this.#retiredMembers
       this.#retiredMembers = undefined

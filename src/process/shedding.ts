@@ -36,11 +36,13 @@ export const shedIfStoreIsSlow = (process: StoringProcess, envelope: Envelope): 
     : process.options.snapshot?.groupCommit
     ? 1
     : process.waiting + 1
-  // Work has begun for the call if another handler waits for it, or if the process may have started for it.
+  // A call is less likely to be rejected if work was already spent on it: if another handler waits for it, or if the
+  // process may have been started for it.
   const hasBegun = chain.length > 0 || !process.handlers.hasBegunAny
   const reason = process.workload.store.whyRejected(remainingMs, commitsAhead + 1, hasBegun)
   if (reason === undefined) return false
-  // The process counts as used, since sleeping and waking again would put more load on the store.
+  // The process counts as used despite the rejection, since going to sleep and waking again would put more load on the
+  // store.
   if (process.status === "running") process.touch()
   process.owner.timings.refused(process.sworm, message, timing)
   envelope.answer(shedCall(process.name, reason))
@@ -86,7 +88,7 @@ export class Shedding {
     this.#backlog.recordBegin(tagOf(envelope), this.#nowMs)
   }
 
-  /** Called when a queued message has begun. */
+  /** Called when a queued message has begun. Rejects the queued calls that would now miss their deadlines. */
   served(): void {
     const process = this.#process
     const [nowMs, { length }] = [process.nowMs(), process.queued]

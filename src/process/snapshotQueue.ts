@@ -1,4 +1,4 @@
-/** Schedules the snapshots of this node's processes for which no reply waits. */
+/** Schedules the snapshots of this node's processes for which no reply waits, such as periodic snapshots. */
 import { Clock, Effect, type Scope, Semaphore } from "effect"
 import { afterInScope, type Alarm, Alarms } from "../util/alarms.ts"
 import { steadyMs } from "../util/clocks.ts"
@@ -13,6 +13,7 @@ interface ScheduledSnapshot extends Alarm {
   readonly process: ScheduledProcess
 }
 
+/** Holds the time of the next scheduled snapshot of each process. */
 export class SnapshotQueue {
   readonly #alarms: Alarms
   readonly #nowMs: () => number

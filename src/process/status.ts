@@ -67,8 +67,8 @@ export const isOpen = ({ status }: { readonly status: ProcessStatus }): boolean 
 // ---- the stop sequence
 
 /**
- * The steps that follow the change of the status. The last one ends `run` and all streams, calls `stop`, and closes the
- * scope.
+ * The steps by which a process stops serving, after its status has changed. The last step interrupts `run` and all
+ * streams, calls the `stop` hook, and closes the scope.
  */
 export const STOP_STEPS = ["rollback", "handlers", "streams", "run", "commit", "hooks"] as const
 
@@ -76,17 +76,19 @@ export type StopStep = typeof STOP_STEPS[number] | "done" | "cancelled"
 
 /** What each step of the stop sequence does. */
 export interface StopPlan {
-  /** A frozen process runs no hooks until it is closed. */
+  /** The status of the process during the stop. A frozen process doesn't run its `stop` hook until it is closed. */
   readonly status: "frozen" | "passive" | "restarting" | "closed"
   readonly messages: "queue" | "wake" | "refuse"
   /**
-   * `cancel` interrupts the handlers that can be rolled back, and waits for the other handlers and for their commits.
+   * What happens to the running handlers. `cancel` interrupts the handlers that can be rolled back, and waits for the
+   * other handlers and for their commits.
    */
   readonly handlers: "continue" | "await" | "cancel" | "interrupt"
-  /** Streams and `run` end before the commit if the changes of their finalizers count. */
+  /** Whether reply streams are ended before the commit, so that the changes of their finalizers are stored. */
   readonly streams: "continue" | "end if changed" | "end"
   /**
-   * `end` waits until the caller gives up, `end in time` for `shutdownTimeout`, and `end briefly` for a few seconds.
+   * Whether `run` is interrupted before the commit, and how long the stop waits for it. `end` waits until the caller
+   * gives up, `end in time` for `shutdownTimeout`, and `end briefly` for a few seconds.
    */
   readonly run: "continue" | "end" | "end in time" | "end briefly"
   readonly image: "keep" | "roll back" | "reset" | "reset at once" | "commit" | `commit ${"if needed" | "with retries"}`
@@ -97,22 +99,27 @@ export type StopCause = FreezeCause | "sleep" | "crash" | "failedWake" | "startO
 
 // deno-fmt-ignore
 export const STOP_PLANS: Readonly<Record<StopCause, StopPlan>> = {
-  /** The process is frozen for `beginHandoff` first, so that nothing is ended if that hook rejects the move. */
+  /**
+   * Before a move, the process is frozen for the `beginHandoff` hook. Streams and `run` continue, since that hook may
+   * reject the move.
+   */
   consult: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "continue", image: "keep" },
-  /** Streams that have changed nothing outlast a move that fails. */
+  /**
+   * A move ends only the streams that have changed the process, so that the other streams survive if the move fails.
+   */
   move: { status: "frozen", messages: "queue", handlers: "await", streams: "end if changed", run: "end", image: "commit if needed" },
   /** A move from a node that no longer hosts the sworm. */
   eviction: { status: "frozen", messages: "queue", handlers: "await", streams: "end", run: "end", image: "commit if needed" },
   merge: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end briefly", image: "keep" },
   correction: { status: "frozen", messages: "queue", handlers: "await", streams: "continue", run: "end", image: "commit" },
   /**
-   * The store decides whether the process is deleted. Handlers continue, since the current handler may be waiting for
-   * that decision.
+   * The process is frozen while the store decides whether it is deleted. Handlers continue, since the current handler
+   * may be waiting for that decision.
    */
   end: { status: "frozen", messages: "queue", handlers: "continue", streams: "continue", run: "continue", image: "keep" },
   /**
-   * No other node takes the process over. The commit precedes the hooks, whose cleanup may empty the state or the
-   * timers.
+   * The node shuts down, and no other node takes the process over. The commit precedes the `stop` hook and the
+   * finalizers, whose cleanup may empty the state or the timers.
    */
   shutdown: { status: "frozen", messages: "refuse", handlers: "cancel", streams: "end", run: "end in time", image: "commit with retries" },
   sleep: { status: "passive", messages: "wake", handlers: "continue", streams: "continue", run: "continue", image: "keep" },
@@ -121,28 +128,32 @@ export const STOP_PLANS: Readonly<Record<StopCause, StopPlan>> = {
   failedWake: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "keep" },
   /** A `permanent` process has called `stop`. */
   startOver: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "reset" },
-  /** An operator's reset replaces any row, so it needn't wait for the commits that are under way. */
+  /**
+   * An operator's reset overwrites whatever snapshot is stored, so it needn't wait for the commits that are in
+   * progress.
+   */
   reset: { status: "restarting", messages: "queue", handlers: "interrupt", streams: "continue", run: "continue", image: "reset at once" },
   close: { status: "closed", messages: "refuse", handlers: "interrupt", streams: "continue", run: "continue", image: "keep" }
 }
 
 /** The life cycle, as the other parts of a process see it. */
 export interface LifecycleFacts {
-  /** The reason of the stop that has caused the status. */
+  /** Why the process has stopped serving, if it is frozen, passive, restarting or closed. */
   readonly stopReason: StopReason | undefined
   /** The step that the stop sequence of a frozen process has reached. */
   readonly step: StopStep | undefined
   /**
-   * Whether the image has changed after a move or a shutdown took it. The change counts only if the process resumes.
+   * Whether the process's data has changed after a move or a shutdown captured it. Such a change is lost unless the
+   * process resumes on this node.
    */
   readonly isChangedTooLate: boolean
-  /** While `isChangedTooLate` holds, waits until the status changes or a later image is taken. */
+  /** While `isChangedTooLate` is true, waits until the status changes or the process's data is captured again. */
   holdStream(): Effect.Effect<void>
   /** The reply to all messages while the process pauses after too many crashes. */
   readonly refusal: Exit.Exit<never, unknown> | undefined
   /** Called when the last running handler has been answered. */
   handlersEnded(): void
-  /** Starts a passive or moved process with the image that it has. */
+  /** Starts a passive or moved process with the state that it has. */
   wake(): void
 }
 

@@ -29,7 +29,7 @@ export const RETRY_MS = 100
 /** A snapshot that is to be committed. */
 export interface TakenSnapshot {
   readonly image: Image
-  /** The bytes of the image. */
+  /** The encoded snapshot: the state with the timers, sends and remembered responses. */
   readonly state: PackedState
   readonly seq: number
   /** The time at which the snapshot was taken, in ms since 1970. */
@@ -38,7 +38,10 @@ export interface TakenSnapshot {
   readonly answered: ReadonlyArray<MovedCall>
   /** The previous snapshot. A replica that has it gets only the difference. */
   readonly before: ReplicatedState | undefined
-  /** Whether the process has replaced its image since, in which case this snapshot must not be written. */
+  /**
+   * Whether the process has replaced its data since, for example after a crash, in which case this snapshot must not be
+   * written.
+   */
   isVoid(): boolean
 }
 
@@ -46,7 +49,7 @@ export interface ReplicatedState extends SnapshotId {
   readonly state: PackedState
 }
 
-/** The access to the items, such as collection entries, in the row of one process. */
+/** Reads the items, such as collection entries, that are stored with the snapshot of one process. */
 export interface ItemAccess {
   /** Whether all hosts of the sworm commit to this store. */
   readonly isShared: boolean
@@ -56,35 +59,48 @@ export interface ItemAccess {
   readonly read: (query: ItemQuery) => Effect.Effect<FoundItems, { readonly detail: string }>
 }
 
+/** The operations on the stores that a node provides to its processes. */
 export interface StorageOwner<P> {
   /** The node's implementation of logs, or `undefined` without a snapshot store. */
   readonly logParts: LogParts | undefined
   readonly hasStore: boolean
   commit(process: P, taken: TakenSnapshot): Effect.Effect<CommitOutcome>
   schedule(process: P, inMs: number): void
-  /** Whether the process's row stores its metadata, groups, aliases and lease renewals. */
+  /** Whether the process's row in the snapshot store also holds its metadata, groups, aliases and lease renewals. */
   storesOrders(process: P): boolean
-  /** Whether the process's row is the source of truth, so that the instance is only a cache of the row. */
+  /**
+   * Whether the process's row in the snapshot store is the source of truth, so that the instance is only a cache of
+   * that row.
+   */
   isCached(process: P): boolean
-  /** Whether the process is deleted by one transaction on its row and its name's record. */
+  /** Whether the process is deleted by a single transaction that covers both the snapshot store and the name store. */
   hasLife(process: P): boolean
   /**
-   * Commits an end that this instance has decided. Returns `undefined` if no other instance can have changes that this
-   * instance lacks.
+   * Stores a deletion of the process that this instance has decided. Returns `undefined` if no commit is needed,
+   * because no other instance can have changes that this instance lacks.
    */
   commitEnd(process: P, isDue?: () => boolean): Effect.Effect<CommitOutcome> | undefined
-  /** Returns the access to the process's items, or `undefined` unless its turns are committed by transactions. */
+  /**
+   * Returns the reader of the process's collection entries, or `undefined` unless its turns are committed by database
+   * transactions.
+   */
   itemsOf(process: P): ItemAccess | undefined
-  /** Waits until the record of a durable name has the claim of this instance. */
+  /** Waits until the process's record in the name store refers to this instance. */
   awaitRecord(process: P): Effect.Effect<CommitOutcome>
-  /** Whether the record of a durable name belongs to another instance. */
+  /** Whether the process's record in the name store refers to another instance. */
   isOutdated(process: P): Effect.Effect<boolean>
 }
 
-/** How long after a stored `stop` the name's record wakes the process, unless it has ended by then. */
+/**
+ * How long after a stored `stop` the name store has the process woken to finish its deletion, unless it has been
+ * deleted by then.
+ */
 export const WAKE_AFTER_STOP_MS = 10_000
 
-/** Returns the time at which a process has to be awake, given an agenda that was stored at `atMs`. */
+/**
+ * Returns the time at which a process has to be awake for its next timer or its pending `stop`. `atMs` is the time at
+ * which the agenda was stored.
+ */
 export const dueMsOf = (agenda: Agenda | undefined, atMs: number): number =>
   agenda === undefined
     ? Infinity

@@ -1,7 +1,7 @@
 /**
- * The changes of a reply stream. The stream runs beside the handlers, and changes the same image. Before its next
- * element or its end, an empty turn commits its pending changes. If a rollback has removed any of them, the stream
- * fails instead.
+ * Tracks and commits the changes that a reply stream makes to its process. The stream runs beside the handlers, and
+ * changes the same data. Before its next element or its end, an empty turn commits its pending changes. If a rollback
+ * has removed any of them, the stream fails instead.
  */
 import { Effect, Exit, Fiber, type Ref } from "effect"
 import { CallError } from "../SwormError.ts"
@@ -26,7 +26,7 @@ export interface StreamingProcess extends ProcessBasics {
 }
 
 /**
- * The writer for a stream of a process that doesn't store each turn. The stream's changes count immediately, so no
+ * Applies the changes of a stream in a process that doesn't store each turn. The changes count immediately, so no
  * rollback can remove them.
  */
 export class ImmediateWriter extends Writer {
@@ -49,16 +49,20 @@ export class ImmediateWriter extends Writer {
   onRolledBack(): void {}
 }
 
+/** Tracks the changes of one reply stream of an `"eachCall"` process, and commits them before each element. */
 export class StreamWriter extends Writer {
   readonly kind = "stream"
   readonly #process: StreamingProcess
   /** The `Ref` of the state when the stream started. A restart gives the process a new `Ref`. */
   readonly #stateAtStart: Ref.Ref<unknown>
-  /** The message whose handler has called for this stream reentrantly, and may wait for its elements. */
+  /**
+   * If the stream was opened by a reentrant call, the message of the outer handler, which may be waiting for the
+   * stream's elements.
+   */
   readonly #reentrantCaller: Envelope | undefined
   /** The stream's changes since its last commit. Once a change is discarded, all following changes are ignored. */
   #pendingChanges: "none" | "state" | "entries" | "discarded" = "none"
-  /** The version of the image before the stream's first change that has not been rolled back. */
+  /** The version of the process's data before the stream's first change that has not been rolled back. */
   #versionBeforeChanges = Infinity
   #hasStopped = false
   #isOpen = true
@@ -87,7 +91,7 @@ export class StreamWriter extends Writer {
     return this.#hasStopped
   }
 
-  /** Whether any change of the stream is stored, or is still in the image. */
+  /** Whether the stream has made any change that has not been rolled back. */
   get hasEffect(): boolean {
     return this.#versionBeforeChanges < Infinity
   }
@@ -108,7 +112,8 @@ export class StreamWriter extends Writer {
   write<A>(change: () => A): A | undefined {
     if (this.#isCutOff) return undefined
     const { isFree, lifecycle, status } = this.#process
-    // A move may have taken a part of the image already.
+    // The change is discarded if the process is frozen, since a move may have captured some of the process's data
+    // already.
     const isTooLate = status === "frozen" && isFree && lifecycle.step !== "streams"
     if (isTooLate || this.#isDiscarded) return void (this.#pendingChanges = "discarded")
     if (this.#pendingChanges === "none") this.advance()
@@ -125,8 +130,8 @@ export class StreamWriter extends Writer {
   }
 
   /**
-   * Fails the stream, and rolls its pending changes back, unless other code has built on them or has sealed some of
-   * them.
+   * Fails the stream, and rolls its pending changes back. They are not rolled back if other code has built on them, or
+   * if a commit already includes some of them.
    */
   override abort(error: CallError): void {
     super.abort(error)
@@ -150,8 +155,8 @@ export class StreamWriter extends Writer {
   }
 
   /**
-   * Commits the pending changes and a `stop`. An error fails the stream, and is logged, since the reader may leave
-   * before it.
+   * Commits the stream's pending changes, and `stop` if it is given. An error fails the stream, and is also logged,
+   * since the reader may have left by then.
    */
   #commit(stop?: Effect.Effect<void>): Effect.Effect<void, CallError> {
     const [process, isStop] = [this.#process, stop !== undefined]
@@ -175,14 +180,17 @@ export class StreamWriter extends Writer {
     })
   }
 
-  /** Commits a `stop` immediately, since the stream may never have another element. The commit outlasts the reader. */
+  /**
+   * Commits a `stop` immediately, since the stream may never have another element. The commit continues even if the
+   * stream's reader leaves.
+   */
   commitStop(stop: Effect.Effect<void>): Effect.Effect<void> {
     if (this.#hasStopped || this.#isCutOff) return Effect.void
     this.#hasStopped = true
     return Effect.asVoid(Fiber.await(Effect.runForkWith(this.#process.type.context)(this.#commit(stop))))
   }
 
-  /** Holds back the outcome of a step of the stream until its changes are stored. */
+  /** Delays the next elements, the end or the error of the stream until the stream's changes are stored. */
   stored<A>(exit: Exit.Exit<A, unknown>): Effect.Effect<A, unknown> {
     if (this.#pendingChanges !== "none") rejectIfUnindexable(this.#process, this)
     const outcome: Effect.Effect<A, unknown> = this.error === undefined ? exit : Exit.fail(this.error)
@@ -194,7 +202,8 @@ export class StreamWriter extends Writer {
     const process = this.#process
     this.#isOpen = false
     if (this.#pendingChanges === "none") return
-    // A frozen process takes no turn, so the changes become loose ones, which the stop sequence commits.
+    // A frozen process can't run a turn. The changes are therefore recorded as made outside a turn, and the move or the
+    // shutdown commits them.
     if (process.lifecycle.step === "streams" && !this.#isDiscarded) return this.image.write(undefined, STATE, () => {})
     Effect.runForkWith(process.type.context)(this.#commit())
   }

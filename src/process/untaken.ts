@@ -1,6 +1,6 @@
 /**
- * The errors of calls that no handler has begun, which have `mayHaveRun: false`. The error of a handler never has that
- * value, even if the handler got the error from a call of its own.
+ * The errors of calls that no handler has begun, which have `mayHaveRun: false`. The error of a handler never has
+ * `mayHaveRun: false`, even if the handler got the error from a call of its own.
  */
 import { Exit } from "effect"
 import { CallError, type CallFailure, Overloaded, Repeatable, StoreUnavailable } from "../SwormError.ts"
@@ -23,11 +23,14 @@ export const wasShed = (exit: CallOutcome): boolean => {
   return error instanceof Overloaded && !error.mayHaveRun
 }
 
-/** Whether the call has found no process to take it, so that its caller may look for another. */
+/**
+ * Whether a call has failed before any handler began, because the process wasn't there, so that the caller may look it
+ * up again.
+ */
 export const isUntaken = (error: unknown): error is CallError =>
   error instanceof CallError && !error.mayHaveRun && (error.reason === "Stopped" || error.reason === "NotRegistered")
 
-/** Whether a call has failed because no process has taken it. */
+/** Whether a call has failed before any handler began, because the process wasn't there. */
 export const wasUntaken = (exit: CallOutcome): boolean => isUntaken(errorOf(exit))
 
 /**
@@ -42,8 +45,8 @@ export const errorForCaller = (error: unknown): unknown => {
 }
 
 /**
- * Returns the exit of a handler for its caller, without the interruptions that its error has caused. See
- * `Envelope.refusal`.
+ * Returns the exit of a handler as its caller gets it: the first error, without the interruptions that this error has
+ * caused. Only the error `refusal` (see `Envelope.refusal`) may say that no handler has run.
  */
 export const exitForCaller = (exit: CallOutcome, refusal: CallError | undefined): CallOutcome => {
   if (exit._tag === "Success") return exit

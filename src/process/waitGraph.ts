@@ -9,11 +9,14 @@ import { isUninterruptible } from "../util/effectInternals.ts"
 import { repeatWhile } from "../util/loops.ts"
 
 const MAX_CHAIN = 32
-/** The suffix of a link whose handler can't be interrupted, and therefore doesn't propagate a cancellation. */
+/**
+ * The suffix of a handler's entry in a call chain if that handler can't be interrupted, and therefore doesn't propagate
+ * a cancellation.
+ */
 const UNINTERRUPTIBLE = "!"
 /**
- * How long a cancellation may take to travel along a chain. Interrupting a nested call sooner would make the calls of
- * the handlers in between fail, and those handlers would continue.
+ * How long a cancellation may take to travel along a chain of waiting handlers. Interrupting a nested call sooner would
+ * make the calls of the handlers in between fail, and those handlers would continue.
  */
 const CANCEL_WITHIN_MS = 1000
 
@@ -40,6 +43,7 @@ const isExecuting = ({ fiber, hasBegun }: RunningHandler): boolean =>
 
 const waitWhile = (condition: () => boolean): Effect.Effect<void> => repeatWhile(condition, () => Effect.sleep(POLL_MS))
 
+/** Tracks which process one process is waiting for, in order to detect deadlocks and reentrant calls. */
 export class WaitGraph {
   readonly #process: ChainedProcess
   #waitingFor: WaitingProcess | undefined
@@ -59,8 +63,9 @@ export class WaitGraph {
   }
 
   /**
-   * Returns the chain for a call made on this fiber; `undefined` unless it is the fiber of a handler. A fiber that a
-   * handler has forked may call the handler's own process: the handler does not wait for it, so there is no deadlock.
+   * Returns the chain of handlers that wait for a call made on this fiber, or `undefined` unless this is the fiber of a
+   * handler. A fiber that a handler has forked may call the handler's own process: the handler does not wait for that
+   * fiber, so there is no deadlock.
    */
   chainOn(fiber: Fiber.Fiber<unknown, unknown>): ReadonlyArray<string> | undefined {
     const handler = this.#process.handlers.running.find((other) => other.fiber === fiber)
@@ -128,8 +133,8 @@ export class WaitGraph {
   isCycle({ chain, from }: Envelope): boolean {
     if (chain.length > 0 && this.#outgoingCalls > 0 && this.hasHandlerIn(chain)) return true
     if (from === undefined) return false
-    // Two calls with separate chains can also close a cycle. Such a cycle is detected only among the processes of this
-    // node.
+    // Two independent calls can also deadlock, when each of two processes waits for the other. Such a cycle is detected
+    // only among the processes of this node.
     let process = this.#waitingFor
     for (let hops = 0; process !== undefined && hops < 64; hops++) {
       if (process === from) return true
@@ -139,8 +144,8 @@ export class WaitGraph {
   }
 
   /**
-   * Whether the chain contains a message that is being handled here. An earlier message of this process doesn't count,
-   * since its handler has ended.
+   * Whether a chain of waiting handlers contains a handler that is running in this process. An earlier handler of this
+   * process doesn't count, since it has finished.
    */
   hasHandlerIn(chain: ReadonlyArray<string>): boolean {
     const links = this.#process.handlers.running.map((handler) => this.#linkOf(handler))

@@ -34,6 +34,7 @@ export interface WorkloadParts {
 const describeCode = ({ name, sworm }: BlamedProcess, tag: string | undefined): string =>
   `${tag === undefined ? "the start" : `the handler "${tag}"`} of "${name}" of "${sworm}"`
 
+/** Detects stalls of this node's event loop, and counts and logs the calls that are rejected for overload. */
 export class Workload {
   readonly pacer: Pacer
   readonly store: StoreQueue
@@ -56,7 +57,8 @@ export class Workload {
   }
 
   /**
-   * Ends a measurement of the pacer, and reports a stall. `tag` is the tag of the message, or `undefined` for `init`.
+   * Finishes timing a handler or `init`, and logs a warning if that code has blocked the event loop. `tag` is the tag
+   * of the message, or `undefined` for `init`.
    */
   endMeasurement(beganMs: number, process: BlamedProcess, tag?: string): void {
     const tookMs = this.pacer.end(beganMs)

@@ -1,11 +1,11 @@
 /**
  * Adopted names are names for objects that already run, and that no supervisor has started. An adopted object may
- * handle messages. Its name is unregistered when its scope closes. If other nodes end the name earlier, because this
- * node seemed dead, the name is registered again.
+ * handle messages. Its name is unregistered when its scope closes. If other nodes unregister the name earlier, because
+ * this node seemed dead, the name is registered again.
  *
- * A node has one adoption of a name at a time, and an adopted claim only while it has that adoption. So an adoption
- * accepts only the registration that it waits for, and ends by a local write, which needs neither a store nor another
- * node.
+ * A node has one adoption of a name at a time, and a registry entry for the adopted name only while it has that
+ * adoption. So an adoption accepts only the registration that it waits for, and is unregistered by a local write, which
+ * needs neither a store nor another node.
  */
 import { Duration, Effect, Exit, Fiber, Latch, Scope } from "effect"
 import type { AdoptOptions, ReplaceOptions } from "../Registry.ts"
@@ -33,7 +33,7 @@ export interface AdoptingParts {
   readonly registering: Registering
 }
 
-/** Retry interval for a lost name that could not be registered again. */
+/** The retry interval for an adopted name that this node has lost, and could not register again. */
 const RETRY_MS = 1000
 
 /**
@@ -67,7 +67,8 @@ export const adopt = (
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
     const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
     const registration = { sworm, name, spec: undefined, metadata, leaseMs }
-    // An invalid adoption must not end the one that it would replace.
+    // The registration is validated first, so that an invalid `adopt` doesn't remove the adoption that it would
+    // replace.
     yield* checkData(registration, parts.core.parts.options.deltaBytes) ?? Effect.void
     const adoption = new Adoption(parts, registration, options, handlers)
     // The adoption gets a child scope, so that a failed adoption leaves no finalizer in the caller's scope.
@@ -82,6 +83,9 @@ export const adopt = (
     return ref
   }))
 
+/**
+ * One call of `adopt`: registers the name, registers it again if it is lost, and unregisters it when the scope closes.
+ */
 class Adoption implements Adopted {
   readonly #parts: AdoptingParts
   readonly #registration: Registration
@@ -95,17 +99,22 @@ class Adoption implements Adopted {
   /** The id of the latest registration that this adoption has requested. */
   #requestedId: RegistrationId | undefined
   /**
-   * Whether this node's claim of the name belongs to this adoption. Otherwise an end or a loss concerns another holder.
+   * Whether this node's registry entry for the name belongs to this adoption. If not, a notification that the name was
+   * unregistered or lost concerns another holder.
    */
-  #isClaimed = false
+  #ownsClaim = false
   #epoch = 0
-  /** The claim that this adoption had when it lost its name. */
+  /**
+   * The registry entry that this adoption had when it lost its name. Its metadata, groups and aliases are restored with
+   * the name.
+   */
   #lostClaim: Claim | undefined
 
   constructor(parts: AdoptingParts, registration: Registration, options: ReplaceOptions, handlers?: AdoptedHandlers) {
     const { name, sworm } = this.#registration = registration
     const { directory, stamps, wallMs } = parts.core.parts
-    // The adoption must be later than the known holder, even if the holder's clock is ahead.
+    // This adoption's timestamp must be later than that of the name's current holder, even if the holder's clock is
+    // ahead.
     this.since = Math.max(stamps.next(wallMs()), (directory.view(sworm, name).claims[0]?.claim.continuity ?? 0) + 1)
     this.options = options
     this.#parts = parts
@@ -120,7 +129,7 @@ class Adoption implements Adopted {
 
   get #claim(): Claim | undefined {
     const { name, sworm } = this.#registration
-    const claim = this.#isClaimed ? this.#parts.core.names.entry(sworm, name)?.claim : undefined
+    const claim = this.#ownsClaim ? this.#parts.core.names.entry(sworm, name)?.claim : undefined
     return claim?.mode === "adopted" ? claim : undefined
   }
 
@@ -147,13 +156,14 @@ class Adoption implements Adopted {
     })
   }
 
-  /** Like `#register`, but ends the earlier adoptions of other nodes. */
+  /** Like `#register`, but first unregisters earlier adoptions of the name on other nodes. */
   #replace(untilMs: number): Effect.Effect<boolean, RegisterError> {
     const { core } = this.#parts
     const { name, sworm } = this.#registration
     const onNameTaken = (nameTaken: NameTaken): Effect.Effect<boolean | typeof AGAIN, NameTaken> =>
       this.#status === "over" ? Effect.succeed(false) : endEarlierAdoption(core, name, this.since, nameTaken)
-    // If an earlier request to a registrar has timed out, a taken name is reported as `Unavailable`.
+    // An `Unavailable` error is retried if the name is taken. A taken name is reported that way after an earlier
+    // request to a registrar has timed out.
     const onUnavailable = (error: Unavailable): Effect.Effect<typeof AGAIN, Unavailable> =>
       core.parts.directory.isClaimed(sworm, name) ? again : Effect.fail(error)
     const register = () => Effect.catchTags(this.#register(), { NameTaken: onNameTaken, Unavailable: onUnavailable })
@@ -170,7 +180,8 @@ class Adoption implements Adopted {
   }
 
   /**
-   * Registers the name, or confirms the claim of an earlier attempt. Returns `false` if the claim was lost meanwhile.
+   * Registers the name, or confirms that an earlier attempt has registered it. Returns `false` if the name was lost
+   * meanwhile.
    */
   #register(): Effect.Effect<boolean, RegisterError> {
     const { registering } = this.#parts
@@ -181,7 +192,8 @@ class Adoption implements Adopted {
         registering.registerNow({ ...this.#registration, metadata }, this.#requestedId),
         () => this.#beginHolding()
       ),
-      // The registration was ended with this node, or has got another id when the node rejoined (R11).
+      // These errors lead to a retry. Either other nodes have removed the registration because this node seemed dead,
+      // or the registration has got another id when this node rejoined the cluster (rule R11 in protocol.md).
       ({ _tag }: RegisterError) => _tag === "Unregistered" || (_tag === "NameTaken" && this.#claim !== undefined),
       () => Effect.succeed(false)
     )
@@ -189,7 +201,7 @@ class Adoption implements Adopted {
 
   accept(reg: RegistrationId): boolean {
     if (reg !== this.#requestedId) return false
-    this.#isClaimed = true
+    this.#ownsClaim = true
     if (this.#process !== undefined) this.#parts.core.parts.processes.addAdopted(this.#process)
     return true
   }
@@ -199,7 +211,7 @@ class Adoption implements Adopted {
     if (claim === undefined) return false
     this.#status = "holding"
     this.#epoch = claim.epoch
-    if (lostClaim !== undefined) this.#restoreDetails(lostClaim, claim)
+    if (lostClaim !== undefined) this.#restoreGroupsAndAliases(lostClaim, claim)
     this.#process?.serve(claim.epoch)
     this.settled.openUnsafe()
     return true
@@ -207,27 +219,30 @@ class Adoption implements Adopted {
 
   // ---- ending
 
-  /** Ends the claim of this adoption, and no other claim, since the name may have another holder by now. */
+  /**
+   * Unregisters this adoption. Only its own registry entry is removed, since the name may have another holder by now.
+   */
   end(isReplaced = false): Effect.Effect<void> {
     if (this.#status === "over") return Effect.void
     const { core: { adopted, parts: { processes } }, ends } = this.#parts
     const { name, sworm } = this.#registration
     const [claim, hasBegun] = [this.#claim, this.#status !== "beginning"]
     this.#status = "over"
-    this.#isClaimed = false
+    this.#ownsClaim = false
     if (adopted.get(this.#key) === this) adopted.delete(this.#key)
     if (this.#process !== undefined) processes.removeAdopted(this.#process)
     const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false, isReplaced })
     this.settled.openUnsafe()
     this.over.openUnsafe()
-    // Callers retry the waiting calls of a superseded process at its successor.
+    // A replaced adoption is closed as `Superseded`, so that its callers retry their waiting calls at the new holder.
     const closed = this.#process?.close(isReplaced ? "Superseded" : "Unregistered") ?? Effect.void
-    // An `adopt` that has timed out must not wait for the store once more.
+    // The wait for the tombstone's replication is skipped if the `adopt` never succeeded, since an `adopt` that has
+    // timed out must not wait for the store once more.
     return version !== undefined && hasBegun ? Effect.ensuring(ends.awaitPublished(name, version), closed) : closed
   }
 
   ended(): void {
-    if (this.#isClaimed) this.#parts.core.parts.fork(this.end())
+    if (this.#ownsClaim) this.#parts.core.parts.fork(this.end())
   }
 
   // ---- losing the name
@@ -238,25 +253,26 @@ class Adoption implements Adopted {
 
   lost(lostClaim?: Claim): void {
     if (this.#claim !== undefined) return
-    this.#isClaimed = false
+    this.#ownsClaim = false
     if (this.#status !== "holding") return
     this.#status = "restoring"
     this.#lostClaim = lostClaim ?? this.#lostClaim
-    this.#parts.core.parts.fork(this.#restore())
+    this.#parts.core.parts.fork(this.#registerAgain())
   }
 
   /**
-   * Registers a lost name again, unless it has another holder by now. Its owner must do so, since no other node can
-   * start an adopted name.
+   * Registers a lost name again, unless it has another holder by now. The adopting node must do this itself, since no
+   * other node can start an adopted process.
    */
-  #restore(): Effect.Effect<void> {
+  #registerAgain(): Effect.Effect<void> {
     const { parts: { directory, members }, reports, restorePermits } = this.#parts.core
     const { endedEpoch, endReason } = directory.view(this.ref.sworm, this.ref.name)
-    // If a later holder has come and gone, this adoption is outdated. It ends only if `onLost` can notify its owner.
+    // If another holder has registered and unregistered the name since, this adoption is outdated. It is given up only
+    // if `onLost` can notify the program.
     const wasReplaced = endReason !== "OwnerGone" && endedEpoch > (this.#lostClaim?.epoch ?? Infinity)
     if (wasReplaced && this.options.onLost !== undefined) return this.end()
     const shouldRestore = (): boolean => this.#status === "restoring" && members.self().status === "alive"
-    const retry = () => Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#restore())
+    const retry = () => Effect.flatMap(Effect.sleep(RETRY_MS), () => this.#registerAgain())
     const attempt = Effect.suspend(() => shouldRestore() ? this.#register() : Effect.succeed(true))
     return Effect.matchEffect(restorePermits.withPermits(1)(attempt), {
       onSuccess: (isDone) => isDone ? Effect.void : retry(),
@@ -268,7 +284,7 @@ class Adoption implements Adopted {
     })
   }
 
-  #restoreDetails({ extras, groups }: Claim, claim: Claim): void {
+  #restoreGroupsAndAliases({ extras, groups }: Claim, claim: Claim): void {
     const { name, sworm } = this.#registration
     const change = { _tag: "Restore", groups: union(groups, claim.groups), extras } as const
     this.#parts.core.names.attempt(sworm, name, { _tag: "Change", change })

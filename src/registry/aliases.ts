@@ -1,14 +1,17 @@
 /**
- * An alias is an additional name of a process. The alias's registrar makes sure that it is unique, but after a network
- * partition two processes may have the same alias. A process that is registered under that name wins. Otherwise the
- * winner is the process whose claim comes first by `compareClaims`. The holders of the other processes remove the alias
- * from their claims.
+ * An alias is an additional name of a process. The alias's registrar (the node that handles the registrations of that
+ * name) makes sure that it is unique, but after a network partition two processes may have the same alias. A process
+ * that is registered under that name wins. Otherwise the winner is the process whose registry entry comes first by
+ * `compareClaims`. The nodes of the other processes remove the alias from their registry entries.
  */
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 
-/** Resolves conflicts about a name and its aliases; each node changes only the claims that it holds. */
+/**
+ * Removes the alias from this node's processes that have lost a conflict about the name or one of its aliases. Each
+ * node changes only its own registry entries.
+ */
 export const resolveAliasConflicts = (core: Core, slot: Slot): void => {
   const { directory } = core.parts
   if (!directory.hasAliases(slot.sworm)) return

@@ -1,6 +1,6 @@
 /**
- * Changes of registrations: metadata, groups, aliases, links and leases (PROTOCOL H28). They are sent to the
- * holder of the name, the only node that writes its claim.
+ * Changes of registrations: metadata, groups, aliases, links and leases (hazard H28 in protocol.md). They are sent to
+ * the node that runs the process (the _holder_), which is the only node that writes its registry entry (its _claim_).
  */
 import { Effect, Exit, Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"
@@ -29,7 +29,10 @@ import type { DurableNames } from "../storage/names/durableNames.ts"
 import { deletesProcess } from "../process/status.ts"
 import { WaitingStarts } from "./waitingStarts.ts"
 
-/** Returns the output gate for a change of the registry, or `undefined` if the code on this fiber needn't wait. */
+/**
+ * Returns an effect that waits until the earlier turns of the calling process are stored, which must precede a change
+ * of the registry. Returns `undefined` if the code on this fiber needn't wait.
+ */
 export const outputGateOf = (
   fiber: Fiber.Fiber<unknown, unknown> | undefined,
   operation: string
@@ -37,11 +40,14 @@ export const outputGateOf = (
   fiber &&
   outputGate(fiber, fiber.getRef(CurrentProcess), CHANGE_TIMEOUT_MS, (detail) => new Unavailable({ operation, detail }))
 
-/** Waits at the output gate, if the calling handler has seen changes that are not stored yet. */
+/** Waits until the earlier turns of the calling process are stored, if the calling handler has seen their changes. */
 export const awaitOutputGate = (operation: string): Effect.Effect<void, Unavailable> =>
   Effect.withFiber((fiber) => outputGateOf(fiber, operation) ?? Exit.void)
 
-/** Runs a batch after the output gate has opened. If the gate times out, each item of the batch fails. */
+/**
+ * Runs a batch of registry operations once the earlier turns of the calling process are stored. If that wait times out,
+ * each item of the batch fails.
+ */
 export const afterOutputGateAll = <A, E>(
   operation: string,
   items: ReadonlyArray<unknown>,
@@ -52,6 +58,7 @@ export const afterOutputGateAll = <A, E>(
     onFailure: (error) => Exit.succeed(items.map(() => Exit.fail(error)))
   })
 
+/** Changes the metadata, groups, aliases, links and leases of registered processes. */
 export class Changes {
   readonly starts: WaitingStarts
   readonly #core: Core
@@ -78,8 +85,8 @@ export class Changes {
   change(sworm: string, name: string, change: Change): Effect.Effect<void, NotRegistered | Unavailable> {
     return Effect.withFiber((fiber) => {
       const process = this.#core.parts.processes.get(sworm, name)
-      // `init` can't wait for its own claim, so its changes are added to that claim. Other callers must wait, since the
-      // start may fail.
+      // A process has no registry entry until its `init` has finished, so the changes that `init` makes are saved for
+      // that entry. Other callers must wait, since the start may fail.
       const isInit = process?.status === "starting" && fiber.getRef(CurrentProcess) === process
       if (isInit) return Effect.sync(() => process.addEarlyChange(change))
       return this.starts.unlessCycle(sworm, name, Effect.asVoid(this.changeAndLocate(sworm, name, change)))
@@ -87,28 +94,33 @@ export class Changes {
   }
 
   /**
-   * Rejects a process's change of its own name if the start, move or end that has locked the name waits for the calling
-   * code. `isEnd` marks an `unregister`, which is also rejected in a finalizer of `run`.
+   * Rejects a process's change of its own registration if that would deadlock: the start, move or deletion that has
+   * locked the name is waiting for the calling code. `isUnregister` marks an `unregister`, which is also rejected in a
+   * finalizer of `run`.
    */
   rejectOwnChange(
     sworm: string,
     name: string,
     operation: string,
-    isEnd = false
+    isUnregister = false
   ): Exit.Exit<never, Unavailable> | undefined {
     const ownProcess = this.#core.operations.isUnderWay(sworm, name)
       ? this.#core.parts.processes.get(sworm, name)
       : undefined
     if (ownProcess === undefined || Fiber.getCurrent()?.getRef(CurrentProcess) !== ownProcess) return undefined
-    const isAwaited = ownProcess.code.isOnMainFiber &&
-      (ownProcess.status === "starting" || (isEnd && !ownProcess.hasRun))
+    const isOperationWaitingForCaller = ownProcess.code.isOnMainFiber &&
+      (ownProcess.status === "starting" || (isUnregister && !ownProcess.hasRun))
     const detail = "a process can't do that to its own name in init, stop or a finalizer. Do it in a handler or in run"
-    // The `stop` hook of a deleted process is allowed, since its name is free already.
+    // A closing process can't change its registration, unless it was deleted. The `stop` hook of a deleted process is
+    // allowed to, since its name is free already.
     const isStopping = ownProcess.status === "closed" && !deletesProcess(ownProcess.lifecycle.stopReason)
-    return isAwaited || isStopping ? Exit.fail(new Unavailable({ operation, detail })) : undefined
+    return isOperationWaitingForCaller || isStopping ? Exit.fail(new Unavailable({ operation, detail })) : undefined
   }
 
-  /** Like `change`, and returns the position of the changed claim. A life above `maxLife` counts as not registered. */
+  /**
+   * Like `change`, but returns which node has written the change, and at which version. If the process was registered
+   * at an epoch above `maxLife`, it counts as not registered.
+   */
   changeAndLocate(
     sworm: string,
     name: string,
@@ -125,7 +137,8 @@ export class Changes {
         const version = yield* this.#applyChange(sworm, location.name, change)
         return version === AGAIN ? AGAIN : { section: node.section, version }
       }
-      // The request carries no alias, so the holder couldn't detect that the alias belonged to an earlier life.
+      // An alias is confirmed with the process's node first. The change request carries no alias, so that node couldn't
+      // detect that the alias belonged to an earlier, deleted process with the same name.
       if (location.name !== name && (yield* this.#lookups.epochAt(sworm, location)) !== location.epoch) return AGAIN
       const body = { sworm, name: location.name, change, maxLife: Math.min(maxLife, location.epoch) }
       const version = yield* tryAsk(this.#core, nodeOf(location.section), Method.change, body)
@@ -138,8 +151,8 @@ export class Changes {
   }
 
   /**
-   * Computes new metadata from the current metadata. Only the holder can do that atomically, so other nodes fail with
-   * `NotOwner`.
+   * Computes new metadata from the current metadata. Only the node that runs the process can do that atomically, so
+   * other nodes fail with `NotOwner`.
    */
   updateMetadata(
     sworm: string,
@@ -157,14 +170,15 @@ export class Changes {
         return yield* Effect.fail(new NotOwner({ ref }))
       }
       const claim = core.names.entry(sworm, location.name)?.claim
-      if (claim === undefined || this.#isBusy(sworm, location.name)) return AGAIN
+      if (claim === undefined || this.#isLockedOrArriving(sworm, location.name)) return AGAIN
       const metadata = update(claim.metadata)
       const validationError = checkMetadata(location.name, metadata, options.deltaBytes)
       if (validationError !== undefined) return yield* Effect.fail(validationError)
       const change = { _tag: "Metadata", metadata } as const
       const version = core.names.attempt(sworm, location.name, { _tag: "Change", change })
       if (version === undefined) return AGAIN
-      // A retry would apply the update twice if the change has been stored after all.
+      // The update fails instead of being retried, since a retry would apply it twice if the change has been stored
+      // after all.
       if (!(yield* this.#awaitStored(sworm, location.name, change))) {
         return yield* new Unavailable({ operation, detail: "its process has closed before the change was stored" })
       }
@@ -188,27 +202,28 @@ export class Changes {
   }
 
   /**
-   * Waits for a limited time until the store has the change, both in the row and in the name's record, which `stored`
-   * lists. Returns `false` if the process has closed without storing the change.
+   * Waits for a limited time until a change of metadata, groups or aliases is in both the snapshot store and the name
+   * store, which `stored` lists. Returns `false` if the process has closed without storing the change.
    */
   #awaitStored(sworm: string, name: string, order: Order): Effect.Effect<boolean> {
     const { nowMs, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    const storedInRow = process?.snapshots?.commitOrder(order) ?? Exit.void
-    // The next instance takes its groups, aliases and metadata from the row, which a closed instance no longer writes.
+    const awaitSnapshotStore = process?.snapshots?.commitOrder(order) ?? Exit.void
+    // The change is lost if this instance has closed before committing it, since the next instance takes its groups,
+    // aliases and metadata from the snapshot store.
     const mayBeStored = (): boolean =>
       process?.status !== "closed" || deletesProcess(process.lifecycle.stopReason) ||
       process.snapshots?.row.orders.includes(order) !== true
-    if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(storedInRow, mayBeStored)
+    if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(awaitSnapshotStore, mayBeStored)
     const untilMs = nowMs() + ORDER_TIMEOUT_MS
-    const storedInRecord = this.#durable.settled(sworm, name, "store")
+    const awaitNameStore = this.#durable.settled(sworm, name, "store")
     return Effect.map(
-      Effect.andThen(storedInRow, () => Effect.ignore(Effect.timeout(storedInRecord, untilMs - nowMs()))),
+      Effect.andThen(awaitSnapshotStore, () => Effect.ignore(Effect.timeout(awaitNameStore, untilMs - nowMs()))),
       mayBeStored
     )
   }
 
-  /** Locates the holder of a name, or returns `AGAIN` while the name is moving. */
+  /** Locates the node that runs a process, or returns `AGAIN` while the process is moving. */
   #holderOf(sworm: string, name: string): Effect.Effect<Location | typeof AGAIN, NotRegistered> {
     return Effect.gen({ self: this }, function* () {
       const location = yield* this.#lookups.holderOf(sworm, name)
@@ -218,10 +233,10 @@ export class Changes {
   }
 
   /**
-   * Whether the name is locked, or arriving by a move. A move may still be rolled back, and a change made here would be
-   * lost with it.
+   * Whether an operation has locked the name, or the process is arriving by a move. A move may still be rolled back,
+   * and a change made here would be lost with it.
    */
-  #isBusy(sworm: string, name: string): boolean {
+  #isLockedOrArriving(sworm: string, name: string): boolean {
     const { names, operations, parts: { processes } } = this.#core
     if (processes.get(sworm, name)?.lifecycle.acceptsOwnChanges === true) return false
     return operations.isUnderWay(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
@@ -232,18 +247,20 @@ export class Changes {
   }
 
   /**
-   * Applies a change on the holder. `maxLife` prevents a late request, whose caller may have returned, from changing
-   * the name's next life.
+   * Applies a change on the node that runs the process. `maxLife` prevents a late request, whose caller may have
+   * returned, from changing a process that was registered under the same name later.
    */
   #applyChange(sworm: string, name: string, change: Change, maxLife = Infinity): Effect.Effect<number | typeof AGAIN> {
     return Effect.suspend((): Effect.Effect<number | typeof AGAIN> => {
-      // A renewal counts even if it has to wait, since the move or the end that it waits for may fail.
+      // The lease is extended locally even if the renewal has to be retried, since the move or the deletion that delays
+      // the renewal may fail.
       if (change._tag === "Renew") this.#leases.prolong(sworm, name)
-      if (this.#isBusy(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return again
-      // The change waits while an expiry may be on its way to the store, since that expiry would end a renewed lease.
+      if (this.#isLockedOrArriving(sworm, name) || this.#lifeOf(sworm, name) > maxLife) return again
+      // The change is retried later if the process's deletion for an expired lease may be on its way to the store,
+      // since that deletion would succeed despite a renewal.
       if (this.#core.parts.processes.get(sworm, name)?.snapshots?.row.mayHaveEnded === true) return again
       const version = this.#core.names.attempt(sworm, name, { _tag: "Change", change })
-      // The name has left this node since it was located.
+      // The change is retried if the process has left this node since it was located.
       if (version === undefined) return again
       if (change._tag === "Renew") this.#leases.renew(sworm, name)
       const committed = isOrder(change) && change._tag !== "Renew"

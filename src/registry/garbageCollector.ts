@@ -1,7 +1,8 @@
 /**
- * Garbage collection of the replicated state: drops sections of dead nodes (PROTOCOL R9) and tombstones (R10). Age
- * alone is never enough: a tombstone is dropped once every node has it, and nothing is left that it could apply to. If
- * a dead node keeps too many tombstones alive, it is evicted early (R11).
+ * Garbage collection of the registry: drops the _sections_ of dead nodes (rule R9 in protocol.md), which hold all
+ * entries that those nodes have written, and tombstones (rule R10 in protocol.md). Age alone is never enough: a
+ * tombstone is dropped once every node has it, and nothing is left that it could apply to. If a dead node keeps too
+ * many tombstones alive, it is evicted early (rule R11 in protocol.md).
  */
 import { Effect } from "effect"
 import { covers, type DeadSections, isStillFailed, isTombstoneUnneeded, leftoverOf } from "../protocol/rules/garbage.ts"
@@ -17,11 +18,14 @@ import { inSlices, SLICE_SIZE, withBreaks } from "../util/slices.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 
-/** The timeout of a collection round, after which a new round begins with the current state. */
+/**
+ * How long the collector waits for all nodes to have a set of tombstones, before it starts over with the current
+ * tombstones.
+ */
 const ROUND_TIMEOUT_MS = 60_000
 /**
- * The number of syncs with each member for which a round has time, even if they take longer than `ROUND_TIMEOUT_MS`. A
- * node syncs with one member every `syncInterval`.
+ * The wait for all nodes to have a set of tombstones allows for this many syncs with each member, even if they take
+ * longer than `ROUND_TIMEOUT_MS`. A node syncs with one member every `syncInterval`.
  */
 const SYNCS_PER_ROUND = 2
 
@@ -32,59 +36,78 @@ const SYNCS_PER_ROUND = 2
 const EVICT_AFTER_TOMB_AGES = 2
 
 /**
- * The age at which the tombstone of a name that has a new life is dropped. The tombstone would prevent the new process
- * from leaving memory.
+ * The age at which a tombstone is dropped if a durable process has been registered under its name since. The tombstone
+ * would prevent the new process from going to sleep.
  */
-const OUTLIVED_AGE_MS = 60_000
+const REUSED_NAME_AGE_MS = 60_000
 
-/** Tombstones to drop once every node has what this node had at the start of the round. */
-interface Round {
+/**
+ * One round of garbage collection: the tombstones to drop once every node has the registry versions that this node had
+ * at the start of the round.
+ */
+interface CollectionRound {
   readonly sinceMs: number
   readonly versions: VersionVector
-  /** The slots of the tombstones, each with its number of changes at the start of the round. */
+  /**
+   * For each tombstone, the registry entries (the slot) of its name, with the number of changes that the name had at
+   * the start of the round.
+   */
   readonly tombs: ReadonlyArray<readonly [Slot, changes: number]>
 }
 
-/** A scan of all keys of a dead section, for data that no living section has. */
+/** A scan of all registry entries that a dead node has written (its section), for data that no living node has. */
 interface SectionSearch {
   /** The keys up to this version have been scanned. */
   after: number
   /** The highest epoch in the section. */
   epoch: number
-  /** Whether the section is still needed, for example because another node has yet to copy one of its keys. */
+  /** Whether the dead node's entries are still needed, for example because another node has yet to copy one of them. */
   isNeeded: boolean
   /** Keys of names that have changed since the search began. */
   readonly changed: Set<string>
 }
 
-/** The reason to retain a dead section: a pending failover, a key that another node has to copy, or `tombAge`. */
+/**
+ * Why the registry entries of a dead node must be retained: a pending failover, an entry that another node has to copy,
+ * or `tombAge`.
+ */
 type RetentionReason = "takeover" | "copy" | "time"
 
+/** Removes the registry entries of dead nodes, and old tombstones, once no node needs them. */
 export class GarbageCollector {
   readonly #core: Core
-  /** The key of each dead section that was last found waiting for failover. That key is checked first. */
-  readonly #keysAwaitingFailover = new Map<SectionId, string>()
-  /** The time since which each section has been dead. */
-  readonly #deadSinceMs = new Map<SectionId, number>()
-  #round: Round | undefined
   /**
-   * The keys of tombstones whose names have a new life. The store remembers these ends, so they need not wait for
-   * `tombAge`.
+   * For each dead node's section of the registry, the key of a process that was last found waiting for failover. That
+   * key is checked first.
    */
-  readonly #outlivedKeys = new Set<string>()
+  readonly #keysAwaitingFailover = new Map<SectionId, string>()
+  /** The time since which each node has been dead, by the id of its section of the registry. */
+  readonly #deadSinceMs = new Map<SectionId, number>()
+  #round: CollectionRound | undefined
+  /**
+   * The keys of the tombstones under whose names a durable process has been registered again. The store remembers those
+   * deletions, so the tombstones need not wait for `tombAge`.
+   */
+  readonly #reusedNameKeys = new Set<string>()
   /** Whether tombstones are being scanned or dropped in the background. */
   #isCollecting = false
-  readonly #reportedOrphans = new WeakSet<object>()
-  /** The searches of large sections that are in progress. */
+  readonly #reportedTombstones = new WeakSet<object>()
+  /** The scans in progress of dead nodes that have many registry entries, by section id. */
   readonly #searches = new Map<SectionId, SectionSearch>()
-  /** Whether a search is running now, so that the changes of names come from the search itself. */
+  /**
+   * Whether a scan of a dead node's entries is executing right now, so that any changes of names come from the scan
+   * itself.
+   */
   #isSearching = false
 
   constructor(core: Core) {
     this.#core = core
   }
 
-  /** Discards the searches in progress, since their findings may no longer hold. */
+  /**
+   * Discards the scans of dead nodes' entries that are in progress, since their findings may not hold after a change of
+   * the cluster.
+   */
   clusterChanged(): void {
     this.#searches.clear()
   }
@@ -93,7 +116,7 @@ export class GarbageCollector {
   collect(): void {
     const { nowMs, sections } = this.#core.parts
     if (!sections.synced) return
-    this.#dropBurialMarks()
+    this.#forgetDroppedSections()
     const deadSections = [...sections.replica.sections()].filter((section) =>
       section !== sections.replica.own && this.#deadSections.isGone(section)
     )
@@ -102,9 +125,9 @@ export class GarbageCollector {
     }
     for (const section of deadSections) {
       if (!this.#deadSinceMs.has(section)) this.#deadSinceMs.set(section, nowMs())
-      this.#buryIfUnneeded(section)
+      this.#dropSectionIfUnneeded(section)
     }
-    this.#collectTombs()
+    this.#collectTombstones()
     this.#evictForTombstones()
   }
 
@@ -115,10 +138,11 @@ export class GarbageCollector {
 
   // ---- dead sections
 
-  #buryIfUnneeded(section: SectionId): void {
+  #dropSectionIfUnneeded(section: SectionId): void {
     const { replica } = this.#core.parts.sections
     const waitingKey = this.#keysAwaitingFailover.get(section)
-    // A name that was waiting for failover is usually still waiting, which saves a scan of the section.
+    // The process that was waiting for failover last time is checked first. It is usually still waiting, which saves a
+    // scan of all entries of the dead node.
     if (waitingKey !== undefined && this.#retentionReasonOf(section, waitingKey) === "takeover") return
     this.#keysAwaitingFailover.delete(section)
     const search: SectionSearch = { after: 0, epoch: 0, isNeeded: false, changed: new Set() }
@@ -127,8 +151,8 @@ export class GarbageCollector {
   }
 
   /**
-   * Copies the keys of a dead section for which this node is responsible. Returns `false` as soon as a key waits for
-   * failover, in which case the other keys wait, too.
+   * Copies those registry entries of a dead node for which this node is responsible. Returns `false` as soon as an
+   * entry waits for failover, in which case the other entries wait, too.
    */
   #preserveKeys(section: SectionId, keys: Iterable<string>, search: SectionSearch): boolean {
     const { replica } = this.#core.parts.sections
@@ -154,8 +178,8 @@ export class GarbageCollector {
   }
 
   /**
-   * Searches a large section in slices, yielding in between. Names that change meanwhile are checked again before the
-   * section is dropped.
+   * Scans the many registry entries of a dead node in batches, yielding in between. Names that change meanwhile are
+   * checked again before the entries are dropped.
    */
   #searchInSlices(section: SectionId, search: SectionSearch): void {
     const { fork, sections: { replica } } = this.#core.parts
@@ -164,7 +188,8 @@ export class GarbageCollector {
     const version = replica.version(section)
     /** Searches the next slice, and returns whether any keys remain. */
     const searchNextSlice = (): boolean => {
-      // A membership change may change the result for any name, so the collector's next step starts a new search.
+      // The scan stops if it was discarded or the dead node's entries have changed, since its findings may be outdated.
+      // The collector's next step starts a new scan.
       if (this.#searches.get(section) !== search || replica.version(section) !== version) return false
       const writtenKeys = replica.keysAfter(section, search.after, SLICE_SIZE)
       search.after = writtenKeys.at(-1)?.version ?? search.after
@@ -187,17 +212,23 @@ export class GarbageCollector {
     fork(Effect.ensuring(withBreaks(runSlice), removeSearch))
   }
 
-  /** Whether a tombstone prevents the next life of its name from sleeping. */
+  /**
+   * Whether a tombstone prevents a durable process, which was registered under the same name later, from going to
+   * sleep.
+   */
   get hasOutlivedTombstones(): boolean {
-    return this.#outlivedKeys.size > 0
+    return this.#reusedNameKeys.size > 0
   }
 
-  /** Records the change of a name that has a tombstone, or that a search may have scanned already. */
+  /**
+   * Called for each change of a name's registry entries. Notes whether a name with a tombstone was registered again,
+   * and makes the scans in progress check the name again.
+   */
   nameChanged(slot: Slot): void {
     const hasTombstone = this.#core.names.tombs.size > 0 &&
       slot.entryOf(this.#core.parts.node.section)?.tombstone !== undefined
-    if (hasTombstone && hasLife(slot.top?.claim)) this.#outlivedKeys.add(keyOf(slot.sworm, slot.name))
-    else if (this.#outlivedKeys.size > 0) this.#outlivedKeys.delete(keyOf(slot.sworm, slot.name))
+    if (hasTombstone && hasLife(slot.top?.claim)) this.#reusedNameKeys.add(keyOf(slot.sworm, slot.name))
+    else if (this.#reusedNameKeys.size > 0) this.#reusedNameKeys.delete(keyOf(slot.sworm, slot.name))
     if (this.#searches.size === 0 || this.#isSearching) return
     for (const [section, { changed }] of this.#searches) {
       if (slot.entryOf(section) !== undefined) changed.add(nameKey(slot.sworm, slot.name))
@@ -205,8 +236,8 @@ export class GarbageCollector {
   }
 
   /**
-   * Returns why a key prevents its section from being dropped. If this node is responsible for the key, it copies the
-   * key instead.
+   * Returns why a registry entry of a dead node can't be dropped yet. If this node is responsible for preserving the
+   * entry, it copies the entry instead.
    */
   #retentionReasonOf(section: SectionId, key: string): RetentionReason | undefined {
     const { sections } = this.#core.parts
@@ -248,22 +279,23 @@ export class GarbageCollector {
     const slot = this.#core.parts.directory.slot(sworm, name)
     if (slot === undefined) return undefined
     const { tombstone } = entry
-    if (tombstone !== undefined && !this.#reportedOrphans.has(tombstone)) {
-      this.#reportedOrphans.add(tombstone)
+    if (tombstone !== undefined && !this.#reportedTombstones.has(tombstone)) {
+      this.#reportedTombstones.add(tombstone)
       this.#core.parts.listener.part.onOrphanedTombstone(sworm, name, tombstone, this.#isRegistrarOf(name))
     }
     const leftover = leftoverOf(slot.entries, slot.view, section, entry, this.#deadSections)
     if (leftover._tag === "Claim") {
       const { convergence, directory } = this.#core.parts
-      // The superseding claim was erased when its durable name left memory, so only the store knows the name now.
+      // An outdated entry of a durable process can be dropped. The entry that replaced it was erased when the process
+      // went to sleep, so only the store knows the process now.
       if (directory.isStored(sworm) && convergence?.isSuperseded(section) === true) return undefined
       return this.#preserveClaim(slot, section, entry.claim!)
         ? this.#retentionReasonOfName(section, sworm, name, entry)
         : "takeover"
     }
     if (leftover._tag === "Nothing") return undefined
-    // An external store retains the tombstones of a dead section itself for as long as they are needed, so they aren't
-    // copied.
+    // The tombstones of a dead node aren't copied if there is an external store, which retains them itself for as long
+    // as they are needed.
     if (this.#core.parts.authority !== undefined && !covers(slot.entries, slot.view, leftover.tombstone, section)) {
       return this.#isDeadForTombAge(section) ? undefined : "time"
     }
@@ -273,8 +305,8 @@ export class GarbageCollector {
   }
 
   /**
-   * Preserves a name that no node can start now: copies its claim to a living section, for the return of its last
-   * holder (R11).
+   * Preserves a process that no node can start now, after its node was evicted: copies its registry entry to this
+   * node's section, in case the evicted node returns (rule R11 in protocol.md).
    */
   #preserveClaim({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
     const core = this.#core
@@ -283,7 +315,8 @@ export class GarbageCollector {
     if (claim.spec === undefined || core.names.entry(sworm, name)?.claim !== undefined) return false
     const registrations = registrationsOf(view.claims)
     const epoch = core.names.nextEpoch(sworm, name)
-    // The evicted holder is named as the successor. If that node returns without the process, it declines (R8).
+    // The copied entry names the evicted node as the one that should run the process. If that node returns without the
+    // process, it gives the name up (rule R8 in protocol.md).
     core.names.apply(sworm, name, { _tag: "Decline", from: claim, epoch, registrations, successor: section })
     return true
   }
@@ -297,8 +330,8 @@ export class GarbageCollector {
     return registrarOf(this.#core.parts.members, name) === this.#core.parts.node.id
   }
 
-  /** Drops the marks of buried sections once no member can still have those sections. */
-  #dropBurialMarks(): void {
+  /** Forgets which dead nodes' sections of the registry were dropped, once no member can still have those sections. */
+  #forgetDroppedSections(): void {
     const { convergence, members, sections } = this.#core.parts
     for (const section of [...sections.replica.buried.keys()]) {
       const isNeeded = members.isGone(section) && convergence?.isBuriedByAll(section) === false
@@ -308,7 +341,7 @@ export class GarbageCollector {
 
   // ---- tombstones
 
-  #collectTombs(): void {
+  #collectTombstones(): void {
     const { convergence, members, nowMs } = this.#core.parts
     const round = this.#round
     if (this.#isCollecting) return
@@ -321,18 +354,18 @@ export class GarbageCollector {
   }
 
   /**
-   * Finds the tombstones that are old and obsolete. The round begins after that search, so that its versions include
-   * all of them.
+   * Begins a round of garbage collection by finding the tombstones that are old and obsolete. The registry's versions
+   * are recorded after that search, so that they include all of those tombstones.
    */
   #beginRound(): void {
     const { names, parts: { directory, nowMs, options, sections } } = this.#core
     if (names.tombs.size === 0) return
     const tombs: Array<readonly [Slot, number]> = []
     const search = inSlices(
-      this.#agedTombstones(nowMs() - options.tombAgeMs, nowMs() - OUTLIVED_AGE_MS),
+      this.#agedTombstones(nowMs() - options.tombAgeMs, nowMs() - REUSED_NAME_AGE_MS),
       ({ name, sworm }) => {
         const slot = directory.slot(sworm, name)
-        // A strict backend may have rolled the tombstone back.
+        // The name is removed from the list of tombstones if a strict backend has rolled its tombstone back.
         if (names.entry(sworm, name)?.tombstone === undefined) names.tombs.delete(keyOf(sworm, name))
         if (slot !== undefined && this.#isTombstoneObsolete(slot)) tombs.push([slot, slot.changes])
       }
@@ -347,11 +380,11 @@ export class GarbageCollector {
     this.#core.parts.fork(Effect.ensuring(slices, Effect.sync(() => void (this.#isCollecting = false))))
   }
 
-  *#agedTombstones(untilMs: number, outlivedUntilMs: number): Generator<TombstoneAge> {
+  *#agedTombstones(untilMs: number, reusedUntilMs: number): Generator<TombstoneAge> {
     yield* this.#tombstonesWrittenUntil(untilMs)
-    for (const key of this.#outlivedKeys) {
+    for (const key of this.#reusedNameKeys) {
       const tomb = this.#core.names.tombs.get(key)
-      if (tomb !== undefined && tomb.sinceMs > untilMs && tomb.sinceMs <= outlivedUntilMs) yield tomb
+      if (tomb !== undefined && tomb.sinceMs > untilMs && tomb.sinceMs <= reusedUntilMs) yield tomb
     }
   }
 
@@ -375,8 +408,8 @@ export class GarbageCollector {
   }
 
   /**
-   * Whether a dead node has an outdated record of a failure, which would count again without the tombstones of its
-   * name.
+   * Whether a dead node has an outdated report that the process has failed permanently. Without the name's tombstones,
+   * that report would count again.
    */
   #hidesFailure({ name, sworm, view }: Slot): boolean {
     for (const [section, { epoch }] of this.#core.parts.directory.givenUp.of(sworm, name)) {
@@ -393,8 +426,9 @@ export class GarbageCollector {
     const { registrations } = tombstone
     const agedCount = 1 + registrations.lastIndexOf(this.#core.names.tombs.get(keyOf(sworm, name))?.last ?? "")
     if (agedCount < registrations.length) {
-      // The name was registered and ended again since, so only the registrations that are old enough are dropped.
-      if (this.#isNeeded(slot, registrations.slice(0, agedCount))) return
+      // The name has been registered and unregistered again since, so only the registrations that are old enough are
+      // dropped from the tombstone.
+      if (this.#isTombstoneNeededFor(slot, registrations.slice(0, agedCount))) return
       this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(agedCount) })
       return
     }
@@ -403,16 +437,16 @@ export class GarbageCollector {
     this.#core.names.apply(sworm, name, { _tag: "Drop", but: [] })
   }
 
-  /** Whether a stored entry could still need these tombstones. */
-  #isNeeded({ entries, view }: Slot, registrations: ReadonlyArray<string>): boolean {
-    const isNamed = view.claims.some(({ claim }) => registrations.some((id) => claim.registrations.includes(id)))
-    return isNamed ||
+  /** Whether some registry entry of the name still needs the tombstone of these registrations. */
+  #isTombstoneNeededFor({ entries, view }: Slot, registrations: ReadonlyArray<string>): boolean {
+    const isStillClaimed = view.claims.some(({ claim }) => registrations.some((id) => claim.registrations.includes(id)))
+    return isStillClaimed ||
       !isTombstoneUnneeded(entries, view, { registrations, epoch: 0, reason: "Unregistered" }, this.#deadSections)
   }
 
   /**
-   * Evicts the member that has been dead the longest if it blocks too many tombstones (R11). The more tombstones there
-   * are, the sooner that happens.
+   * Evicts the member that has been dead the longest if it blocks too many tombstones (rule R11 in protocol.md). The
+   * more tombstones there are, the sooner that happens.
    */
   #evictForTombstones(): void {
     const { convergence, members, options: { maxTombs, tombAgeMs } } = this.#core.parts
@@ -420,27 +454,27 @@ export class GarbageCollector {
     if (this.#core.names.tombs.size <= limitPerNode || !members.everyone().some(({ status }) => status === "dead")) {
       return
     }
-    const blockedTombs = this.#countBlockedTombs(EVICT_AFTER_TOMB_AGES * limitPerNode)
-    if (blockedTombs <= limitPerNode) return
+    const blockedCount = this.#countBlockedTombstones(EVICT_AFTER_TOMB_AGES * limitPerNode)
+    if (blockedCount <= limitPerNode) return
     const evictedNode = convergence?.forgetLongestDead(
-      tombAgeMs * Math.max(1, EVICT_AFTER_TOMB_AGES * limitPerNode / blockedTombs)
+      tombAgeMs * Math.max(1, EVICT_AFTER_TOMB_AGES * limitPerNode / blockedCount)
     )
     if (evictedNode === undefined) return
     this.#core.reports.warn(
       `Node "${evictedNode}" was evicted before forgetAfter was over: because of dead nodes, this node keeps the ` +
-        `tombstones of ${this.#countBlockedTombs(Infinity)} names (maxTombs: ${maxTombs})`
+        `tombstones of ${this.#countBlockedTombstones(Infinity)} names (maxTombs: ${maxTombs})`
     )
   }
 
   /**
    * Counts the tombstones of this node that could be dropped if no member were dead, and stops counting above `limit`.
    */
-  #countBlockedTombs(limit: number): number {
+  #countBlockedTombstones(limit: number): number {
     const { nowMs, options } = this.#core.parts
-    let blockedTombs = 0
+    let blockedCount = 0
     for (const _ of this.#tombstonesWrittenUntil(nowMs() - options.tombAgeMs - this.#roundSyncMs())) {
-      if (++blockedTombs > limit) break
+      if (++blockedCount > limit) break
     }
-    return blockedTombs
+    return blockedCount
   }
 }

@@ -6,7 +6,10 @@ import type { Core } from "../node/core.ts"
 import type { Registered } from "../messaging/requests/messages/registration.ts"
 import { whyNameHasNoHost } from "../node/placement/missingTypes.ts"
 
-/** Whether the holder of an adopted name is dead, so that the name's tombstone is about to be written (R4). */
+/**
+ * Whether the node that has adopted a name is dead, so that the name's tombstone is about to be written (rule R4 in
+ * protocol.md).
+ */
 export const isAboutToEnd = ({ parts: { directory } }: Core, sworm: string, name: string): boolean => {
   if (directory.isUnknown(sworm, name)) return false
   const { claims } = directory.view(sworm, name)
@@ -15,8 +18,8 @@ export const isAboutToEnd = ({ parts: { directory } }: Core, sworm: string, name
 }
 
 /**
- * Returns the outcome if this node knows it: the registration has succeeded, it has ended, or another registration has
- * the name.
+ * Returns the outcome of the registration `reg` if this node knows it: it has succeeded, its process has been deleted,
+ * or another registration has the name.
  */
 export const knownOutcomeOf = (
   { hosts, parts: { directory, sections } }: Core,

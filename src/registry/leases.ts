@@ -1,7 +1,7 @@
 /**
- * A lease ends a registration unless it is renewed in time. A lease starts over after a failover, and after the merge
- * of two instances, since either instance may have been renewed. Time during which this node was suspended doesn't
- * count, since no renewal could reach the node, and another node may have taken over.
+ * A process with a lease is deleted unless the lease is renewed in time. A lease starts over after a failover, and
+ * after the merge of two instances, since either instance may have been renewed. Time during which this node was
+ * suspended doesn't count, since no renewal could reach the node, and another node may have taken over.
  */
 import { Effect, type Scope } from "effect"
 import type { Claim } from "../protocol/rules/claims.ts"
@@ -28,12 +28,12 @@ interface RegistrationLease extends SharedLease, Alarm {
   storeCheck?: "now" | "in vain" | undefined
   /** Whether the previous check of the store has found no renewal. */
   hadNoStoredRenewal?: boolean | undefined
-  /** The instances that were merged into this instance. */
+  /** The instances that were merged into this instance. The lease starts over when this list changes. */
   readonly merged: Claim["merged"]
   endsAtMs: number
 }
 
-/** An expired lease, as the code that ends its registration sees it. */
+/** An expired lease, as the code that deletes its process sees it. */
 export interface ExpiredLease {
   readonly leaseMs: number
   /** Whether the lease is still expired, which it isn't if it has been renewed since. */
@@ -44,6 +44,7 @@ export interface ExpiredLease {
 const leaseMsOf = (claim: Claim | undefined): number | undefined =>
   claim?.mode === "live" || claim?.mode === "adopted" ? claim.extras?.leaseMs : undefined
 
+/** Tracks the leases of this node's processes, and finds those that have expired. */
 export class Leases {
   readonly #nowMs: () => number
   readonly #leases = new Map<string, RegistrationLease>()
@@ -63,7 +64,10 @@ export class Leases {
     this.#lastCheckMs = nowMs()
   }
 
-  /** Called before each change of a claim of this node, but not when its backend or a rejoin takes the claim away. */
+  /**
+   * Starts, restarts or removes a lease. This is called before each change of a registry entry of this node, but not
+   * when the backend or a rejoin takes the entry away.
+   */
   onClaimChange(sworm: string, name: string, claim: Claim | undefined, previousClaim?: Claim): void {
     const leaseMs = leaseMsOf(claim)
     if (leaseMs === undefined && this.#leases.size === 0) return
@@ -74,7 +78,7 @@ export class Leases {
     if (leaseMsOf(previousClaim) === undefined || areDifferentLives(previousClaim!.registrations, registrations)) {
       this.prolong(sworm, name)
     }
-    // The lists are compared by value, since a claim that is decoded again has a new array.
+    // The `merged` lists are compared by value, since a registry entry that is decoded again has a new array.
     if (existingLease?.leaseMs === leaseMs && areSameItems(existingLease.merged, merged)) return
     const endsAtMs = this.#nowMs() + leaseMs
     const lease = { sworm, name, leaseMs, merged, endsAtMs, atMs: endsAtMs, isCancelled: false, ring: this.#onAlarm }
@@ -129,8 +133,8 @@ export class Leases {
     lease.storeCheck = "now"
     return Effect.map(sharedRenewals.isRenewedElsewhere(lease), (isRenewed) => {
       if (lease.storeCheck !== "now") return
-      // The lease gets a second period, since the other side's first renewal may come a whole lease after its failover,
-      // and not every renewal is stored.
+      // The lease is extended once even if no other instance has stored a renewal. Behind a network partition, the
+      // first renewal may come a whole lease period after the failover, and not every renewal is stored.
       if (isRenewed || lease.hadNoStoredRenewal !== true) this.#extend(lease)
       else lease.storeCheck = "in vain"
       lease.hadNoStoredRenewal = !isRenewed
@@ -152,14 +156,15 @@ export class Leases {
       if (lease.endsAtMs <= now) yield lease
       else {
         this.#dueLeases.delete(lease)
-        // After a suspension, the next renewal can make the end earlier.
+        // The alarm is set at most one lease period ahead. A suspension can push the expiry beyond that, and the next
+        // renewal would then move the expiry earlier.
         lease.atMs = Math.min(lease.endsAtMs, now + lease.leaseMs)
         this.#alarms.set(lease)
       }
     }
   }
 
-  /** Ends expired leases periodically. */
+  /** Periodically passes the expired leases to `expire`, which deletes their processes. */
   drive(
     { names, parts }: Core,
     expire: (sworm: string, name: string, lease: ExpiredLease) => Effect.Effect<void>

@@ -9,7 +9,9 @@ import { checkMetadata, checkName } from "../node/attempts.ts"
 const START_TIMEOUT_MS = 30_000
 const MARGIN_MS = 5000
 
-/** Returns how long a registrar waits for the host to start a process. */
+/**
+ * Returns how long the registrar (the node that handles a name's registrations) waits for the host to start a process.
+ */
 export const startTimeoutMillis = (spec: Spec | undefined): number =>
   Math.min(MAX_WAIT_MS, Math.max(START_TIMEOUT_MS, spec?.options?.startTimeoutMs ?? 0) + MARGIN_MS)
 
@@ -32,7 +34,7 @@ export const checkData = (registration: Registration, maxBytes: number): Invalid
   return new InvalidInput({ what: "registration", detail })
 }
 
-/** Rejects numbers that other nodes would reject. */
+/** Rejects the numeric options of a registration that other nodes would reject when they decode them. */
 const checkOptions = (options: SpecOptions | undefined): InvalidInput | undefined => {
   if (options === undefined) return undefined
   const { mailboxCapacity, restartLimit, ...otherOptions } = options

@@ -1,8 +1,8 @@
 /**
- * Confirms that the processes which `whereisOrRegister` and `ensureAll` have found are not ending. A claim can outlast
- * the response to a `stop`, until its tombstone has arrived or while the process waits for its sends. The holder
- * therefore has to confirm the process, and the lookup of an ending name is retried until the name is free for the next
- * registration.
+ * Confirms that the processes which `whereisOrRegister` and `ensureAll` have found are not being deleted. A registry
+ * entry can outlast the response to a `stop`, until its tombstone has arrived or while the process waits for its sends.
+ * The process's node therefore has to confirm the process. The lookup of a process that is being deleted is retried
+ * until the name is free for the next registration.
  */
 import { Effect, Exit, Option } from "effect"
 import { tryAsk } from "../node/attempts.ts"
@@ -40,19 +40,22 @@ const notLiving = (name: string): EnsureOutcome =>
   Exit.fail(new Unavailable({ operation: `register "${name}"`, detail: NOT_LIVING_DETAIL }))
 
 /**
- * Whether the end of a process waits for the caller, which is so if the caller is that process, or is handling one of
- * its sends.
+ * Whether the deletion of a process would wait for the caller, which is so if the caller is that process, or is
+ * handling one of its sends.
  */
 const isAwaitedBy = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
   (caller?.name === ref.name && caller.sworm === ref.sworm) || isDeliveryFrom(caller?.currentEnvelope, ref)
 
-/** Whether the registration of a process has ended or is about to, so that a caller may already know of the end. */
-const isEndingOrEnded = (process: LocalProcess): boolean => {
+/**
+ * Whether a process has been deleted or is about to be, so that a caller may already have been told of the deletion.
+ */
+const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
   const { existing, image: { isStopping }, snapshots, spec: { restart }, status } = process
   if (status === "closed" || existing.ending?.isCommitting === true || snapshots?.row.mayHaveEnded === true) return true
   return restart !== "permanent" && (isStopping || (restart === "temporary" && status === "restarting"))
 }
 
+/** Confirms that registered processes are alive, and not in the middle of being deleted. */
 export class LivingNames {
   readonly #core: Core
   readonly #rows: RowStore | undefined
@@ -121,9 +124,9 @@ export class LivingNames {
   })
 
   /**
-   * Returns the node that knows whether a process is ending: its holder or, if the process has not started, a host that
-   * has its row. Returns `undefined` if the claim can be trusted, which needs the absence of such a host, and of sends
-   * that could delay a `stop`.
+   * Returns the node that knows whether a process is being deleted: the node that runs it or, if the process has not
+   * started, a host that can read its snapshot. Returns `undefined` if the registry can be trusted: there is no such
+   * host, and the process has no sends that could delay a `stop`.
    */
   #nodeToConfirm({ name, node, sworm }: ProcessRef): string | undefined {
     const unstartedClaim = this.#unstartedClaimOf(sworm, name)
@@ -136,7 +139,7 @@ export class LivingNames {
     return directory.ref(sworm, name) === undefined ? directory.view(sworm, name).claims[0]?.claim : undefined
   }
 
-  /** Asks a node which of the names are not ending. Returns `undefined` if the node doesn't respond. */
+  /** Asks a node which of these processes are not being deleted. Returns `undefined` if the node doesn't respond. */
   #requestConfirmation(
     id: string,
     sworm: string,
@@ -161,7 +164,7 @@ export class LivingNames {
     const ownClaim = names.entry(sworm, name)?.claim
     const process = processes.get(sworm, name)
     const isLiving = ownClaim?.mode === "adopted" ||
-      (ownClaim?.mode === "live" && process !== undefined && !isEndingOrEnded(process))
+      (ownClaim?.mode === "live" && process !== undefined && !isDeletedOrAboutToBe(process))
     if (!isLiving || authority !== undefined || !hasLife(ownClaim)) return Exit.succeed(isLiving)
     // The store is checked because gossip can't rule out a network partition: nodes that start during a partition never
     // learn of the other side.
@@ -169,16 +172,16 @@ export class LivingNames {
   }
 
   /**
-   * Checks the store, where a lost node or the other side of a network partition may have stored an end or a `stop`. A
-   * local instance learns of that end through a commit.
+   * Checks the snapshot store, where a lost node or the other side of a network partition may have stored a deletion or
+   * a `stop`. In that case, a local instance is made to commit, by which it learns of the deletion.
    */
   #isLivingInStore(sworm: string, name: string, claim: Claim): Effect.Effect<boolean, StoreRequestFailure> {
     if (this.#rows === undefined || !mayHaveRow(this.#core, sworm, claim)) return Exit.succeed(true)
     return Effect.map(orMissing(this.#rows.read({ sworm, name })), (row) => {
-      const isOver = row !== undefined &&
+      const isDeleted = row !== undefined &&
         (hasEndOf(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
-      if (isOver) this.#core.parts.processes.get(sworm, name)?.snapshots?.commitAgain()
-      return !isOver
+      if (isDeleted) this.#core.parts.processes.get(sworm, name)?.snapshots?.commitAgain()
+      return !isDeleted
     })
   }
 }

@@ -1,8 +1,9 @@
 /**
  * Checks a `NameTaken` error after an earlier request for the same registration has timed out. That request may have
- * succeeded, in which case the name is taken by the caller's own registration (H12). The error therefore counts only if
- * the unresponsive registrars confirm that they have not made the registration, or if the process that has the name is
- * older than the first request. With an external store, the store decides who has the name.
+ * succeeded, in which case the name is taken by the caller's own registration (hazard H12 in protocol.md). The error
+ * therefore counts only if the unresponsive registrars confirm that they have not made the registration, or if the
+ * process that has the name is older than the first request. With an external store, the store decides who has the
+ * name.
  */
 import { Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
@@ -15,13 +16,17 @@ import type { Registered, Registration } from "../messaging/requests/messages/re
 import { Method } from "../messaging/requests/table.ts"
 import { withHolder } from "../util/holderOf.ts"
 
+/** Finds out whether a registration has succeeded although the response to it was lost. */
 export class LostResponses {
   readonly #core: Core
   readonly #registrationId: RegistrationId
   readonly #registration: Registration
-  /** The registrars whose responses have timed out. */
+  /** The registrars (the nodes that handle the name's registrations) whose responses have timed out. */
   #silentRegistrars: Set<SectionId> | undefined
-  /** State lineage of the process that had the name before the first request. */
+  /**
+   * The `continuity` of the process that had the name before the first request. The value identifies that process
+   * across moves and failovers.
+   */
   readonly #continuity: number | undefined
   readonly #startedMs: number
   #firstRejectionMs: number | undefined
@@ -54,8 +59,8 @@ export class LostResponses {
   }
 
   /**
-   * Checks a `NameTaken` error with the holder of an adopted name, whose scope may have closed before its tombstone has
-   * arrived here.
+   * Checks a `NameTaken` error with the node that has adopted the name. The adoption may be over although its tombstone
+   * has not arrived here yet.
    */
   #checkAdopter(nameTaken: NameTaken): Effect.Effect<typeof AGAIN, NameTaken> {
     const { names, parts: { directory, node, requests } } = this.#core
@@ -94,7 +99,8 @@ export class LostResponses {
       onSuccess: (found): Effect.Effect<Registered | typeof AGAIN, NameTaken> => {
         if (found === undefined) return again
         if (!("waitsAt" in found)) {
-          // The claim never arrives if the process has been deleted meanwhile, but then its tombstone does.
+          // The wait also ends when a tombstone arrives, since the registry entry never arrives if the process has been
+          // deleted meanwhile.
           const hasArrived = (): boolean =>
             Math.max(directory.slot(sworm, name)?.top?.claim.epoch ?? -1, directory.view(sworm, name).endedEpoch) >=
               found.epoch
@@ -103,8 +109,8 @@ export class LostResponses {
             Effect.suspend(() => failUnlessRegistered(new NameTaken({ ref: found })))
           )
         }
-        // The error is final if the name has had no holder since the instance that this node knows, or if no node has
-        // started it for a while.
+        // The process is registered, but waits for a node to start it. `NameTaken` is final if no later instance has
+        // run than the one that this node knows, or if the wait has lasted too long.
         const isFinal = epoch >= found.waitsAt || nowMs() - this.#startedMs > ASK_TIMEOUT_MS
         return isFinal ? failUnlessRegistered(nameTaken) : again
       }

@@ -1,4 +1,7 @@
-/** Notifies registrars of unregistered names, so that all nodes can register those names again. */
+/**
+ * Notifies registrars (the nodes that handle the registrations of names) of unregistered names, so that all nodes can
+ * register those names again.
+ */
 import { Effect, Exit } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import { again, ASK_TIMEOUT_MS, retrying, type WritePosition } from "../node/attempts.ts"
@@ -10,8 +13,8 @@ type WrittenEnd = readonly [name: string, WritePosition]
 type EndNotice = readonly [registrar: string, ...WrittenEnd]
 
 /**
- * Waits until the reachable registrars have the tombstones. A registrar gets only one request per holder, about the
- * holder's last tombstone, since sections are replicated in order.
+ * Waits until the reachable registrars of the names have the tombstones. A registrar gets only one request for each
+ * node that has written tombstones, about the last of them, since each node's writes are replicated in order.
  */
 export const notifyRegistrars = (core: Core, ends: ReadonlyArray<WrittenEnd>): Effect.Effect<void> => {
   const { members, node } = core.parts

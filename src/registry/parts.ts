@@ -1,4 +1,4 @@
-/** Builds the parts that register, find, change and end names. */
+/** Builds the parts that register, find, change and delete processes. */
 import type { DurableParts } from "../storage/names/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { SnapshotParts } from "../storage/snapshots/parts.ts"

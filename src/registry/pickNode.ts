@@ -1,4 +1,4 @@
-/** Selects the node that starts a newly registered name, or explains why there is none. */
+/** Selects the node that starts a newly registered process, or explains why there is none. */
 import { Effect, Exit } from "effect"
 import { AGAIN, ASK_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -52,7 +52,7 @@ export class HostPicker {
     )
   }
 
-  /** The reason why no node can start the name now. */
+  /** Returns why no node can start a process of this type now. */
   whyNoHost(sworm: string, type: string | undefined): string {
     const hostCount = this.#core.hosts.of(sworm).length
     const hosted = this.#core.parts.processes.hosted(sworm)

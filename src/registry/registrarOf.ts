@@ -3,8 +3,8 @@ import { hash32, rendezvous } from "../protocol/rules/hash.ts"
 import type { Members } from "../membership/backend.ts"
 
 /**
- * Returns the registrar of a name. It uses the same hash as the default placement, so the registrar is usually the
- * name's home, and a registration needs only one request.
+ * Returns the registrar of a name: the node that handles its registrations. The hash is that of the default placement,
+ * so the registrar is usually the process's home, and a registration needs only one request.
  */
 export const registrarOf = (members: Members, name: string, active = members.view().active): string | undefined =>
   rendezvous(hash32(name), active)?.id

@@ -14,8 +14,8 @@ import { keyOf } from "../util/keyOf.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 
 /**
- * Asks the holder to end its adoption. The `NameTaken` error remains if the name belongs to an alias, a process, or an
- * adoption that is later than `since`.
+ * Asks the node that has adopted a name to give it up. The `NameTaken` error remains if the name belongs to an alias, a
+ * supervised process, or an adoption that is later than `since`.
  */
 export const endEarlierAdoption = (
   core: Core,
@@ -26,11 +26,11 @@ export const endEarlierAdoption = (
   const { ref } = nameTaken
   if (ref.name !== name) return Effect.fail(nameTaken)
   const [topClaim] = core.parts.directory.view(ref.sworm, name).claims
-  // The holder's claim has not arrived here yet, or has just ended.
+  // The attempt is retried if the current holder's registry entry has not arrived here yet, or has just been removed.
   if (topClaim === undefined || topClaim.claim.epoch < ref.epoch) return again
   const { continuity, epoch, mode, registrations } = topClaim.claim
   const node = nodeOf(topClaim.section)
-  // The name may have changed hands since the rejection.
+  // The error is updated, since the name may have got another holder since the rejection.
   const currentError = node === ref.node && epoch === ref.epoch
     ? nameTaken
     : new NameTaken({ ref: { ...ref, node, epoch } })
@@ -40,8 +40,8 @@ export const endEarlierAdoption = (
 }
 
 /**
- * How long a node waits for the successor of a replaced adoption. After that, the new adoption counts as failed, and
- * the name as ended.
+ * How long a node waits for the adoption that replaces an earlier adoption. After that, the new adoption counts as
+ * failed, and the name as unregistered.
  */
 const SUCCESSOR_TIMEOUT_MS = 5000
 

@@ -1,15 +1,18 @@
 /**
- * Shares the renewals of a lease during a network partition. Each side may run an instance, and the stored end of one
- * instance deletes the state of both. A cached process therefore commits its renewals, which makes the store reject the
- * other instance's end. Other durable names have only their record. While a member is unreachable, their renewals are
- * written to that record, which an instance reads before it expires.
+ * Shares the renewals of a lease during a network partition. Each side may run an instance, and if one instance's lease
+ * expires, the stored state of both is deleted.
+ *
+ * A process whose row in the snapshot store is the source of truth therefore commits its renewals, which makes the
+ * store reject a deletion by the other instance. Other durable processes have only their record in the name store.
+ * While a member is unreachable, their renewals are written to that record, which an instance reads before its lease
+ * expires.
  */
 import { Effect } from "effect"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import type { Core } from "../node/core.ts"
 import { later } from "../util/alarms.ts"
 
-/** A renewal is written to the record at most once in this fraction of the lease's duration. */
+/** A renewal is written to the name store at most once in this fraction of the lease's duration. */
 const STORE_EVERY_FRACTION = 1 / 4
 
 /** The state of a lease that concerns its stored renewals. */
@@ -17,9 +20,9 @@ export interface SharedLease {
   readonly sworm: string
   readonly name: string
   readonly leaseMs: number
-  /** The time of the last renewal in the record that this instance has written or read. */
+  /** The time of the last renewal that this instance has written to the name store, or has read from there. */
   renewedMs?: number | undefined
-  /** The epoch of the record when this instance last read it. */
+  /** The epoch in the process's record in the name store, when this instance last read that record. */
   storedEpoch?: number | undefined
   /**
    * This is set for half a lease after a renewal was committed. `"again"` means that the lease has been renewed since.
@@ -32,6 +35,10 @@ export interface SharedLease {
   isShared?: boolean | undefined
 }
 
+/**
+ * Stores the renewals of leases, so that an instance behind a network partition doesn't delete a process that is in
+ * use.
+ */
 export class SharedRenewals {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -76,10 +83,10 @@ export class SharedRenewals {
     return Effect.match(this.#durable.read(lease.sworm, lease.name), {
       onFailure: () => true,
       onSuccess: (record) => {
-        const isNew = record?.renewedMs !== undefined && record.renewedMs !== lease.renewedMs
+        const hasNewRenewal = record?.renewedMs !== undefined && record.renewedMs !== lease.renewedMs
         lease.renewedMs = record?.renewedMs
         lease.storedEpoch = record?.epoch
-        return isNew
+        return hasNewRenewal
       }
     })
   }

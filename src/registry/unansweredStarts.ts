@@ -1,7 +1,7 @@
 /**
- * Start requests that have timed out. The host may still be starting the process, and would then claim the name. Until
+ * Start requests that have timed out. The host may still be starting the process, and would then take the name. Until
  * the outcome is known, the registrar grants the name to no other registration, and starts this registration on no
- * other host (H14).
+ * other host (hazard H14 in protocol.md).
  */
 import { Effect } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
@@ -18,6 +18,7 @@ interface UnansweredStart {
   readonly untilMs: number
 }
 
+/** Remembers the start requests that have timed out, until their outcome is known. */
 export class UnansweredStarts {
   readonly #core: Core
   readonly #starts = new Map<string, UnansweredStart>()
@@ -39,7 +40,7 @@ export class UnansweredStarts {
     this.#starts.delete(keyOf(sworm, name))
   }
 
-  /** The pending start of a name, if there is one. */
+  /** Returns the timed-out start request for a name, if its outcome is still unknown. */
   of(sworm: string, name: string): UnansweredStart | undefined {
     if (this.#starts.size === 0) return undefined
     const key = keyOf(sworm, name)
@@ -54,7 +55,10 @@ export class UnansweredStarts {
     return undefined
   }
 
-  /** Asks the host whether the start is still under way. If not, and there is no claim, the name is free. */
+  /**
+   * Asks the host whether the start is still in progress. If it isn't, and the host has no registry entry for the name,
+   * the name is free.
+   */
   resolve(sworm: string, name: string, { section }: UnansweredStart): Effect.Effect<void> {
     const response = tryAsk(this.#core, nodeOf(section), Method.starting, { sworm, name })
     return Effect.map(response, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)

@@ -1,6 +1,6 @@
 /**
- * The caller's side of `unregister` (PROTOCOL R2, H2), which sends requests to the holder (`ends.ts`) until there is an
- * outcome.
+ * The caller's side of `unregister` (rule R2 and hazard H2 in protocol.md), which sends requests to the process's node,
+ * its _holder_ (`ends.ts`) until there is an outcome.
  */
 import { Effect, Exit, Fiber } from "effect"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -32,24 +32,28 @@ import { isDeliveryFrom } from "../messaging/calls/sendMessages.ts"
 import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 
-type EndError = NotRegistered | Unavailable
-export type UnregisterOutcome = Exit.Exit<void, EndError>
+type UnregisterError = NotRegistered | Unavailable
+export type UnregisterOutcome = Exit.Exit<void, UnregisterError>
 
-/** An end in progress. */
+/** A call of `unregister` that is in progress. */
 interface PendingUnregister {
   readonly sworm: string
   readonly name: string
-  /** The process whose handler waits for this end, if any. */
+  /** The process whose handler waits for this `unregister`, if any. */
   readonly caller: CallingProcess | undefined
-  /** The time after which the holder gets no further request. `#begin` sets it. */
+  /** The time after which the process's node gets no further request. `#begin` sets it. */
   untilMs?: number
-  /** The ids of the registrations to end. */
+  /** The ids of the registrations to delete. */
   registrations: ReadonlyArray<string>
-  /** Whether a holder has got a request, and may have ended the registrations. A tombstone would then prove that. */
+  /**
+   * Whether the process's node has got a request, and may have deleted the process. A tombstone would then prove that.
+   */
   mayHaveEnded: boolean
-  /** Whether the holder has stored the end before its response, as it does for a life. */
+  /**
+   * Whether the process's node has stored the deletion before responding, as it does if the deletion is a transaction.
+   */
   isStored?: boolean
-  /** The holder to which the first request was sent, if that request was part of a batch. */
+  /** The node to which the first request was sent, if that request was part of a batch. */
   firstHolder?: SectionId
 }
 
@@ -73,8 +77,8 @@ const WAITS_FOR_CALLER =
 
 const NOT_CONFIRMED =
   "its node or the store has not confirmed the end, so the process may still be running. Retry when both are available"
-const UNKNOWN_END = "it has ended, but the answer was lost: nobody knows whether this call ended it"
-const LIVES_AGAIN =
+const UNKNOWN_OUTCOME = "it has ended, but the answer was lost: nobody knows whether this call ended it"
+const REGISTERED_AGAIN =
   "the process that this node knew has ended, but the name is registered again. Call unregister again to delete the new process, too"
 
 interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedEnds" | "waking"> {
@@ -83,6 +87,7 @@ interface UnregisteringParts extends Pick<DurableParts, "lives" | "storedEnds" |
   readonly changes: Changes
 }
 
+/** Unregisters names for this node's program. */
 export class Unregistering {
   readonly #core: Core
   readonly #parts: UnregisteringParts
@@ -92,28 +97,29 @@ export class Unregistering {
     this.#parts = parts
   }
 
-  unregister(sworm: string, name: string): Effect.Effect<void, EndError> {
+  unregister(sworm: string, name: string): Effect.Effect<void, UnregisterError> {
     return Effect.suspend(() => {
       const pending = this.#prepare(sworm, name)
-      const finish = (position: WritePosition) =>
+      const finish = (tombstonePosition: WritePosition) =>
         Effect.flatMapEager(
-          notifyRegistrars(this.#core, [[name, position]]),
+          notifyRegistrars(this.#core, [[name, tombstonePosition]]),
           () => this.#awaitDurable(sworm, [pending])
         )
       return Effect.flatMapEager(this.#begin(pending), finish)
     })
   }
 
-  /** Waits until the ends are stored, if the sworm has durable names. */
+  /** Waits until the deletions are stored, if the sworm has durable names. */
   #awaitDurable(sworm: string, batch: ReadonlyArray<PendingUnregister>): Effect.Effect<void, Unavailable> {
-    // A name without registrations was an alias, which has no stored end.
-    const ended = batch.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
+    // Aliases are skipped, since their removal isn't stored as a deletion. An alias has no registrations.
+    const deletedNames = batch.flatMap(({ isStored, name, registrations }): ReadonlyArray<EndedName> =>
       registrations.length === 0 || isStored === true ? [] : [[name, registrations]]
     )
-    return (ended.length === 0 ? undefined : this.#parts.storedEnds.awaitDurable(sworm, ended)) ?? Exit.void
+    return (deletedNames.length === 0 ? undefined : this.#parts.storedEnds.awaitDurable(sworm, deletedNames)) ??
+      Exit.void
   }
 
-  /** Ends a list of names. The first requests to each holder are sent as one batch. */
+  /** Unregisters a list of names. The first requests to each node are sent as one batch. */
   unregisterAll(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<UnregisterOutcome>> {
     return Effect.gen({ self: this }, function* () {
       const batch = names.map((name) => this.#prepare(sworm, name))
@@ -124,10 +130,10 @@ export class Unregistering {
         (pending) => this.#requestOf(pending),
         (pending, firstResponse) => this.#begin(pending, firstResponse)
       )
-      const ended = exits.flatMap((exit, index) =>
+      const deletedNames = exits.flatMap((exit, index) =>
         exit._tag === "Success" ? [[names[index]!, exit.value] as const] : []
       )
-      yield* notifyRegistrars(this.#core, ended)
+      yield* notifyRegistrars(this.#core, deletedNames)
       const durableExit = yield* Effect.exit(
         this.#awaitDurable(sworm, batch.filter((_, index) => exits[index]!._tag === "Success"))
       )
@@ -136,8 +142,8 @@ export class Unregistering {
   }
 
   /**
-   * Prepares the end of exactly the registrations that this node knows. Otherwise a retry, after the first response was
-   * lost, would end a registration that another caller has made since.
+   * Prepares to delete exactly the registrations that this node knows. Otherwise a retry, after the first response was
+   * lost, would delete a process that another caller has registered since.
    */
   #prepare(sworm: string, name: string): PendingUnregister {
     const registrations = this.#core.parts.directory.slot(sworm, name)?.top?.claim.registrations ?? []
@@ -145,21 +151,23 @@ export class Unregistering {
   }
 
   /**
-   * Sends requests to the holder for up to `CHANGE_TIMEOUT_MS`, and then still waits for the last response, because the
-   * holder continues without its caller. `firstResponse` is given if the first request was part of a batch.
+   * Sends requests to the process's node for up to `CHANGE_TIMEOUT_MS`, and then still waits for the last response,
+   * because that node continues without its caller. `firstResponse` is given if the first request was part of a batch.
    */
   #begin(
     pending: PendingUnregister,
     firstResponse?: Responded<ToEnd, HolderAnswer>
-  ): Effect.Effect<WritePosition, EndError> {
+  ): Effect.Effect<WritePosition, UnregisterError> {
     const { nowMs } = this.#core.parts
     const untilMs = pending.untilMs = nowMs() + CHANGE_TIMEOUT_MS
     let pendingResponse = firstResponse
-    const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, EndError> => {
+    const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, UnregisterError> => {
       if (pendingResponse === undefined) {
         if (this.#waitsForOwnTurn(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_OWN_TURN))
         if (isDeadlocked(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_CALLER))
-        return nowMs() < untilMs ? this.#attempt(pending) : Exit.fail(unavailable(pending, this.#whyNotEnded(pending)))
+        return nowMs() < untilMs
+          ? this.#attempt(pending)
+          : Exit.fail(unavailable(pending, this.#whyNotDeleted(pending)))
       }
       const { response } = pendingResponse
       pendingResponse = undefined
@@ -181,69 +189,79 @@ export class Unregistering {
   }
 
   /**
-   * Explains a failure while no request is under way. The name is known to stay only if the holder has rejected every
-   * request.
+   * Explains why an `unregister` has timed out. The process is known to stay registered only if its node has rejected
+   * every request.
    */
-  #whyNotEnded({ mayHaveEnded, name, sworm }: PendingUnregister): string {
+  #whyNotDeleted({ mayHaveEnded, name, sworm }: PendingUnregister): string {
     if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
     const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
     return claim?.extras?.hasSends === true && !mayHaveEnded ? HAS_SENDS : NOT_CONFIRMED
   }
 
-  #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN, EndError> {
+  #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN, UnregisterError> {
     if (this.#parts.ends.lacksHost(pending.sworm)) return again
     const location = pending.mayHaveEnded ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
-    return location?.name === pending.name ? this.#requestEndAt(location.section, pending) : this.#locateAndEnd(pending)
+    return location?.name === pending.name
+      ? this.#requestDeletionAt(location.section, pending)
+      : this.#locateAndDelete(pending)
   }
 
   /**
-   * Locates the holder of a name that is missing from this node's registry, or may have ended, and ends the name there.
+   * Locates a process that is missing from this node's registry, or may have been deleted already, and asks its node to
+   * delete it.
    */
-  readonly #locateAndEnd = Effect.fnUntraced({ self: this }, function* (
+  readonly #locateAndDelete = Effect.fnUntraced({ self: this }, function* (
     this: Unregistering,
     pending: PendingUnregister
-  ): Effect.fn.Return<WritePosition | typeof AGAIN, EndError> {
+  ): Effect.fn.Return<WritePosition | typeof AGAIN, UnregisterError> {
     const { mayHaveEnded, name, sworm } = pending
     const { authority, directory } = this.#core.parts
-    const position = mayHaveEnded ? this.#findTombstone(pending) : undefined
-    // Two concurrent calls may both have ended the name, and an external store doesn't record which call did.
-    if (position !== undefined && authority !== undefined) return yield* unavailable(pending, UNKNOWN_END)
-    if (position !== undefined && !hasLife(pending)) return position
+    const tombstonePosition = mayHaveEnded ? this.#findTombstone(pending) : undefined
+    // With an external store, a tombstone doesn't show that this call has deleted the process. A concurrent call may
+    // have done so, and the store doesn't record which.
+    if (tombstonePosition !== undefined && authority !== undefined) return yield* unavailable(pending, UNKNOWN_OUTCOME)
+    if (tombstonePosition !== undefined && !hasLife(pending)) return tombstonePosition
     const { lookups } = this.#parts
     const initialLocation = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
-    // A process can be deleted before it has started, but only its holder can remove an alias.
+    // For an alias, this call waits until the process has woken, since only the process's node can remove an alias. A
+    // process itself can be deleted before it has started.
     const isWakingAlias = initialLocation === "moving" && directory.bestWithAlias(sworm, name) !== undefined
     const location = isWakingAlias ? yield* lookups.holderOf(sworm, name) : initialLocation
-    // The life may have ended long before this call, and the next life may have begun behind a network partition.
-    if (position !== undefined) {
+    // A tombstone counts as success only if the name is free. The process may have been deleted long before this call,
+    // and the name registered again behind a network partition.
+    if (tombstonePosition !== undefined) {
       return location === undefined
-        ? position
+        ? tombstonePosition
         : location === "moving"
         ? AGAIN
-        : yield* unavailable(pending, LIVES_AGAIN)
+        : yield* unavailable(pending, REGISTERED_AGAIN)
     }
     if (location === undefined) {
       if (this.#core.names.isReturning(sworm, name)) return AGAIN
-      // A life can end without a tombstone, so a missing tombstone proves nothing.
-      const isUnknown = mayHaveEnded && (authority !== undefined || hasLife(pending))
-      if (isUnknown && directory.failure(sworm, name) === undefined) return yield* unavailable(pending, UNKNOWN_END)
+      // The outcome is unknown if an earlier request may have deleted the process. A deletion in the store can leave no
+      // tombstone, so a missing tombstone proves nothing.
+      const isOutcomeUnknown = mayHaveEnded && (authority !== undefined || hasLife(pending))
+      if (isOutcomeUnknown && directory.failure(sworm, name) === undefined) {
+        return yield* unavailable(pending, UNKNOWN_OUTCOME)
+      }
       // The store is checked, since this node's view may be outdated.
       if (authority !== undefined && (yield* authority.registered(sworm, name)) !== undefined) return AGAIN
-      return yield* this.#endFailed(sworm, name)
+      return yield* this.#deleteFailedProcess(sworm, name)
     }
     // Unregistering an alias removes only that alias. The process and its other names stay.
     if (location !== "moving" && location.name !== name) {
       return yield* this.#parts.changes.changeAndLocate(sworm, location.name, { _tag: "Unalias", alias: name })
     }
-    const section = location === "moving" ? this.#nodeToEndOrphan(sworm, name) : location.section
-    return section === undefined ? AGAIN : yield* this.#requestEndAt(section, pending)
+    const section = location === "moving" ? this.#nodeToDeleteOrphan(sworm, name) : location.section
+    return section === undefined ? AGAIN : yield* this.#requestDeletionAt(section, pending)
   })
 
   /**
-   * Ends a name that is not registered, if its process has failed permanently. The tombstone is above the epoch of the
-   * failure, so that every node regards the record as outdated, and its node drops it.
+   * Unregisters a process that has failed permanently, and therefore has no registry entry. The tombstone's epoch is
+   * above that of the failure, so that every node regards the report of the failure as outdated, and its author drops
+   * it.
    */
-  #endFailed(sworm: string, name: string): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered> {
+  #deleteFailedProcess(sworm: string, name: string): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered> {
     const { names, operations, parts: { directory, node } } = this.#core
     const failure = directory.failure(sworm, name)?.[1]
     if (failure === undefined) return Exit.fail(new NotRegistered({ sworm, name }))
@@ -257,10 +275,10 @@ export class Unregistering {
   // ---- requests
 
   /**
-   * Returns the node that ends a name without a holder. That is the name's registrar or, for a life, a host, since only
-   * hosts have the store.
+   * Returns the node that deletes a process which no node runs. That is the node that handles the name's registrations
+   * or, if the deletion is a transaction, a host, since only hosts have the store.
    */
-  #nodeToEndOrphan(sworm: string, name: string): SectionId | undefined {
+  #nodeToDeleteOrphan(sworm: string, name: string): SectionId | undefined {
     const { directory, members } = this.#core.parts
     const host = hasLife(directory.view(sworm, name).claims[0]?.claim)
       ? this.#parts.waking.wakerOf(sworm, name)
@@ -272,7 +290,7 @@ export class Unregistering {
   /** Builds the first request for a name, if another node is known to hold the name. */
   #requestOf(pending: PendingUnregister): SingleRequest<ToEnd> | undefined {
     const { authority, directory, node } = this.#core.parts
-    // With an external store, names are not batched, since each end may take a different time.
+    // With an external store, requests are not batched, since each deletion may take a different time.
     if (authority !== undefined || isDeadlocked(pending)) return undefined
     const location = directory.find(pending.sworm, pending.name)
     if (location?.name !== pending.name || location.section === node.section) return undefined
@@ -280,15 +298,15 @@ export class Unregistering {
     return { node: nodeOf(location.section), body: pending, timeoutMs: ASK_TIMEOUT_MS }
   }
 
-  #requestEndAt(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN> {
+  #requestDeletionAt(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN> {
     const { authority, node, nowMs } = this.#core.parts
     const onResponse = (response: HolderAnswer) => this.#onResponse(pending, section, response)
     if (section === node.section) return Effect.flatMapEager(this.#parts.ends.endIfHeld(pending), onResponse)
-    // The request gets a long timeout, since the holder waits for sends and finalizers. A retry would find the name
-    // gone, and only on gossip does a tombstone prove the outcome.
+    // The request gets a long timeout, since the process's node waits for sends and finalizers. A retry would find the
+    // name gone, and only on the gossip backend does a tombstone prove who deleted it.
     const timeoutMs = Math.max(0, pending.untilMs! - nowMs()) + ASK_TIMEOUT_MS
-    const hasProof = (): boolean => authority === undefined && this.#findTombstone(pending) !== undefined
-    const request = Effect.exit(askWhileAlive(this.#core, section, Method.unregister, pending, timeoutMs, hasProof))
+    const hasTombstone = (): boolean => authority === undefined && this.#findTombstone(pending) !== undefined
+    const request = Effect.exit(askWhileAlive(this.#core, section, Method.unregister, pending, timeoutMs, hasTombstone))
     return Effect.flatMap(request, (exit) => onResponse(holderResponseOf(exit)))
   }
 
@@ -302,9 +320,10 @@ export class Unregistering {
       this.#parts.lives.areTransactionalOn(pending.sworm, section)
     if (typeof response === "number") return Exit.succeed({ section, version: response })
     if (!Array.isArray(response) || pending.mayHaveEnded) return again
-    // The holder has other registrations than this node knew of, so those registrations are ended instead.
+    // The process's node has other registrations of the name than this node knew of, so those registrations are deleted
+    // instead.
     pending.registrations = response
-    return this.#requestEndAt(section, pending)
+    return this.#requestDeletionAt(section, pending)
   }
 
   /** Finds the tombstone of these registrations. */
@@ -329,7 +348,8 @@ const waitingProcess = (): CallingProcess | undefined => {
 }
 
 /**
- * Whether the process has a pending send that the waiting handler is handling, or that is queued behind that handler.
+ * Whether the `unregister` would deadlock: the process to delete waits for one of its sends, which the calling handler
+ * is handling, or which is queued behind that handler.
  */
 const isDeadlocked = (pending: PendingUnregister): boolean =>
   pending.caller !== undefined && !pending.mayHaveEnded &&

@@ -1,7 +1,7 @@
 /**
- * Detects deadlocks between starts. A change of a registration waits until its process has started, since only the
- * holder of a claim can store the change, and the start may fail. If the `init` functions of several processes change
- * each other's registrations, none of them can finish.
+ * Detects deadlocks between starts. A change of a registration waits until its process has started, since only the node
+ * of a running process can store the change, and the start may fail. If the `init` functions of several processes
+ * change each other's registrations, none of them can finish.
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
@@ -17,6 +17,7 @@ interface ChangedName {
 
 const ADVICE = "Make the change in run, or in a fiber that init forks"
 
+/** Tracks which `init` functions are waiting to change the registrations of other starting processes. */
 export class WaitingStarts {
   readonly #core: Core
   /** The process that each waiting `init` of this node wants to change. */
@@ -27,8 +28,8 @@ export class WaitingStarts {
   }
 
   /**
-   * Runs a change, unless it is made by an `init` and closes a cycle on this node. A cycle across nodes ends with a
-   * timeout.
+   * Runs a change of a process's groups, aliases or metadata, unless an `init` makes the change and it would deadlock
+   * with other starts on this node. A deadlock across nodes ends with a timeout.
    */
   unlessCycle<A, E>(sworm: string, name: string, change: Effect.Effect<A, E>): Effect.Effect<A, E | Unavailable> {
     return Effect.withFiber((fiber): Effect.Effect<A, E | Unavailable> => {
@@ -37,7 +38,8 @@ export class WaitingStarts {
         ? this.#core.parts.processes.get(currentProcess.sworm, currentProcess.name)
         : undefined
       const target = { sworm, name }
-      // A change that is part of another change has been checked with the outer one.
+      // No check is needed unless the caller is an `init` that changes another process. A change that is nested in
+      // another change by the same `init` needs none either, since the outer change was checked.
       if (caller?.code.isOnMainFiber !== true || this.#changeTargets.has(caller) || this.#resolve(target) === caller) {
         return change
       }
@@ -59,14 +61,17 @@ export class WaitingStarts {
     })
   }
 
-  /** Whether a change of the target waits for the start of `caller`, through the `init`s of any number of processes. */
+  /**
+   * Whether a change of the target's registration would wait for the start of `caller`, through the `init`s of any
+   * number of processes.
+   */
   #waitsFor(firstTarget: ChangedName, caller: LocalProcess): boolean {
     const { names, parts: { directory } } = this.#core
     let target: ChangedName | undefined = firstTarget
     for (let hops = 0; target !== undefined && hops <= this.#changeTargets.size; hops++) {
       const process = this.#resolve(target)
       if (process === undefined) return false
-      // A change of a name that counts as not registered fails without a wait.
+      // There is no deadlock if the target counts as not registered, since the change then fails without waiting.
       const { name, sworm } = process
       if (!directory.isClaimed(sworm, name) && !names.isReturning(sworm, name)) return false
       if (process === caller) return true

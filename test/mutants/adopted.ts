@@ -84,7 +84,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-ends-with-process",
     what: "an adoption ends with the process that had its name",
     rule: "R2",
-    edits: edit(adopting, "if (this.#isClaimed) this.#parts", "this.#parts"),
+    edits: edit(adopting, "if (this.#ownsClaim) this.#parts", "this.#parts"),
     test: [scopes, "follows a durable process"]
   },
   {

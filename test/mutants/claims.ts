@@ -301,7 +301,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "silence-not-proven",
     what: "the winning side of a split starts a dead node's processes before that has certainly stopped",
     rule: "H20",
-    edits: edit(fence, "this.#awaitStops().length === 0", "this.#awaitStops().length >= 0"),
+    edits: edit(fence, "this.#trackUnstoppedMembers().length === 0", "this.#trackUnstoppedMembers().length >= 0"),
     seeds: [28],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",

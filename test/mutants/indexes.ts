@@ -54,8 +54,8 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     rule,
     edits: edit(
       "src/process/processImage.ts",
-      "mayDecode && ",
-      "mayDecode && !this.history.isSealedSince(this.stored?.version ?? 0) && "
+      "mayReplaceObjects && ",
+      "mayReplaceObjects && !this.history.isSealedSince(this.stored?.version ?? 0) && "
     ),
     test: [TESTS, "a change in place"]
   },

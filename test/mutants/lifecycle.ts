@@ -20,7 +20,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     rule,
     edits: edit(
       "src/process/keyedCalls.ts",
-      "remember(process, remembered, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)",
+      "remember(process, rememberedResponses, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)",
       ""
     ),
     test: [halfDone, "refuses a retry"]

@@ -38,7 +38,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "hook-waits-for-itself",
     what: "a change by init or stop waits for the operation that waits for that hook",
     rule: "H28",
-    edits: edit("src/registry/changes.ts", "isAwaited || isStopping", "false"),
+    edits: edit("src/registry/changes.ts", "isOperationWaitingForCaller || isStopping", "false"),
     test: ["test/engine/handoff/ownChanges.long.test.ts", "is refused"]
   },
   {
@@ -248,7 +248,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     id: "ending-process-returned",
     what: "`whereisOrRegister` returns a process that is ending",
     rule: "lives",
-    edits: edit("src/registry/livingNames.ts", " && !isEndingOrEnded(process)", ""),
+    edits: edit("src/registry/livingNames.ts", " && !isDeletedOrAboutToBe(process)", ""),
     test: ["test/engine/storage/lives/ensuring.long.test.ts", "a stop that waits for a send"]
   },
   {

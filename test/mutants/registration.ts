@@ -156,7 +156,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     id: "closing-not-marked",
     what: "a name is free while its last copy still closes",
     rule: "R2",
-    edits: edit("src/node/closings.ts", "    if (!takesTime) ", "    if (takesTime) "),
+    edits: edit("src/node/closings.ts", "    if (!closesAsynchronously) ", "    if (closesAsynchronously) "),
     seeds: [40],
     test: [
       "test/engine/registry/endedNames.test.ts",

@@ -63,7 +63,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "remembered-entry-goes-back",
     what: "a reader gets a remembered entry after a newer one from the store",
     rule: "collections",
-    edits: edit("src/process/processEntries.ts", " || mayBeAhead", ""),
+    edits: edit("src/process/processEntries.ts", " || mayHaveReadNewerCommit", ""),
     test: ["test/engine/storage/data/remembered.test.ts", "takes no reader back"]
   },
   {

@@ -67,7 +67,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "cron-pauses-past-run",
     what: "the pause after a failed run delays the next one",
     rule: "rule 4",
-    edits: edit("src/process/timers/retries.ts", "record.untilMs, nextRunMs(timer, wallMs)", "record.untilMs"),
+    edits: edit(
+      "src/process/timers/retries.ts",
+      "timerAttempts.untilMs, nextRunMs(timer, wallMs)",
+      "timerAttempts.untilMs"
+    ),
     test: ["test/engine/process/turns/cron.long.test.ts", "skips no run"]
   },
   {
@@ -509,7 +513,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "reentrant-change-in-place-stays",
     what: "the waiting handler commits what an interrupted reentrant call has changed in place",
     rule: "commits",
-    edits: edit("src/process/processImage.ts", "mayDecode && ", "mayDecode && this.history.turns.length < 2 && "),
+    edits: edit(
+      "src/process/processImage.ts",
+      "mayReplaceObjects && ",
+      "mayReplaceObjects && this.history.turns.length < 2 && "
+    ),
     test: ["test/engine/process/turns/undone.test.ts", "commits nothing if"]
   },
   {

@@ -13,6 +13,10 @@ interface NameBlock {
   readonly sinceMs: Array<number>
 }
 
+/**
+ * Queues the names whose registry entries have changed, so that names that then stay unchanged can move to cold
+ * storage.
+ */
 export class ChangedNames {
   readonly #blocks: Array<NameBlock> = []
   /** Index of the oldest name in the first block. */
@@ -40,8 +44,8 @@ export class ChangedNames {
   }
 
   /**
-   * Removes the oldest entry, and returns its slot. Returns `undefined` if the queue is empty, or if the name has
-   * changed again since it was queued, which makes the entry obsolete.
+   * Removes the oldest queue entry, and returns the slot (the registry entries) of its name. Returns `undefined` if the
+   * queue is empty, or if the name has changed again since it was queued, which makes the queue entry obsolete.
    */
   take(): Slot | undefined {
     const block = this.#blocks[0]

@@ -43,13 +43,19 @@ const EMPTY_VIEW: NameView = {
 /** The callbacks through which the directory notifies and queries the higher layers. */
 export interface DirectoryListener {
   /**
-   * Whether a name must stay out of cold storage, because an operation on it is in progress or its process is in a
-   * transitional status.
+   * Whether a name must not be moved to compact cold storage, because an operation on the name is in progress, or its
+   * process is in a transitional status.
    */
   readonly isInUse: (slot: Slot) => boolean
-  /** Called after every change of a name, for the reconciler. */
+  /**
+   * Called whenever a registry entry of a name has changed, so that the reconciler can check whether this node must
+   * act.
+   */
   readonly onName: (slot: Slot) => void
-  /** Called when the last claim of a name has ended, before any caller or watcher learns that. */
+  /**
+   * Called when a name has lost its last claim (the registry entry that says where its process runs), before any caller
+   * or watcher is notified.
+   */
   readonly onVacant: (slot: Slot, last: Claim | undefined) => void
   /**
    * Returns a predicate for the names of other nodes on which some data of this node depends, or `undefined` if there
@@ -58,16 +64,20 @@ export interface DirectoryListener {
   readonly isAwaited: (sworm: string) => ((name: string) => boolean) | undefined
   /** Called when a node starts or stops hosting a sworm. */
   readonly onHosts: (sworm: string) => void
-  /** Called when a node records a failed process, or drops the record. */
+  /** Called when a node records that a process has failed permanently, or removes that information. */
   readonly onGivenUp: (sworm: string, name: string) => void
 }
 
 export interface DirectoryOptions extends RestingOptions, HistoryOptions {
-  /** Names go to cold storage only once this node knows at least this many. */
+  /** Names are moved to compact cold storage only once this node knows at least this many names. */
   readonly coolFrom: number
   readonly listener: Port<DirectoryListener>
 }
 
+/**
+ * This node's index of the registry, which answers where each process runs. A _claim_ is a node's registry entry for a
+ * name, and a _section_ holds all entries that one boot of a node has written.
+ */
 export class Directory {
   readonly #options: DirectoryOptions
   readonly #sworms = new Map<string, SwormNames>()
@@ -80,25 +90,28 @@ export class Directory {
   #lastSworm = ""
   #lastSlot: Slot | undefined
   readonly #restingNames: RestingNames
-  /** Whether the last name that was looked up has neither a slot nor an entry in cold storage. */
-  #isLastAbsent = false
-  /** The holder of the last name that was looked up, if it has been read from cold storage. */
+  /** Whether the most recent lookup found that its name is neither in the in-memory index nor in cold storage. */
+  #isLastNameUnknown = false
+  /** The location of the process that was looked up most recently, if that location was read from cold storage. */
   #lastHolder: RestingHolder | undefined
   readonly changes: Topic<RegistryChange>
   readonly watches: Watches
   readonly orders: NameOrders = new NameOrders((sworm, group) =>
     group === undefined ? this.#allNames(sworm) : this.claimedIn(sworm, group)
   )
-  /** Reasons why no node can decode the state of a name. */
+  /** For each process whose state a node can't decode, the reason that the node has reported. */
   readonly undecodable: Records<string> = new Records()
   /** The ids of the stores in which the nodes persist durable names. */
   readonly #storeIds: Records<string> = new Records()
   readonly history: History
   readonly metas: Records<MetaEntry> = new Records()
   readonly givenUp: Records<GivenUpEntry> = new Records()
-  /** Names whose former process is still closing after the end of its registration. */
+  /** The names of deleted processes whose last instance is still closing on some node. */
   readonly closing: Records<unknown> = new Records()
-  /** Adoptions that have just been replaced, with the epoch of their tombstone, by the key of their name (`registry/replacing.ts`). */
+  /**
+   * The adopted processes that another `adopt` has just replaced, each with its last claim and the epoch of its
+   * tombstone. The key identifies the sworm and the name. See `registry/replacing.ts`.
+   */
   readonly replacements: Map<string, { readonly epoch: number; readonly claim: Claim }> = new Map()
 
   constructor(options: DirectoryOptions, changes: Topic<RegistryChange>) {
@@ -124,7 +137,7 @@ export class Directory {
     return this.#lastSwormNames
   }
 
-  /** Updates the index after a key of a section has changed. */
+  /** Updates the index after a node has written or removed an entry in its section of the registry. */
   apply(section: SectionId, key: string, value: unknown): void {
     const text = typeof value === "string" ? value : undefined
     const undecodable = parseUndecodableKey(key)
@@ -160,10 +173,10 @@ export class Directory {
     section: SectionId,
     entry: NameEntry | undefined
   ): void {
-    const slot = sworm.slots.get(name) ?? this.#thaw(sworm, name) ??
-      this.#add(sworm, new Slot(sworm.id, name))
+    const slot = sworm.slots.get(name) ?? this.#takeFromColdStorage(sworm, name) ??
+      this.#addSlot(sworm, new Slot(sworm.id, name))
     const before = slot.top
-    const firstBefore = slot.first
+    const previousFirstClaim = slot.first
     const aliasesBefore = aliasesOf(slot)
     const groupsBefore = groupsOf(slot)
     slot.set(section, entry)
@@ -174,13 +187,16 @@ export class Directory {
       sworm.slots.delete(name)
       this.orders.delete(sworm.id, name)
       this.#lastName = undefined
-    } else if (slot.first === undefined) this.#listener?.onVacant(slot, firstBefore)
-    this.#notify(slot, before, after)
+    } else if (slot.first === undefined) this.#listener?.onVacant(slot, previousFirstClaim)
+    this.#notifyOfNewHolder(slot, before, after)
     this.#notifyAliases(slot, aliasesBefore)
-    // A watch reports no sleep, so it has to report the end of a name that was fetched from the store but never ran.
-    const endsAsleep = firstBefore?.mode === "released" && slot.first === undefined && entry?.tombstone !== undefined &&
+    // Watchers aren't told when a process goes to sleep, so they still consider it registered. If such a process is
+    // loaded from the store and deleted without having run, its released claim is passed on, so that the watchers
+    // report the deletion.
+    const isDeletedWhileAsleep = previousFirstClaim?.mode === "released" && slot.first === undefined &&
+      entry?.tombstone !== undefined &&
       this.isStored(sworm.id)
-    this.watches.changed(slot, endsAsleep ? { section, claim: firstBefore } : before)
+    this.watches.changed(slot, isDeletedWhileAsleep ? { section, claim: previousFirstClaim } : before)
     this.history.recordChange(slot, before, after)
     this.#listener?.onName(slot)
     if (slot.only !== undefined) this.#restingNames.changed(slot)
@@ -196,12 +212,14 @@ export class Directory {
   }
 
   /**
-   * Returns the callbacks with which another node's names go straight to cold storage as they arrive, or `undefined` if
-   * they need slots. `expected` is the number of keys that a joining node is about to receive.
+   * Returns the callbacks that put the registry entries from another node straight into compact cold storage. Returns
+   * `undefined` if the entries must be indexed individually, in slots. `expected` is the number of keys that a joining
+   * node is about to receive.
    */
   arrivals(section: SectionId, sworm: string, expected = 0): Arrivals | undefined {
     const { coolFrom, isGone } = this.#options
-    // The names of a dead node need slots, because the reconciler has to examine them.
+    // The names of a dead node stay out of cold storage, because the reconciler has to examine them. Cold storage is
+    // also skipped while this node knows few names.
     if (isGone(section) || (expected < coolFrom && this.#hasFewNames())) return undefined
     const names = this.#getOrAddSworm(sworm)
     const { changes, orders } = this
@@ -219,38 +237,44 @@ export class Directory {
     }
   }
 
-  /** Whether the first claim of a name may go straight to cold storage: nothing on this node depends on the name. */
+  /**
+   * Whether the registry entry of a new process may be written straight to compact cold storage. That requires that
+   * nothing on this node watches or waits for the name.
+   */
   mayBeginCold(sworm: string, name: string): boolean {
     return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_CLAIMS_FRACTION) &&
       !this.waiters.has(sworm, name) &&
       this.watches.watched(sworm)?.(name) !== true && this.#listener?.isAwaited(sworm)?.(name) !== true
   }
 
-  /** Indexes a claim that went straight to cold storage. */
+  /**
+   * Updates the counts, lists and history for a new process whose registry entry was written straight to cold storage.
+   */
   beganCold(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
     const holder = new RestingHolder(sworm, name, section, epoch, continuity)
     this.#getOrAddSworm(sworm).countColdArrivals(section, 1)
     this.orders.add(sworm, name)
     // The start of the process looks this name up next, so the lookup cache is primed with it.
     this.warmSlot(sworm, name)
-    this.#isLastAbsent = false
+    this.#isLastNameUnknown = false
     this.#lastHolder = holder
     this.history.recordStart(sworm, name, { section, claim: holder })
     if (!this.changes.hasSubscribers) return
     this.changes.publish({ sworm, name, ref: Option.getOrUndefined(holder.found), before: undefined })
   }
 
-  #add(sworm: SwormNames, slot: Slot): Slot {
+  #addSlot(sworm: SwormNames, slot: Slot): Slot {
     sworm.add(slot)
-    // An order that is being built would miss a name that leaves cold storage, too.
+    // The name is added to the sorted name lists even if it only comes out of cold storage, because a list that is
+    // still being built could otherwise miss the name.
     this.orders.add(sworm.id, slot.name)
     this.#lastName = undefined
     return slot
   }
 
-  #thaw(sworm: SwormNames, name: string): Slot | undefined {
+  #takeFromColdStorage(sworm: SwormNames, name: string): Slot | undefined {
     const slot = this.#restingNames.thaw(sworm.id, name)
-    return slot === undefined ? undefined : this.#add(sworm, slot)
+    return slot === undefined ? undefined : this.#addSlot(sworm, slot)
   }
 
   /** Whether names are waiting to go to cold storage. */
@@ -258,7 +282,10 @@ export class Directory {
     return this.#restingNames.isWaiting
   }
 
-  /** Moves some resting names to cold storage; returns whether more are due. */
+  /**
+   * Moves a batch of names that haven't changed recently to compact cold storage, and returns whether more names are
+   * due.
+   */
   cool(): boolean {
     return this.#restingNames.cool(
       (slot) => this.#listener?.isInUse(slot) === true || this.watches.isPending(slot),
@@ -269,16 +296,19 @@ export class Directory {
     )
   }
 
-  /** Returns the slot of a name for reading only. A name in cold storage stays there, and gets a temporary slot. */
+  /**
+   * Returns the registry entries (the slot) of a name, for reading only. A name in cold storage stays there, and gets a
+   * temporary slot.
+   */
   #readSlot(sworm: string, name: string): Slot | undefined {
     const slot = this.warmSlot(sworm, name)
-    if (slot !== undefined || this.#isLastAbsent || this.#restingNames.isEmpty) return slot
+    if (slot !== undefined || this.#isLastNameUnknown || this.#restingNames.isEmpty) return slot
     const coldSlot = this.#restingNames.read(sworm, name)
-    if (coldSlot === undefined) this.#isLastAbsent = true
+    if (coldSlot === undefined) this.#isLastNameUnknown = true
     return coldSlot
   }
 
-  #notify(slot: Slot, before: Held | undefined, after: Held | undefined): void {
+  #notifyOfNewHolder(slot: Slot, before: Held | undefined, after: Held | undefined): void {
     if (isSameInstance(before, after)) return
     const { name, sworm } = slot
     this.waiters.wake(sworm, name)
@@ -296,22 +326,22 @@ export class Directory {
 
   // ---- one name
 
-  /** Returns the slot of a name, and takes the name out of cold storage if necessary. */
+  /** Returns the registry entries (the slot) of a name, and takes the name out of cold storage if necessary. */
   slot(sworm: string, name: string): Slot | undefined {
     const slot = this.warmSlot(sworm, name)
-    if (slot !== undefined || this.#isLastAbsent || this.#restingNames.isEmpty) return slot
+    if (slot !== undefined || this.#isLastNameUnknown || this.#restingNames.isEmpty) return slot
     const names = this.#findSworm(sworm)
-    const thawedSlot = names === undefined ? undefined : this.#thaw(names, name)
-    if (thawedSlot === undefined) this.#isLastAbsent = true
-    return thawedSlot
+    const restoredSlot = names === undefined ? undefined : this.#takeFromColdStorage(names, name)
+    if (restoredSlot === undefined) this.#isLastNameUnknown = true
+    return restoredSlot
   }
 
-  /** Returns the slot of a name, or `undefined` if the name is unknown or in cold storage. */
+  /** Returns the registry entries (the slot) of a name, or `undefined` if the name is unknown or in cold storage. */
   warmSlot(sworm: string, name: string): Slot | undefined {
     if (name !== this.#lastName || sworm !== this.#lastSworm) {
       this.#lastName = name
       this.#lastSworm = sworm
-      this.#isLastAbsent = false
+      this.#isLastNameUnknown = false
       this.#lastHolder = undefined
       this.#lastSlot = this.#findSworm(sworm)?.slot(name)
     }
@@ -322,14 +352,18 @@ export class Directory {
     return this.#readSlot(sworm, name)?.view ?? EMPTY_VIEW
   }
 
-  /** Returns the highest-ranking claim of a name, whether or not a node is running the process. */
+  /**
+   * Returns the registry entry (the claim) that takes precedence among those of a name, whether or not a node is
+   * running the process.
+   */
   firstClaim(sworm: string, name: string): Claim | undefined {
     return this.#readSlot(sworm, name)?.first
   }
 
   /**
-   * Returns the claim that describes a registered name. This is the highest-ranking claim, or else the previous claim
-   * while a node is expected to continue or replace it.
+   * Returns the registry entry (the claim) that describes a registered process. Normally this is the claim that takes
+   * precedence. If there is none, but a node is about to continue or replace the process, the previous claim is
+   * returned.
    */
   registeredClaim(sworm: string, name: string): Claim | undefined {
     const slot = this.#readSlot(sworm, name)
@@ -340,30 +374,33 @@ export class Directory {
   /** Whether no node has an entry of the name, and no process has it as an alias. */
   isUnknown(sworm: string, name: string): boolean {
     if (this.warmSlot(sworm, name) !== undefined || this.hasAliases(sworm)) return false
-    if (this.#isLastAbsent || this.#restingNames.isEmpty) return true
-    return this.#isLastAbsent = this.#options.cold().coldHolder(sworm, name) === undefined
+    if (this.#isLastNameUnknown || this.#restingNames.isEmpty) return true
+    return this.#isLastNameUnknown = this.#options.cold().coldHolder(sworm, name) === undefined
   }
 
-  /** Returns the entry that a section has for a name, without taking the name out of cold storage. */
+  /**
+   * Returns the registry entry that the node of `section` has written for a name, without taking the name out of cold
+   * storage.
+   */
   entryAt(section: SectionId, sworm: string, name: string): NameEntry | undefined {
     return this.#readSlot(sworm, name)?.entryOf(section)
   }
 
-  /** Whether the name is registered, as a name or an alias, in whatever mode. */
+  /** Whether a process has this name or alias, even if that process is moving or no node is running it. */
   isClaimed(sworm: string, name: string): boolean {
     return this.view(sworm, name).claims.length > 0 || this.mayContinue(sworm, name) ||
       this.bestWithAlias(sworm, name) !== undefined
   }
 
-  /** Whether an adoption has been replaced, and the claim of its successor is still expected. */
+  /** Whether an adopted process has been replaced by another `adopt`, whose registry entry has yet to arrive. */
   awaitsSuccessor(sworm: string, name: string): boolean {
     return this.replacements.size > 0 &&
       this.replacements.get(keyOf(sworm, name))?.epoch === this.view(sworm, name).highestEpoch
   }
 
   /**
-   * Whether an instance may survive although another instance has failed or its lease has expired. The node of the
-   * surviving instance is about to continue or end it.
+   * Whether an instance of the process is still running, although another instance has failed or its lease has expired.
+   * The node of the running instance is about to decide whether the process continues or is deleted.
    */
   mayContinue(sworm: string, name: string): boolean {
     if (this.#continuingClaim(this.#readSlot(sworm, name)) !== undefined) return true
@@ -376,7 +413,10 @@ export class Directory {
     return slot?.view.suspended?.find(isRunning)?.claim
   }
 
-  /** The latest record of a process that has failed permanently, unless its name has been registered or unregistered since. */
+  /**
+   * Returns the latest report that the process has failed permanently, unless its name has been registered or
+   * unregistered since.
+   */
   failure(sworm: string, name: string): readonly [SectionId, GivenUpEntry] | undefined {
     const currentFailures = [...this.givenUp.of(sworm, name)].filter(([, { epoch }]) =>
       isStillFailed(this.view(sworm, name), epoch)
@@ -384,7 +424,10 @@ export class Directory {
     return currentFailures.sort(([, a], [, b]) => b.stamp - a.stamp)[0]
   }
 
-  /** Returns why no node runs a registered name, if a living node has reported that it can't decode the state. */
+  /**
+   * Returns why no node runs a registered process, if a living node has reported that it can't decode the process's
+   * state.
+   */
   whyNot(sworm: string, name: string): string | undefined {
     if (this.ref(sworm, name) !== undefined) return undefined
     const reportedReasons = this.undecodable.of(sworm, this.resolve(sworm, name)?.name ?? name)
@@ -392,7 +435,7 @@ export class Directory {
     return undefined
   }
 
-  /** The slot of a name, or of the process that has it as an alias. */
+  /** Returns the registry entries (the slot) of the process that has this name or alias. */
   resolve(sworm: string, name: string): Slot | undefined {
     const names = this.#findSworm(sworm)
     const slot = this.#readSlot(sworm, name)
@@ -426,10 +469,13 @@ export class Directory {
     return ref === undefined || this.#options.isGone(slot!.top!.section) ? undefined : ref
   }
 
-  /** Whether a lookup of the name finds exactly the instance with this section and epoch. */
+  /**
+   * Whether a lookup of the name finds exactly the instance with this epoch, on the node boot that `section`
+   * identifies.
+   */
   isFound(sworm: string, name: string, section: SectionId, epoch: number): boolean {
     const top = this.warmSlot(sworm, name)?.top
-    // This check bypasses the cache of recent holders, since it runs only once for each name.
+    // Cold storage is read without filling the cache of recent lookups, since this check runs only once for each name.
     const coldHolder = top === undefined ? this.#lastHolder ?? this.#options.cold().coldHolder(sworm, name) : undefined
     return (coldHolder?.section ?? top?.section) === section && (coldHolder?.epoch ?? top?.claim.epoch) === epoch &&
       !this.#options.isGone(section)
@@ -444,13 +490,15 @@ export class Directory {
     return slot === undefined || holder === undefined || this.#options.isGone(holder) ? Option.none() : slot.found
   }
 
-  /** Returns the holder of a name if the name is in cold storage, as most names of a large cluster are. */
+  /** Returns the location of a process if its name is in compact cold storage, as most names of a large cluster are. */
   restingHolder(sworm: string, name: string): RestingHolder | undefined {
     return this.#restingNames.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
   }
 
   #readHolder(sworm: string, name: string): RestingHolder | undefined {
-    if (this.#restingNames.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastAbsent) return undefined
+    if (this.#restingNames.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastNameUnknown) {
+      return undefined
+    }
     return this.#lastHolder ??= this.#restingNames.readHolder(sworm, name)
   }
 
@@ -479,15 +527,15 @@ export class Directory {
   // ---- all names of a sworm
 
   /**
-   * Yields every name that has an entry, for `orders`. Cold storage is read last, since names may move there while the
-   * reader pauses.
+   * Yields every name that has a registry entry, to build the sorted name lists. Cold storage is read last, since names
+   * may move there while the iteration is paused.
    */
   *#allNames(sworm: string): Generator<string | undefined> {
     for (const { name } of this.#findSworm(sworm)?.slots.values() ?? []) yield name
     for (const key of this.#restingNames.keys()) yield key.sworm === sworm ? key.name : undefined
   }
 
-  /** Yields the names in a group, including those that no node is running at the moment. */
+  /** Yields the names of a group's members, including the processes that no node is running at the moment. */
   *claimedIn(sworm: string, group: string): Generator<string> {
     const names = this.#findSworm(sworm)
     yield* names?.groups.get(group) ?? []
@@ -500,7 +548,10 @@ export class Directory {
     return [...this.#findSworm(sworm)?.groups.keys() ?? []].sort(compareText)
   }
 
-  /** Returns the number of the sworm's processes in a section, without adopted names. */
+  /**
+   * Returns how many of the sworm's processes run on the node boot that `section` identifies. Adopted processes don't
+   * count.
+   */
   load(sworm: string, section: SectionId): number {
     return this.#findSworm(sworm)?.loads.get(section) ?? 0
   }
@@ -548,7 +599,10 @@ export class Directory {
     return activeSworms.map(({ id }) => id).sort(compareText)
   }
 
-  /** Yields the slots of one sworm or of all sworms, omitting the first `skipped`. The slots are for reading only. */
+  /**
+   * Yields the registry entries (the slot) of each name of one sworm or of all sworms, omitting the first `skipped`
+   * names. The slots are for reading only.
+   */
   *slots(sworm?: string, skipped = 0): Generator<Slot> {
     let position = 0
     for (const [id, { slots }] of this.#sworms) {
@@ -558,7 +612,10 @@ export class Directory {
     yield* this.#restingNames.slots(sworm, Math.max(0, skipped - position))
   }
 
-  /** Waits until the holder of the name or its closing mark changes, or until the name becomes an alias. */
+  /**
+   * Waits until the name refers to another instance, its previous instance begins or finishes closing, or the name
+   * becomes an alias.
+   */
   changed(sworm: string, name: string): Effect.Effect<void> {
     return Effect.callback<void>((resume) => Effect.sync(this.waiters.add(sworm, name, () => resume(Effect.void))))
   }

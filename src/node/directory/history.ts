@@ -1,6 +1,6 @@
 /**
- * Records recent changes of holders, and events of this node's processes, so that `explain` can show what happened to a
- * process.
+ * Records the recent starts, moves and deletions of all processes, and the events of this node's processes, so that
+ * `explain` can show what happened to a process.
  */
 import type { Held } from "../../protocol/rules/claims.ts"
 import {
@@ -15,7 +15,7 @@ import { stampMillis } from "../../protocol/rules/stamp.ts"
 import type { Slot } from "./nameEntries.ts"
 import { HISTORY_SIZE, type NotedProcess, ProcessNotes } from "./processNotes.ts"
 
-/** Longer lines are cut: the detail of a crash may be of any size. */
+/** Longer event descriptions are truncated, because the detail of a crash may be of any size. */
 const MAX_CHARACTERS = 300
 const RESTORED = "restored"
 
@@ -31,6 +31,7 @@ interface RecordedChange extends HolderChange {
   readonly name: string
 }
 
+/** The bounded history of what has recently happened to each process. */
 export class History {
   readonly #options: HistoryOptions
   readonly #changes: Array<RecordedChange> = []
@@ -62,7 +63,7 @@ export class History {
     this.#restores.add(process, RESTORED, this.#options.wallMs())
   }
 
-  /** Records a change of a name's holder or epoch. */
+  /** Records that a process has started, moved or been deleted, or has a new epoch. */
   recordChange(slot: Slot, before: Held | undefined, after: Held | undefined): void {
     if (before?.section === after?.section && before?.claim.epoch === after?.claim.epoch) return
     const endReason = after === undefined ? slot.view.endReason : undefined
@@ -72,7 +73,7 @@ export class History {
     this.#add({ atMs: wallMs(), sworm: slot.sworm, name: slot.name, before, after, endReason, fate })
   }
 
-  /** Records the start of a process under a new name, at the time of its stamp. */
+  /** Records the start of a process under a new name. The time is taken from the timestamp in its registry entry. */
   recordStart(sworm: string, name: string, after: NotedHolder): void {
     const atMs = stampMillis(after.claim.continuity)
     this.#add({ atMs, sworm, name, before: undefined, after, endReason: undefined })
@@ -83,7 +84,7 @@ export class History {
     this.#nextIndex = (this.#nextIndex + 1) % HISTORY_SIZE
   }
 
-  /** Returns the changes of a name, oldest first; `own` is this node's section. */
+  /** Returns the history of a process, oldest first. `own` identifies this node's section of the registry. */
   of(sworm: string, name: string, own: SectionId): ReadonlyArray<HistoryReport> {
     const oldestFirst = [...this.#changes.slice(this.#nextIndex), ...this.#changes.slice(0, this.#nextIndex)]
     const events = this.#events.of(sworm, name)

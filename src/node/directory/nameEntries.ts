@@ -1,4 +1,4 @@
-/** The entries that all sections have for a name. */
+/** The registry entries that the nodes have written for one name. */
 import { Option } from "effect"
 import { type Claim, type Held, type NameEntry, type NameView, viewOf } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
@@ -8,7 +8,10 @@ import type { ProcessRef } from "../../SwormError.ts"
 
 const NONE: ReadonlyArray<never> = []
 
-/** Holds the entries of one name, and caches the values that are derived from them. */
+/**
+ * Holds the registry entries that the nodes have written for one name, and caches the values that are derived from
+ * them.
+ */
 export class Slot {
   readonly sworm: string
   readonly name: string
@@ -16,16 +19,25 @@ export class Slot {
   #section: SectionId | undefined
   #entry: NameEntry | undefined
   #otherEntries: ReadonlyArray<readonly [SectionId, NameEntry]> = NONE
-  /** The number of changes so far, by which `ChangedNames` recognizes its obsolete entries. */
+  /**
+   * Counts the changes of this name's registry entries. `ChangedNames` compares the count to recognize outdated queue
+   * entries.
+   */
   changes = 0
-  /** Whether the name is in cold storage. If so, this slot is a snapshot that later changes don't update. */
+  /**
+   * Whether the name is in compact cold storage. If so, this object is a temporary copy that later changes don't
+   * update.
+   */
   isCold = false
   #view: NameView | undefined
-  /** The cached values of `top` and `found`. A `#top` of `null` means that `top` hasn't been computed yet. */
-  #top: Held | undefined | null = null
-  #found: Option.Option<ProcessRef> | undefined
-  /** The holder's section. It is valid only after `found` has been computed. */
-  #holder: SectionId | undefined
+  /** The cached values of `top` and `found`. A `#cachedTop` of `null` means that `top` hasn't been computed yet. */
+  #cachedTop: Held | undefined | null = null
+  #cachedRef: Option.Option<ProcessRef> | undefined
+  /**
+   * The section (node id and boot) of the node that runs the process. The value is valid only after `found` has been
+   * computed.
+   */
+  #holderSection: SectionId | undefined
 
   constructor(sworm: string, name: string) {
     this.sworm = sworm
@@ -39,15 +51,15 @@ export class Slot {
   /** Drops caches that are rarely needed. */
   dropCaches(): void {
     this.#view = undefined
-    this.#top = null
+    this.#cachedTop = null
   }
 
   set(section: SectionId, entry: NameEntry | undefined): void {
     this.changes++
     this.#view = undefined
-    this.#top = null
-    this.#found = undefined
-    this.#holder = undefined
+    this.#cachedTop = null
+    this.#cachedRef = undefined
+    this.#holderSection = undefined
     const otherEntries = this.#otherEntries
     if (this.#section !== undefined && this.#section !== section) {
       const index = otherEntries.findIndex(([id]) => id === section)
@@ -74,12 +86,15 @@ export class Slot {
     return this.#section === undefined
   }
 
-  /** The entry, if exactly one section has one. */
+  /** The registry entry of the name, if exactly one node has written an entry. */
   get only(): NameEntry | undefined {
     return this.#otherEntries.length === 0 ? this.#entry : undefined
   }
 
-  /** The highest-ranking claim according to `compareClaims`, whether or not its process is serving. */
+  /**
+   * The claim (a node's registry entry for this name) that ranks highest according to `compareClaims`, whether or not
+   * its process is serving.
+   */
   get first(): Claim | undefined {
     const { only } = this
     // Nearly all names have one entry and no tombstone, so this case avoids building the view.
@@ -94,30 +109,34 @@ export class Slot {
   }
 
   /**
-   * The claim of the holder, even if the holder's node is dead. A released claim doesn't hold the name. A claim whose
-   * epoch isn't above a tombstone's is ignored until its node raises the epoch, so that no observer sees epochs
-   * decrease (H17).
+   * The claim (registry entry) of the node that holds the name, even if that node is dead. A claim that its node has
+   * released doesn't count. A claim whose epoch isn't above a tombstone's is ignored until its node raises the epoch,
+   * so that no observer sees epochs decrease (hazard H17 in protocol.md).
    */
   get top(): Held | undefined {
-    if (this.#top !== null) return this.#top
-    if (this.isEmpty) return this.#top = undefined
+    if (this.#cachedTop !== null) return this.#cachedTop
+    if (this.isEmpty) return this.#cachedTop = undefined
     const { only } = this
     // Nearly all names have one entry and no tombstone, so this case avoids building the view.
     if (only?.claim !== undefined && only.tombstone === undefined) {
-      return this.#top = only.claim.mode === "released" ? undefined : { section: this.#section!, claim: only.claim }
+      return this.#cachedTop = only.claim.mode === "released"
+        ? undefined
+        : { section: this.#section!, claim: only.claim }
     }
     const { claims: [top], endedEpoch } = this.view
     const isUsable = top !== undefined && top.claim.mode !== "released" && top.claim.epoch > endedEpoch
-    return this.#top = isUsable ? top : undefined
+    return this.#cachedTop = isUsable ? top : undefined
   }
 
-  /** The holder's `ProcessRef`, even if the holder's node is dead. All lookups share this one object. */
+  /**
+   * The `ProcessRef` of the instance that has this name, even if its node is dead. All lookups share this one object.
+   */
   get found(): Option.Option<ProcessRef> {
-    if (this.#found !== undefined) return this.#found
+    if (this.#cachedRef !== undefined) return this.#cachedRef
     const top = this.top
-    if (top === undefined) return this.#found = Option.none()
-    this.#holder = top.section
-    return this.#found = Option.some(this.refOf(top))
+    if (top === undefined) return this.#cachedRef = Option.none()
+    this.#holderSection = top.section
+    return this.#cachedRef = Option.some(this.refOf(top))
   }
 
   refOf({ claim: { epoch }, section }: Held): ProcessRef {
@@ -128,9 +147,12 @@ export class Slot {
     return Option.getOrUndefined(this.found)
   }
 
-  /** The holder's section. Once `found` is cached, this getter doesn't have to compute the claim. */
+  /**
+   * The section (node id and boot) of the node that holds the name. Once `found` is cached, this getter computes
+   * nothing.
+   */
   get holder(): SectionId | undefined {
-    return this.#found === undefined ? this.top?.section : this.#holder
+    return this.#cachedRef === undefined ? this.top?.section : this.#holderSection
   }
 }
 

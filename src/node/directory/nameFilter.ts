@@ -7,9 +7,13 @@
 /** A filter takes at most 256 KiB. */
 const MAX_BITS = 2 ** 21
 const MIN_BITS = 2 ** 12
-/** A new filter has this many bits per name. At an eighth of this number, false positives become too frequent. */
+/**
+ * A new filter has this many bits per name. Once added names have reduced the ratio to an eighth of this number, false
+ * positives become too frequent.
+ */
 const BITS_PER_NAME = 64
 
+/** A Bloom filter of process names. */
 export class NameFilter {
   readonly #bits: Uint32Array
   readonly #mask: number

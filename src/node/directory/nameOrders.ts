@@ -15,18 +15,19 @@ import { SLICE_SIZE } from "../../util/slices.ts"
  */
 export type ReadNames = (sworm: string, group: string | undefined) => Iterable<string | undefined>
 
-interface NameOrder {
+interface SortedNameList {
   readonly names: SortedKeys
-  /** The names that have yet to be added; `undefined` once the order is complete. */
+  /** The names that have yet to be inserted into `names`, or `undefined` once the sorted list is complete. */
   unreadNames: Iterator<string | undefined> | undefined
-  /** Whether a list has needed the order since the last `dropUnused`. */
+  /** Whether a `list` request has used these sorted names since the last `dropUnused`. */
   isUsed: boolean
 }
 
+/** Caches sorted lists of names, one for each sworm or group that has recently been listed. */
 export class NameOrders {
   readonly #readNames: ReadNames
-  /** The orders by sworm and group. The group `undefined` has all names of its sworm. */
-  readonly #sworms = new Map<string, Map<string | undefined, NameOrder>>()
+  /** The sorted name lists, by sworm and group. The list under the group `undefined` has all names of its sworm. */
+  readonly #sworms = new Map<string, Map<string | undefined, SortedNameList>>()
 
   constructor(read: ReadNames) {
     this.#readNames = read
@@ -36,14 +37,17 @@ export class NameOrders {
     return this.#sworms.size === 0
   }
 
-  /** Whether a sworm has a sorted order, in which case the directory must report changes of its names. */
+  /**
+   * Whether a sorted name list is cached for the sworm, in which case the directory must report added and removed
+   * names.
+   */
   has(sworm: string): boolean {
     return this.#sworms.size > 0 && this.#sworms.has(sworm)
   }
 
   /**
-   * Returns the next page of names, which may include deleted processes. While the order is incomplete, this method
-   * adds one slice of names to it and returns `undefined`. The caller must then yield and call it again.
+   * Returns the next page of names, which may include deleted processes. While the sorted list is still being built,
+   * this method inserts one batch of names and returns `undefined`. The caller must then yield and call it again.
    */
   page(sworm: string, query: StoredQuery & { readonly limit: number }): ReadonlyArray<string> | undefined {
     const { group } = query
@@ -55,7 +59,8 @@ export class NameOrders {
       if (next.done === true) order.unreadNames = undefined
       else if (next.value !== undefined) order.names.add(next.value)
     }
-    // An order that is built in one slice isn't cached, so that listing many small groups doesn't use up memory.
+    // A sorted list that was built in a single batch isn't cached, so that listing many small groups doesn't use up
+    // memory.
     if (order.unreadNames === undefined) return order.names.page(query)
     getOrInsert(this.#sworms, sworm, () => new Map()).set(group, order)
     return undefined
@@ -69,14 +74,14 @@ export class NameOrders {
     if (!this.isEmpty) this.#sworms.get(sworm)?.get(group)?.names.delete(name)
   }
 
-  /** Updates the orders after the groups of a name have changed. */
+  /** Updates the sorted name lists after a process has joined or left groups. */
   regroup(sworm: string, name: string, before: ReadonlyArray<string>, after: ReadonlyArray<string>): void {
     if (!this.has(sworm)) return
     for (const group of before) this.delete(sworm, name, group)
     for (const group of after) this.add(sworm, name, group)
   }
 
-  /** Drops the orders that no list has needed since the last call. */
+  /** Drops the sorted name lists that no `list` request has used since the last call. */
   dropUnused(): void {
     for (const [sworm, orders] of this.#sworms) {
       for (const [group, order] of orders) {

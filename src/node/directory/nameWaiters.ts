@@ -1,4 +1,4 @@
-/** Callbacks that wait for the next change of a name. */
+/** Callbacks that wait for the next change of a name's registry entries. */
 import { keyOf } from "../../util/keyOf.ts"
 
 export class NameWaiters {

@@ -1,4 +1,4 @@
-/** Builds the directory of a node, on the members and the replica of its backend. */
+/** Builds a node's directory (its index of the registry) from the backend's membership and replicated entries. */
 import { Clock, Effect } from "effect"
 import type { Backend } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/views.ts"

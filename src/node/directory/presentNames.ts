@@ -1,4 +1,4 @@
-/** Lists and counts the names of a sworm that have a living holder. */
+/** Lists and counts the processes of a sworm that run on living nodes. */
 import type { Held } from "../../protocol/rules/claims.ts"
 import { compareText, nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { ProcessRef } from "../../SwormError.ts"
@@ -8,7 +8,7 @@ import { addCount } from "../../util/addCount.ts"
 
 const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
 
-/** Yields the slot and the claim of each name whose holder is alive. */
+/** Yields the registry entries (the slot) and the effective claim of each process that runs on a living node. */
 export function* presentNames(directory: Directory, sworm: string): Generator<readonly [Slot, Held]> {
   for (const slot of directory.slots(sworm)) {
     const { top } = slot
@@ -22,7 +22,8 @@ export const presentRefs = (directory: Directory, sworm: string): Array<ProcessR
 export const presentMembers = (directory: Directory, sworm: string, group: string): Array<ProcessRef> =>
   [...directory.claimedIn(sworm, group)].flatMap((name) => {
     const ref = directory.ref(sworm, name)
-    // If the name has no holder, `ref` may resolve it as the alias of another process, which isn't a member.
+    // The name is compared because, if no process has this name, `ref` may resolve it as the alias of another process,
+    // which isn't a member of the group.
     return ref?.name === name ? ref : []
   }).sort(byName)
 
@@ -32,7 +33,7 @@ export const countPresent = (directory: Directory, sworm: string, node?: string)
     .filter(([section]) => !directory.isGone(section) && (node === undefined || nodeOf(section) === node))
     .reduce((sum, [, names]) => sum + names, 0)
 
-/** Adds up counts by node, without the sections that are gone. */
+/** Adds up the counts by node id, and omits the nodes that have died or left. */
 export const countsByNode = (
   directory: Directory,
   counts: Iterable<readonly [SectionId, number]>

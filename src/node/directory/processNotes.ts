@@ -16,6 +16,7 @@ type NoteEntry = ProcessNote & NotedProcess
 /** All tables share this counter, so that ids can order notes from the same millisecond. */
 let lastId = 0
 
+/** Holds the most recent events of this node's processes, for `explain`. */
 export class ProcessNotes {
   /** The notes, least recently updated first. */
   readonly #entries = new OrderedMap<string, NoteEntry>(HISTORY_SIZE)

@@ -1,5 +1,6 @@
 /**
- * Caches the holders of names in cold storage, so that frequent lookups don't have to decode the same entry each time.
+ * Caches the locations of processes whose names are in compact cold storage, so that frequent lookups don't have to
+ * decode the same entry each time.
  */
 import { Option } from "effect"
 import type { Location } from "../../messaging/calls/locator.ts"
@@ -19,7 +20,7 @@ type HolderShards = ReadonlyArray<Map<string, RestingHolder>>
 const shardOf = (name: string): number =>
   (name.charCodeAt(name.length - 1) + name.charCodeAt(name.length >> 1)) & SHARD_COUNT - 1
 
-/** The holder of a name in cold storage. */
+/** The location of a process whose registry entry is in compact cold storage. */
 export class RestingHolder implements Location {
   readonly name: string
   readonly section: SectionId
@@ -44,6 +45,7 @@ export class RestingHolder implements Location {
   }
 }
 
+/** A bounded cache of the process locations that were recently read from cold storage. */
 export class RecentHolders {
   readonly #sworms = new Map<string, HolderShards>()
   /** Caches the sworm that was used last, since most programs use the same sworm many times in a row. */
@@ -56,7 +58,10 @@ export class RecentHolders {
     return this.#shardsOf(sworm)?.[shardOf(name)]?.get(name)
   }
 
-  /** Offers a holder that was just read from cold storage. Only a sample of the offered holders is cached. */
+  /**
+   * Considers caching a process location that was just read from cold storage. Only one in `CACHE_ONE_IN` locations is
+   * cached.
+   */
   offer(sworm: string, holder: RestingHolder): void {
     if (this.#readCount++ % CACHE_ONE_IN !== 0) return
     if (this.#size >= MAX_NAMES) {

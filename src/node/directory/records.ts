@@ -1,4 +1,4 @@
-/** Holds replicated values other than claims, by sworm, name and section. */
+/** Holds replicated values about processes, such as reports of permanent failures, by sworm, name and writing node. */
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
@@ -15,7 +15,7 @@ export class Records<A> {
     if (valuesBySection.size === 0) names.delete(name)
   }
 
-  /** The values of one name, by section. */
+  /** Returns the value that each node has written for the name, by the node's section id. */
   of(sworm: string, name: string): ReadonlyMap<SectionId, A> {
     return this.#sworms.size === 0 ? NO_VALUES : this.#sworms.get(sworm)?.get(name) ?? NO_VALUES
   }

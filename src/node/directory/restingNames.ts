@@ -28,14 +28,14 @@ export const CoolFrom: Context.Reference<number> = Context.Reference("sworm/Cool
 })
 
 /**
- * This node's own new claims go straight to cold storage once the node knows this fraction of `CoolFrom` names. That
- * doesn't slow down a failover, which reads the entries on other nodes.
+ * The registry entries of this node's new processes go straight to cold storage once the node knows this fraction of
+ * `CoolFrom` names. That doesn't slow down a failover, which reads the copies of those entries on other nodes.
  */
 export const OWN_CLAIMS_FRACTION: number = 1 / 10
 
 /**
- * If more names than this are queued, the oldest go to cold storage immediately. During a mass start, the slots of idle
- * names would otherwise take most of the memory.
+ * If more names than this are waiting to go to cold storage, the oldest go there immediately. During a mass start, the
+ * index objects (slots) of idle names would otherwise take most of the memory.
  */
 const MAX_QUEUED_NAMES = 50_000
 /** The most names that one batch moves to cold storage. A batch takes about a millisecond. */
@@ -55,6 +55,7 @@ export interface RestingOptions {
   readonly isGone: (section: SectionId) => boolean
 }
 
+/** Moves names that haven't changed for a while to compact cold storage, and reads them from there. */
 export class RestingNames {
   readonly #options: RestingOptions
   /** Whether this node knows so few names that none goes to cold storage. */
@@ -62,7 +63,10 @@ export class RestingNames {
   readonly #changedNames = new ChangedNames()
   /** The names that were in use when they were due for cold storage, and have been queued again. */
   readonly #postponedNames = new ChangedNames()
-  /** Slots of recently read names, by key. */
+  /**
+   * The temporary slots (decoded registry entries) of names that were recently read from cold storage, by sworm and
+   * name.
+   */
   readonly #cachedSlots = new Map<string, Slot>()
   readonly #holders = new RecentHolders()
 
@@ -93,11 +97,11 @@ export class RestingNames {
     const { cold, coolAfterMs, isGone, nowMs } = this.#options
     const now = nowMs()
     const hasFewNames = this.#hasFewNames()
-    const isRested = (queue: ChangedNames): boolean => queue.oldestMs <= now - coolAfterMs
+    const hasWaitedLongEnough = (queue: ChangedNames): boolean => queue.oldestMs <= now - coolAfterMs
     const dueQueue = (): ChangedNames | undefined =>
-      this.#changedNames.size > MAX_QUEUED_NAMES || isRested(this.#changedNames)
+      this.#changedNames.size > MAX_QUEUED_NAMES || hasWaitedLongEnough(this.#changedNames)
         ? this.#changedNames
-        : isRested(this.#postponedNames)
+        : hasWaitedLongEnough(this.#postponedNames)
         ? this.#postponedNames
         : undefined
     for (let count = 0; count < BATCH_SIZE; count++) {
@@ -126,12 +130,12 @@ export class RestingNames {
     return slot
   }
 
-  /** Returns the holder of a name from the cache. A cached name is in cold storage, and has no slot. */
+  /** Returns the location of a process from the cache of recent lookups. Only names in cold storage are cached. */
   recentHolder(sworm: string, name: string): RestingHolder | undefined {
     return this.#holders.get(sworm, name)
   }
 
-  /** Reads the holder of a name that is not cached. */
+  /** Reads the location of a process from cold storage, and may add it to the cache of recent lookups. */
   readHolder(sworm: string, name: string): RestingHolder | undefined {
     const coldHolder = this.#options.cold().coldHolder(sworm, name)
     if (coldHolder === undefined) return undefined

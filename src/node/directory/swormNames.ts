@@ -11,13 +11,16 @@ import type { NameWaiters } from "./nameWaiters.ts"
 import { addCount } from "../../util/addCount.ts"
 
 const NONE: ReadonlyArray<string> = []
-/** No filter is built for more slots than this, since building it would take more than a few ms. */
+/** No Bloom filter is built for more names than this, since building it would take more than a few ms. */
 const MAX_FILTER_NAMES = 50_000
-/** Once this many names have gone straight to cold storage, a lookup checks the filter before the map. */
+/**
+ * Once this many names have gone straight to cold storage, a lookup checks the Bloom filter before the map of slots.
+ */
 const MIN_COLD_NAMES_FOR_FILTER = 50_000
 
 type NameTest = (name: string) => boolean
 
+/** The part of the directory that indexes the names of one sworm. */
 export class SwormNames {
   readonly id: string
   readonly slots: LargeMap<Slot> = new LargeMap(HASH_SEED)
@@ -27,11 +30,11 @@ export class SwormNames {
   #coldArrivalCount = 0
   readonly aliases = new Map<string, Set<Slot>>()
   readonly groups = new Map<string, Set<string>>()
-  /** Names with groups whose first claim is released or suspended. `groups` does not have them. */
+  /** The group members that no node is running at the moment, for example during a move. `groups` omits them. */
   readonly releasedMembers = new Set<Slot>()
-  /** Number of names, by section. */
+  /** The number of names that each node holds, by the node's section id. */
   readonly counts = new Map<SectionId, number>()
-  /** The number of processes by section. Adopted names don't count as load. */
+  /** The number of processes that each node runs, by the node's section id. Adopted processes don't count as load. */
   readonly loads = new Map<SectionId, number>()
   readonly offers = new Map<SectionId, Offer>()
   /** This counter increases whenever a node starts or stops hosting the sworm. */
@@ -41,7 +44,7 @@ export class SwormNames {
     this.id = id
   }
 
-  /** Updates the index after a change of a name. */
+  /** Updates the counts, groups and aliases after a registry entry of a name has changed. */
   changed(slot: Slot, before: Held | undefined, aliasesBefore: ReadonlyArray<string>): void {
     const after = slot.top
     if (before?.section !== after?.section) {
@@ -78,8 +81,8 @@ export class SwormNames {
   }
 
   /**
-   * Returns the predicates that select the arriving names that need slots, because something on this node waits for
-   * them or another node already has an entry for them.
+   * Returns the predicates that decide which names from other nodes must not go straight to cold storage. A name is
+   * excluded if something on this node waits for it, or if another node already has an entry for it.
    */
   slotPredicates(
     waiters: NameWaiters,
@@ -113,8 +116,8 @@ export class SwormNames {
 }
 
 /**
- * Returns the claim whose groups and aliases are indexed. It may be released or suspended, because a process keeps its
- * groups and aliases while it moves, or while it outlives another instance.
+ * Returns the registry entry (the claim) whose groups and aliases are indexed. No node needs to be serving under that
+ * claim, because a process keeps its groups and aliases while it moves, and after another of its instances has failed.
  */
 const indexedClaim = (slot: Slot): Claim | undefined =>
   slot.first ?? (slot.isEmpty ? undefined : slot.view.suspended?.[0]?.claim)

@@ -13,10 +13,13 @@ import { areEnded, overlap } from "../../protocol/rules/lives.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-/** The most sleeping processes whose last claims are retained for the watchers of a sworm. */
+/**
+ * The most sleeping processes per sworm whose last registry entries are retained, so that watchers can report their
+ * deletion.
+ */
 const MAX_SLEEPERS = 10_000
 
-/** The index that is watched. */
+/** The methods of the directory that watches use to read the registry. */
 export interface NameIndex {
   readonly slots: (sworm: string) => Iterable<Slot>
   readonly resolve: (sworm: string, name: string) => Slot | undefined
@@ -39,17 +42,21 @@ export interface MonitoredProcess {
 
 interface Watcher {
   readonly target: WatchTarget
-  /** The slots whose changes haven't been reported yet, each with the holder that was reported last. */
+  /**
+   * The names (as slots) whose changes haven't been reported to the watcher yet, each with the registry entry that was
+   * reported last.
+   */
   readonly pending: Map<Slot, Held | undefined>
   /** The monitored process, or `undefined` for a watch. Monitors also react to changes of the membership. */
   readonly process: MonitoredProcess | undefined
   resume: (() => void) | undefined
 }
 
+/** Turns changes of the registry into the event streams of `watch` and `monitor`. */
 export class Watches {
   readonly #index: NameIndex
   readonly #watchers = new Map<string, Set<Watcher>>()
-  /** The last claims of watched processes that have recently left memory, by sworm and name. */
+  /** The last registry entries (claims) of watched processes that have recently gone to sleep, by sworm and name. */
   readonly #sleepingClaims = new Map<string, OrderedMap<string, Held>>()
 
   constructor(names: NameIndex) {
@@ -59,13 +66,13 @@ export class Watches {
   changed(slot: Slot, last: Held | undefined): void {
     const watchers = this.#watchers.get(slot.sworm)
     if (watchers === undefined) return
-    const before = this.#takeEndedSleeper(slot) ?? last
+    const before = this.#takeClaimOfDeletedSleeper(slot) ?? last
     for (const watcher of watchers) {
       const { process, target } = watcher
       if (process?.name !== slot.name && !matches(target, slot, before) && !matches(target, slot, slot.top)) continue
       if (process === undefined && before !== undefined && this.#isAsleep(slot)) this.#retainSleepingClaim(slot, before)
-      const endsAsleep = before?.claim.mode === "released" && watcher.pending.get(slot) === undefined
-      if (endsAsleep || !watcher.pending.has(slot)) watcher.pending.set(slot, before)
+      const isDeletedWhileAsleep = before?.claim.mode === "released" && watcher.pending.get(slot) === undefined
+      if (isDeletedWhileAsleep || !watcher.pending.has(slot)) watcher.pending.set(slot, before)
       watcher.resume?.()
     }
   }
@@ -77,10 +84,11 @@ export class Watches {
   }
 
   /**
-   * Returns the last claim of a sleeping process that has just been deleted. A node that was partitioned can end its
-   * instance and later deliver only the tombstone, which doesn't describe the process.
+   * Returns the last registry entry (claim) of a sleeping process that has just been deleted. The entry is needed
+   * because a node that was partitioned can delete the process and later deliver only the tombstone, which doesn't
+   * describe the process.
    */
-  #takeEndedSleeper(slot: Slot): Held | undefined {
+  #takeClaimOfDeletedSleeper(slot: Slot): Held | undefined {
     const sleepers = this.#sleepingClaims.get(slot.sworm)
     const last = sleepers?.get(slot.name)
     if (last === undefined) return undefined
@@ -115,7 +123,7 @@ export class Watches {
   }
 
   /** Emits the current state, then the result of `next` whenever something may have changed. */
-  #stream<A>(
+  #eventStream<A>(
     sworm: string,
     target: WatchTarget,
     process: MonitoredProcess | undefined,
@@ -151,12 +159,12 @@ export class Watches {
   }
 
   watch(sworm: string, target: WatchTarget): Stream.Stream<WatchEvent> {
-    return this.#stream<WatchEvent>(sworm, target, undefined, (watcher) => {
+    return this.#eventStream<WatchEvent>(sworm, target, undefined, (watcher) => {
       const entries = [...this.#index.slots(sworm)].flatMap((slot) =>
         slot.top !== undefined && matches(target, slot, slot.top) ? [entryOf(slot, slot.top)] : []
       )
       const next = (): ReadonlyArray<WatchEvent> => {
-        const changes = [...watcher.pending].filter(([slot]) => !this.#isUndecided(slot))
+        const changes = [...watcher.pending].filter(([slot]) => !this.#mayHaveBeenDeleted(slot))
         for (const [slot] of changes) watcher.pending.delete(slot)
         return changes.flatMap(([slot, before]) => this.#isAsleep(slot) ? [] : changeOf(slot, before))
       }
@@ -165,20 +173,20 @@ export class Watches {
   }
 
   /**
-   * Whether a name has no holder at the moment, and only its next change will show whether the process has been
-   * deleted.
+   * Whether no node runs the process at the moment, and only the next change of its registry entries will show whether
+   * the process has been deleted.
    */
-  #isUndecided({ name, sworm, top }: Slot): boolean {
+  #mayHaveBeenDeleted({ name, sworm, top }: Slot): boolean {
     return top === undefined && (this.#index.mayContinue(sworm, name) || this.#index.awaitsSuccessor(sworm, name))
   }
 
-  /** Whether the process is sleeping: no node runs it, but its registration hasn't ended. */
+  /** Whether the process is sleeping: no node runs it, but it hasn't been deleted. */
   #isAsleep({ isEmpty, sworm, view: { endReason } }: Slot): boolean {
     return isEmpty && endReason === undefined && this.#index.isStored(sworm)
   }
 
   monitor(sworm: string, name: string, process: MonitoredProcess): Stream.Stream<MonitorEvent> {
-    return this.#stream<MonitorEvent>(sworm, { name }, process, (watcher) => {
+    return this.#eventStream<MonitorEvent>(sworm, { name }, process, (watcher) => {
       let last = this.#stateOf(sworm, name, undefined, undefined)
       process.name = last.up?.ref.name
       const next = (): ReadonlyArray<MonitorEvent> => {
@@ -225,7 +233,7 @@ export class Watches {
     return down(last?.up === undefined ? "NotRegistered" : "Unregistered", true)
   }
 
-  /** Explains why the current process is not the one that was reported before. */
+  /** Returns why the current instance differs from the instance that the monitor has reported before. */
   #whyInstanceChanged(before: RunningInstance, top: Held, slot: Slot): ChangeReason {
     const { claim, section } = before.held
     if (section === top.section && isSameRegistration(before.held, top)) {
@@ -233,14 +241,16 @@ export class Watches {
       return countForeignMerges(top) > countForeignMerges(before.held) ? "Merged" : "Crashed"
     }
     if (this.#index.isGone(section) && isSameRegistration(before.held, top)) return "NodeLost"
-    // A second instance is either one side of a conflict, or the prepared target of a move.
+    // If the old node still has a live registry entry, there are two instances. That is a conflict, unless the new
+    // instance is the prepared target of a move.
     const claimOnOldNode = slot.entryOf(section)?.claim
     const isConflict = claimOnOldNode?.mode === "live" && claimOnOldNode.epoch >= claim.epoch &&
       top.claim.mode !== "prepared"
     if (section !== top.section && (isConflict || top.claim.merged.includes(claimId(claim.epoch, section)))) {
       return "Superseded"
     }
-    // The claim of a successor may arrive before the tombstone of the adoption that it replaces.
+    // When one adopted process replaces another, the new registry entry may arrive before the old entry's tombstone. An
+    // adopted entry on the old node therefore also counts as replaced.
     const isReplaced = slot.view.tombed.includes(replacementAt(claim.epoch)) ||
       (section !== top.section && claimOnOldNode?.mode === "adopted")
     if (isReplaced && top.claim.mode === "adopted") return "Superseded"
@@ -251,11 +261,14 @@ export class Watches {
 
 type ChangeReason = DownReason | "Moved" | "Merged"
 
-/** Counts the merged claims of other nodes. A claim of the same node was merged in a move, not in a conflict. */
+/**
+ * Counts the instances on other nodes whose states were merged into this instance. An earlier instance on the same node
+ * doesn't count, since it was merged in a move rather than in a conflict.
+ */
 const countForeignMerges = ({ claim: { merged }, section }: Held): number =>
   merged.filter((id) => sectionOfClaim(id) !== section).length
 
-/** Whether two claims have a registration in common. */
+/** Whether two registry entries (claims) stem from the same call of `register`, and so describe the same process. */
 const isSameRegistration = (a: Held, b: Held): boolean =>
   overlap(a.claim.registrations.map(originOf), b.claim.registrations.map(originOf))
 

@@ -19,7 +19,7 @@ export interface Loads {
   readonly assigned: (section: SectionId) => number
 }
 
-/** A member as placement sees it. */
+/** A node that hosts a sworm, with the properties that placement strategies need. */
 export class Host implements Candidate {
   readonly id: string
   readonly labels: Readonly<Record<string, string>>
@@ -74,6 +74,7 @@ export interface HostsParts {
   readonly processes: LocalProcesses
 }
 
+/** Lists the nodes that host each sworm and process type, and tracks how many processes each node has. */
 export class Hosts {
   readonly #parts: HostsParts
   readonly #cachedLists = new Map<string, CachedHosts>()
@@ -109,8 +110,8 @@ export class Hosts {
   }
 
   /**
-   * Returns the host lists of a sworm or a type. The arrays stay identical until the members or their offers change,
-   * but the loads in them are always current.
+   * Returns the host lists of a sworm or a type. The arrays stay identical until the members or the process types that
+   * they host change, but the loads in them are always current.
    */
   listsOf(sworm: string, type?: string): HostsOfSworm {
     const view = this.#parts.members.view()
@@ -155,8 +156,8 @@ export class Hosts {
   }
 
   /**
-   * Returns the number of processes on a node. This node counts its own directly, since they may not be in the registry
-   * yet.
+   * Returns the number of the sworm's processes on a node. For this node, the local process table is counted, since new
+   * processes may not be in the registry yet.
    */
   #runningCount(sworm: string, section: SectionId): number {
     const { directory, processes, self } = this.#parts

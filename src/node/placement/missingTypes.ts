@@ -12,7 +12,7 @@ export const whyTypeIsMissing = (hosts: Hosts, sworm: string, type: string | und
     : `its process type is "${type}", which no node that hosts "${sworm}" has. Its name and what is stored of it are ` +
       `kept: start a node that has "${type}", or unregister it`
 
-/** Returns the reason of `whyTypeIsMissing` for a registered name that no node runs. */
+/** Returns the reason of `whyTypeIsMissing` for a registered process that no node runs. */
 export const whyNameHasNoHost = (
   hosts: Hosts,
   directory: Directory,

@@ -1,4 +1,7 @@
-/** Decides where names belong: filters the members that may have them, and applies the sworm's placement. */
+/**
+ * Decides on which node each process should run: filters the eligible members, and applies the sworm's placement
+ * strategy.
+ */
 import { textOf } from "../../protocol/wire/failures.ts"
 import type { Candidate, PlacementContext } from "../../Placement.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
@@ -19,6 +22,7 @@ export interface PlacingParts extends Pick<QuorumParts, "hosts" | "members" | "p
   readonly warn: (subject: Omit<LogSubject, "node">, text: string) => void
 }
 
+/** Selects nodes for processes, taking quorums, cordons and capacity into account. */
 export class Placing {
   readonly #parts: PlacingParts
 
@@ -33,7 +37,10 @@ export class Placing {
     return hosts.listsOf(id, hasSends ? markedType(type) : type)
   }
 
-  /** Returns the candidates for a name. Cordoned hosts are included only if the placement accepts no other host. */
+  /**
+   * Returns the nodes on which a process may be placed. Cordoned hosts are included only if the placement strategy
+   * accepts no other host.
+   */
   #candidatesFor(hosted: Hosted, name: string, type: string): ReadonlyArray<Host> {
     const { all, uncordoned } = this.#hostsOf(hosted, name, type)
     if (uncordoned === all) return all
@@ -43,7 +50,7 @@ export class Placing {
     return isAccepted ? uncordoned : all
   }
 
-  /** Whether this node is cordoned, and another candidate is not. */
+  /** Whether this node must not take the process, because this node is cordoned and an uncordoned node can take it. */
   isClosedTo(sworm: string, name: string, type: string): boolean {
     const { members, processes, self } = this.#parts
     const hosted = processes.hosted(sworm)
@@ -53,7 +60,8 @@ export class Placing {
 
   /**
    * Returns the home of a name under the current placement. A sticky placement defines no home, so hashing selects the
-   * member that is responsible for restarting an orphaned name. The placement may then put the process elsewhere.
+   * member that is responsible for restarting the process after its node has died. The placement may then put the
+   * process elsewhere.
    */
   home(
     hosted: Hosted,
@@ -67,7 +75,7 @@ export class Placing {
     return rendezvous(hash32(name), candidates.filter((host) => this.mayHave(hosted, name, host)))
   }
 
-  /** Whether the placement accepts a candidate for the name at all. */
+  /** Whether the sworm's placement strategy allows the process to run on the candidate node. */
   mayHave({ id, placement }: Hosted, name: string, candidate: Candidate): boolean {
     try {
       return placement.allows?.(name, candidate) ?? true
@@ -77,7 +85,7 @@ export class Placing {
     }
   }
 
-  /** Selects the node that starts a name, on behalf of the requesting node. */
+  /** Selects the node on which a new process starts. `caller` is the id of the node that has requested the start. */
   target(
     hosted: Hosted,
     name: string,

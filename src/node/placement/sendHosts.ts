@@ -1,4 +1,7 @@
-/** Determines which hosts can run a process that has stored sends or senders. Only hosts with durable names can. */
+/**
+ * Determines which hosts can run a process whose stored data includes pending sends, or the list of processes from
+ * which it has received sends. Only hosts with durable names can run such a process.
+ */
 import { unmarkedType } from "../../protocol/rules/claimExtras.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { Directory } from "../directory/directory.ts"
@@ -6,11 +9,11 @@ import type { Hosts } from "./hosts.ts"
 
 type Offers = Pick<Directory, "firstClaim" | "offer">
 
-/** Whether a node hosts the sworm, and may run its processes that have the mark `hasSends`. */
+/** Whether a node hosts the sworm, and can run processes that have stored data about sends (`hasSends`). */
 export const takesSends = (directory: Offers, sworm: string, section: SectionId): boolean =>
   directory.offer(sworm, section)?.types.some((type) => unmarkedType(type) !== type) === true
 
-/** Whether the claim of a process has the mark `hasSends`. */
+/** Whether the registry entry of a process says that the process has stored data about sends. */
 export const hasSendsMark = (directory: Offers, sworm: string, name: string): boolean =>
   directory.firstClaim(sworm, name)?.extras?.hasSends === true
 

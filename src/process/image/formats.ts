@@ -1,10 +1,11 @@
 /**
- * The encoded forms of an image. A move and a conflict send the state as plain data, and the attachments as bytes
- * beside it; a snapshot packs both into bytes (`packedState.ts`).
+ * The encoded forms of a process's _image_: its state and its _attachments_, which are the remembered responses, the
+ * _agenda_ (timers and a pending `stop`) and the _ledger_ (data about sends). A move and a conflict send the state as
+ * plain data, and the attachments as bytes beside it; a snapshot packs both into bytes (`packedState.ts`).
  *
  * Older releases have no agenda, and read the attachments as a list of remembered responses. The agenda and the ledger
  * are therefore the first entries of that list, disguised as responses that expired long ago. Older releases drop both
- * entries, and use the timers of the claim.
+ * entries, and use the timers in the process's registry entry.
  */
 import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../../model/hosted/hosted.ts"
@@ -40,7 +41,7 @@ import { describe } from "../../util/describe.ts"
 
 const encodedType = ({ schema }: PlainCodec): SchemaAST.AST => SchemaAST.toEncoded(schema)
 
-/** Encodes the state of an image in the form in which it was read. */
+/** Encodes a process's state in the state version in which it was read, with the unknown fields that it had then. */
 export const encodeState = (type: HostedType, { form, state }: Image): Exit.Exit<unknown, unknown> => {
   const codec = codecAfterReading(type.state, form?.version)
   const encoded = codec.encode(state)
@@ -61,7 +62,10 @@ export const formOf = (codec: PlainCodec, data: unknown): Image["form"] => {
   return writingCodec === codec && unknownFields === undefined ? undefined : { version, unknownFields }
 }
 
-/** Decodes an image from its state, and its attachments if there are any. */
+/**
+ * Decodes a process's state, and combines it with its attachments (timers, sends and remembered responses) to an
+ * `Image`.
+ */
 export const decodeImage = (
   { state: codec }: HostedType,
   data: unknown,
@@ -75,19 +79,20 @@ export const decodeImage = (
 // ---- the attachments
 
 /**
- * The ids of the agenda's and the ledger's entries. They can't clash with the id of a response, which has a line break.
+ * The ids of the list entries that hold the timers (the agenda) and the sends (the ledger). These ids can't clash with
+ * the id of a remembered response, which contains a line break.
  */
 const AGENDA_ID = "agenda"
 const LEDGER_ID = "sends"
 
 const encodedParts = new WeakMap<object, Uint8Array>()
 
-/** Smaller parts are not cached, since encoding them again is faster than caching them. */
+/** Encoded timers or sends below this size are not cached, since encoding them again is faster than caching them. */
 const MIN_CACHED_BYTES = 1024
 
 /**
- * Encodes the agenda or the ledger as a list entry. Large parts are cached by identity, since a change replaces the
- * object.
+ * Encodes the timers (the agenda) or the sends (the ledger) as an entry of the list of remembered responses. Large
+ * results are cached by the identity of `part`, since every change replaces that object.
  */
 const encodeEntry = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
   const bytes = encodedParts.get(part) ?? msgpack.encode([id, 0, 0, encode(part)])
@@ -102,7 +107,10 @@ const decodeAgenda = (u: unknown): Agenda => {
   return { timers: ownTimers(asArray(timers).map(decodeTimer)), ended: asTexts(ended), isStopping: asFlag(isStopping) }
 }
 
-/** Encodes the attachments as separate parts, or returns `undefined` if there are no attachments. */
+/**
+ * Encodes a process's timers, sends and remembered responses as separate byte arrays. Returns `undefined` if it has
+ * none of them.
+ */
 export const attachedBytes = (
   { agenda, answers: ownAnswers, ledger }: Attachments,
   answers: KeyedAnswers["frozen"] | undefined = ownAnswers
@@ -117,14 +125,18 @@ export const attachedBytes = (
   return { recent, blocks: remembered?.blocks ?? [], bytes }
 }
 
-/** Encodes the attachments as one byte array, or returns `undefined` if there are no attachments. */
+/**
+ * Encodes a process's timers, sends and remembered responses as one byte array. Returns `undefined` if it has none of
+ * them.
+ */
 export const encodeAttachments = (attachments: Attachments): Uint8Array | undefined => {
   const parts = attachedBytes(attachments)
   return parts && joined([...parts.recent, ...parts.blocks.map(({ bytes }) => bytes)], parts.bytes)
 }
 
 /**
- * Decodes attachments. `type` says how long responses are remembered, and is `undefined` if this node lacks the type.
+ * Decodes a process's timers, sends and remembered responses. `type` says how long responses are remembered, and is
+ * `undefined` if this node lacks the process type.
  */
 export const decodeAttachments = (
   type: HostedType | undefined,
@@ -149,8 +161,8 @@ export const decodeAttachments = (
 // ---- snapshots
 
 /**
- * An image that later turns can't change. Only the state is encoded immediately, since a handler may change it in
- * place. The attachments are encoded if the savepoint is written.
+ * A copy of a process's data that later turns can't change. Only the state is encoded immediately, since a handler may
+ * change it in place. Timers, sends and responses are encoded only if the savepoint is written.
  */
 export interface Savepoint {
   readonly image: Image
@@ -171,7 +183,8 @@ export const savepointOf = (
 ): Savepoint | string => {
   const encoded = encodeState(type, image)
   if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
-  // The unknown fields of a removed struct must not pass to the next struct in its place.
+  // The unknown fields (those of other program versions) are collected again from the encoded state. Otherwise, the
+  // fields of a struct that was removed would pass to the next struct in its place.
   if (image.form?.unknownFields !== undefined) image = { ...image, form: formOf(type.state, encoded.value) }
   try {
     return { image, state: pack(encoded.value, previousSnapshot), answers: image.answers?.frozen ?? NO_ANSWERS }
@@ -180,13 +193,13 @@ export const savepointOf = (
   }
 }
 
-/** Encodes the attachments of a savepoint, and packs them with its state. */
+/** Encodes the timers, sends and remembered responses of a savepoint, and packs them with its state into a snapshot. */
 export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState =>
   withAttachments(state, attachedBytes(image, answers))
 
 /**
- * Replaces the ledger of a packed savepoint that has one. All other bytes stay, since a running turn may have changed
- * the objects of the state and the responses in place.
+ * Replaces the data about sends (the ledger) in a packed snapshot that already has such data. Nothing else is encoded
+ * again, since a running turn may have changed the state or the responses in place.
  */
 export const withLedger = (packed: PackedState, ledger: Ledger): PackedState =>
   withRecent(packed as StateWithAnswers, (recent) => {
@@ -196,7 +209,7 @@ export const withLedger = (packed: PackedState, ledger: Ledger): PackedState =>
     return [recent.subarray(0, from), encodeEntry(LEDGER_ID, ledger, ledgerFormat.encode), recent.subarray(to)]
   })
 
-/** Packs an encoded state with its attachments. */
+/** Packs an encoded state into a snapshot, together with the process's timers, sends and remembered responses. */
 export const packImage = (encoded: unknown, attachments: Attachments): PackedState =>
   withAttachments(pack(encoded), attachedBytes(attachments))
 
@@ -215,7 +228,8 @@ export const withoutAnswers = (packed: Uint8Array): Uint8Array => {
 }
 
 /**
- * Returns the agenda of a snapshot without decoding its state. Returns `undefined` for an empty or damaged snapshot.
+ * Returns the timers and the pending `stop` in a snapshot, without decoding its state. Returns `undefined` for an empty
+ * or damaged snapshot.
  */
 export const agendaIn = (packed: Uint8Array): Agenda | undefined =>
   orUndefined(() => {
@@ -224,7 +238,7 @@ export const agendaIn = (packed: Uint8Array): Agenda | undefined =>
     return id === AGENDA_ID ? decodeAgenda(agenda) : undefined
   })
 
-/** Whether a snapshot has a `stop` that ends the registration of this spec. */
+/** Whether a snapshot records a call of `stop` that deletes the process. A `permanent` process restarts instead. */
 export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean =>
   agendaIn(packed)?.isStopping === true && spec?.restart !== "permanent"
 

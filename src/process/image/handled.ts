@@ -1,8 +1,8 @@
 /**
- * The deduplication table of an image: the responses to calls, the progress of casts, and each caller's _floor_, which
+ * The deduplication table of a process: the responses to calls, the progress of casts, and each caller's _floor_, which
  * is the lowest sequence number that the caller still waits for. Without the table, the next instance would execute
  * late retries of old calls again. The node holds the table, since it must outlive the process. The table is captured
- * when an image is sent, and installed once the new instance has started.
+ * when the process's state is sent to another node or to the store, and installed once the new instance has started.
  */
 import type { CallTable, MovedCall } from "../../protocol/rules/calls.ts"
 import type { CastProgress } from "../../protocol/rules/casts.ts"
@@ -40,7 +40,7 @@ export interface HandledTables<P> {
 export type Floors = ReadonlyArray<readonly [caller: SectionId, floor: number]>
 
 export interface HandledTableOptions {
-  /** Further calls that count as answered. */
+  /** Calls whose responses the node's table doesn't have yet, but that the encoded table must list as answered. */
   readonly answered?: ReadonlyArray<MovedCall>
   readonly floors: Floors
   /**
@@ -107,7 +107,10 @@ const readFloors = (encoded: unknown): Floors =>
     return [asSection(caller), asCount(floor)]
   })
 
-/** Records on this node that the calls below each caller's floor are settled. */
+/**
+ * Records each caller's floor: the sequence number below which the caller waits for no response, so that late retries
+ * of those calls are not executed.
+ */
 export const applyFloors = <P>({ dispatch }: Pick<HandledTables<P>, "dispatch">, floors: Floors): void => {
   for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)
 }

@@ -1,7 +1,7 @@
 /**
  * The _image_ of a process is all data that its next instance needs, and that a turn changes atomically. Moves,
- * failovers, conflicts and stores decide when an image is transferred. Only `../processImage.ts` changes an image. This
- * folder merges (`merge.ts`) and encodes (`formats.ts`) images, and transfers their deduplication tables
+ * failovers, conflicts and stores decide when an image is transferred. Only `../processImage.ts` changes an image. The
+ * files in this folder merge (`merge.ts`) and encode (`formats.ts`) images, and transfer their deduplication tables
  * (`handled.ts`).
  */
 import type { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
@@ -15,29 +15,31 @@ export interface Agenda {
   /** The timers with their exact due times. */
   readonly timers: TimerList
   /**
-   * The most recently ended timers, so that a merge doesn't bring them back. The list is empty for a process type whose
-   * agendas are never merged.
+   * The timers that were most recently cancelled or have fired for the last time, so that merging two instances doesn't
+   * bring them back. The list is empty for a process type whose timers are never merged.
    */
   readonly ended: ReadonlyArray<string>
-  /** Whether a turn has called `stop`: the process ends wherever it starts next. */
+  /** Whether a turn has called `stop`, so that the process is deleted on whichever node it starts next. */
   readonly isStopping: boolean
 }
 
-/** The parts of an image other than the state. They are transferred even for a process that has no state. */
+/** The data of a process other than its state. This data moves with the process even if the process has no state. */
 export interface Attachments {
   /** The remembered responses to messages with an idempotency key. */
   readonly answers?: KeyedAnswers | undefined
   /**
-   * This is `undefined` until the process has had a timer. If a snapshot has no agenda, the timers of the claim are
-   * used.
+   * The timers and the pending `stop`, or `undefined` until the process has had a timer. If a snapshot has no agenda,
+   * the timers in the process's registry entry are used.
    */
   readonly agenda?: Agenda | undefined
   /**
-   * The pending sends and the records of senders. This is `undefined` until the process has made or received a send.
+   * The pending sends, and the progress of each process that has sent to this process. This is `undefined` until the
+   * process has made or received a send.
    */
   readonly ledger?: Ledger | undefined
   /**
-   * The last pending write to the process's collections. It is never transferred, since a commit stores it as items.
+   * The last uncommitted write to the process's collections. It is never sent to another node, since a commit stores
+   * such writes as separate entries.
    */
   readonly lastWrite?: PendingWrite | undefined
 }
@@ -50,6 +52,7 @@ export interface StateForm {
   readonly unknownFields: UnknownFields | undefined
 }
 
+/** All data that the next instance of a process needs: the state and its attachments. */
 export interface Image extends Attachments {
   readonly state: unknown
   /**
@@ -60,9 +63,12 @@ export interface Image extends Attachments {
   readonly memo?: unknown
 }
 
-/** An image with which a process starts: its state replaces the one that `init` returns. */
+/** The data from an earlier instance with which a process starts. Its state replaces the state that `init` returns. */
 export interface GivenState extends Image {
-  /** The age of the snapshot from which the image was restored, or `undefined` if it doesn't come from a snapshot. */
+  /**
+   * The age of the snapshot from which this state was restored, or `undefined` if the state doesn't come from a
+   * snapshot.
+   */
   readonly ageMs?: number | undefined
 }
 
@@ -70,8 +76,8 @@ export interface GivenState extends Image {
 export const NO_AGENDA: Agenda = { timers: [], ended: [], isStopping: false }
 
 /**
- * Returns the agenda for the timers of a claim or a record, in which the time of a repeated timer may only give its
- * phase.
+ * Builds an agenda from the timers in a registry entry or in the name store. The time of a repeated timer may be
+ * outdated there, so its next tick is computed from `wallMs`.
  */
 export const agendaOfClaim = (timers: TimerList, wallMs: number): Agenda => ({
   ...NO_AGENDA,

@@ -1,6 +1,6 @@
 /**
- * Merges two images of one process: after a network partition, or when a snapshot is all that is left of a lost
- * instance.
+ * Merges the data of two instances of one process: after a network partition, or when a snapshot is all that is left of
+ * a lost instance.
  */
 import { textOf } from "../../protocol/wire/failures.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -12,7 +12,7 @@ import { KeyedAnswers } from "../../protocol/rules/keyedAnswers.ts"
 import { mergeUnknownFields } from "../../model/schemas/unknownFields.ts"
 import type { Agenda, Attachments, Image, StateForm } from "./image.ts"
 
-/** The image of one of the two instances that are merged. */
+/** The state and the attachments of one of the two instances that are merged, with the identity of that instance. */
 export interface InstanceImage extends Image {
   readonly section: SectionId
   readonly epoch: number
@@ -35,8 +35,9 @@ const sideOf = ({ continuity, epoch, section }: InstanceImage): ConflictSide => 
 type Lineage = Pick<InstanceImage, "continuity">
 
 /**
- * The default conflict resolution: returns whether `theirs` replaces `mine`. The older lineage wins. Within one
- * lineage, `theirs` wins if `mine` is behind, which means that `theirs` includes all acknowledged changes of `mine`.
+ * The default conflict resolution: returns whether the state of `theirs` replaces that of `mine`. The state that has
+ * existed for longer (the lower `continuity`) wins. If both stem from the same start, `theirs` wins only if `isBehind`,
+ * which means that `theirs` includes all acknowledged changes of `mine`.
  */
 export const winsByDefault = (theirs: Lineage, mine: Lineage, isBehind: boolean): boolean =>
   theirs.continuity === mine.continuity ? isBehind : theirs.continuity < mine.continuity
@@ -55,15 +56,16 @@ const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined)
 const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({
   answers: KeyedAnswers.merge(mine.answers, theirs.answers),
   agenda: joinedAgendas(mine.agenda, theirs.agenda),
-  // A ledger can only remain from an earlier deployment, in which this process type could make sends.
+  // The ledgers (data about sends) aren't merged. A process type whose instances are merged can have a ledger only from
+  // an earlier deployment, in which the type could make sends.
   ledger: mine.ledger ?? theirs.ledger
 })
 
 /**
  * Merges `theirs` into `mine` with the process type's `resolveConflict`. If the type has no such function, or the
- * function throws, returns `mine` or `theirs` unchanged, as `winsByDefault` decides. The result has the attachments of
- * each
- * side whose state it includes. For a type without a state, the attachments of both sides are merged.
+ * function throws, returns `mine` or `theirs` unchanged, as `winsByDefault` decides. The result has the timers, sends
+ * and remembered responses of each side whose state it includes. For a type without a state, those of both sides are
+ * merged.
  */
 export const mergeImages = (
   { name, sworm, type }: MergedProcess,

@@ -22,7 +22,10 @@ const ARRAY_OF_THREE = 0x93
 const EMPTY_BYTES = Uint8Array.of(0xc6, 0, 0, 0, 0)
 const BYTES_HEADER_LENGTH = 5
 
-/** The encoded attachments of a state: `recent`, followed by `blocks`. */
+/**
+ * The encoded timers, sends and remembered responses of a process: the bytes of `recent`, followed by those of
+ * `blocks`.
+ */
 export interface AttachedBytes {
   readonly recent: ReadonlyArray<Uint8Array>
   readonly blocks: ReadonlyArray<ResponseBlock>
@@ -30,10 +33,16 @@ export interface AttachedBytes {
   readonly bytes: number
 }
 
-/** The bytes of a snapshot. They are split into several parts only if the process has attachments. */
+/**
+ * The bytes of a snapshot. They are split into several parts only if the process has timers, sends or remembered
+ * responses.
+ */
 export type PackedState = Uint8Array | StateWithAnswers
 
-/** The MessagePack array `[state, responses]`, split into parts. Older releases read only the state. */
+/**
+ * A snapshot that consists of the MessagePack array `[state, responses]`, held in several parts. Older releases read
+ * only the state.
+ */
 export class StateWithAnswers {
   /** The array's header, followed by the encoded state. */
   readonly state: Uint8Array
@@ -83,7 +92,7 @@ export const pack = (plain: unknown, before?: PackedState): Uint8Array => {
   return packed.buffer.byteLength > byteLength * (1 + MAX_SLACK) ? new Uint8Array(packed) : packed
 }
 
-/** Adds attachments to a state that `pack` has returned. */
+/** Appends encoded timers, sends and remembered responses to a state that `pack` has returned. */
 export const withAttachments = (state: Uint8Array, attached: AttachedBytes | undefined): PackedState =>
   attached === undefined ? state : new StateWithAnswers(state, attached)
 
@@ -116,7 +125,7 @@ export const arePackedStatesEqual = (a: PackedState, b: PackedState): boolean =>
 const stateBytesOf = (packed: PackedState): Uint8Array =>
   (packed instanceof Uint8Array ? packed : packed.state).subarray(1)
 
-/** Compares the states alone, whatever is attached to them. */
+/** Whether two snapshots have the same state, regardless of their timers, sends and remembered responses. */
 export const haveSameState = (a: PackedState, b: PackedState): boolean => areSame(stateBytesOf(a), stateBytesOf(b))
 
 /** Returns the patch that turns `before` into `after`, or `undefined` if the patch would exceed `maxBytes`. */
@@ -135,7 +144,7 @@ export const diffOf = (before: PackedState, after: PackedState, maxBytes: number
   return { at: before.state.byteLength, first: state, second: answersPatch }
 }
 
-/** Returns the number of blocks that the two lists share at their ends. */
+/** Returns the length of the common suffix of two lists of response blocks. */
 const commonBlocks = (a: ReadonlyArray<ResponseBlock>, b: ReadonlyArray<ResponseBlock>): number => {
   if (a === b) return a.length
   let common = 0
@@ -172,14 +181,17 @@ export const withBlocksInlined = (packed: Uint8Array, blocks: ReadonlyArray<Uint
   return snapshot
 }
 
-/** Replaces the state, and keeps what is attached to it. */
+/** Replaces the state in a snapshot, and leaves its timers, sends and remembered responses unchanged. */
 export const withOtherState = (packed: Uint8Array, plain: unknown): Uint8Array => {
   const attachments = packed.subarray(msgpack.decodePart(packed, 1)[1])
   const state = msgpack.encode(plain)
   return joined([packed.subarray(0, 1), state, attachments], 1 + state.byteLength + attachments.byteLength)
 }
 
-/** Replaces the recent attachments of a state, and shares its blocks. */
+/**
+ * Returns a copy of a snapshot in which the bytes of `recent` are replaced. The copy shares the blocks of older
+ * responses.
+ */
 export const withRecent = (
   { blocks, recent, state }: StateWithAnswers,
   replace: (recent: Uint8Array) => ReadonlyArray<Uint8Array>

@@ -17,7 +17,8 @@ import { CurrentWriter, type Writer } from "../processImage.ts"
 import { decodeSchedule, encodeSchedule, nextInSchedule } from "./cron.ts"
 import type { Timetable } from "./timetable.ts"
 
-// These limits apply to each process, since its claim contains the timers, and every node stores every claim.
+// These limits apply to each process, since its registry entry contains its timers, and every node holds every registry
+// entry.
 const MAX_TIMERS = 64
 const MAX_TIMER_BYTES = 32 * 1024
 const MAX_ID_BYTES = 1024
@@ -33,11 +34,17 @@ export interface TimerOwner extends ProcessBasics {
 
 type ComputeSchedule = (wallMs: number) => Pick<Timer, "atMs" | "cron" | "everyMs">
 
-/** Each process gets this object, but few use it: the methods are getters, so that closures are created only on use. */
+/**
+ * The `timers` object of a process. Each process gets one, but few use it, so the methods are getters that create their
+ * closures only on use.
+ */
 export class ProcessTimers implements Timers<never>, BusyTimers {
   readonly #process: TimerOwner
   readonly #isReadOnly: boolean
-  /** Identifies the instance of the process that has got this object. */
+  /**
+   * The value of `retiredInstances` when this object was created. A different value later means that the object belongs
+   * to an earlier instance.
+   */
   readonly #instance: number
 
   constructor(process: TimerOwner, isReadOnly = false) {
@@ -94,7 +101,8 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   }
 
   get #visibleTimers(): Effect.Effect<ReadonlyArray<Timer>> {
-    // A read-only handler has a turn only if a timer has sent its message.
+    // A read-only handler sees only the committed timers, unless it runs in a turn, which it does if a timer has sent
+    // its message.
     return Effect.map(CurrentWriter, (turn) => this.#process.timetable.visible(this.#isReadOnly && !turn))
   }
 
@@ -187,7 +195,10 @@ const checkedId = (id: string): string => {
   throw invalidInput("id of a timer", id, `a string of at most ${MAX_ID_BYTES} bytes`)
 }
 
-/** Effect turns `NaN` into a duration of zero, with which the timer would fire immediately. */
+/**
+ * Converts a delay or a period to ms, or throws. `NaN` is rejected because Effect turns it into zero, with which the
+ * timer would fire immediately.
+ */
 const toMillis = (what: "delay" | "period", input: Duration.Input): number => {
   const hasNaN = (typeof input === "object" ? Object.values(input ?? {}) : [input]).some(Number.isNaN)
   const duration = hasNaN ? Option.none() : Duration.fromInput(input)

@@ -3,7 +3,7 @@ import { Cron, DateTime, Option } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { scheduleOf, type TimerList } from "../../protocol/rules/timers.ts"
 
-/** Encodes a `Cron` as a string for a claim or a snapshot. */
+/** Encodes a `Cron` as a string for a registry entry or a snapshot. */
 export const encodeSchedule = (cron: Cron.Cron): string => {
   const { days, hours, minutes, months, onDstOverlap, seconds, tz, weekdays } = cron
   const fields = { seconds, minutes, hours, days, months, weekdays, onDstOverlap }
@@ -42,7 +42,7 @@ export const nextInSchedule = (schedule: string, afterMs: number): number => {
   }
 }
 
-/** The next run of a cron timer; `Infinity` for other timers. */
+/** Returns the first time after `afterMs` at which a cron timer fires, or `Infinity` for other timers. */
 export const nextRunMs = (timer: Timer, afterMs: number): number => {
   const schedule = scheduleOf(timer)
   return schedule === undefined ? Infinity : nextInSchedule(schedule, afterMs)
@@ -51,23 +51,24 @@ export const nextRunMs = (timer: Timer, afterMs: number): number => {
 /** The clocks of nodes may differ this much before a timer counts as set by a wrong clock. */
 export const MAX_SKEW_MS = 60_000
 
-const withoutZone = (schedule: string): string => schedule.replace(/"zone":"[^"]*"/, "")
+const withoutTimeZone = (schedule: string): string => schedule.replace(/"zone":"[^"]*"/, "")
 
 /**
- * Lets a new schedule begin with the run that has just woken its process, if both schedules have that run. The run may
- * be of any age if only the zone differs, since versions of effect give one zone different names.
+ * Lets a cron timer with a changed schedule fire for the tick that has just woken its process, if both the old and the
+ * new schedule have that tick. The tick may be of any age if only the time zone differs, since versions of effect give
+ * one zone different names.
  */
 export const withSharedRun = (timers: TimerList, timer: Timer): Timer => {
   const { atMs = 0, cron } = timers.find(({ id }) => id === timer.id) ?? {}
   if (cron === undefined || timer.cron === undefined || cron.schedule === timer.cron.schedule) return timer
   const lateMs = timer.cron.sinceMs - atMs
-  const limitMs = withoutZone(cron.schedule) === withoutZone(timer.cron.schedule) ? Infinity : MAX_SKEW_MS
+  const limitMs = withoutTimeZone(cron.schedule) === withoutTimeZone(timer.cron.schedule) ? Infinity : MAX_SKEW_MS
   return lateMs >= 0 && lateMs < limitMs && nextRunMs(timer, atMs - 1) === atMs ? { ...timer, atMs } : timer
 }
 
 /**
- * Describes a repeated timer that is ahead of its schedule, if there is such a timer. The timer is not reset, since
- * runs would be repeated if the present clock is the wrong clock.
+ * Returns a warning if a repeated timer is due later than its schedule allows, which happens when a clock is set back.
+ * The timer is not reset, since ticks would be repeated if the current clock is the wrong one.
  */
 export const describeTimerAhead = (
   sworm: string,

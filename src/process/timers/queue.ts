@@ -19,8 +19,8 @@ interface TimerAlarm extends Alarm {
 const RETRY_MS = 100
 
 /**
- * The processes that have had a timer ahead of its schedule. Computing that for all processes would slow each
- * inspection.
+ * The processes that have had a timer that was due too late, because a clock was set back. Checking all processes for
+ * that would slow down each inspection.
  */
 const processesWithTimerAhead = new WeakSet<LocalProcess>()
 
@@ -38,11 +38,13 @@ export const checkTimers = (process: LocalProcess): void => {
   else process.warn(text, "timer ahead")
 }
 
+/** Holds one alarm for each timer of this node's processes, and fires the timers when they are due. */
 export class TimerQueue {
   readonly #alarms: Alarms
   readonly #nowMs: () => number
   /**
-   * A process stays a key while it serves, since deleting and adding one key for each timer is slow in a large `Map`.
+   * The alarms of each process, by timer id. A process stays in the map while it serves, even without alarms, since
+   * deleting and adding a key for each timer is slow in a large `Map`.
    */
   readonly #alarmsByProcess = new Map<LocalProcess, Map<string, TimerAlarm> | undefined>()
   readonly #pacer: Pacer
@@ -56,7 +58,8 @@ export class TimerQueue {
   /** Replaces the alarms of a process. Without `times`, it cancels them. */
   replace(process: LocalProcess, times?: ReadonlyMap<string, number>): void {
     for (const alarm of this.#alarmsByProcess.get(process)?.values() ?? []) {
-      // A postponed alarm belongs to an earlier time, even if a new timer happens to be due when that alarm rings.
+      // An alarm is reused only if its time is unchanged and it wasn't postponed. A postponed alarm belongs to an
+      // earlier due time, even if a new timer happens to be due when that alarm rings.
       if (times?.get(alarm.id) === alarm.atMs && alarm.dueMs === alarm.atMs) continue
       this.#alarms.cancel(alarm)
       this.#removeAlarm(alarm)
@@ -113,7 +116,7 @@ export const make = Effect.fnUntraced(function* (pacer?: Pacer): Effect.fn.Retur
   const clock = yield* Clock.Clock
   const readWallClock = wallMs(clock)
   let lastMs = readWallClock()
-  // The alarms read the clock regularly, since the clock may be adjusted.
+  // Each read of the clock also checks whether the clock has been set back, in which case all timers are checked.
   const nowMs = (): number => {
     const beforeMs = lastMs
     if ((lastMs = readWallClock()) < beforeMs - MAX_SKEW_MS) queue.checkAll()

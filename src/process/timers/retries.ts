@@ -13,33 +13,41 @@ import { nextRunMs } from "./cron.ts"
  */
 export const FAST_RETRY_COUNT = 7
 export const FIRST_RETRY_MS = 1000
-/** The later pauses of a single timer double from a minute to a day. */
+/** After the fast retries, the delay between the attempts of a one-off timer doubles from a minute to a day. */
 const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
-/** The range of the retry delay for a timer whose turn has to wait for the store, or for room. */
+/**
+ * The range of the retry delay for a timer whose turn has to wait, for example for the store or for room in the outbox.
+ */
 const MIN_PAUSE_MS = 100
 const MAX_PAUSE_MS = 10_000
 
 interface TimerAttempts {
   timer: Timer
   failures: number
-  /** The failures of the current run, and when the next run replaces it. Only a cron timer has more than one run. */
+  /**
+   * The number of failures of the timer's current tick, and the time at which the next tick replaces it. Only a cron
+   * timer has a next tick here.
+   */
   run?: { failures: number; readonly untilMs: number }
   postponements: number
   isUnreadable?: true
-  /** The end of the timer's pause, in ms since 1970. */
+  /** The time before which the timer is not retried, in ms since 1970. */
   untilMs: number
 }
 
-/** The attempts are stored outside the processes, since few processes have failing timers. */
+/**
+ * The failed attempts of each process's timers. They aren't a field of the process, since few processes have failing
+ * timers.
+ */
 const attemptsByProcess = new WeakMap<object, Array<TimerAttempts>>()
 
 /**
- * Whether a record of attempts belongs to a timer. One-off timers are matched by id, since `init` sets them again after
- * each crash, with a later time. An unreadable timer is matched exactly, so that it doesn't delay the timer that has
- * replaced it.
+ * Whether recorded attempts belong to a timer. One-off timers are matched by id, since `init` sets them again after
+ * each crash, with a later time. A timer whose message can't be decoded is matched exactly, so that it doesn't delay
+ * the timer that has replaced it.
  */
-const belongsTo = ({ isUnreadable, timer: triedTimer }: TimerAttempts, timer: Timer): boolean => {
+const areAttemptsOf = ({ isUnreadable, timer: triedTimer }: TimerAttempts, timer: Timer): boolean => {
   if (isUnreadable) return isSameSetting(triedTimer, timer)
   return isRepeated(triedTimer) || isRepeated(timer)
     ? isSameMessage(triedTimer, timer)
@@ -47,7 +55,7 @@ const belongsTo = ({ isUnreadable, timer: triedTimer }: TimerAttempts, timer: Ti
 }
 
 const findAttempts = (process: object, timer: Timer): TimerAttempts | undefined =>
-  attemptsByProcess.get(process)?.find((record) => belongsTo(record, timer))
+  attemptsByProcess.get(process)?.find((timerAttempts) => areAttemptsOf(timerAttempts, timer))
 
 const findOrCreateAttempts = (process: object, timer: Timer): TimerAttempts => {
   const existing = findAttempts(process, timer)
@@ -63,14 +71,14 @@ export const dueMs = (process: object, timer: Timer): number =>
 
 /** Pauses a timer whose message was not handled. The pause doubles each time. */
 export const pause = (process: object, timer: Timer, wallMs: number): void => {
-  const record = findOrCreateAttempts(process, timer)
-  const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** record.postponements++)
-  record.untilMs = Math.max(record.untilMs, Math.min(wallMs + pauseMs, nextRunMs(timer, wallMs)))
+  const timerAttempts = findOrCreateAttempts(process, timer)
+  const pauseMs = Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** timerAttempts.postponements++)
+  timerAttempts.untilMs = Math.max(timerAttempts.untilMs, Math.min(wallMs + pauseMs, nextRunMs(timer, wallMs)))
 }
 
 /**
- * Pauses an unreadable timer until its process is moved, reset or restarted by hand. A repeated timer pauses only until
- * its next tick.
+ * Pauses a timer whose message can't be decoded, until its process is moved, reset or restarted by an operator. A
+ * repeated timer pauses only until its next tick.
  */
 export const suspend = (process: object, timer: Timer, wallMs: number): void =>
   void Object.assign(findOrCreateAttempts(process, timer), {
@@ -107,39 +115,43 @@ export const countFailure = (
   wallMs: number,
   retriesForever: boolean
 ): Readonly<TimerAttempts> => {
-  const record = findOrCreateAttempts(process, timer)
-  record.failures++
-  record.postponements = 0
-  if (record.run === undefined || wallMs >= record.run.untilMs) {
-    record.run = { failures: 0, untilMs: nextRunMs(timer, wallMs) }
+  const timerAttempts = findOrCreateAttempts(process, timer)
+  timerAttempts.failures++
+  timerAttempts.postponements = 0
+  if (timerAttempts.run === undefined || wallMs >= timerAttempts.run.untilMs) {
+    timerAttempts.run = { failures: 0, untilMs: nextRunMs(timer, wallMs) }
   }
-  const failures = ++record.run.failures
+  const failures = ++timerAttempts.run.failures
   const slowPauseMs = retriesForever ? Math.min(MINUTE_MS * 2 ** (failures - FAST_RETRY_COUNT), DAY_MS) : Infinity
-  record.untilMs = wallMs +
+  timerAttempts.untilMs = wallMs +
     (failures < FAST_RETRY_COUNT ? FIRST_RETRY_MS * 2 ** (failures - 1) : timer.everyMs ?? slowPauseMs)
-  record.untilMs = Math.min(record.untilMs, nextRunMs(timer, wallMs))
-  return record
+  timerAttempts.untilMs = Math.min(timerAttempts.untilMs, nextRunMs(timer, wallMs))
+  return timerAttempts
 }
 
 /**
- * Deletes the attempts of a timer, unless an overdue message in `listedTimers` shares them. Returns whether they were
- * deleted.
+ * Forgets the failed attempts of a timer, unless `listedTimers` has an overdue tick to which they also apply. Returns
+ * whether they were forgotten.
  */
 export const forget = (process: object, timer: Timer, listedTimers: ReadonlyArray<Timer> = []): boolean => {
   const existing = findAttempts(process, timer)
-  if (existing === undefined || listedTimers.some((other) => other.id !== ownId(other) && belongsTo(existing, other))) {
+  if (
+    existing === undefined || listedTimers.some((other) => other.id !== ownId(other) && areAttemptsOf(existing, other))
+  ) {
     return false
   }
-  attemptsByProcess.set(process, attemptsByProcess.get(process)!.filter((record) => record !== existing))
+  attemptsByProcess.set(process, attemptsByProcess.get(process)!.filter((timerAttempts) => timerAttempts !== existing))
   return true
 }
 
-/** Ends the pauses of all timers of a process, and returns whether the process had a record of attempts. */
+/** Ends the retry delays of all timers of a process, and returns whether any timer had failed attempts. */
 export const forgetAll = (process: object): boolean => attemptsByProcess.delete(process)
 
 /** Forgets the attempts of timers that are consumed or cancelled. */
 export const pruneAttemptsOf = (process: object, timers: ReadonlyArray<Timer>): void => {
-  const remaining = attemptsByProcess.get(process)?.filter((record) => timers.some((timer) => belongsTo(record, timer)))
+  const remaining = attemptsByProcess.get(process)?.filter((timerAttempts) =>
+    timers.some((timer) => areAttemptsOf(timerAttempts, timer))
+  )
   if (remaining === undefined) return
   if (remaining.length === 0) attemptsByProcess.delete(process)
   else attemptsByProcess.set(process, remaining)

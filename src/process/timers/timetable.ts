@@ -1,7 +1,7 @@
 /**
- * Sets, fires and consumes the timers of a process. They are a field of its image, so this class has no state of its
- * own. The claim and the alarms are updated from the committed timers, and a claim is read only once, when the process
- * starts.
+ * Sets, fires and consumes the timers of a process. The timers are stored in the process's `image` (its data), so this
+ * class has no state of its own. The registry entry (the claim) and the alarms are updated from the committed timers,
+ * and the registry entry is read only once, when the process starts.
  *
  * A timer that fires stays in the image until its handler has ended. Its message is therefore not forwarded by a move,
  * and doesn't survive a restart. The timer fires again instead.
@@ -44,7 +44,7 @@ const includesFiring = (timers: List.TimerList, firing: Timer): boolean =>
 export const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
   envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
 
-/** Where a new instance has got its image from. */
+/** Where a new instance has got its state and timers from. */
 export type ImageOrigin = "args" | "snapshot" | "move"
 
 export interface TimedProcess<P> extends ProcessBasics {
@@ -54,7 +54,10 @@ export interface TimedProcess<P> extends ProcessBasics {
   readonly existing: { readonly arrival: Arrival | undefined }
 }
 
-/** The subclasses in `../atomic.ts` and `../nonAtomic.ts` add what depends on whether each turn is stored. */
+/**
+ * Sets, fires and consumes the timers of one process. The subclasses in `../atomic.ts` and `../nonAtomic.ts` add what
+ * depends on whether each turn is stored.
+ */
 export abstract class Timetable<P extends TimedProcess<P>> {
   protected readonly process: P
 
@@ -64,7 +67,10 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   // ---- the claim and the alarms
 
-  /** Gives a new instance the timers of the earlier claim, unless its image has its own. */
+  /**
+   * Gives a new instance the timers in the registry entry of the previous instance, unless its snapshot has timers of
+   * its own.
+   */
   inherit(claimedTimers: List.TimerList, origin: ImageOrigin): void {
     const { image } = this.process
     if (image.parts.agenda === undefined) {
@@ -73,18 +79,21 @@ export abstract class Timetable<P extends TimedProcess<P>> {
       const isExact = (timer: Timer): boolean => this.claimHasNextTick(timer, origin)
       image.setAgenda(agendaOfClaim(List.withMissedTicks(claimedTimers, 0, wallMs, isExact), wallMs))
     }
-    // The image of a move may include a turn that was never stored, so the committed timers come from the source's
-    // claim.
+    // A moved process may bring the timers of a turn that was never stored, so its committed timers are taken from the
+    // previous node's registry entry.
     image.commitTimers(origin === "move" ? List.withoutWake(claimedTimers) : image.timers)
     this.process.owner.checkTimers?.(this.process)
   }
 
-  /** Returns the timers for a new claim. */
+  /** Returns the timers for the first registry entry of this instance. */
   forNewClaim(): List.TimerList {
     return this.process.image.committedTimers
   }
 
-  /** Updates the claim, the name's record and the alarms from the committed timers. */
+  /**
+   * Copies the committed timers to the process's registry entry and to its record in the name store, and sets the
+   * alarms.
+   */
   publish(): void {
     const process = this.process
     if (process.status === "starting" || process.status === "closed") return
@@ -146,13 +155,15 @@ export abstract class Timetable<P extends TimedProcess<P>> {
     if (!isSetByInit && currentEnvelope?.timer !== timer.id && !image.timers.some(isSetAgain)) {
       Retries.forget(process, timer)
     }
-    // `run` starts before the timer that has woken the process fires, and must not postpone that timer on each wake.
+    // An overdue timer is preserved when `init` or `run` sets it again. Both start before the timer that has woken the
+    // process fires, and would otherwise postpone that timer on each wake-up.
     const isAboutToFire = (other: Timer): boolean =>
       List.ownId(other) === timer.id && other.atMs <= wallMs && this.isYetToFire(other)
     const preservesOverdue = isSetByInit || (writer === undefined && image.timers.some(isAboutToFire))
     const mustStillFire = (replaced: Timer): boolean => this.mustStillFire(replaced, writer)
     this.#write(writer, timer.id, (timers) => {
-      // An unchanged cron timer stays, since its replacement would skip a run that is due.
+      // A cron timer that is set again with the same settings is not replaced, since the replacement would skip a tick
+      // that is due.
       if (timer.cron !== undefined && timers.some((other) => List.isSameSetting(other, timer))) return timers
       return preservesOverdue
         ? List.withTimerOfInit(timers, withSharedRun(timers, timer), wallMs)
@@ -167,7 +178,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   #write(writer: Writer | undefined, id: string, change: (timers: List.TimerList) => List.TimerList): void {
     const process = this.process
     const { image } = process
-    // During a turn, a change without an effect is recorded nevertheless, since it may have one after a rollback.
+    // A change without an effect is skipped only between turns. During a turn it is recorded, since it may have an
+    // effect after a rollback.
     if (process.isFree && List.areSameTimers(change(image.timers), image.timers)) return
     image.write(writer, `timer ${id}`, () => this.setTimers(change(image.timers)))
     this.changed()
@@ -201,8 +213,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   fire(id: string): void {
     const { image, probation, snapshots } = this.process
     const timer = image.committedTimers.find((candidate) => candidate.id === id)
-    // An instance that can't commit would repeat the handler's side effects in vain. Its next commit sets the alarm
-    // again.
+    // A timer doesn't fire while the store rejects this instance's commits, since the handler's side effects would be
+    // repeated in vain. The next successful commit sets the alarm again.
     if (timer === undefined || snapshots?.isRefused === true || this.hasMessageOf(timer)) return
     if (List.halfDoneId(timer) !== undefined) return this.#reportHalfDone(timer)
     if (probation === undefined) return this.#sendMessage(timer)
@@ -228,7 +240,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
     const process = this.process
     const { payload: encoded, tag } = timer
     const message = process.type.messages.get(tag)
-    // A deploy that removes `Room.from` leaves the room's sweep behind, which must not keep the process awake.
+    // A room's cleanup timer (`~Sweep`) remains after a deploy has removed `Room.from`. The timer is cancelled, so that
+    // it doesn't keep the process awake.
     if (message === undefined && tag === "~Sweep") {
       Retries.pause(process, timer, process.wallMs())
       this.cancel(undefined, timer.id)
@@ -319,7 +332,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
 
   protected failed(firing: Timer, what: string, detail: string, retriesForever: boolean): void {
     const nowMs = this.process.wallMs()
-    // An overdue tick is listed as a one-off timer, but shares the pauses of its repeated timer.
+    // An overdue tick of a repeated timer is listed as a separate one-off timer, but its failures count for the
+    // repeated timer.
     const repeatedTimer = this.process.image.committedTimers.find((timer) =>
       List.isRepeated(timer) && List.isSameMessage(timer, firing)
     )
@@ -330,7 +344,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
       retriesForever
     )
     if (failures < Retries.FAST_RETRY_COUNT) return
-    // A later run of a cron timer is reported once it has used up its own quick attempts.
+    // Each later tick of a cron timer is reported only once that tick has used up its own fast retries.
     if (run!.failures < Retries.FAST_RETRY_COUNT && untilMs < run!.untilMs) return
     const nextAttempt = untilMs === Infinity
       ? "a move, or a restart of its node"
@@ -345,18 +359,21 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   // ---- for the two implementations
 
   /**
-   * Whether the claim that a new instance inherits has the time of a repeated timer's next tick, rather than only its
-   * phase.
+   * Whether the registry entry from which a new instance inherits a repeated timer has the exact time of the next tick,
+   * rather than the time of some earlier tick.
    */
   protected abstract claimHasNextTick(timer: Timer, origin: ImageOrigin): boolean
 
   /** Whether an overdue timer has yet to fire, so that setting it again outside a handler must not postpone it. */
   protected abstract isYetToFire(timer: Timer): boolean
 
-  /** Whether the present firing of a timer still counts after a writer has replaced that timer. */
+  /** Whether a timer that is firing must still be handled after a turn or other code has replaced it. */
   protected abstract mustStillFire(replaced: Timer, writer: Writer | undefined): boolean
 
-  /** Whether a conflict merges the timers of two instances, which then have to list the timers that have ended. */
+  /**
+   * Whether the timers of two instances are merged after a network partition. If so, each instance has to list the
+   * timers that it has cancelled or consumed.
+   */
   protected abstract get isMerged(): boolean
 
   /** Called when the code of the process has set or cancelled a timer. */

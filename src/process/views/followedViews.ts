@@ -40,9 +40,9 @@ const UNREACHABLE_AFTER_MS = 2000
 export interface FollowingParts {
   readonly nowMs: () => number
   readonly fork: (run: Effect.Effect<void>) => Fiber.Fiber<void>
-  /** The registered name for a name or alias, if this node knows where it runs. */
+  /** Returns the registered name of the process with this name or alias, if this node knows where the process runs. */
   readonly resolve: (sworm: string, name: string) => string | undefined
-  /** The node that runs a name, if this node knows one. */
+  /** Returns the id of the node on which a process runs, if this node knows it. */
   readonly holderOf: (sworm: string, name: string) => string | undefined
   /** Returns the error for a new follower if this node is short of memory. */
   readonly rejectsStream: (name: string) => CallError | undefined
@@ -52,10 +52,11 @@ export interface FollowingParts {
 
 type AddReader<A> = (followed: FollowedView) => ViewPull<A>
 
+/** Manages the views that the programs of this node follow, and shares one stream among the followers of each view. */
 export class FollowedViews {
   readonly #parts: FollowingParts
   readonly #views = new Map<AnyView, Map<string, FollowedView>>()
-  /** Streams of views with middleware. */
+  /** The followed views that have middleware. Each follower of such a view has its own stream. */
   readonly #unsharedViews = new Set<FollowedView>()
   #followerCount = 0
   #isClosed = false
@@ -133,8 +134,8 @@ export class FollowedViews {
   }
 
   /**
-   * Called when the connection to a node has ended. That node may have been silent for many seconds already, so the gap
-   * is reported immediately.
+   * Called when the connection to a node has ended. That node may have been silent for many seconds already, so the
+   * followers of its processes are told immediately that they may be missing changes.
    */
   disconnected(node: string): void {
     for (const followed of this.#allViews()) if (followed.holder === node) followed.noteGap()
@@ -150,7 +151,7 @@ export class FollowedViews {
 const nodeLeftError = (name: string): CallError =>
   new CallError({ name, reason: "Stopped", detail: "this node has left the cluster" })
 
-/** One view of one process. */
+/** One view of one process that this node follows, with the stream from the process's node and the latest value. */
 class FollowedView {
   readonly callee: Callee
   readonly view: AnyView
@@ -158,15 +159,21 @@ class FollowedView {
   readonly latest: LatestValue
   /** The node from which the open stream comes. */
   holder: string | undefined
-  /** The timer that reports a gap. It runs from the end of a stream until the first frame of the next stream. */
+  /**
+   * The fiber that tells the followers, after a delay, that the process is unreachable. It runs from the end of a
+   * stream until the first frame of the next stream.
+   */
   #gapTimer: Fiber.Fiber<void> | undefined
   #followerCount = 0
   /** The shortest interval between values that any follower has requested. */
   #everyMs = Infinity
   #fiber: Fiber.Fiber<void> | undefined
-  /** Completes with the first frame of the stream that is being opened, if one is. */
+  /** While a stream is being opened, this `Deferred` waits for its first frame. */
   #opening: Deferred.Deferred<void, CallError> | undefined
-  /** Completes with the first frame of the stream that is opened after `#opening`. */
+  /**
+   * This `Deferred` waits for the first frame of the stream after `#opening`, for the followers that have joined in the
+   * meantime.
+   */
   #nextOpening: Deferred.Deferred<void, CallError> | undefined
   #hasEnded = false
   /** The registered name of the process that is followed; the callee may be an alias. */
@@ -264,7 +271,8 @@ class FollowedView {
     const currentName = this.#parts.resolve(sworm, name)
     const originalName = this.#registeredName ??= currentName
     if (originalName === undefined || originalName === currentName) return
-    // Neither name resolves during a failover or after the process's end, so that doesn't prove the alias's removal.
+    // The view continues if neither the alias nor the process's own name resolves. That also happens during a failover
+    // or after a deletion, so it doesn't prove that the alias was removed.
     if (currentName === undefined && this.#parts.resolve(sworm, originalName) === undefined) return
     this.end(new CallError({ name, reason: "NotRegistered", detail: "the alias was removed from its process" }))
   }
@@ -309,7 +317,8 @@ class FollowedView {
       if (middlewareError !== undefined) return this.end(middlewareError.error as CallError)
       const error = this.#errorOf(exit)
       if (this.#isPermanentError(error)) {
-        // If the process has ended, followers get the reason for its stop, like the readers of its other streams.
+        // If the process has been deleted, followers get the reason why it stopped, like the readers of its other
+        // streams.
         const isGone = error.reason === "NotRegistered" && this.#lastError?.reason === "Stopped"
         return this.end(isGone ? this.#lastError! : error)
       }

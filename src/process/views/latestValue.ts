@@ -30,7 +30,7 @@ interface ViewReader<A> {
   readonly everyMs: number
   readonly convert: Convert<A>
   readonly endsAtGap: boolean
-  /** The last gap before the reader began. */
+  /** The value of `#lastGap` when the reader began, so that only a later outage fails the reader. */
   readonly earlierGap: unknown
   lastValue: Schema.Json | undefined
   dueMs: number
@@ -40,10 +40,14 @@ export interface LatestValueParts {
   readonly nowMs: () => number
   /** Whether all values are JSON, so that patches between them can be computed. */
   readonly isJson: boolean
-  /** Called after `expire`, when a reader is due. It may call `set` or `end`. */
+  /**
+   * Recomputes the value. It is called after `expire`, when a reader is ready for its next value, and may call `set` or
+   * `end`.
+   */
   readonly refresh?: () => void
 }
 
+/** Holds the latest value of a view, and gives it to each reader at that reader's own pace. */
 export class LatestValue {
   /** The latest value, or `undefined` until the first value is set. */
   #value: Schema.Json | undefined
@@ -150,7 +154,8 @@ export class LatestValue {
   }
 
   /**
-   * Adds a reader that gets the latest value, and then the latest one whenever it has changed and the reader is due.
+   * Adds a reader that gets the latest value, and then the latest value after each change, at most once every
+   * `everyMs`.
    */
   read<A>(everyMs: number, convert: Convert<A>, endsAtGap = false): ViewPull<A> {
     const reader = { everyMs, convert, endsAtGap, earlierGap: this.#lastGap, lastValue: undefined, dueMs: -Infinity }

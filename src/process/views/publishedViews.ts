@@ -38,6 +38,7 @@ interface ShownProcess {
   shownState(): ReadState | undefined
 }
 
+/** Encodes the followed views of one process, and streams them to the nodes that follow them. */
 export class PublishedViews {
   readonly #process: ShownProcess
   readonly #views = new Map<StateView, PublishedView>()
@@ -74,7 +75,7 @@ export class PublishedViews {
     this.#fork(this.#publishAfterDelay)
   }
 
-  /** Shows nothing until the next `publish` finds a state. */
+  /** Drops the views' current values, so that followers get nothing until the next `publish` finds a state. */
   withdraw(): void {
     this.#readState = undefined
     for (const { latest } of this.#views.values()) latest.clear()
@@ -110,7 +111,7 @@ export class PublishedViews {
     return Stream.fromPull(Effect.sync(() => published.latest.frames(everyMs)))
   }
 
-  /** Ends all streams, after the latest state. */
+  /** Ends the streams of all views with an error, after each has delivered the latest state. */
   end(reason: StopReason): void {
     const error = this.#error("Stopped", `the stream's process was closed (${reason}): call again`)
     for (const { latest } of this.#views.values()) latest.end(Exit.fail(error))
