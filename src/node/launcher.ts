@@ -21,7 +21,7 @@ import type { Reports } from "./reports.ts"
  * This error means that the node lost its quorum or its lease during a start. The process isn't at fault, and may start
  * elsewhere.
  */
-export class StartOutvoted extends StartFailed {}
+export class QuorumLostDuringStart extends StartFailed {}
 
 export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailable
 
@@ -232,8 +232,8 @@ export class Launcher {
     return Exit.succeed(process)
   }
 
-  #quorumLostError(name: string): StartOutvoted {
+  #quorumLostError(name: string): QuorumLostDuringStart {
     const detail = "its sworm lost its quorum while the process started"
-    return new StartOutvoted({ name, node: this.#core.parts.node.id, detail })
+    return new QuorumLostDuringStart({ name, node: this.#core.parts.node.id, detail })
   }
 }

@@ -194,9 +194,11 @@ export class Names {
     const { claim } = entry
     const process = processes.get(sworm, name)
     if (process?.status !== "starting" || process.snapshots !== undefined) return undefined
-    if (claim === undefined || claim.groups.length > 0 || !directory.mayBeginCold(sworm, name)) return undefined
+    if (claim === undefined || claim.groups.length > 0 || !directory.mayWriteToColdStorage(sworm, name)) {
+      return undefined
+    }
     const version = sections.writeCold?.(sworm, name, entry)
-    if (version !== undefined) directory.beganCold(sworm, name, sections.replica.own, claim)
+    if (version !== undefined) directory.indexColdClaim(sworm, name, sections.replica.own, claim)
     return version
   }
 

@@ -36,16 +36,16 @@ export class AtomicImage extends ProcessImage {
     return true
   }
 
-  protected get settledVersion(): number {
+  protected get lastIrreversibleVersion(): number {
     return this.stored?.version ?? 0
   }
 
-  protected retainBytes(packed: PackedState | undefined): void {
-    this.ownHistory.packed = packed
+  protected retainEncodedState(packed: PackedState | undefined): void {
+    this.writableHistory.packed = packed
   }
 
   override beginTurn(): Turn {
-    const history = this.ownHistory
+    const history = this.writableHistory
     // The state is encoded before the turn, so that the turn can be rolled back. An existing encoding isn't reused
     // during a nested call, because the waiting handler may have changed the state in place.
     const isSaved = history.packed !== undefined && history.turns.length === 0
@@ -55,21 +55,21 @@ export class AtomicImage extends ProcessImage {
 
   #saveBeforeTurn(): void {
     const saved = this.save()
-    const history = this.ownHistory
+    const history = this.writableHistory
     if (history.stored !== undefined || history.turns.length > 0 || typeof saved === "string") return
     // The encoded state becomes the fallback only if it has no changes of a turn or a stream, since those changes may
     // yet be rolled back.
     if (!history.hasChangeOfWriter) history.beforeTurn = { ...saved, version: ++history.version }
   }
 
-  override splitTurns(inner?: Turn): void {
+  override advanceTurnCheckpoints(inner?: Turn): void {
     if (this.history.turns.length > 0) this.save()
-    super.splitTurns(inner)
+    super.advanceTurnCheckpoints(inner)
   }
 
   override markStored(stored: StoredImage): void {
     super.markStored(stored)
-    const history = this.ownHistory
+    const history = this.writableHistory
     // If nothing has changed since the snapshot was taken, the current state shares the snapshot's buffer, to save
     // memory.
     if (stored.version === history.version) history.packed = stored.packed
@@ -79,9 +79,9 @@ export class AtomicImage extends ProcessImage {
 
   // ---- changes made outside a turn
 
-  protected beforeLooseChange(): void {
+  protected beforeChangeOutsideTurn(): void {
     if (this.process.status === "closed") this.#warnOfClose()
-    this.process.snapshots!.scheduleLooseChange()
+    this.process.snapshots!.scheduleChangeOutsideTurn()
   }
 
   closed(): void {
@@ -101,7 +101,7 @@ export class AtomicImage extends ProcessImage {
     const { committedTimers: timers, stored } = this
     this.set({ agenda: stored === undefined && timers.length > 0 ? { ...NO_AGENDA, timers } : stored?.image.agenda })
     this.replaceStored(stored && restored && { ...stored, image: { ...stored.image, state: restored.state } })
-    this.reportRemoved(stored?.version ?? 0, "its process has crashed", false)
+    this.reportRemovedChanges(stored?.version ?? 0, "its process has crashed", false)
   }
 
   override replace(merged: Image, dropsOwnChanges: boolean): void {

@@ -6,7 +6,7 @@ import type { RunningHandler, WaitGraph } from "./waitGraph.ts"
 export interface CallingProcess extends ProcessBasics {
   readonly waits: WaitGraph
   readonly handlers: {
-    readonly heldTurns: Effect.Effect<boolean> | undefined
+    readonly awaitEarlierTurns: Effect.Effect<boolean> | undefined
     readonly running: ReadonlyArray<RunningHandler>
   }
 }

@@ -19,7 +19,7 @@ interface EndingProcess<P> extends ProcessBasics {
 }
 
 /** Carries out `self.stop` for one process, from the call until the process is deleted. */
-export class OwnEnd<P extends EndingProcess<P>> {
+export class SelfDeletion<P extends EndingProcess<P>> {
   readonly #process: P
   #isDraining = false
   #awaitsShutdown = false

@@ -156,7 +156,7 @@ export class ProcessHandlers {
    * changes. `inner` is the turn of the reentrant call that has just finished.
    */
   commitPartially(inner?: Turn): void {
-    this.#process.image.splitTurns(inner)
+    this.#process.image.advanceTurnCheckpoints(inner)
     this.#acceptChangesSoFar()
   }
 
@@ -181,7 +181,7 @@ export class ProcessHandlers {
    * An effect that waits until the earlier turns are committed, and returns whether they were stored. This is
    * `undefined` if no earlier turn is waiting for its commit.
    */
-  get heldTurns(): Effect.Effect<boolean> | undefined {
+  get awaitEarlierTurns(): Effect.Effect<boolean> | undefined {
     return (this.#concurrent?.heldReplies ?? 0) === 0 ? undefined : this.#process.snapshots?.commits?.earlier
   }
 

@@ -21,7 +21,7 @@ import { fault } from "../util/log.ts"
 import type { Arrival, DeferredStart } from "./arrival.ts"
 import type { Probation } from "./attempts.ts"
 import type { ProcessBasics } from "./basics.ts"
-import type { OwnEnd } from "./ending.ts"
+import type { SelfDeletion } from "./ending.ts"
 import { type Envelope, type Failed, rejectedCall } from "./envelope.ts"
 import type { Followers } from "./followers.ts"
 import type { ProcessHandlers } from "./handlers.ts"
@@ -53,7 +53,7 @@ interface ManagedProcess<P> extends ProcessBasics {
   readonly probation: Probation | undefined
   readonly code: ProcessCode
   readonly handlers: ProcessHandlers
-  readonly ending: Omit<OwnEnd<never>, never>
+  readonly ending: Omit<SelfDeletion<never>, never>
   readonly timetable: Omit<Timetable<never>, never>
   readonly arrival: Arrival
   readonly existing: { readonly arrival: Arrival | undefined; readonly followers: Followers | undefined }
@@ -152,7 +152,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     this.#releaseStreams()
   }
 
-  get isChangedTooLate(): boolean {
+  get isChangedSinceFinalImage(): boolean {
     const finalImage = this.#currentStop?.finalImage
     return finalImage !== undefined && this.#process.image.isChangedSince(finalImage)
   }

@@ -34,20 +34,20 @@ export class NonAtomicImage extends ProcessImage {
     return this.history.turns.length > 0
   }
 
-  protected get settledVersion(): number {
+  protected get lastIrreversibleVersion(): number {
     return 0
   }
 
   override endTurn(turn: Turn): void {
     super.endTurn(turn)
-    if (this.history.turns.length === 0) this.ownHistory.forgetUpTo(Infinity)
+    if (this.history.turns.length === 0) this.writableHistory.forgetUpTo(Infinity)
   }
 
   // These methods do nothing, because only a process that stores each turn needs them.
   markStopping(): void {}
   closed(): void {}
-  protected beforeLooseChange(): void {}
-  protected retainBytes(): void {}
+  protected beforeChangeOutsideTurn(): void {}
+  protected retainEncodedState(): void {}
   protected recovered(): void {}
 }
 

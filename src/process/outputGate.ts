@@ -22,7 +22,7 @@ export const outputGate = <E>(
   const sharesCommits = (): boolean =>
     process!.options.snapshot?.groupCommit === true || process!.currentEnvelope?.message.isOfSends === true
   if (turn?.isVoid === true && sharesCommits()) return Effect.interrupt
-  const earlierCommits = turn === undefined ? undefined : process!.handlers.heldTurns
+  const earlierCommits = turn === undefined ? undefined : process!.handlers.awaitEarlierTurns
   if (earlierCommits === undefined) return undefined
   const detail = `it was not begun, since earlier changes of "${process!.name}" were not stored within ${timeoutMs} ms`
   return Effect.flatMap(

@@ -36,7 +36,7 @@ export interface ImageOwner {
   readonly isDraining: boolean
   readonly hasRun: boolean
   readonly isResident: boolean
-  readonly snapshots: { readonly isStoredInEpoch: boolean; scheduleLooseChange(): void } | undefined
+  readonly snapshots: { readonly isStoredInEpoch: boolean; scheduleChangeOutsideTurn(): void } | undefined
   /** Called when the process has remembered responses, so that they expire even without further messages. */
   onResponseRemembered(): void
   /** Called when the process's data has been rolled back to a checkpoint. */
@@ -102,7 +102,7 @@ class ImageHistory {
    * Commits of versions up to this one must not be stored, since the process has replaced its data, for example after a
    * crash.
    */
-  voided = 0
+  lastVoidedVersion = 0
   stored: StoredImage | undefined
   /** The checkpoint before the running turn. A rollback needs it only as long as no snapshot is stored. */
   initial: Checkpoint | undefined
@@ -139,7 +139,7 @@ class ImageHistory {
   }
 
   isVoid(version: number): boolean {
-    return version <= this.voided
+    return version <= this.lastVoidedVersion
   }
 
   /**
@@ -176,7 +176,10 @@ class ImageHistory {
 
 /** The read-only view of `ImageHistory` for the other parts of a process. Only `ProcessImage` changes the history. */
 export type HistoryView = Readonly<
-  Omit<ImageHistory, "beforeTurn" | "forgetUpTo" | "initial" | "journal" | "packed" | "sealed" | "stored" | "voided">
+  Omit<
+    ImageHistory,
+    "beforeTurn" | "forgetUpTo" | "initial" | "journal" | "packed" | "sealed" | "stored" | "lastVoidedVersion"
+  >
 >
 
 const NO_HISTORY = new ImageHistory()
@@ -301,7 +304,7 @@ export abstract class ProcessImage {
     if (writer?.image === this && (writer.isOpen || writer.isVoid)) {
       return writer.write(() => this.#recordChange(writer, change, undefined))
     }
-    this.beforeLooseChange()
+    this.beforeChangeOutsideTurn()
     // The changes that the first `init` makes aren't tracked, since they are part of the data with which the process
     // starts.
     return status === "starting"
@@ -311,8 +314,8 @@ export abstract class ProcessImage {
 
   #recordChange<A>(author: Writer | string, change: () => A, repeat: UnstoredChanges["repeat"]): A {
     if (!this.recordsChanges) return change()
-    const journal = this.ownHistory.journal ??= new Map()
-    const last = ++this.ownHistory.version
+    const journal = this.writableHistory.journal ??= new Map()
+    const last = ++this.writableHistory.version
     journal.set(author, { first: journal.get(author)?.first ?? last, last, repeat })
     return change()
   }
@@ -356,7 +359,7 @@ export abstract class ProcessImage {
 
   /** Lets timers fire that the process's registry entry lists, although this instance has not stored them. */
   commitTimers(timers: TimerList): void {
-    if (timers !== this.#history.committedTimers) this.ownHistory.committedTimers = timers
+    if (timers !== this.#history.committedTimers) this.writableHistory.committedTimers = timers
   }
 
   /** Returns the remembered responses, to which a turn adds its response. The table is created on first use. */
@@ -375,7 +378,7 @@ export abstract class ProcessImage {
   }
 
   openMemo(): ProcessMemo {
-    return this.ownHistory.memo ??= new ProcessMemo(this, this.process, (memo) => this.set({ memo }))
+    return this.writableHistory.memo ??= new ProcessMemo(this, this.process, (memo) => this.set({ memo }))
   }
 
   setStopDue(isStopDue: boolean): void {
@@ -391,7 +394,7 @@ export abstract class ProcessImage {
   // ---- for the handlers: turns and their rollback
 
   beginTurn(): Turn {
-    const history = this.ownHistory
+    const history = this.writableHistory
     const turn = new Turn(this, this.process.name)
     if (history.turns.length === 0) history.initial = history.stored === undefined ? turn.checkpoint : undefined
     history.turns = history.turns.length === 0 ? [turn] : [...history.turns, turn]
@@ -409,7 +412,7 @@ export abstract class ProcessImage {
    * beyond that commit, so each turn that has changed something, itself or through a nested call, is recorded as half
    * done. `inner` is the nested turn that has finished.
    */
-  splitTurns(inner?: Turn): void {
+  advanceTurnCheckpoints(inner?: Turn): void {
     const { turns } = this.#history
     if (turns.length === 0) return
     const lastChangedTurnIndex = turns.concat(inner ?? []).findLastIndex((turn) => this.#hasChangesOf(turn))
@@ -476,12 +479,12 @@ export abstract class ProcessImage {
     const { stored } = this
     setUnwatched(this.ref, state)
     this.set({ agenda, answers, form, isStopDue, lastWrite, ledger, memo })
-    this.ownHistory.packed = packed
+    this.writableHistory.packed = packed
     // The stored checkpoint also gets the restored state object, since read-only messages read the state from there.
     if (state !== image.state && stored !== undefined && packed !== undefined && haveSameState(packed, stored.packed)) {
-      this.ownHistory.stored = { ...stored, image: { ...stored.image, state, form } }
+      this.writableHistory.stored = { ...stored, image: { ...stored.image, state, form } }
     }
-    this.reportRemoved(version, "it was rolled back together with a concurrent turn", true, cause)
+    this.reportRemovedChanges(version, "it was rolled back together with a concurrent turn", true, cause)
     this.process.rolledBack()
   }
 
@@ -493,7 +496,7 @@ export abstract class ProcessImage {
    */
   save(): Savepoint | string {
     const saved = savepointOf(this.process.type, this.capture(), this.stored?.packed)
-    this.retainBytes(typeof saved === "string" ? undefined : saved.state)
+    this.retainEncodedState(typeof saved === "string" ? undefined : saved.state)
     if (typeof saved !== "string" && saved.image.form !== this.#parts.form) this.set({ form: saved.image.form })
     return saved
   }
@@ -502,11 +505,11 @@ export abstract class ProcessImage {
     const saved = this.save()
     if (typeof saved === "string") return saved
     const { answers, image, state } = saved
-    return { image, state, answers, version: this.ownHistory.sealed = ++this.ownHistory.version }
+    return { image, state, answers, version: this.writableHistory.sealed = ++this.writableHistory.version }
   }
 
   markStored(stored: StoredImage): void {
-    const history = this.ownHistory
+    const history = this.writableHistory
     history.stored = stored
     history.initial = history.beforeTurn = undefined
   }
@@ -541,7 +544,7 @@ export abstract class ProcessImage {
    * lost, this instance logs the loss.
    */
   inheritLooseChange(): void {
-    this.ownHistory.hasInheritedChange = true
+    this.writableHistory.hasInheritedChange = true
   }
 
   /** Sets the state with which an instance starts. */
@@ -616,7 +619,7 @@ export abstract class ProcessImage {
     const reason = "it continues with the state of another instance"
     if (this.#history.hasInheritedChange) this.warnOfLoss(reason)
     this.#history.hasInheritedChange &&= false
-    this.reportRemoved(this.stored?.version ?? 0, reason, false)
+    this.reportRemovedChanges(this.stored?.version ?? 0, reason, false)
   }
 
   /** Stops tracking the changes up to a version, because they are stored, dropped, or passed to another instance. */
@@ -637,12 +640,12 @@ export abstract class ProcessImage {
   protected abstract get recordsChanges(): boolean
 
   /** The version up to which no rollback can remove a change. */
-  protected abstract get settledVersion(): number
+  protected abstract get lastIrreversibleVersion(): number
 
-  protected abstract beforeLooseChange(): void
+  protected abstract beforeChangeOutsideTurn(): void
 
   /** Called with the bytes of the working state, which a rollback needs if a turn changes the state in place. */
-  protected abstract retainBytes(packed: PackedState | undefined): void
+  protected abstract retainEncodedState(packed: PackedState | undefined): void
 
   /**
    * Called when a crash has restored the remembered responses and the sends. `restored` is a freshly decoded copy of
@@ -654,7 +657,7 @@ export abstract class ProcessImage {
    * The history of changes, for writing. It is allocated on first use, since most processes without turns or snapshots
    * never need it.
    */
-  protected get ownHistory(): ImageHistory {
+  protected get writableHistory(): ImageHistory {
     return this.#history === NO_HISTORY ? this.#history = new ImageHistory() : this.#history
   }
 
@@ -667,17 +670,17 @@ export abstract class ProcessImage {
    * Replaces the checkpoint from which the process restarts, and invalidates all commits that are still in progress.
    */
   protected replaceStored(stored: Omit<StoredImage, "version"> | undefined): void {
-    const history = this.ownHistory
-    history.voided = history.version
+    const history = this.writableHistory
+    history.lastVoidedVersion = history.version
     history.stored = stored && { ...stored, version: ++history.version }
-    this.retainBytes(stored?.packed)
+    this.retainEncodedState(stored?.packed)
   }
 
   /**
    * Handles the changes after `version` that a rollback has removed. Each affected turn or stream is notified, except
    * for `cause`. A change made outside a turn is repeated if possible, and otherwise logged as lost.
    */
-  protected reportRemoved(version: number, reason: string, mayRepeat: boolean, cause?: Writer): void {
+  protected reportRemovedChanges(version: number, reason: string, mayRepeat: boolean, cause?: Writer): void {
     const { journal } = this.#history
     for (const author of this.#history.authorsSince(version)) {
       const { first, repeat } = journal!.get(author)!
@@ -686,7 +689,7 @@ export abstract class ProcessImage {
       else if (repeat !== undefined && mayRepeat) this.#recordChange(author, repeat, repeat)
       else this.warnOfLoss(reason)
     }
-    this.#history.forgetUpTo(this.settledVersion)
+    this.#history.forgetUpTo(this.lastIrreversibleVersion)
   }
 }
 

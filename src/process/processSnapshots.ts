@@ -100,7 +100,7 @@ class PendingSnapshot implements TakenSnapshot {
    * The value of `ProcessSnapshots.#rewriteRequestCount` when the write began. A higher value later means that the
    * snapshot has to be written again.
    */
-  expiryCount = 0
+  rewriteRequestCount = 0
   /** Whether this snapshot differs from the previous stored snapshot. */
   isChanged = false
 
@@ -566,7 +566,7 @@ export class ProcessSnapshots {
     pending.before = stored && this.#lastSnapshotId &&
       { epoch: this.#lastSnapshotId.epoch, seq: this.#lastSnapshotId.seq, state: stored.packed }
     pending.epoch = epoch
-    pending.expiryCount = this.#rewriteRequestCount
+    pending.rewriteRequestCount = this.#rewriteRequestCount
     pending.isChanged = isChanged
     return Plain.andThen(this.storage.commit(this.#process, pending), this, this.#onWritten, pending)
   }
@@ -574,12 +574,12 @@ export class ProcessSnapshots {
   #onWritten(outcome: CommitOutcome, pending: PendingSnapshot): Effect.Effect<CommitOutcome> {
     if (outcome !== STORED) return Exit.succeed(outcome)
     if (pending.isVoid()) return Exit.succeed(FAILED)
-    const { answered, epoch, expiryCount, isChanged, next, seq } = pending
+    const { answered, epoch, rewriteRequestCount, isChanged, next, seq } = pending
     this.#process.image.markStored(next)
     this.commits?.noteStored(answered)
     this.#lastSnapshotId = { epoch, seq }
     this.#earliestPossibleDueMs = Infinity
-    this.#confirmedRewriteCount = expiryCount
+    this.#confirmedRewriteCount = rewriteRequestCount
     if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId
     this.#isChangeDue = this.#mayStoreBeAhead = false
     if (this.#isRejectedByStore) this.schedule(0)
@@ -595,7 +595,7 @@ export class ProcessSnapshots {
     this.storage.schedule(this.#process, inMs)
   }
 
-  scheduleLooseChange(): void {
+  scheduleChangeOutsideTurn(): void {
     if (this.#process.isServing) this.schedule(this.isAtomic ? LOOSE_CHANGE_MS : this.plan.everyMs)
   }
 
@@ -611,7 +611,7 @@ export class ProcessSnapshots {
       const mayWait = this.isAtomic && this.isFirstWriteDue && !hasRun && workload.store.isOverloaded &&
         !image.history.hasInheritedChange
       this.schedule(mayWait ? OVERLOADED_FIRST_MS : 0)
-    } else if (type.implementation?.run !== undefined) this.scheduleLooseChange()
+    } else if (type.implementation?.run !== undefined) this.scheduleChangeOutsideTurn()
   }
 
   /**
@@ -654,7 +654,7 @@ export class ProcessSnapshots {
       this.#hasWarnedOfEncoding = encodingError !== undefined
       if (outcome === FAILED) this.schedule(RETRY_MS)
       else if (outcome._tag === "Refused") this.schedule(REFUSED_RETRY_MS)
-      else if (image.history.hasLooseChange || hasRun) this.scheduleLooseChange()
+      else if (image.history.hasLooseChange || hasRun) this.scheduleChangeOutsideTurn()
       if (shouldWarn) {
         return about(
           this.#process,

@@ -3,7 +3,7 @@ import { Cause, Effect, type Exit } from "effect"
 import { describe } from "../util/describe.ts"
 import type { ProcessBasics } from "./basics.ts"
 import type { Timing, Timings } from "./callLatency.ts"
-import type { OwnEnd } from "./ending.ts"
+import type { SelfDeletion } from "./ending.ts"
 import { callError, type Envelope, type Failed, rejectedCall } from "./envelope.ts"
 import { exitForCaller } from "./untaken.ts"
 import { repeatWhile } from "../util/loops.ts"
@@ -25,7 +25,7 @@ export interface RejectingProcess extends ProcessBasics {
 }
 
 export interface ReplyingProcess extends RejectingProcess {
-  readonly ending: Pick<OwnEnd<never>, "awaitStored" | "holdResponse" | "stop">
+  readonly ending: Pick<SelfDeletion<never>, "awaitStored" | "holdResponse" | "stop">
 }
 
 /** Begins to time a call, or the message of a timer. Casts are not timed: they may queue for long by design. */

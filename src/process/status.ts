@@ -146,8 +146,8 @@ export interface LifecycleFacts {
    * Whether the process's data has changed after a move or a shutdown captured it. Such a change is lost unless the
    * process resumes on this node.
    */
-  readonly isChangedTooLate: boolean
-  /** While `isChangedTooLate` is true, waits until the status changes or the process's data is captured again. */
+  readonly isChangedSinceFinalImage: boolean
+  /** While `isChangedSinceFinalImage` is true, waits until the status changes or the state is captured again. */
   holdStream(): Effect.Effect<void>
   /** The reply to all messages while the process pauses after too many crashes. */
   readonly refusal: Exit.Exit<never, unknown> | undefined

@@ -29,7 +29,7 @@ export const CLOSE_MS = 2000
  * Limits a tombstone to the registrations of one registry entry (claim), instead of all known registrations of the
  * name.
  */
-export interface EndedClaim {
+export interface TombstoneScope {
   readonly claim: Claim | undefined
   /** Whether a transaction has already deleted the process in the store. */
   readonly isStored: boolean
@@ -50,10 +50,10 @@ export class Ends {
     this.#lives = lives
     this.#waking = waking
     const { requests, sections } = core.parts
-    requests.answer(Method.unregister, (request) => this.endIfHeld(request))
+    requests.answer(Method.unregister, (request) => this.deleteIfHeld(request))
     requests.answer(
       Method.unregisterAll,
-      (requests) => Effect.forEach(requests, (request) => this.endIfHeld(request), { concurrency: "unbounded" })
+      (requests) => Effect.forEach(requests, (request) => this.deleteIfHeld(request), { concurrency: "unbounded" })
     )
     requests.answer(
       Method.ended,
@@ -144,7 +144,7 @@ export class Ends {
    * Writes a tombstone for all known registrations of a name whose process is deleted (hazard H26 in protocol.md). With
    * `ended`, the tombstone covers only the registrations of that one registry entry. Returns the version of the write.
    */
-  writeTombstone(sworm: string, name: string, reason: EndReason, ended?: EndedClaim): number {
+  writeTombstone(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): number {
     const { authority, directory } = this.#core.parts
     const [onlyClaim, isStored] = [ended?.claim, ended?.isStored]
     const view = directory.view(sworm, name)
@@ -186,7 +186,7 @@ export class Ends {
    * Handles an `unregister` request: deletes the process if this node holds one of the listed registrations. The
    * response `null` asks for a retry.
    */
-  endIfHeld({ name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
+  deleteIfHeld({ name, registrations, sworm }: ToEnd): Effect.Effect<HolderAnswer> {
     const { operations, parts: { authority, directory, processes } } = this.#core
     const process = processes.get(sworm, name)
     process?.lifecycle.cancelFreeze()
@@ -209,7 +209,7 @@ export class Ends {
     if (sendsFinished !== undefined) {
       return Effect.flatMap(
         sendsFinished,
-        (areSendsFinished) => areSendsFinished ? this.endIfHeld({ sworm, name, registrations }) : Exit.succeed(null)
+        (areSendsFinished) => areSendsFinished ? this.deleteIfHeld({ sworm, name, registrations }) : Exit.succeed(null)
       )
     }
     if (authority !== undefined && directory.isStored(sworm) && process === undefined) {
@@ -334,7 +334,7 @@ export class Ends {
     return isOrphan ? union(...claims.map(({ claim }) => claim.registrations)) : []
   }
 
-  #deleteProcess(sworm: string, name: string, reason: EndReason, endedClaim?: EndedClaim): Effect.Effect<number> {
+  #deleteProcess(sworm: string, name: string, reason: EndReason, endedClaim?: TombstoneScope): Effect.Effect<number> {
     const core = this.#core
     countProcess()
     const process = core.parts.processes.get(sworm, name)
@@ -352,7 +352,7 @@ export class Ends {
   }
 
   /** Deletes the process, and waits until an external store has accepted the tombstone. */
-  #deleteAndAwaitAcceptance(sworm: string, name: string, endedClaim?: EndedClaim): Effect.Effect<HolderAnswer> {
+  #deleteAndAwaitAcceptance(sworm: string, name: string, endedClaim?: TombstoneScope): Effect.Effect<HolderAnswer> {
     const end = () => this.#deleteProcess(sworm, name, "Unregistered", endedClaim)
     return this.#closeThenDelete(
       sworm,

@@ -10,7 +10,7 @@ import { whyNameHasNoHost } from "../node/placement/missingTypes.ts"
  * Whether the node that has adopted a name is dead, so that the name's tombstone is about to be written (rule R4 in
  * protocol.md).
  */
-export const isAboutToEnd = ({ parts: { directory } }: Core, sworm: string, name: string): boolean => {
+export const isAdopterDead = ({ parts: { directory } }: Core, sworm: string, name: string): boolean => {
   if (directory.isUnknown(sworm, name)) return false
   const { claims } = directory.view(sworm, name)
   return claims.length > 0 &&

@@ -301,7 +301,7 @@ export class Unregistering {
   #requestDeletionAt(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN> {
     const { authority, node, nowMs } = this.#core.parts
     const onResponse = (response: HolderAnswer) => this.#onResponse(pending, section, response)
-    if (section === node.section) return Effect.flatMapEager(this.#parts.ends.endIfHeld(pending), onResponse)
+    if (section === node.section) return Effect.flatMapEager(this.#parts.ends.deleteIfHeld(pending), onResponse)
     // The request gets a long timeout, since the process's node waits for sends and finalizers. A retry would find the
     // name gone, and only on the gossip backend does a tombstone prove who deleted it.
     const timeoutMs = Math.max(0, pending.untilMs! - nowMs()) + ASK_TIMEOUT_MS

@@ -66,7 +66,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     rule,
     edits: edit(
       "src/process/atomic.ts",
-      'this.reportRemoved(stored?.version ?? 0, "its process has crashed", false)',
+      'this.reportRemovedChanges(stored?.version ?? 0, "its process has crashed", false)',
       ""
     ),
     test: [hooks, "logs the loss"]

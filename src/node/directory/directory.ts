@@ -241,7 +241,7 @@ export class Directory {
    * Whether the registry entry of a new process may be written straight to compact cold storage. That requires that
    * nothing on this node watches or waits for the name.
    */
-  mayBeginCold(sworm: string, name: string): boolean {
+  mayWriteToColdStorage(sworm: string, name: string): boolean {
     return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_CLAIMS_FRACTION) &&
       !this.waiters.has(sworm, name) &&
       this.watches.watched(sworm)?.(name) !== true && this.#listener?.isAwaited(sworm)?.(name) !== true
@@ -250,7 +250,7 @@ export class Directory {
   /**
    * Updates the counts, lists and history for a new process whose registry entry was written straight to cold storage.
    */
-  beganCold(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
+  indexColdClaim(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
     const holder = new RestingHolder(sworm, name, section, epoch, continuity)
     this.#getOrAddSworm(sworm).countColdArrivals(section, 1)
     this.orders.add(sworm, name)
