@@ -17,7 +17,7 @@ export interface JournalEntry extends EntryNotes {
 
 /** The maximum size of a value, which ensures that every value fits into a frame and into a turn. */
 export const MAX_VALUE_BYTES = 512 * 1024
-/** `MAX_ENTRIES` and `MAX_SIZE` limit a journal, since a running execution holds its whole journal in memory. */
+/** The next two constants limit a journal, since a running execution holds its whole journal in memory. */
 export const MAX_ENTRIES = 100_000
 export const MAX_JOURNAL_SIZE = 64 * 1024 * 1024
 
