@@ -104,7 +104,7 @@ const taking = (): Replica & { readonly stored: () => number } => {
     arrivals: (_section, sworm) => ({
       isNeeded: (name) => objects.has(nameKey(sworm, name)),
       onStored: undefined,
-      onStoredCount: (names) => void (stored += names)
+      count: (names) => void (stored += names)
     })
   })
   return Object.assign(replica, { stored: () => stored })

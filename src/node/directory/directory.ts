@@ -230,9 +230,9 @@ export class Directory {
     return {
       ...names.slotPredicates(this.waiters, this.watches.watched(sworm), this.#listener?.isAwaited(sworm)),
       onStored: changes.hasSubscribers || orders.has(sworm) ? onStored : undefined,
-      onStoredCount: (count) => {
+      count: (storedCount) => {
         this.#lastName = undefined
-        names.countColdArrivals(section, count)
+        names.countColdArrivals(section, storedCount)
       }
     }
   }

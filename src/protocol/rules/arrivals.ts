@@ -21,7 +21,7 @@ export interface Arrivals {
   /** Called for each name that was stored. */
   readonly onStored: ((name: string, epoch: number) => void) | undefined
   /** Called with the number of names that were stored. */
-  readonly onStoredCount: (names: number) => void
+  readonly count: (names: number) => void
 }
 
 /** Returns the callbacks for a sworm's claims from a section; `undefined` if `OnChange` has to report all of them. */
@@ -61,7 +61,7 @@ export const mergePacked = (
     }
     const claim = entries.claimAt(index)
     if (claim !== undefined && claim.shape.sworm !== sworm) {
-      if (storedCount > 0) arrivals?.onStoredCount(storedCount)
+      if (storedCount > 0) arrivals?.count(storedCount)
       storedCount = 0
       sworm = claim.shape.sworm
       arrivals = target.arrivals?.(id, sworm)
@@ -77,7 +77,7 @@ export const mergePacked = (
     storedCount++
     arrivals?.onStored?.(nameText(bytes, claim.nameFrom, claim.nameTo), claim.epoch)
   }
-  if (storedCount > 0) arrivals?.onStoredCount(storedCount)
+  if (storedCount > 0) arrivals?.count(storedCount)
   return index === count
 }
 
