@@ -59,8 +59,8 @@ const prefixFlag = (name: string, description: string) =>
   Flag.String(name).pipe(Flag.withDescription(description), Flag.withDefault("sworm_"))
 
 export const copy = Command.make("copy", {
-  // Both arguments are parsed as one list, since the parser would print a surplus argument, which may contain a
-  // password.
+  // The file and the address are parsed as one variadic argument. With two arguments, the parser's error message would
+  // print a surplus argument, which may contain a password.
   locations: Argument.String("file-and-address").pipe(
     Argument.withDescription("The SQLite file, and the database's address; default: DATABASE_URL"),
     Argument.variadic()

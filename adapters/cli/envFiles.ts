@@ -66,6 +66,10 @@ const loadedFiles = (): ReadonlyArray<string> => {
   return process.execArgv.includes("--no-env-file") ? [] : conventionalFiles()
 }
 
+/**
+ * Knows which `.env` files the runtime has loaded for `sworm run`, and which variables the nodes must therefore inherit
+ * or read themselves.
+ */
 export class EnvFiles {
   readonly #loadedPaths = loadedFiles().map((file) => resolve(file))
   /**
@@ -81,7 +85,8 @@ export class EnvFiles {
 
   constructor() {
     const fileVariables = this.#read()
-    // These variables select the files that Bun loads, so they are inherited even if a file repeats them.
+    // On Bun, `BUN_ENV` and `NODE_ENV` select which `.env` files are loaded, so the nodes inherit these two variables
+    // even if a file also sets them.
     const selectors = "Bun" in globalThis ? ["BUN_ENV", "NODE_ENV"] : []
     const isInherited = (name: string): boolean =>
       selectors.includes(name) || !isFromFile(fileVariables, name, process.env)
@@ -95,7 +100,7 @@ export class EnvFiles {
     return value === undefined || name in this.inherited ? value : expand(value, variables)
   }
 
-  /** Whether a variable is set for a node, or will be set if the program loads a conventional file itself. */
+  /** Whether a variable is set for a node, or will be set if the program itself loads one of the usual `.env` files. */
   isSet(name: string): boolean {
     return Boolean(this.currentValue(name)) || conventionalFiles().some((file) => readEnvFile(file)[name])
   }

@@ -10,8 +10,8 @@ import { isInstalled, isPath, ownFilesOf } from "./packages.ts"
  */
 const IMPORT = /\b(?:from|import|require)\s*\(?\s*(["'`])([^"'`\n$]+)\1/g
 /**
- * Matches `new URL("x", import.meta.url)` for a worker, a page or a style sheet. Other files may be data that the
- * program writes.
+ * Matches `new URL("x", import.meta.url)` for a worker, a page or a style sheet. Other file types are not watched,
+ * since they may be data that the program writes.
  */
 const URL_OF_FILE = /\bnew URL\(\s*(["'`])([^"'`\n$]+\.(?:[cm]?[jt]sx?|html|css))\1\s*,\s*import\.meta\.url/g
 const CODE_FILE = /\.(?:[cm]?[jt]sx?)$/

@@ -13,7 +13,7 @@ import { red } from "./output.ts"
 import { commandConsole, stderr, stdout } from "./writing.ts"
 
 /** A placeholder for the services that Effect's CLI requires, but that this command never calls. */
-const unused = Effect.die("The command asks for nothing")
+const unusedService = Effect.die("The command asks for nothing")
 
 const Environment = Layer.mergeAll(
   CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] }),
@@ -27,12 +27,12 @@ const Environment = Layer.mergeAll(
   Layer.succeed(Terminal.Terminal)(Terminal.make({
     columns: Effect.sync(() => process.stdout.columns ?? 80),
     rows: Effect.sync(() => process.stdout.rows ?? 24),
-    size: unused,
-    readInput: unused,
-    readLine: unused,
+    size: unusedService,
+    readInput: unusedService,
+    readLine: unusedService,
     display: (text) => Effect.sync(() => stdout.write(text))
   })),
-  Layer.succeed(ChildProcessSpawner.ChildProcessSpawner)(ChildProcessSpawner.make(() => unused))
+  Layer.succeed(ChildProcessSpawner.ChildProcessSpawner)(ChildProcessSpawner.make(() => unusedService))
 )
 
 /** Runs the command with the given command-line arguments, and returns the exit code. */

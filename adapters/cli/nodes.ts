@@ -27,7 +27,10 @@ export interface NodesOptions {
 const LEAVE_SECONDS = 60
 const LEAVE_WITHIN = `${LEAVE_SECONDS} seconds` as const
 export const READY_WITHIN = "60 seconds"
-/** The time during which a ready node may still fail, for example because one of the program's own ports is in use. */
+/**
+ * How long the command waits after a node has reported that it is ready, before it checks the node again. The node may
+ * still fail in this time, for example because one of the program's own ports is in use.
+ */
 const SETTLE_TIME = "100 millis"
 const STARTS_FAILING_LINE = /This node is not ready: no process starts/
 /** A node that has run for this long counts as stable, so its restart delay is reset. */
@@ -37,7 +40,10 @@ const MAX_DELAY_MS = 30_000
 
 /** The line that a node logs when it has joined its cluster or formed one. */
 const READY_LINE = / is ready: (it joined a cluster|the first node of a new cluster)/
-/** The line that a node logs while it may still be rejected, although its port is open. */
+/**
+ * Matches the line that a node logs while it waits to see whether nodes with another backend use its store. The node
+ * may still fail to start then, although its port is open.
+ */
 const WAITING_LINE = /This node waits to see whether/
 /** Matches the runtimes' errors for a port that another program is using. */
 const PORT_IN_USE_LINE = /EADDRINUSE|AddrInUse|address already in use|port \d+ in use/i
@@ -52,7 +58,7 @@ export interface RunningNode {
   readonly failsStarts: Deferred.Deferred<void>
   /** The time at which the node logged that it is ready. */
   readyLoggedMs: number | undefined
-  /** Whether the node has logged that it is waiting for nodes of another backend. */
+  /** Whether the node has logged that it is waiting to see whether nodes with another backend use its store. */
   hasWaited: boolean
   /** Whether the node has logged that a port is in use. */
   hasPortConflict: boolean
@@ -73,7 +79,7 @@ export const log = (position: number, text: string): void => stdout.line(`${fain
  * Returns the positions of the nodes that can take a connection to the web port of `position`. Ready nodes come first,
  * starting with the port's own node.
  */
-const candidates = (running: ReadonlyMap<number, RunningNode>, position: number): ReadonlyArray<number> => {
+const forwardingCandidates = (running: ReadonlyMap<number, RunningNode>, position: number): ReadonlyArray<number> => {
   const rank = (node: RunningNode): number => (node.isStarting ? 2 : 0) + (node.position === position ? 0 : 1)
   return [...running.values()].filter(({ isLeaving }) => !isLeaving).sort((a, b) => rank(a) - rank(b))
     .map((node) => node.position)
@@ -88,21 +94,25 @@ interface LocalNodesParts {
   readonly running: Map<number, RunningNode>
 }
 
+/**
+ * Starts, supervises and stops the child processes that are the nodes of `sworm run`. Each node is identified by its
+ * position, which counts from 0.
+ */
 export class LocalNodes {
   readonly #options: NodesOptions
   readonly #env: EnvFiles
   readonly #webPorts: WebPorts
   readonly #updateWatchdog: LocalNodesParts["updateWatchdog"]
-  readonly #restarting: LocalNodesParts["restarting"]
-  readonly #running: LocalNodesParts["running"]
+  readonly #restartFibers: LocalNodesParts["restarting"]
+  readonly #runningNodes: LocalNodesParts["running"]
 
   private constructor(options: NodesOptions, { env, restarting, running, updateWatchdog, webPorts }: LocalNodesParts) {
     this.#options = options
     this.#env = env
     this.#webPorts = webPorts
     this.#updateWatchdog = updateWatchdog
-    this.#restarting = restarting
-    this.#running = running
+    this.#restartFibers = restarting
+    this.#runningNodes = running
   }
 
   static readonly make = (options: NodesOptions, env: EnvFiles): Effect.Effect<LocalNodes, never, Scope.Scope> =>
@@ -111,7 +121,7 @@ export class LocalNodes {
       return new LocalNodes(options, {
         env,
         running,
-        webPorts: yield* WebPorts.make(options.nodes, (position) => candidates(running, position)),
+        webPorts: yield* WebPorts.make(options.nodes, (position) => forwardingCandidates(running, position)),
         updateWatchdog: yield* startWatchdog(LEAVE_SECONDS),
         restarting: yield* FiberMap.make<number>()
       })
@@ -123,11 +133,11 @@ export class LocalNodes {
   )
 
   isRunning(position: number): boolean {
-    return this.#running.has(position)
+    return this.#runningNodes.has(position)
   }
 
   get areAllDown(): boolean {
-    return this.#running.size === 0
+    return this.#runningNodes.size === 0
   }
 
   /** Starts a process for the node at this position. */
@@ -140,7 +150,7 @@ export class LocalNodes {
         ...this.#portVariable(position),
         SWORM_NUMBER: `${position + 1}`,
         SWORM_RUN_PID: `${process.pid}`,
-        SWORM_LISTEN: this.#listenOf(position),
+        SWORM_LISTEN: this.#listenAddressOf(position),
         ...this.#peerVariables(),
         SWORM_SHOWN_AT: this.#dashboardAddressOf(position)
       }
@@ -159,8 +169,8 @@ export class LocalNodes {
       isLeaving: false
     }
     const onExit = (): void => {
-      if (this.#running.get(position) === node) this.#running.delete(position)
-      this.#onChange()
+      if (this.#runningNodes.get(position) === node) this.#runningNodes.delete(position)
+      this.#sendPidsToWatchdog()
       Deferred.doneUnsafe(node.ended, Effect.void)
     }
     child.once("close", onExit)
@@ -177,17 +187,17 @@ export class LocalNodes {
         log(position, this.#webPorts.withPublicUrls(position, line))
       })
     }
-    this.#running.set(position, node)
-    this.#onChange()
+    this.#runningNodes.set(position, node)
+    this.#sendPidsToWatchdog()
     if (child.pid !== undefined) log(position, green(`starts as process ${child.pid}`))
     return node
   }
 
   /** Restarts a node whenever it exits, with a delay that doubles with each early failure. */
-  supervise(firstRun: RunningNode): Effect.Effect<void> {
-    const { position } = firstRun
+  supervise(firstNode: RunningNode): Effect.Effect<void> {
+    const { position } = firstNode
     const restart = Effect.gen({ self: this }, function* () {
-      let node = firstRun
+      let node = firstNode
       let delayMs = MIN_DELAY_MS
       while (true) {
         yield* Deferred.await(node.ended)
@@ -198,7 +208,7 @@ export class LocalNodes {
         node = this.spawn(position)
       }
     })
-    return Effect.asVoid(FiberMap.run(this.#restarting, position, restart))
+    return Effect.asVoid(FiberMap.run(this.#restartFibers, position, restart))
   }
 
   /** Waits until a node is ready. Returns `false` if the node exits first, or takes too long. */
@@ -218,8 +228,8 @@ export class LocalNodes {
   /** Stops the node at this position without restarting it, and waits until it has exited. */
   stop(position: number): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      yield* FiberMap.remove(this.#restarting, position)
-      const node = this.#running.get(position)
+      yield* FiberMap.remove(this.#restartFibers, position)
+      const node = this.#runningNodes.get(position)
       if (node === undefined) return
       // The request is sent only once, since many programs handle only the first signal, and exit immediately on a
       // second signal.
@@ -238,8 +248,8 @@ export class LocalNodes {
 
   readonly stopAll: Effect.Effect<void> = Effect.suspend(() =>
     Effect.andThen(
-      FiberMap.clear(this.#restarting),
-      Effect.forEach([...this.#running.keys()], (position) => this.stop(position), {
+      FiberMap.clear(this.#restartFibers),
+      Effect.forEach([...this.#runningNodes.keys()], (position) => this.stop(position), {
         concurrency: "unbounded",
         discard: true
       })
@@ -256,11 +266,11 @@ export class LocalNodes {
   }
 
   /**
-   * Returns the peer variables, without overriding the user's `SWORM_PEERS`. `SWORM_DEFAULT_PEERS` shows `Setup.config`
-   * that the list is only a default.
+   * Returns the environment variables that list a node's peers, without overriding the user's `SWORM_PEERS`.
+   * `SWORM_DEFAULT_PEERS` tells `Setup.config` that the list in `SWORM_PEERS` is only a default.
    */
   #peerVariables(): Readonly<Record<string, string>> {
-    const positions = new Set([...Array(this.#options.nodes).keys(), ...this.#running.keys()])
+    const positions = new Set([...Array(this.#options.nodes).keys(), ...this.#runningNodes.keys()])
     const peers = Array.from(positions, (position) => this.#addressOf(position)).join()
     const defaults: Record<string, string> = this.#env.isSet("SWORM_PEERS")
       ? {}
@@ -271,7 +281,7 @@ export class LocalNodes {
   /**
    * Returns a node's listen address, which is on loopback unless the variables configure a cluster of several machines.
    */
-  #listenOf(position: number): string {
+  #listenAddressOf(position: number): string {
     const [listen, secret, database] = ["SWORM_LISTEN", "SWORM_SECRET", "DATABASE_URL"]
       .map((name) => this.#env.currentValue(name)?.trim())
     const configuredAddress = listen && secret && isAddress(database) ? listen : "127.0.0.1"
@@ -285,16 +295,16 @@ export class LocalNodes {
 
   /** Returns the address at which this machine reaches a node. */
   #addressOf(position: number): string {
-    return this.#listenOf(position).replace(/^0\.0\.0\.0:/, "127.0.0.1:").replace("[::]", "[::1]")
+    return this.#listenAddressOf(position).replace(/^0\.0\.0\.0:/, "127.0.0.1:").replace("[::]", "[::1]")
   }
 
   #dashboardAddressOf(position: number): string {
     return `127.0.0.1:${this.#options.shownAt + position}`
   }
 
-  #onChange(): void {
+  #sendPidsToWatchdog(): void {
     this.#updateWatchdog(
-      Array.from(this.#running.values(), ({ child }) => child.pid).filter((pid) => pid !== undefined)
+      Array.from(this.#runningNodes.values(), ({ child }) => child.pid).filter((pid) => pid !== undefined)
     )
   }
 }

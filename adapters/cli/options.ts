@@ -67,15 +67,15 @@ export const swormFlag = Flag.String("sworm").pipe(
 export const swormOf = (sworm: Option.Option<string>, name: string): Effect.Effect<string, CommandError, Target> =>
   Option.isSome(sworm) ? Effect.succeed(sworm.value) : Effect.gen(function* () {
     const sworms = yield* get<SwormsResponse>("/sworms")
-    const found: Array<string> = []
+    const matchingSworms: Array<string> = []
     for (const { sworm } of sworms) {
       const { status } = yield* get<Explanation>("/why", { sworm, name })
-      if (status !== "not registered") found.push(sworm)
+      if (status !== "not registered") matchingSworms.push(sworm)
     }
-    if (found.length === 1) return found[0]!
-    const message = found.length === 0
+    if (matchingSworms.length === 1) return matchingSworms[0]!
+    const message = matchingSworms.length === 0
       ? `The name "${name}" is not registered`
-      : `Several sworms have the name "${name}", ${found.join(" and ")}: choose one with --sworm`
+      : `Several sworms have the name "${name}", ${matchingSworms.join(" and ")}: choose one with --sworm`
     return yield* new CommandError({ code: ExitCode.refused, message })
   })
 

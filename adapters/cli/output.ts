@@ -11,11 +11,12 @@ const cell = (value: Row[number]): string => value === undefined ? "" : asLine(S
 export const table = (headings: ReadonlyArray<string>, rows: ReadonlyArray<Row>): string => {
   const cells = [headings.map(cell), ...rows.map((row) => row.map(cell))]
   const widths = headings.map((_, column) => Math.max(...cells.map((row) => row[column]?.length ?? 0)))
-  const isNumber = headings.map((_, column) => rows.some((row) => typeof row[column] === "number"))
+  const isNumericColumn = headings.map((_, column) => rows.some((row) => typeof row[column] === "number"))
   return cells.map((row) =>
-    row.map((text, column) => isNumber[column] ? text.padStart(widths[column]!) : text.padEnd(widths[column]!)).join(
-      "  "
-    ).trimEnd()
+    row.map((text, column) => isNumericColumn[column] ? text.padStart(widths[column]!) : text.padEnd(widths[column]!))
+      .join(
+        "  "
+      ).trimEnd()
   ).join("\n")
 }
 

@@ -3,8 +3,8 @@
  * of import maps. Only Bun can resolve an ES import on behalf of another file, and `require.resolve` supports neither
  * the `import` condition nor `deno.json`.
  *
- * An entry with conditions resolves to the files of all its conditions. An extra file only costs a restart, whereas a
- * missing file would leave old code running.
+ * An entry with conditions resolves to the files of all its conditions. Watching an extra file only costs a needless
+ * restart, whereas missing a file would leave old code running.
  */
 import { readdirSync, readFileSync, realpathSync } from "node:fs"
 import { dirname, join, resolve, sep } from "node:path"

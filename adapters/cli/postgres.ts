@@ -14,12 +14,12 @@ const STATEMENT_MS_MAX = 5 * 60_000
 
 const SETTINGS = settingsOf({ lockMs: 60_000, statementMs: STATEMENT_MS_MAX, idleMs: STATEMENT_MS_MAX })
 
-const failure = ({ message }: Error): SnapshotStoreError => new SnapshotStoreError({ detail: message })
+const toStoreError = ({ message }: Error): SnapshotStoreError => new SnapshotStoreError({ detail: message })
 
 /** Opens a session for use by a single fiber. The first statement establishes the connection. */
 export const databaseAt = (address: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> =>
   Effect.mapBoth(connectionsTo([address]), {
-    onFailure: failure,
+    onFailure: toStoreError,
     onSuccess: ({ changes }): Database => {
       const run = ({ params, sql }: Statement, isRepeatable = false) => {
         let parameterCount = 0
@@ -38,18 +38,19 @@ export const databaseAt = (address: string): Effect.Effect<Database, SnapshotSto
         })
       }
       const runSql = (sql: string) => run({ sql, params: [] })
-      // The server may have ended the idle session. Within a transaction, a new session would lack the earlier statements.
+      // `BEGIN` is retried on a new session, because the server may have closed the idle session. Later statements of
+      // the transaction are not retried, since a new session would lack the earlier statements.
       const begin = run({ sql: "BEGIN ISOLATION LEVEL READ COMMITTED", params: [] }, true)
       return {
         dialect: "pg",
-        read: (statement) => Effect.mapError(run(statement, true), failure),
+        read: (statement) => Effect.mapError(run(statement, true), toStoreError),
         write: (statements) =>
           begin.pipe(
             Effect.andThen(run(SETTINGS)),
             Effect.andThen(Effect.forEach(statements, (statement) => run(statement))),
             Effect.tap(() => runSql("COMMIT")),
             Effect.tapError(() => Effect.ignore(runSql("ROLLBACK"))),
-            Effect.mapError(failure)
+            Effect.mapError(toStoreError)
           )
       }
     }
@@ -63,7 +64,7 @@ const credentialsOf = (address: string): string => /^[^:]*:\/\/(.*)@/s.exec(addr
 /** Whether part of the password would be parsed as the host or the database, both of which appear in error messages. */
 export const isAmbiguous = (address: string): boolean => /[/?#]/.test(credentialsOf(address))
 
-const decoded = (text: string): string => {
+const percentDecode = (text: string): string => {
   try {
     return decodeURIComponent(text)
   } catch {
@@ -73,8 +74,8 @@ const decoded = (text: string): string => {
 
 /** Removes the passwords of an address from a message of the driver or the server. */
 export const withoutPassword = (text: string, address: string): string => {
-  const inQuery = Array.from(address.matchAll(/[?&]\w*password=([^&]*)/g), ([, password]) => password!)
-  return [/:(.*)/s.exec(credentialsOf(address))?.[1] ?? "", ...inQuery]
-    .flatMap((password) => password === "" ? [] : [password, decoded(password)])
+  const queryPasswords = Array.from(address.matchAll(/[?&]\w*password=([^&]*)/g), ([, password]) => password!)
+  return [/:(.*)/s.exec(credentialsOf(address))?.[1] ?? "", ...queryPasswords]
+    .flatMap((password) => password === "" ? [] : [password, percentDecode(password)])
     .reduce((rest, password) => rest.replaceAll(password, "…"), text)
 }

@@ -19,7 +19,7 @@ import { untilOutputCloses } from "./writing.ts"
 
 // ---- nodes
 
-const memberRows = (members: ReadonlyArray<Member>) =>
+const formatMembers = (members: ReadonlyArray<Member>) =>
   table(
     ["NODE", "STATUS", "ADDRESS", "LABELS"],
     members.map(({ address, cordoned, id, labels, status, synced }) => [
@@ -35,7 +35,7 @@ export const members = Command.make(
   commonFlags,
   printingOutput(function* () {
     const { members } = yield* get<MembersResponse>("/members")
-    return { json: members, text: memberRows(members) }
+    return { json: members, text: formatMembers(members) }
   })
 ).pipe(Command.withDescription("Lists the nodes of the cluster"))
 
@@ -51,15 +51,17 @@ export const top = Command.make(
         get<Conditions>("/nodes"),
         (nodes): LoadSample => ({ atMs: performance.now(), nodes })
       )
-      let before = yield* takeSample
+      let previousSample = yield* takeSample
       yield* Effect.sleep("1 second")
       while (true) {
-        const now = yield* takeSample
+        const sample = yield* takeSample
         const isInteractive = !options.once && process.stdout.isTTY
-        const text = `${isInteractive ? CLEAR_SCREEN : ""}${formatLoad(now, before)}${options.once ? "" : "\n"}`
-        yield* Console.log(options.json ? JSON.stringify(now.nodes) : text)
+        const text = `${isInteractive ? CLEAR_SCREEN : ""}${formatLoad(sample, previousSample)}${
+          options.once ? "" : "\n"
+        }`
+        yield* Console.log(options.json ? JSON.stringify(sample.nodes) : text)
         if (options.once) return
-        before = now
+        previousSample = sample
         yield* Effect.sleep(TOP_EVERY)
       }
     })))
@@ -67,11 +69,11 @@ export const top = Command.make(
 
 // ---- names
 
-const nameRows = ({ names, next }: NamesResponse) =>
+const formatNames = ({ names, next }: NamesResponse) =>
   table(["NAME", "TYPE", "NODE"], names.map(({ name, node, type }) => [name, type, node])) +
   (next === undefined ? "" : `\n${faint("There are more: continue with --from " + next)}`)
 
-const swormRows = (sworms: SwormsResponse): string =>
+const formatSworms = (sworms: SwormsResponse): string =>
   sworms.some(({ isStored }) => isStored)
     ? table(
       ["SWORM", "NAMES", "ASLEEP"],
@@ -87,11 +89,11 @@ export const ls = Command.make(
   { ...commonFlags, sworm: Argument.String("sworm").pipe(Argument.optional), from, limit },
   printingOutput(function* ({ from, limit, sworm }) {
     const sworms = yield* get<SwormsResponse>("/sworms")
-    if (Option.isNone(sworm)) return { json: sworms, text: swormRows(sworms) }
+    if (Option.isNone(sworm)) return { json: sworms, text: formatSworms(sworms) }
     const page = yield* get<NamesResponse>("/names", { sworm: sworm.value, from, limit })
-    const asleep = sworms.find((candidate) => candidate.sworm === sworm.value)?.asleep ?? 0
-    const hint = asleep === 0 ? "" : `\n${faint(`And ${asleep} asleep, which sworm stored lists`)}`
-    return { json: page, text: nameRows(page) + hint }
+    const sleepingCount = sworms.find((candidate) => candidate.sworm === sworm.value)?.asleep ?? 0
+    const hint = sleepingCount === 0 ? "" : `\n${faint(`And ${sleepingCount} asleep, which sworm stored lists`)}`
+    return { json: page, text: formatNames(page) + hint }
   })
 ).pipe(Command.withDescription("Lists the sworms, or the names that are registered in one sworm"))
 
@@ -107,7 +109,8 @@ interface FoundName {
 }
 
 /**
- * Finds sleeping processes. If the store doesn't respond, prints the error, so that the other results are still shown.
+ * Finds sleeping processes whose names begin with `prefix`. If the store doesn't respond, prints the error and returns
+ * no names, so that the other results are still shown.
  */
 const findAsleep = Effect.fnUntraced(function* (sworm: string, prefix: string, limit: number) {
   const found: Array<FoundName> = []

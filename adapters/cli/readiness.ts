@@ -14,7 +14,10 @@ const POLL_EVERY = "50 millis"
 const RESPONSE_TIMEOUT_MS = 5000
 /** How long the cluster port must have been open before a program without `Observe.layer` counts as ready. */
 const OPEN_PORT_GRACE_MS = 5000
-/** A program with `Observe.layer` opens that port at most this long after it has logged that it is ready. */
+/**
+ * How long the command waits for the dashboard's port to open after a node has logged that it is ready. If the port is
+ * still closed then, the program has no `Observe.layer`, and the log line counts as proof.
+ */
 const READY_LOG_GRACE_MS = 200
 
 /** Requests `/ready`, and returns whether the node is ready. Returns `undefined` if nothing listens on the address. */
@@ -39,9 +42,11 @@ const isOpen = (address: string): Effect.Effect<boolean> =>
   })
 
 /**
- * Completes when the node is ready. The caller must apply a timeout. `loggedMs` returns the time at which the node
- * logged that it is ready, which is used for a program without `Observe.layer`. If `mustLog` returns true, an open port
- * is not enough.
+ * Completes when the node is ready. The caller must apply a timeout.
+ *
+ * For a program without `Observe.layer`, readiness is inferred from the node's log or from its open cluster port.
+ * `loggedMs` returns the time at which the node logged that it is ready. If `mustLog` returns true, an open port is not
+ * enough.
  */
 export const awaitReady = (
   { listen, shownAt }: Addresses,

@@ -12,12 +12,12 @@ import { stdout } from "./writing.ts"
  * How long the first node with new code must stay ready. Processes move to the node during this time, and may fail to
  * start.
  */
-const MIN_READY = "1 second"
-const MAX_FILES = 3
+const MIN_READY_TIME = "1 second"
+const MAX_LISTED_FILES = 3
 const formatFiles = (files: ReadonlyArray<string>): string => {
   if (files.length === 0) return ""
-  const more = files.length - MAX_FILES
-  return `: ${files.slice(0, MAX_FILES).join(", ")}${more > 0 ? ` and ${more} more` : ""}`
+  const omittedCount = files.length - MAX_LISTED_FILES
+  return `: ${files.slice(0, MAX_LISTED_FILES).join(", ")}${omittedCount > 0 ? ` and ${omittedCount} more` : ""}`
 }
 
 /** Replaces the nodes at positions 0 to `count - 1`. The additional node runs at position `count`. */
@@ -27,13 +27,13 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
     // The additional node of a failed renewal may still be running. It is reused, since it may hold the only copy of
     // some states.
     if (!nodes.isRunning(count)) {
-      const additional = nodes.spawn(count)
-      if (!(yield* nodes.becomesReady(additional, MIN_READY))) {
-        const why = whyNotReady(additional, count)
+      const additionalNode = nodes.spawn(count)
+      if (!(yield* nodes.becomesReady(additionalNode, MIN_READY_TIME))) {
+        const why = whyNotReady(additionalNode, count)
         yield* nodes.stop(count)
         return stdout.line(red(why))
       }
-      yield* nodes.supervise(additional)
+      yield* nodes.supervise(additionalNode)
     }
     for (let position = 0; position < count; position++) {
       yield* nodes.stop(position)

@@ -17,11 +17,12 @@ export interface Target {
 }
 export const Target: Context.Service<Target, Target> = Context.Service<Target>("sworm/cli/Target")
 
-const QUERY_WITHIN = "10 seconds"
+const QUERY_TIMEOUT = "10 seconds"
 /**
- * This timeout is longer than the node's own limits, such as `callTimeout`, so that the command can report the outcome.
+ * The timeout of a request that changes something. It is longer than the node's own limits, such as `callTimeout`, so
+ * that the command can report the outcome.
  */
-const ACTION_WITHIN = "2 minutes"
+const ACTION_TIMEOUT = "2 minutes"
 
 /**
  * Builds the URL of an endpoint. `url` may include a path if a proxy serves the node there. The default scheme is
@@ -61,7 +62,7 @@ const send = (path: string, body?: unknown): Effect.Effect<Response, CommandErro
         return new CommandError({ code: ExitCode.unreachable, message: `Nobody answers at ${url}: ${advice}` })
       }
     })
-    const timeout = body === undefined ? QUERY_WITHIN : ACTION_WITHIN
+    const timeout = body === undefined ? QUERY_TIMEOUT : ACTION_TIMEOUT
     const response = yield* Effect.timeoutOrElse(request, {
       duration: timeout,
       orElse: () =>

@@ -42,26 +42,27 @@ const start = (nodes: LocalNodes, { nodes: count, watch }: RunOptions): Effect.E
       if (!watch) return yield* nodes.supervise(node)
       yield* Effect.forkScoped(Effect.gen(function* () {
         const isReady = yield* nodes.becomesReady(node)
-        // A rolling restart has replaced the node in the meantime.
+        // A node that is leaving is not supervised, because a rolling restart has replaced it in the meantime.
         if (node.isLeaving) return
         if (isReady || nodes.isRunning(position)) return yield* nodes.supervise(node)
         log(position, red(`has ended, and starts again when a file is saved${portAdvice(node)}`))
       }))
     }), { discard: true })
 
-const invalid = (message: string): CommandError => new CommandError({ code: ExitCode.usage, message })
+const usageError = (message: string): CommandError => new CommandError({ code: ExitCode.usage, message })
 
 /** Returns an error if the options are invalid. */
 const validate = ({ nodes, port, program, shownAt, watch }: RunOptions): CommandError | undefined => {
-  if (!(nodes >= 1) || !Number.isSafeInteger(nodes)) return invalid("--nodes: give a whole number of at least 1")
-  // A rolling restart needs the ports of one additional node.
+  if (!(nodes >= 1) || !Number.isSafeInteger(nodes)) return usageError("--nodes: give a whole number of at least 1")
+  // The two port ranges must not overlap. Each range has one port more than there are nodes, because a rolling restart
+  // starts an additional node.
   if (Math.abs(port - shownAt) <= nodes) {
-    return invalid(
+    return usageError(
       `--port ${port} and --shown-at ${shownAt} are too close: ${nodes} nodes need ${nodes + 1} ports from each on`
     )
   }
   if (watch && fileOfProgram(program) === undefined) {
-    return invalid(`--watch: "${program}" is no file on this machine, so it can't be watched`)
+    return usageError(`--watch: "${program}" is no file on this machine, so it can't be watched`)
   }
   return undefined
 }
@@ -71,15 +72,16 @@ export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
   Effect.scoped(Effect.gen(function* () {
     const error = validate(options)
     if (error !== undefined) return yield* error
-    const ended = yield* Deferred.make<void>()
+    const stopRequested = yield* Deferred.make<void>()
     // Each request for a rolling restart lists the changed files. All requests that arrive during a restart are merged.
-    const requests = yield* Queue.sliding<ReadonlyArray<string>>(100)
-    const onEnd = (): void => void Deferred.doneUnsafe(ended, Effect.void)
+    const restartRequests = yield* Queue.sliding<ReadonlyArray<string>>(100)
+    const onEnd = (): void => void Deferred.doneUnsafe(stopRequested, Effect.void)
     const hadTerminal = hasTerminal()
     const onReload = (): void => {
-      // Closing the terminal also sends SIGHUP, which then stops the command.
+      // SIGHUP normally requests a rolling restart. Closing the terminal also sends SIGHUP, and in that case the
+      // command stops instead.
       if (hadTerminal && !hasTerminal()) onEnd()
-      else Queue.offerUnsafe(requests, [])
+      else Queue.offerUnsafe(restartRequests, [])
     }
     yield* Effect.acquireRelease(
       Effect.sync(() => {
@@ -99,16 +101,16 @@ export const run = (options: RunOptions): Effect.Effect<void, CommandError> =>
       const files = new ProgramFiles([fileOfProgram(options.program)!, ...env.watched])
       stdout.line(`watches ${files.size} ${files.size === 1 ? "file" : "files"} of the program`)
       yield* Effect.forkScoped(
-        Effect.forever(Effect.flatMap(files.nextChanges, (changedFiles) => Queue.offer(requests, changedFiles)))
+        Effect.forever(Effect.flatMap(files.nextChanges, (changedFiles) => Queue.offer(restartRequests, changedFiles)))
       )
     }
     yield* openWebPorts
     yield* start(nodes, options)
-    const renewals = Effect.forever(Effect.flatMap(Queue.takeAll(requests), (pendingRequests) => {
+    const rollingRestartLoop = Effect.forever(Effect.flatMap(Queue.takeAll(restartRequests), (pendingRequests) => {
       const files = new Set(pendingRequests.flat().map((file) => relative("", file)))
-      const replace = nodes.areAllDown ? start(nodes, options) : renew(nodes, options.nodes, [...files])
-      return Effect.andThen(openWebPorts, replace)
+      const restartNodes = nodes.areAllDown ? start(nodes, options) : renew(nodes, options.nodes, [...files])
+      return Effect.andThen(openWebPorts, restartNodes)
     }))
-    yield* untilOutputCloses(Effect.raceFirst(Deferred.await(ended), renewals))
+    yield* untilOutputCloses(Effect.raceFirst(Deferred.await(stopRequested), rollingRestartLoop))
     yield* nodes.stopAll
   }))

@@ -23,13 +23,14 @@ export const statusOf = (
   { ok, why }: ReadyResponse,
   findings: ReadonlyArray<Finding>
 ): Output => {
-  const missing = members.filter(({ id, status }) =>
+  const unreachableMembers = members.filter(({ id, status }) =>
     (status === "dead" && !replaced.includes(id)) || status === "suspect"
   )
   const problems = [
     ...ok ? [] : [`"${self}" is not ready: ${why}`],
-    ...missing.map(({ id, status }) => `"${id}" is ${status}`),
-    // Findings about the store and the processes describe the node's current problems.
+    ...unreachableMembers.map(({ id, status }) => `"${id}" is ${status}`),
+    // Of the diagnostic findings, only those about the store and the processes are listed, since they describe the
+    // node's current problems.
     ...findings.filter(({ isWell, of }) => !isWell && (of === "store" || of === "processes"))
       .map((item) => `${titleOf(item)}. What to do: ${item.advice}`),
     ...differences.filter(({ matters }) => matters).map(({ advice, follows, nodes, of, option }) =>
@@ -38,12 +39,14 @@ export const statusOf = (
   ]
   const aliveCount = members.filter(({ status }) => status === "alive").length
   const names = sworms.reduce((sum, item) => sum + item.names, 0)
-  const asleep = sworms.reduce((sum, item) => sum + (item.asleep ?? 0), 0)
-  const size = `${pluralize(aliveCount, "node")}, ${pluralize(names, "name")} in ${pluralize(sworms.length, "sworm")}`
+  const sleepingCount = sworms.reduce((sum, item) => sum + (item.asleep ?? 0), 0)
+  const summaryLine = `${pluralize(aliveCount, "node")}, ${pluralize(names, "name")} in ${
+    pluralize(sworms.length, "sworm")
+  }`
   return {
     json: { self, ready: ok, nodes: aliveCount, names, sworms, problems },
     text: [
-      asleep === 0 ? size : `${size}, and ${asleep} asleep`,
+      sleepingCount === 0 ? summaryLine : `${summaryLine}, and ${sleepingCount} asleep`,
       ...problems.length === 0 ? [green("All is well")] : problems.map((problem) => red(asLine(problem)))
     ].join("\n"),
     isFailure: problems.length > 0

@@ -21,8 +21,8 @@ interface StoredOptions extends CommonOptions {
 }
 
 /**
- * Lists or counts the names. Nodes of earlier releases ignore the filter and `count`, so the command also applies both
- * itself.
+ * Lists or counts the durable names of a sworm. Nodes of earlier releases ignore the filter and `count` in the request,
+ * so this function also filters and counts the responses itself.
  */
 function* list(options: StoredOptions): CommandBody {
   const { count: isCount, group, metadata, prefix, sworm, type } = options

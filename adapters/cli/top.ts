@@ -19,18 +19,19 @@ export interface LoadSample {
 
 /** Formats a node's CPU usage between two samples, as a percentage of one core. */
 const cpuOf = (node: string, now: LoadSample, before: LoadSample): string => {
-  const find = ({ nodes }: LoadSample): number | undefined => {
+  const cpuMsIn = ({ nodes }: LoadSample): number | undefined => {
     const report = nodes.find((report) => report.node === node)
     return report === undefined || "error" in report ? undefined : report.cpuMs
   }
-  const [cpuMsBefore, cpuMsNow] = [find(before), find(now)]
-  // The counter of a restarted node starts again at 0.
+  const [cpuMsBefore, cpuMsNow] = [cpuMsIn(before), cpuMsIn(now)]
+  // No usage is shown if a sample is missing, or if the CPU time has decreased, which means that the node has
+  // restarted.
   if (cpuMsBefore === undefined || cpuMsNow === undefined || cpuMsNow < cpuMsBefore) return "-"
   return `${Math.round(100 * (cpuMsNow - cpuMsBefore) / (now.atMs - before.atMs))} %`
 }
 
 /** Formats the messages or processes with the slowest calls on average, with the phase that takes most of that time. */
-const slowest = ({ nodes }: LoadSample, which: "messages" | "processes"): ReadonlyArray<string> => {
+const formatSlowest = ({ nodes }: LoadSample, which: "messages" | "processes"): ReadonlyArray<string> => {
   const rows = nodes.flatMap((report) =>
     "error" in report ? [] : (report.times?.[which] ?? []).map((times) => ({ ...times, node: report.node }))
   ).sort((a, b) => b.ms - a.ms).slice(0, MAX_SLOWEST).map((
@@ -63,7 +64,7 @@ export const formatLoad = (now: LoadSample, before: LoadSample): string => {
   const errorLines = now.nodes.flatMap((report) =>
     "error" in report ? [red(table([report.node, report.error], []))] : []
   )
-  const busiest = now.nodes.flatMap((report) =>
+  const busiestRows = now.nodes.flatMap((report) =>
     "error" in report
       ? []
       : report.busiest.map(({ name, sworm, waiting }) => [name, sworm, report.node, waiting] as const)
@@ -71,8 +72,8 @@ export const formatLoad = (now: LoadSample, before: LoadSample): string => {
   return [
     table(head, rows),
     ...errorLines,
-    ...busiest.length === 0 ? [] : ["", table(["PROCESS", "SWORM", "NODE", "WAITING"], busiest)],
-    ...slowest(now, "messages"),
-    ...slowest(now, "processes")
+    ...busiestRows.length === 0 ? [] : ["", table(["PROCESS", "SWORM", "NODE", "WAITING"], busiestRows)],
+    ...formatSlowest(now, "messages"),
+    ...formatSlowest(now, "processes")
   ].join("\n")
 }

@@ -46,22 +46,23 @@ export class ProgramFiles {
 
   /** Waits until files have changed and the changes have stopped, and returns the changed files. */
   readonly nextChanges: Effect.Effect<ReadonlyArray<string>> = Effect.gen({ self: this }, function* () {
-    const changed = new Set<string>()
+    const changedFiles = new Set<string>()
     let pauseMs = POLL_MS
     while (true) {
       yield* Effect.sleep(pauseMs)
       const beganMs = performance.now()
       const polledFiles = this.#poll()
-      for (const file of polledFiles) changed.add(file)
+      for (const file of polledFiles) changedFiles.add(file)
       pauseMs = Math.max(POLL_MS, (performance.now() - beganMs) / MAX_POLL_FRACTION)
-      if (polledFiles.length === 0 && changed.size > 0) return [...changed]
+      if (polledFiles.length === 0 && changedFiles.size > 0) return [...changedFiles]
     }
   })
 
   #poll(): ReadonlyArray<string> {
     const before = Array.from(this.#files)
     if (before.every(([file, { version }]) => versionOf(file) === version)) return []
-    // The scan decides which files have changed, since it also records those that were saved a moment ago.
+    // The files are scanned again before they are compared, so that the result includes any file that was saved after
+    // the check above. The scan stores that file's new version, so a later poll would miss the change.
     this.#scan()
     return before
       .filter(([file, { version }]) => (this.#files.get(file)?.version ?? versionOf(file)) !== version)
@@ -71,14 +72,14 @@ export class ProgramFiles {
   /** Follows the imports from the roots, and reads only the files that have changed. */
   #scan(): void {
     const files = new Map<string, WatchedFile>()
-    const pending = [...this.#roots]
-    for (let file = pending.pop(); file !== undefined; file = pending.pop()) {
+    const filesToVisit = [...this.#roots]
+    for (let file = filesToVisit.pop(); file !== undefined; file = filesToVisit.pop()) {
       if (files.has(file)) continue
       const version = versionOf(file)
       const before = this.#files.get(file)
-      const found = before?.version === version ? before : { version, imports: importsOf(file) }
-      files.set(file, found)
-      pending.push(...found.imports)
+      const watchedFile = before?.version === version ? before : { version, imports: importsOf(file) }
+      files.set(file, watchedFile)
+      filesToVisit.push(...watchedFile.imports)
     }
     this.#files = files
   }

@@ -15,7 +15,7 @@ import { red } from "./output.ts"
 import { stdout } from "./writing.ts"
 
 /** How long a connection waits for a node to accept it. */
-const ACCEPTED_WITHIN = "30 seconds"
+const ACCEPT_TIMEOUT = "30 seconds"
 const RETRY_EVERY = "50 millis"
 const MAX_CONNECTIONS = 10_000
 const MAX_PORT = 65_535
@@ -62,18 +62,25 @@ const dial = (host: string, port: number): Effect.Effect<Socket, Error> =>
   })
 
 /**
- * Returns the hosts to which a connection may be forwarded. A client that dials `localhost` tries 127.0.0.1 only if
- * `::1` refuses, so the command tries both.
+ * Returns the local addresses to which a client's connection may be forwarded. A client that dials `localhost` normally
+ * tries 127.0.0.1 if `::1` refuses. The command has already accepted the connection on `::1`, so it tries both
+ * addresses on the client's behalf.
  */
 const hostsFor = ({ localAddress = "127.0.0.1" }: Socket): ReadonlyArray<string> =>
   localAddress === "::1" ? ["::1", "127.0.0.1"] : [localAddress.replace(/^::ffff:(?=\d+\.)/, "")]
 
-/** Forwards the data and the end of one direction. If `from` breaks, `to` is closed as well. */
+/**
+ * Forwards the data from one socket to another, and passes on the end of the stream. If `from` breaks, `to` is closed
+ * as well.
+ */
 const pipe = (from: Socket, to: Socket): void => {
   from.pipe(to)
   from.once("close", () => from.readableEnded ? to.end(() => to.destroy()) : to.destroy())
 }
 
+/**
+ * Listens on the public web ports of `sworm run --watch`, and forwards each connection to the private port of a node.
+ */
 export class WebPorts {
   readonly #count: number
   readonly #candidates: Candidates
@@ -82,7 +89,10 @@ export class WebPorts {
   #servers: ReadonlyArray<Server> = []
   /** The first public port, or `undefined` while the ports are closed. */
   #firstPort: number | undefined
-  /** The private port of each position, including that of the additional node of a rolling restart. */
+  /**
+   * The port on which each node really listens, by the node's position. The last port is for the additional node of a
+   * rolling restart.
+   */
   #privatePorts: ReadonlyArray<number> = []
 
   private constructor(count: number, candidates: Candidates, fork: (effect: Effect.Effect<void>) => unknown) {
@@ -161,7 +171,7 @@ export class WebPorts {
     })
     return dialAny.pipe(
       Effect.retry({ schedule: Schedule.spaced(RETRY_EVERY), while: () => !client.destroyed }),
-      Effect.timeout(ACCEPTED_WITHIN),
+      Effect.timeout(ACCEPT_TIMEOUT),
       Effect.match({
         onSuccess: (node) => {
           if (client.destroyed) return void node.destroy()
@@ -171,7 +181,7 @@ export class WebPorts {
         onFailure: () => {
           if (client.destroyed) return
           client.destroy()
-          stdout.line(red(`A connection is closed: no node has listened on PORT at ${hosts[0]} for ${ACCEPTED_WITHIN}`))
+          stdout.line(red(`A connection is closed: no node has listened on PORT at ${hosts[0]} for ${ACCEPT_TIMEOUT}`))
         }
       })
     )

@@ -19,7 +19,7 @@ interface WorkflowsOptions extends CommonOptions {
 
 const timeOf = (ms: number | undefined): string | undefined => ms === undefined ? undefined : new Date(ms).toISOString()
 
-function* names(): CommandBody {
+function* listWorkflows(): CommandBody {
   const workflowNames = yield* get<ReadonlyArray<string>>("/workflows")
   return {
     json: workflowNames,
@@ -29,18 +29,19 @@ function* names(): CommandBody {
   }
 }
 
-function* executions(workflow: string, { after, limit, status }: WorkflowsOptions): CommandBody {
+function* listExecutions(workflow: string, { after, limit, status }: WorkflowsOptions): CommandBody {
   if (limit < 1) return yield* new CommandError({ code: ExitCode.usage, message: "--limit: give a number above 0" })
-  const found: Array<ExecutionsResponse["executions"][number]> = []
+  const foundExecutions: Array<ExecutionsResponse["executions"][number]> = []
   let next = after
   do {
-    const query = { workflow, status, after: next, limit: limit - found.length }
+    const query = { workflow, status, after: next, limit: limit - foundExecutions.length }
     const page: ExecutionsResponse = yield* get<ExecutionsResponse>("/executions", query)
-    found.push(...page.executions)
+    foundExecutions.push(...page.executions)
     next = page.next
-  } while (next !== undefined && found.length < limit)
-  const ifAnyHasKey = <A>(cell: A): ReadonlyArray<A> => found.some(({ key }) => key !== undefined) ? [cell] : []
-  const rows = found.map((
+  } while (next !== undefined && foundExecutions.length < limit)
+  const ifAnyHasKey = <A>(cell: A): ReadonlyArray<A> =>
+    foundExecutions.some(({ key }) => key !== undefined) ? [cell] : []
+  const rows = foundExecutions.map((
     execution
   ) => [
     execution.id,
@@ -50,14 +51,16 @@ function* executions(workflow: string, { after, limit, status }: WorkflowsOption
     timeOf(execution.sinceMs),
     execution.reason
   ])
-  const more = next === undefined ? "" : `\n${faint("There are more: continue with --after and the last id")}`
+  const continuationHint = next === undefined
+    ? ""
+    : `\n${faint("There are more: continue with --after and the last id")}`
   return {
-    json: { executions: found, next },
-    text: table(["ID", ...ifAnyHasKey("KEY"), "STATUS", "STARTED", "SINCE", ""], rows) + more
+    json: { executions: foundExecutions, next },
+    text: table(["ID", ...ifAnyHasKey("KEY"), "STATUS", "STARTED", "SINCE", ""], rows) + continuationHint
   }
 }
 
-function* steps(workflow: string, id: string): CommandBody {
+function* listSteps(workflow: string, id: string): CommandBody {
   const allSteps: Array<ExecutionResponse["steps"][number]> = []
   let details: ExecutionResponse
   do {
@@ -77,12 +80,12 @@ function* steps(workflow: string, id: string): CommandBody {
 
 function* show(options: WorkflowsOptions): CommandBody {
   const [workflow, id] = [Option.getOrUndefined(options.workflow), Option.getOrUndefined(options.id)]
-  if (workflow !== undefined && id === undefined) return yield* executions(workflow, options)
+  if (workflow !== undefined && id === undefined) return yield* listExecutions(workflow, options)
   if ((options.status ?? options.after) !== undefined) {
     const message = "--status and --after select among the executions of a workflow: give its name, and no id"
     return yield* new CommandError({ code: ExitCode.usage, message })
   }
-  return yield* workflow === undefined ? names() : steps(workflow, id!)
+  return yield* workflow === undefined ? listWorkflows() : listSteps(workflow, id!)
 }
 
 const idOrKey = Argument.String("id").pipe(

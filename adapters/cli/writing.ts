@@ -7,9 +7,10 @@ import { type Console, Deferred, Effect } from "effect"
 import process from "node:process"
 import { format } from "node:util"
 
+/** Writes to stdout or stderr, and stops writing after the first error, such as EPIPE. */
 class OutputStream {
   readonly #stream: () => NodeJS.WriteStream
-  readonly #failed = Deferred.makeUnsafe<void>()
+  readonly #writeFailed = Deferred.makeUnsafe<void>()
   #error: NodeJS.ErrnoException | undefined
   #lastWrite: Promise<void> | undefined
 
@@ -18,7 +19,7 @@ class OutputStream {
   }
 
   /** Completes when a write has failed. All later writes are skipped. */
-  readonly closed: Effect.Effect<void> = Deferred.await(this.#failed)
+  readonly closed: Effect.Effect<void> = Deferred.await(this.#writeFailed)
 
   /**
    * Waits until all output is written. Returns the error message if output was lost, unless the reader has closed the
@@ -47,7 +48,7 @@ class OutputStream {
 
   readonly #fail = (error: Error): void => {
     this.#error ??= error
-    Deferred.doneUnsafe(this.#failed, Effect.void)
+    Deferred.doneUnsafe(this.#writeFailed, Effect.void)
   }
 }
 

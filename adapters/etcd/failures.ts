@@ -53,8 +53,8 @@ const reasonForStatus = (status: number): EtcdReason => {
 }
 
 /**
- * The code for a response that has no gRPC code, because it comes from a proxy or concerns a path that etcd doesn't
- * know.
+ * The placeholder gRPC code for a response that has none, because the response comes from a proxy or concerns a path
+ * that etcd doesn't know.
  */
 export const NO_CODE = -1
 
@@ -64,8 +64,8 @@ const reasonOf = (status: number, code: number, detail: string): EtcdReason =>
     "Unexpected"
 
 /**
- * Whether etcd has rejected the token, because the token has expired, was lost in a restart, or predates a change of
- * the users.
+ * Whether etcd has rejected the client's login token, because the token has expired, was lost in a restart, or predates
+ * a change of etcd's users.
  */
 export const isStaleToken = (failure: GatewayFailure): boolean =>
   failure._tag === "Refused" && /invalid auth token|revision (in header|of auth store) is old/.test(failure.detail)

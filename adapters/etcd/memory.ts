@@ -119,6 +119,7 @@ interface OpenWatch {
   isProgressDue: boolean
 }
 
+/** Simulates an etcd server: answers requests and watches from an in-memory store, and applies the injected faults. */
 class MemoryServer {
   readonly users = new Users()
   readonly #store = new Store()
@@ -185,7 +186,8 @@ class MemoryServer {
       this.#store.expire(nowMs)
       const jsonBody = JSON.parse(JSON.stringify(body))
       const requiresLeader = headers["grpc-metadata-hasleader"] === "true"
-      // Like a real etcd, the server lets a request without this header wait for a leader.
+      // Like a real etcd without a leader, the server leaves a request unanswered unless its `hasleader` header asks
+      // for an immediate error.
       if (fault === "noLeader" && !requiresLeader && needsLeader(path, jsonBody)) return Effect.never
       const execute = catchingErrors(() => {
         if (fault === "noLeader" && requiresLeader) throw noLeader()
@@ -256,7 +258,10 @@ class MemoryServer {
     )
   }
 
-  /** Waits while the member is silent, and fails if the member is unreachable or has no leader. */
+  /**
+   * Waits while the fault `"silent"` applies to this watch, and fails if the simulated etcd member is unreachable or
+   * has no leader.
+   */
   #awaitResponsive(target: Required<Where>, connection: OpenWatch): Effect.Effect<void, GatewayFailure> {
     return Effect.gen({ self: this }, function* () {
       while (true) {

@@ -6,32 +6,34 @@ import { Effect, Schema } from "effect"
 import { encodeKeys, toBase64 } from "./keys.ts"
 import type * as T from "./types.ts"
 
-const int64 = Schema.NumberFromString.check(Schema.isInt()).pipe(Schema.withDecodingDefaultKey(Effect.succeed("0")))
+const int64Field = Schema.NumberFromString.check(Schema.isInt()).pipe(
+  Schema.withDecodingDefaultKey(Effect.succeed("0"))
+)
 const id = Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed("0")))
-const bytes = Schema.Uint8ArrayFromBase64.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
-const text = Schema.StringFromBase64.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
-const flag = Schema.Boolean.pipe(Schema.withDecodingDefaultKey(Effect.succeed(false)))
+const bytesField = Schema.Uint8ArrayFromBase64.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
+const textField = Schema.StringFromBase64.pipe(Schema.withDecodingDefaultKey(Effect.succeed("")))
+const flagField = Schema.Boolean.pipe(Schema.withDecodingDefaultKey(Effect.succeed(false)))
 
 const arrayField = <S extends Schema.Constraint>(schema: S) =>
   Schema.Array(schema).pipe(Schema.withDecodingDefaultKey(Effect.succeed([])))
 
-const Header = Schema.Struct({ revision: int64, member_id: id })
+const Header = Schema.Struct({ revision: int64Field, member_id: id })
 
 const KeyValueSchema = Schema.Struct({
-  key: text,
-  value: bytes,
-  create_revision: int64,
-  mod_revision: int64,
-  version: int64,
+  key: textField,
+  value: bytesField,
+  create_revision: int64Field,
+  mod_revision: int64Field,
+  version: int64Field,
   lease: id
 })
 
-const RangeResponse = Schema.Struct({ header: Header, kvs: arrayField(KeyValueSchema), count: int64 })
+const RangeResponse = Schema.Struct({ header: Header, kvs: arrayField(KeyValueSchema), count: int64Field })
 const PutResponse = Schema.Struct({ header: Header, prev_kv: Schema.optionalKey(KeyValueSchema) })
-const DeleteRangeResponse = Schema.Struct({ header: Header, deleted: int64, prev_kvs: arrayField(KeyValueSchema) })
+const DeleteRangeResponse = Schema.Struct({ header: Header, deleted: int64Field, prev_kvs: arrayField(KeyValueSchema) })
 const TxnResponse = Schema.Struct({
   header: Header,
-  succeeded: flag,
+  succeeded: flagField,
   responses: arrayField(Schema.Struct({
     response_range: Schema.optionalKey(RangeResponse),
     response_put: Schema.optionalKey(PutResponse),
@@ -45,22 +47,22 @@ const EventSchema = Schema.Struct({
 })
 const WatchResponse = Schema.Struct({
   header: Header,
-  created: flag,
-  canceled: flag,
+  created: flagField,
+  canceled: flagField,
   cancel_reason: Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed(""))),
-  compact_revision: int64,
+  compact_revision: int64Field,
   events: arrayField(EventSchema)
 })
-const GrantedResponse = Schema.Struct({ ID: id, TTL: int64 })
-const KeptAliveResponse = Schema.Struct({ result: Schema.Struct({ ID: id, TTL: int64 }) })
+const GrantedResponse = Schema.Struct({ ID: id, TTL: int64Field })
+const KeptAliveResponse = Schema.Struct({ result: Schema.Struct({ ID: id, TTL: int64Field }) })
 const TimeToLiveResponse = Schema.Struct({
   ID: id,
-  TTL: int64,
-  grantedTTL: int64,
+  TTL: int64Field,
+  grantedTTL: int64Field,
   keys: arrayField(Schema.StringFromBase64)
 })
 const AuthenticatedResponse = Schema.Struct({ token: Schema.String })
-const StatusResponse = Schema.Struct({ header: Header, version: Schema.String, leader: id, dbSize: int64 })
+const StatusResponse = Schema.Struct({ header: Header, version: Schema.String, leader: id, dbSize: int64Field })
 
 const toKeyValue = (kv: typeof KeyValueSchema.Type): T.KeyValue => ({
   key: kv.key,

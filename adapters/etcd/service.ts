@@ -95,7 +95,8 @@ export const makeService = (session: Session, limits: WatchLimits): EtcdClient =
         body: { ID: lease, keys: true },
         decode: M.decodeTimeToLive
       })
-      // A lease that has just expired but was not deleted yet has a TTL of 0, and still counts as found.
+      // Only a negative TTL means that the lease is gone. A lease that has just expired but was not deleted yet has a
+      // TTL of 0, and still counts as found.
       return Effect.flatMap(
         response,
         (state) => state.ttlSeconds >= 0 ? Effect.succeed(state) : failLeaseNotFound(operation)

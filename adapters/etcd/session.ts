@@ -25,11 +25,11 @@ import { type Decode, decodeToken } from "./messages.ts"
 
 const LOG_EVERY_MS = 30_000
 
-/** The placeholder for the token while etcd has authentication disabled. */
+/** The placeholder that is cached instead of a login token while etcd has authentication disabled. */
 const NO_TOKEN = ""
 
-/** The number of attempts that an urgent request may start within one request timeout. */
-const URGENT_TRIES = 8
+/** The number of attempts that a lease renewal (`sendUrgently`) may start within one request timeout. */
+const URGENT_ATTEMPTS = 8
 
 const failureCounter = Metric.counter("sworm_etcd_failures", {
   description: "Requests to etcd and watches that have failed, by reason; each attempt counts"
@@ -59,12 +59,13 @@ export interface Request<A> {
 export interface WatchConnection {
   readonly messages: Stream.Stream<unknown, EtcdError>
   /**
-   * Discards the token if it has caused this error, so that the next connection logs in again. Returns whether the
-   * token was the cause.
+   * Discards the login token if it has caused this error, so that the next connection logs in again. Returns whether
+   * the token was the cause.
    */
   readonly dropToken: (error: EtcdError) => boolean
 }
 
+/** Sends requests to an etcd cluster: logs in, applies timeouts, and retries at other endpoints. */
 export class Session {
   readonly #gateway: Gateway
   readonly #endpoints: Endpoints
@@ -72,8 +73,8 @@ export class Session {
   readonly #nowMs: () => number
   readonly #loginLock = Semaphore.makeUnsafe(1)
   readonly #logLimit: RateLimit
-  /** The number of lines of each kind that were suppressed since the last logged line. */
-  readonly #suppressedLines = new Map<string, number>()
+  /** The number of warnings of each kind that were suppressed since the last warning of that kind was logged. */
+  readonly #suppressedWarningCounts = new Map<string, number>()
   #token: string | undefined
 
   constructor(gateway: Gateway, endpoints: Endpoints, options: SessionOptions, clock: Clock.Clock) {
@@ -121,7 +122,7 @@ export class Session {
    */
   sendUrgently<A>(request: Request<A>): Effect.Effect<A, EtcdError> {
     const { requestTimeoutMs, retryForMs } = this.#options
-    const intervalMs = requestTimeoutMs / URGENT_TRIES
+    const intervalMs = requestTimeoutMs / URGENT_ATTEMPTS
     return Effect.scoped(Effect.gen({ self: this }, function* () {
       const outcome = Deferred.makeUnsafe<A, EtcdError>()
       const startMs = this.#nowMs()
@@ -165,10 +166,10 @@ export class Session {
 
   /** Logs a warning, at most once per kind every 30 seconds. */
   warnRarely(kind: string, text: string): Effect.Effect<void> {
-    const suppressedLines = this.#suppressedLines.get(kind) ?? 0
+    const suppressedCount = this.#suppressedWarningCounts.get(kind) ?? 0
     const isDue = this.#logLimit.take(kind)
-    this.#suppressedLines.set(kind, isDue ? 0 : suppressedLines + 1)
-    return isDue ? warn(withSuppressedCount(text, suppressedLines)) : Effect.void
+    this.#suppressedWarningCounts.set(kind, isDue ? 0 : suppressedCount + 1)
+    return isDue ? warn(withSuppressedCount(text, suppressedCount)) : Effect.void
   }
 
   /**
@@ -185,7 +186,8 @@ export class Session {
     return {
       messages: Stream.unwrap(this.#withTimeout(open, info, () => false)),
       dropToken: (error) => {
-        // Before etcd 3.5, a watch with an expired token also fails with `PermissionDenied`.
+        // A `PermissionDenied` error is treated as an expired login token, because that is how etcd before 3.5 reports
+        // an expired token to a watch.
         const isDenied = error.reason === "PermissionDenied" && token !== NO_TOKEN
         const detail = isDenied ? "invalid auth token" : error.detail
         return this.#dropToken({ _tag: "Refused", status: 200, code: 16, detail }, token)
@@ -203,7 +205,8 @@ export class Session {
       const response = yield* Effect.result(this.#post(endpoint, request, token))
       if (response._tag === "Success") return response.success
       if (!this.#dropToken(response.failure, token)) return yield* toError(response.failure, info)
-      // Etcd has rejected the token, so it has not executed the request.
+      // The request is sent again with a new login token. That is safe even for a write, since etcd executes no request
+      // whose token it rejects.
       isSent = false
       const newToken = yield* this.#getToken(endpoint)
       isSent = true

@@ -3,7 +3,8 @@ import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { EtcdClient } from "./EtcdClient.ts"
 
 /**
- * Wraps each method instead of passing it on, because a custom client may be an object whose methods need their `this`.
+ * Returns the `SharedStore` for an etcd client. Each method is wrapped instead of passed on, because the methods of a
+ * custom client may need their `this`.
  */
 export const storeOf = (client: EtcdClient): SharedStore => ({
   name: "etcd",

@@ -16,7 +16,10 @@ const FIRST_FIXED_VERSIONS: ReadonlyArray<readonly [major: number, minor: number
   [3, 6, 9]
 ]
 
-/** Whether a version is free of the bugs above. Later release lines never had them. */
+/**
+ * Whether an etcd version is free of the bugs that `FIRST_FIXED_VERSIONS` lists. Release lines after 3.6 never had
+ * those bugs.
+ */
 export const isSafeVersion = (version: string): boolean => {
   const [major = 0, minor = 0, patch = 0] = version.split(/[.-]/).map(Number)
   const fixedVersion = FIRST_FIXED_VERSIONS.find(([fixedMajor, fixedMinor]) =>
@@ -25,7 +28,10 @@ export const isSafeVersion = (version: string): boolean => {
   return fixedVersion === undefined ? major > 3 || minor > 4 : patch >= fixedVersion[2]
 }
 
-/** Logs a warning for each affected version, once. */
+/**
+ * Returns an effect that logs a warning if an etcd member runs a version with known lease or read bugs. Each version is
+ * reported only once.
+ */
 export const versionCheck = ({ status, statuses }: EtcdClient): Effect.Effect<void> => {
   const warnedVersions = new Set<string>()
   const readStatuses = statuses ??

@@ -31,6 +31,9 @@ export const watch = (
     { bufferSize: MAX_BUFFERED_BATCHES, strategy: "suspend" }
   )
 
+/**
+ * A watch of etcd keys that reconnects after a failure, and continues after the last revision that it has delivered.
+ */
 class ResumingWatch {
   readonly #session: Session
   readonly #limits: WatchLimits
@@ -72,7 +75,10 @@ class ResumingWatch {
     })
   }
 
-  /** Waits before the next connection, or fails the watch. */
+  /**
+   * Handles the failure of the watch's connection: pauses before the next connection, or fails the watch if the error
+   * is permanent or `watchRetryFor` has passed.
+   */
   #recover(error: EtcdError): Effect.Effect<void, EtcdError> {
     return Effect.gen({ self: this }, function* () {
       if (!this.#hasTriedNewToken && this.#connection?.dropToken(error) === true) {
@@ -129,13 +135,14 @@ class ResumingWatch {
     this.#brokenAtMs = undefined
     this.#failedAttempts = 0
     this.#hasTriedNewToken = false
-    // Some versions of etcd repeat events.
+    // Events that were already delivered are dropped, because some versions of etcd repeat events.
     const events = message.events.filter((event) => revisionOf(event) >= (this.#nextRevision ?? 0))
     const lastEvent = events.at(-1)
     // The batch gets the revision of its last event, because the header's revision may be ahead while events are still
     // being sent.
     if (lastEvent !== undefined) return this.#deliver(revisionOf(lastEvent), events)
-    // A member that lags behind reports a revision that was already delivered, which must not move the watch backwards.
+    // A message without new events is ignored if it only repeats events, or if its revision was already delivered. An
+    // etcd member that lags behind reports such a revision, which must not move the watch backwards.
     if (message.events.length > 0 || message.revision < (this.#nextRevision ?? 0)) return Effect.void
     // The first message of a resumed watch is skipped, because the events up to its revision are still to come.
     return message.isCreated && this.#nextRevision !== undefined ? Effect.void : this.#deliver(message.revision, [])

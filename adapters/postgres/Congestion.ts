@@ -43,7 +43,8 @@ export class Congestion {
 
   #recordResponse(sentMs: number): void {
     const atMs = this.#nowMs()
-    // A much quicker response is ignored, because it may only have hit a gap between two large batches.
+    // The response replaces the remembered slow response unless it was much quicker. A quick response may only have hit
+    // a gap between two large batches, so it doesn't show that the congestion is over.
     if (2 * (atMs - sentMs) > this.#slowResponseMs) this.#slowResponse = { tookMs: atMs - sentMs, atMs }
   }
 }

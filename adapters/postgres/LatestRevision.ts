@@ -1,4 +1,4 @@
-/** Tracks the highest revision that this node has seen in a response, in a notification or by polling. */
+/** Tracks the highest revision of the store that this node has seen in a response, in a notification or by polling. */
 import { Effect } from "effect"
 
 /** The highest known revision of the store, and the watches that wait for a higher revision. */

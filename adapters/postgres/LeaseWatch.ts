@@ -25,8 +25,9 @@ export class LeaseWatch {
       const { id, renewed, ttlSeconds } = lease
       const lastRenewal = previousRenewals.get(id)
       const isUnchanged = lastRenewal?.renewed === renewed
-      // The age of a renewal must never be overestimated. The renewal may have happened just before the response that
-      // first showed it, and is only known to be the latest until the current query was sent.
+      // A new renewal is dated at `respondedMs`, and its age is measured up to `sentMs`, so that the age is never
+      // overestimated. The renewal may have happened just before the response that first showed it, and another renewal
+      // may have followed since the current query was sent.
       this.#lastRenewals.set(id, isUnchanged ? lastRenewal : { renewed, sinceMs: respondedMs })
       return isUnchanged && sentMs - lastRenewal.sinceMs >= ttlSeconds * 1000
     })

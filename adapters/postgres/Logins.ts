@@ -27,8 +27,8 @@ const ORPHAN_CHECK_INTERVAL_MS = 100
  */
 const ATTEMPT_INTERVAL_MS = 750
 /**
- * A slot's login fails after this many checks have found its orphan. The spare connection is replaced after as many
- * checks, because the primary may have changed.
+ * How many checks may find that a slot's previous session still exists on the server before the slot's login fails. The
+ * connection that runs the checks is replaced after as many checks, because the primary may have changed.
  */
 const ORPHAN_CHECKS_MAX = 10
 
@@ -59,7 +59,10 @@ const orphanError = (waitEvent: string): PostgresError =>
     detail: `the server is still busy with a statement that this node has given up (${waitEvent})`
   })
 
-/** Opens the sessions of all slots, and carries the signals between the backend's connections and the stores' pool. */
+/**
+ * Opens the database sessions of a node, one for each `SessionSlot`. Also carries the signals by which the backend's
+ * connections and the stores' pool tell each other about rejected logins and lost connections.
+ */
 export class Logins {
   /** When the server last rejected a login of the backend for lack of connections, by `performance.now()`. */
   backendRejectedMs: number = -Infinity
@@ -78,7 +81,10 @@ export class Logins {
   /** Limits the overlapping login attempts of all slots together. */
   readonly #extraAttemptPermits = Semaphore.makeUnsafe(2)
   readonly #spareTag = newTag()
-  /** The slots that wait until their previous session is gone, by tag. */
+  /**
+   * The connection slots that wait until the server has ended their previous session, by the tag that identifies the
+   * slot's statements.
+   */
   readonly #waitingSlots = new Map<string, WaitingSlot>()
   readonly #hasWaitingSlots = Latch.makeUnsafe(false)
   /** Whether the last login reached a connection pooler rather than the server itself. */
@@ -98,14 +104,17 @@ export class Logins {
     })
   }
 
-  /** Opens the first session of a slot, which can't have an orphan yet. */
+  /**
+   * Opens the first session of a `SessionSlot`. No earlier session of the slot can be left on the server, so nothing is
+   * checked.
+   */
   first(tag: string): PendingLogin {
     return this.#open(this.#servers, tag)
   }
 
   /**
-   * Opens a later session of a slot, once the primary has no session with this tag. Orphans of other slots don't delay
-   * it.
+   * Opens a replacement session for a `SessionSlot`, once the primary has ended the slot's previous session, which
+   * `tag` identifies. Leftover sessions of other slots don't delay the login.
    */
   next(tag: string): PendingLogin {
     return Effect.suspend(() => {
@@ -178,17 +187,21 @@ export class Logins {
     return slot === undefined ? Effect.void : Deferred.succeed(slot.login, login)
   }
 
-  /** Serves the waiting slots with one spare connection. */
+  /**
+   * Opens one spare connection, and uses it to check repeatedly whether the server has ended the previous sessions of
+   * the waiting slots.
+   */
   #serveWaitingSlots(): Effect.Effect<unknown> {
     const serveSlots = Effect.gen({ self: this }, function* () {
       const spare = yield* this.#open(this.#servers, this.#spareTag)
-      // The slots may have timed out on locks that a lost node still holds.
+      // Abandoned transactions are terminated first, because the waiting slots may have timed out on locks that a lost
+      // node still holds.
       yield* Effect.onError(endAbandoned(spare.driver, this.#spareTag), () => spare.close)
       for (let checks = 0; checks < ORPHAN_CHECKS_MAX && this.#waitingSlots.size > 0; checks++) {
         if (yield* Effect.onError(this.#admitSlots(spare), () => spare.close)) return
         yield* Effect.sleep(ORPHAN_CHECK_INTERVAL_MS)
       }
-      // The server takes a moment to end the session.
+      // The pause after closing the spare connection gives the server time to end its session.
       yield* Effect.andThen(spare.close, Effect.sleep(ORPHAN_CHECK_INTERVAL_MS))
     })
     return Effect.catchCause(
@@ -199,8 +212,8 @@ export class Logins {
   }
 
   /**
-   * Lets the slots without an orphan log in. The last waiting slot takes over the spare connection, and the result is
-   * `true` if that has happened.
+   * Lets each waiting slot log in if the server has ended the slot's previous session. The last waiting slot takes over
+   * the spare connection instead of opening a new one. Returns `true` if the spare connection was taken over.
    */
   #admitSlots(spare: Login): Effect.Effect<boolean, PostgresError> {
     return Effect.gen({ self: this }, function* () {
@@ -214,7 +227,8 @@ export class Logins {
             yield* this.#resolveSlot(tag, Effect.fail(orphanError(waitEvent)))
           }
         } else if (this.#waitingSlots.size === 1 && this.#waitingSlots.has(tag)) {
-          // If the session kept the spare's tag, the next check would terminate it as an orphan.
+          // The spare session gets the slot's tag. With its old tag, the next check would take it for a leftover
+          // session and terminate it.
           yield* retag(spare.driver, tag)
           return yield* Effect.as(this.#resolveSlot(tag, Effect.succeed(spare)), true)
         } else yield* this.#resolveSlot(tag, this.#open([primary], tag))

@@ -1,4 +1,7 @@
-/** Remembers the changes that this node has just written, so that its watch does not have to read them back. */
+/**
+ * Remembers the key changes that this node has just written, so that its watch does not have to read them back from the
+ * server.
+ */
 import type { Keys, Step, WatchBatch, WatchEvent } from "../../src/membership/strict/sharedStore.ts"
 import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 import { bytesOf } from "./encoding.ts"
@@ -8,7 +11,9 @@ const REVISIONS_MAX = 16
 
 const keyOf = (event: WatchEvent): string => event.type === "put" ? event.kv.key : event.key
 
-/** Returns the events of a transaction, or `undefined` if only the server knows them. */
+/**
+ * Returns the watch events that a transaction has caused, or `undefined` if they can't be derived from its steps alone.
+ */
 const eventsOf = (steps: ReadonlyArray<Step>, revision: number): ReadonlyArray<WatchEvent> | undefined => {
   const events: Array<WatchEvent> = []
   for (const step of steps) {
@@ -19,7 +24,8 @@ const eventsOf = (steps: ReadonlyArray<Step>, revision: number): ReadonlyArray<W
     } else if ("key" in step.deleteRange) events.push({ type: "delete", key: step.deleteRange.key, revision })
     else return undefined
   }
-  // A transaction with only deletions may have changed nothing, and its revision then belongs to another transaction.
+  // The events are known only if the transaction has put a key. A transaction with only deletions may have changed
+  // nothing, and `revision` then belongs to another transaction.
   return events.some(({ type }) => type === "put") ? events : undefined
 }
 

@@ -41,7 +41,7 @@ const reasons = [
  */
 export type PostgresReason = (typeof reasons)[number]
 
-const advice: Readonly<Record<PostgresReason, string>> = {
+const adviceByReason: Readonly<Record<PostgresReason, string>> = {
   Unreachable: "check the address, the network, and whether the server runs",
   Timeout: "look for long transactions, a slow disk, or a synchronous standby that is down",
   Untrusted: "check sslmode, sslrootcert or the option ssl, and the names in the server's certificate",
@@ -72,7 +72,7 @@ const PostgresErrorBase: ErrorClass<PostgresError, "PostgresError", {
 /** A request to PostgreSQL failed, or its outcome is unknown. */
 export class PostgresError extends PostgresErrorBase {
   override get message(): string {
-    return `PostgreSQL: cannot ${this.operation}: ${this.detail}. Advice: ${advice[this.reason]}`
+    return `PostgreSQL: cannot ${this.operation}: ${this.detail}. Advice: ${adviceByReason[this.reason]}`
   }
 }
 

@@ -60,13 +60,17 @@ export class SessionSlot {
     )
   }
 
-  /** Closes the connection if it has not responded since the backend lost a statement on another connection. */
+  /**
+   * Closes this slot's connection if it has not responded since the backend last lost a statement on another
+   * connection. Both connections are then probably dead.
+   */
   closeIfUnresponsive(): Effect.Effect<void> {
     return this.lastResponseMs < this.#logins.lostSinceMs ? this.closeSession(this.#current) : Effect.void
   }
 
   /**
-   * Closes a session's connection, unless the slot already has another session. The server may continue its statement.
+   * Closes the connection of `session`, unless this slot already has another session. The server may still finish the
+   * statement that the session is running.
    */
   closeSession(session: TaggedSession | undefined): Effect.Effect<void> {
     return Effect.suspend(() => {

@@ -1,7 +1,7 @@
 /**
- * The connection pool of the snapshot store and the name store. The pool consists of slots, so that a session counts
- * against its size until the server has ended that session. The pool shrinks to one session when the other sessions are
- * idle, or when the backend can't get a connection.
+ * The connection pool of the snapshot store and the name store. Each connection is in a `SessionSlot`, so a closed
+ * connection counts against the pool's size until the server has ended its session. The pool shrinks to one session
+ * when the other sessions are idle, or when the backend can't get a connection.
  */
 import { Effect, Latch, type Scope, Semaphore } from "effect"
 import type { SqlError } from "effect/sql"
@@ -19,7 +19,10 @@ import { SessionSlot } from "./SessionSlot.ts"
 
 /** The size of the pool: one session each for writing snapshots, writing names, reading snapshots and reading names. */
 const SLOT_COUNT = 4
-/** After a login has failed, requests share the open sessions for this long. */
+/**
+ * After a login has failed, the pool opens no further session for this long, and requests share the sessions that are
+ * open.
+ */
 const LOGIN_PAUSE_MS = 1000
 /** How often a node whose writes time out on locks terminates abandoned transactions. */
 const END_ABANDONED_INTERVAL_MS = 2000
@@ -34,15 +37,21 @@ const SWEEP_INTERVAL_MS = 1000
  */
 const YIELD_TO_BACKEND_MS = 10_000
 
-/** How long a session that is in use may take to respond, after the backend has found another connection dead. */
+/**
+ * After the backend has found one of its connections dead, a session of this pool that is in use gets this long to
+ * respond before it is closed too.
+ */
 const RESPONSE_GRACE_MS = 200
 
 const endsSession = (error: SqlError.SqlError): boolean =>
   [undefined, READ_ONLY].includes(sqlStateOf(error)) || isConnectionLost(failureOf(error)) ||
   Object(error.reason.cause).severityUnlocalized === "FATAL"
 
-/** A request's exclusive use of a session. It runs one statement or batch at a time. */
-class Loan implements StoreConnection {
+/**
+ * A session that the pool has lent to one request for its exclusive use. The session runs one statement or batch at a
+ * time.
+ */
+class SessionLoan implements StoreConnection {
   readonly slot: SessionSlot
   readonly session: TaggedSession
   /** When the oldest statement without a response was sent, or `undefined` if no response is pending. */
@@ -84,13 +93,16 @@ export class StorePool {
   readonly #slots: ReadonlyArray<SessionSlot>
   readonly #scope: Scope.Scope
   readonly #logins: Logins
-  /** The slots that aren't lent, each with the time at which it was last used. */
+  /** The session slots that no request is using, each with the time at which it was last used. */
   readonly #freeSlots: Map<SessionSlot, number>
   readonly #sessionReturned = Latch.makeUnsafe(false)
   /** Queues the waiting requests, so that only the first request tries to get a session. */
   readonly #requestQueue = Semaphore.makeUnsafe(1)
-  /** The loans of `queryIfFree`, whose timeouts the pool enforces. */
-  readonly #timedLoans = new Set<Loan>()
+  /**
+   * The sessions that `queryIfFree` is using. Its statements have no timers of their own, so the pool checks them for
+   * timeouts periodically.
+   */
+  readonly #timedLoans = new Set<SessionLoan>()
   /** The number of requests in the queue, which `queryIfFree` must not overtake. */
   #queuedRequests = 0
   readonly #endAbandonedLimit = new RateLimit(END_ABANDONED_INTERVAL_MS, () => performance.now())
@@ -129,7 +141,7 @@ export class StorePool {
 
   readonly queryIfFree: StoreConnections["queryIfFree"] = (sql, params) =>
     Effect.uninterruptibleMask((restore) => {
-      const loan = this.#queuedRequests === 0 ? this.#lend() : undefined
+      const loan = this.#queuedRequests === 0 ? this.#lendFreeSession() : undefined
       if (loan === undefined) return Effect.undefined
       const releaseCount = this.#releaseCount
       this.#timedLoans.add(loan)
@@ -146,7 +158,7 @@ export class StorePool {
     return Effect.all([...this.#freeSlots.keys()].map((slot) => slot.closeSession(slot.current)), { discard: true })
   })
 
-  get #yieldsToBackend(): boolean {
+  get #isYieldingToBackend(): boolean {
     return performance.now() - this.#logins.backendRejectedMs < YIELD_TO_BACKEND_MS
   }
 
@@ -157,7 +169,7 @@ export class StorePool {
 
   /** Closes one free session that the pool can do without. */
   #shrink(): Effect.Effect<void> {
-    const usedBeforeMs = performance.now() - (this.#yieldsToBackend ? 0 : IDLE_MS)
+    const usedBeforeMs = performance.now() - (this.#isYieldingToBackend ? 0 : IDLE_MS)
     const surplusSlot = this.#openSlots.slice(1).find((slot) => (this.#freeSlots.get(slot) ?? Infinity) <= usedBeforeMs)
     return surplusSlot?.closeSession(surplusSlot.current) ?? Effect.void
   }
@@ -188,18 +200,18 @@ export class StorePool {
   }
 
   /** Lends an open session, if one is free. Requests prefer the first sessions, so that the others become idle. */
-  #lend(): Loan | undefined {
-    const slot = this.#openSlots.slice(0, this.#yieldsToBackend ? 1 : SLOT_COUNT).find((slot) =>
+  #lendFreeSession(): SessionLoan | undefined {
+    const slot = this.#openSlots.slice(0, this.#isYieldingToBackend ? 1 : SLOT_COUNT).find((slot) =>
       this.#freeSlots.has(slot)
     )
     if (slot === undefined) return undefined
     this.#freeSlots.delete(slot)
-    return new Loan(slot, slot.current!)
+    return new SessionLoan(slot, slot.current!)
   }
 
   #acquire(): Reserve {
     return Effect.uninterruptibleMask((restore) => {
-      const loan = this.#lend()
+      const loan = this.#lendFreeSession()
       if (loan === undefined) {
         this.#sessionReturned.closeUnsafe()
         return restore(
@@ -215,14 +227,15 @@ export class StorePool {
    * Opens another session, or pauses if the pool must not grow now. Fails only if there is no open session to wait for.
    */
   #openSession(): Effect.Effect<unknown, SqlError.SqlError> {
-    if (this.#yieldsToBackend && this.#openSlots.length > 0) return Effect.sleep(LOGIN_PAUSE_MS)
+    if (this.#isYieldingToBackend && this.#openSlots.length > 0) return Effect.sleep(LOGIN_PAUSE_MS)
     const [slot] = this.#freeSlots.keys()
     if (slot === undefined) return Effect.never
     const hasOpenSession = (): boolean => this.#openSlots.length > 0
     const pauseMs = Math.max(...this.#slots.map(({ loginFailedMs }) => loginFailedMs)) + LOGIN_PAUSE_MS -
       performance.now()
     if (pauseMs > 0 && hasOpenSession()) return Effect.sleep(pauseMs)
-    // The slot moves to the end of the map, so that a slot with an orphan doesn't block the logins of the other slots.
+    // The slot moves to the end of the map, so that the next login tries another slot. This slot's login may be blocked
+    // until the server has ended its previous session.
     this.#freeSlots.delete(slot)
     this.#freeSlots.set(slot, performance.now())
     return Effect.catch(slot.session, (error) => {
@@ -232,22 +245,29 @@ export class StorePool {
     })
   }
 
-  #endLoan(loan: Loan, releaseCount: number): Effect.Effect<unknown> {
-    // The caller has left while its statement is still running, so the session is only free once it has responded.
-    if (loan.pendingSinceMs !== undefined) return this.#putBackAfter("SELECT 1", loan, releaseCount)
+  #endLoan(loan: SessionLoan, releaseCount: number): Effect.Effect<unknown> {
+    // If the caller was interrupted while its statement is still running, the session returns to the pool only after a
+    // trivial query has shown that the statement has finished.
+    if (loan.pendingSinceMs !== undefined) return this.#returnToPoolAfter("SELECT 1", loan, releaseCount)
     if (loan.hasLockTimeout && this.#endAbandonedLimit.take("")) {
-      return this.#putBackAfter(END_ABANDONED, loan, releaseCount)
+      return this.#returnToPoolAfter(END_ABANDONED, loan, releaseCount)
     }
-    return this.#putBack(loan, releaseCount)
+    return this.#returnToPool(loan, releaseCount)
   }
 
-  #putBackAfter(sql: string, loan: Loan, releaseCount: number): Effect.Effect<unknown> {
+  #returnToPoolAfter(sql: string, loan: SessionLoan, releaseCount: number): Effect.Effect<unknown> {
     const nowMs = performance.now()
     const response = Effect.timeout(loan.query(sql, []), (loan.pendingSinceMs ?? nowMs) + NO_RESPONSE_MS_MAX - nowMs)
-    return Effect.forkIn(Effect.andThen(Effect.ignore(response), () => this.#putBack(loan, releaseCount)), this.#scope)
+    return Effect.forkIn(
+      Effect.andThen(Effect.ignore(response), () => this.#returnToPool(loan, releaseCount)),
+      this.#scope
+    )
   }
 
-  #putBack({ pendingSinceMs, isBroken, session, slot }: Loan, releaseCount: number): Effect.Effect<unknown> {
+  #returnToPool(
+    { pendingSinceMs, isBroken, session, slot }: SessionLoan,
+    releaseCount: number
+  ): Effect.Effect<unknown> {
     const markFree = Effect.sync(() => {
       this.#freeSlots.set(slot, performance.now())
       this.#sessionReturned.openUnsafe()

@@ -1,7 +1,7 @@
 /**
- * A session whose statements begin with a tag that identifies their sender. Its statements are never cancelled: a
- * cancelled commit that waits for a synchronous standby reports success and becomes visible, although no standby has
- * the commit.
+ * A session whose statements begin with a tag, which is a SQL comment that identifies their sender. The statements are
+ * never cancelled: a cancelled commit that waits for a synchronous standby reports success and becomes visible,
+ * although no standby has the commit.
  */
 import { Effect, Exit, Fiber, type Queue, Scope } from "effect"
 import type { SqlError } from "effect/sql"
@@ -22,7 +22,7 @@ export interface Login {
   readonly close: Effect.Effect<void>
 }
 
-/** The common prefix of all tags. */
+/** The common prefix of the SQL comments (tags) that Sworm puts before its statements to identify their sender. */
 export const TAG_PREFIX = "/* sworm "
 
 /**
@@ -32,12 +32,16 @@ export const TAG_PREFIX = "/* sworm "
 export const newTag = (): string => `${TAG_PREFIX}${crypto.randomUUID().slice(-12)} */ `
 
 /**
- * Lets the caller be interrupted without interrupting the work. The work ends at the latest when its connection closes.
+ * Runs `work` in a detached fiber, so that interrupting the caller doesn't cancel the statement. The fiber ends at the
+ * latest when its connection closes.
  */
-const detached = <A, E>(work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+const runDetached = <A, E>(work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.flatMap(Effect.forkDetach(work, { startImmediately: true }), Fiber.join)
 
-/** Runs tagged statements on one connection. */
+/**
+ * Runs SQL statements on one connection, and prefixes each with a comment (the tag) by which `pg_stat_activity` shows
+ * who has sent it.
+ */
 export class TaggedSession {
   readonly #driver: DriverSession
   readonly #tag: string
@@ -55,8 +59,8 @@ export class TaggedSession {
   }
 
   /**
-   * Wraps a login. A session that may listen is pinned for the life of its connection, because the driver runs
-   * statements alongside `LISTEN` only on a pinned connection.
+   * Creates a session on a logged-in connection. With `mayListen`, the connection is pinned, that is, reserved in the
+   * driver until it closes, because the driver runs other statements alongside `LISTEN` only on a pinned connection.
    */
   static of(login: Login, tag: string, mayListen: boolean): Effect.Effect<TaggedSession> {
     const driver = mayListen ? Scope.provide(login.driver.pin, Scope.makeUnsafe()) : Effect.succeed(login.driver)
@@ -73,8 +77,9 @@ export class TaggedSession {
     const rows = this.#isDirect && params.length > 0
       ? Effect.suspend(() => this.#queryPrepared(sql, params))
       : Effect.map(this.#driver.query(this.#tag + sql, params, false), ({ rows }) => rows)
-    // The driver cancels an interrupted statement only on a pinned connection.
-    return this.#isPinned ? detached(rows) : rows
+    // On a pinned connection, the driver would cancel the statement if the caller is interrupted, so the statement runs
+    // in a detached fiber.
+    return this.#isPinned ? runDetached(rows) : rows
   }
 
   #queryPrepared(sql: string, params: ReadonlyArray<unknown>): ReturnType<TaggedSession["query"]> {
@@ -92,10 +97,10 @@ export class TaggedSession {
   batch(
     statements: ReadonlyArray<readonly [sql: string, params: ReadonlyArray<unknown>]>
   ): Effect.Effect<ReadonlyArray<ReadonlyArray<PgRow>>, SqlError.SqlError> {
-    const tagged = statements.map(([sql, params]) => ({ sql: this.#tag + sql, params }))
+    const taggedStatements = statements.map(([sql, params]) => ({ sql: this.#tag + sql, params }))
     const results = typeof this.#driver.batch === "function"
-      ? this.#driver.batch(tagged)
-      : Effect.forEach(tagged, ({ params, sql }) => this.#driver.query(sql, params, false))
+      ? this.#driver.batch(taggedStatements)
+      : Effect.forEach(taggedStatements, ({ params, sql }) => this.#driver.query(sql, params, false))
     return Effect.map(results, (batchResults) => batchResults.map(({ rows }) => rows))
   }
 
@@ -106,8 +111,9 @@ export class TaggedSession {
         Scope.make(),
         (listenScope) => Effect.forkDetach(Scope.close(listenScope, Exit.void))
       )
-      const notifications = yield* detached(Scope.provide(this.#driver.listen(channel), scope))
-      // The driver's `LISTEN` has no tag, so another statement restores the tag in `pg_stat_activity`.
+      const notifications = yield* runDetached(Scope.provide(this.#driver.listen(channel), scope))
+      // The driver sends `LISTEN` without this session's identifying comment (its tag), so a trivial statement makes
+      // `pg_stat_activity` show the tag again.
       yield* this.query("select 1")
       return notifications
     })

@@ -71,7 +71,8 @@ const parseOrThrow = (text: string): PgAddress => {
   if (parts === null) throw new UnreadableAddress('it must begin with "postgres://" or "postgresql://"')
   const [, authority, path = "", query = "", fragment = ""] = parts
   const pairs = parseQuery(query)
-  // An unescaped "/", "?" or "#" in a password ends the authority early, and the host then appears in a later part.
+  // An "@" after the host is rejected. An unescaped "/", "?" or "#" in a password ends the URL's authority early, so
+  // the rest of the password and the real host then appear in the path, query or fragment.
   const hasLateHost = (authority === undefined ? /@/ : /@.*[/:]/).test(path) || fragment.includes("@") ||
     pairs.some(([name, value]) => name.includes("@") || (!isParameter(name) && /@.*\//.test(value)))
   if (hasLateHost) throw new UnreadableAddress(`it has an "@" after its host: ${ESCAPING_ADVICE}`)

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { warn } from "../../src/util/log.ts"
 import type { ServerConnection } from "./connections.ts"
 
-/** A program that the server sends its write-ahead log to. */
+/** A program to which the server streams its write-ahead log, such as a standby or a backup tool. */
 export interface WalReader {
   /** The reader's `application_name`, by which `synchronous_standby_names` selects it. */
   readonly name: string
@@ -56,8 +56,8 @@ const FSYNC_OFF_WARNING =
 export const checkServer = (connection: ServerConnection, limitMs: number): Effect.Effect<void> =>
   connection.run({
     operation: "look at the settings",
-    // Only logical readers are connected to a database, and so have a `datid`. Every role may read the columns used
-    // here, whereas `sync_state` needs a privilege.
+    // The query recognizes logical replication by `datid`, since only logical readers are connected to a database. It
+    // avoids `sync_state`, which needs a privilege, whereas every role may read the columns used here.
     sql: `select current_setting('fsync') as fsync, current_setting('synchronous_standby_names') as synchronous,
       (select coalesce(json_agg(json_build_object('name', r.application_name, 'isLogical', a.datid is not null)), '[]')
         from pg_stat_replication r join pg_stat_activity a using (pid))::text as readers`,

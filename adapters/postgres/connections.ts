@@ -57,7 +57,10 @@ export interface ServerConnections {
    * `LISTEN`.
    */
   readonly listen: ((channel: string) => Effect.Effect<Notifications, PostgresError, Scope.Scope>) | undefined
-  /** Whether a notification comes from the session of `changes`. */
+  /**
+   * Whether a notification with this server process id comes from the session through which this node writes
+   * (`changes`).
+   */
   readonly isOwnSession?: ((processId: number) => boolean) | undefined
 }
 
@@ -66,12 +69,15 @@ export interface ServerConnections {
  * connection.
  */
 const LISTEN_MS_MAX = 60_000
-/** A statement on a shared pool is only cancelled after this time, when its connection is probably dead. */
+/**
+ * How long a statement on the program's shared pool may run before it is cancelled. The caller stops waiting much
+ * earlier, but by this time the connection is probably dead.
+ */
 const ABANDONED_MS_MAX = 60_000
 
 /**
- * After the server has rejected a connection, its statements share another connection for this long before the next
- * login.
+ * After the server has rejected one of the backend's connections, the statements for that connection use another one
+ * for this long before the login is tried again.
  */
 const LOGIN_RETRY_MS = 5000
 
@@ -86,8 +92,14 @@ const retryingIfLost = (runOnce: ServerConnection["run"]): ServerConnection["run
 
 // ---- dedicated connections
 
+/**
+ * One of the backend's own connections, which applies timeouts to statements and replaces its session after a failure.
+ */
 class DedicatedConnection implements ServerConnection {
-  /** When this connection last began to use another connection instead of logging in, by `performance.now()`. */
+  /**
+   * When statements for this connection were last diverted to another connection, because the server had no room for
+   * this one. The time is from `performance.now()`.
+   */
   fallbackSinceMs = -Infinity
   /**
    * Called when a new session responds in place of a lost session. The argument is the time at which the lost statement
@@ -200,8 +212,9 @@ const withFallback = (
 const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.gen(function* () {
     const congestion = new Congestion(steadyMs(yield* Clock.Clock))
-    // The connection for changes doesn't call this function. A late write may have waited for a lock, so it says
-    // nothing about the other connections.
+    // After a lost connection has been replaced, the node's other connections are checked too. The connection for
+    // writes (`changes`) doesn't trigger this check, because a write may time out on a lock while all connections are
+    // healthy.
     const onReplaced = (lostSinceMs: number): void => {
       logins.lostSinceMs = Math.max(logins.lostSinceMs, lostSinceMs)
       logins.connectionReplaced.emit()
@@ -223,7 +236,8 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
       const surplusConnection = connections.filter(({ isOpen }) => isOpen).slice(0, -1).find(({ isIdle }) => isIdle)
       if (surplusConnection !== undefined) fork(surplusConnection.close())
     })
-    // Changes can wait for locks, so they and the renewals share a connection only as the last resort.
+    // Writes can wait for locks, which would delay lease renewals. Writes and renewals therefore fall back to each
+    // other's connection only as the last resort.
     return {
       changes: withFallback(logins, changes, [reads, renewals]),
       reads: withFallback(logins, reads, [changes, renewals]),
@@ -264,17 +278,19 @@ export const connectionsOf = (
 
 const sharePoolOf = (client: SqlClient.SqlClient): Effect.Effect<ServerConnections, never, Scope.Scope> =>
   Effect.map(Effect.scope, (scope) => {
-    const plainClient = client.withoutTransforms()
+    const untransformedClient = client.withoutTransforms()
     const run: ServerConnection["run"] = (statement) => {
       const { limitMs, operation, params, sql } = statement
-      const result = plainClient.unsafe<PgRow>(sql, params).pipe(
+      const result = untransformedClient.unsafe<PgRow>(sql, params).pipe(
         Effect.mapError((error) => toPostgresError(operation, error)),
         Effect.timeoutOrElse({ duration: ABANDONED_MS_MAX, orElse: () => Effect.fail(timeoutError(statement)) }),
         // Each poll and each renewal would otherwise create a trace.
         Effect.withTracerEnabled(false),
         // The store's statements must not become part of a transaction that the caller has open.
         Effect.updateContext((context: Context.Context<never>) =>
-          Context.omit(plainClient.transactionService)(context as Context.Context<SqlClient.TransactionConnection>)
+          Context.omit(untransformedClient.transactionService)(
+            context as Context.Context<SqlClient.TransactionConnection>
+          )
         )
       )
       return Effect.flatMap(Effect.forkIn(result, scope), Fiber.join).pipe(

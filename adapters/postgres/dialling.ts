@@ -120,7 +120,7 @@ export const closingOnError = <A, E>(attempt: Effect.Effect<A, E, Scope.Scope>):
 
 /**
  * Opens a session on the first of these servers that isn't a standby. `completeConfig` adds settings to each
- * configuration, and `tag` is put before the statement that queries the server's role.
+ * configuration. `tag` is the SQL comment that precedes the statement that queries the server's role.
  */
 export const openPrimary = (
   pg: PgModule,

@@ -12,7 +12,7 @@ import type { PgRow } from "./connections.ts"
 import { CONDITION, STEP } from "./tables.ts"
 
 const encoder = new TextEncoder()
-// A key may begin with a byte order mark, which a decoder drops by default.
+// `ignoreBOM` preserves a byte order mark at the beginning of a key, which the decoder would otherwise drop.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
 type TextOrBytes = string | Uint8Array
@@ -53,8 +53,8 @@ const arrayLiteral = (items: ReadonlyArray<number | string | null>): string =>
 
 const HEX_DIGITS = Buffer.from("0123456789abcdef")
 /**
- * The maximum number of bytes that an item takes in addition to its hex digits: a comma, two quotes, and the escaped
- * prefix.
+ * The maximum number of bytes that an element of a `bytea[]` literal takes in addition to its hex digits: a comma, two
+ * quotes, and the escaped prefix.
  */
 const ITEM_OVERHEAD_BYTES = 6
 
@@ -170,8 +170,9 @@ export const keyValueIn = (row: PgRow): KeyValue => ({
 export const keyIn = (row: PgRow): string => decoder.decode(row["key"] as Uint8Array)
 
 /**
- * Decodes the rows that `transact` returns: a row for each key that a step has found, and a row for step 0. In that
- * row, `created` is the revision, and `changed` is 1 if the conditions held.
+ * Decodes the result of the SQL function `transact`. The result has a row for each key that a read step has found, and
+ * a summary row with `step` 0. In the summary row, `created` is the store's revision, and `changed` is 1 if the
+ * transaction's conditions held.
  */
 export const decodeTransaction = (
   { otherwise = [], then }: Transaction,

@@ -22,8 +22,8 @@ const decodeRow = (row: PgRow): Written => {
 const ROW_ID_SQL = "sha256($1::text::bytea)"
 
 /**
- * Numbers the writes of this program. A write that has timed out may reach the table after later writes of the same
- * instance, and must not overwrite them.
+ * The sequence number of this program's latest write, which is stored in the column `turn`. A write that has timed out
+ * may reach the table after later writes of the same instance, and the number prevents it from overwriting them.
  */
 let writeCount = 0
 
@@ -63,11 +63,13 @@ export const makeFencedStore = (
       ]
       const write = Effect.flatMap(
         run("write a value", sql, params, false),
-        // If no row is returned, this write or a later write is already stored.
+        // If no row is returned, the upsert has changed nothing, because this write or a later write is already stored.
+        // The stored value is then read.
         ([row]) => row === undefined ? read(key) : Effect.succeed(decodeRow(row))
       )
-      // The column `turn` makes a retry harmless. But if the retry finds another instance's token, the outcome is
-      // unknown, because the first attempt may have succeeded before that instance wrote.
+      // A write whose connection was lost is retried, which the sequence number in the column `turn` makes harmless. If
+      // the retry finds another instance's token, the connection error is reported, because the first attempt may have
+      // succeeded before that instance wrote.
       const retryWrite = (connectionError: PostgresError) =>
         Effect.filterOrFail(
           write,

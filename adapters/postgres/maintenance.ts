@@ -21,8 +21,8 @@ const LEASE_CHECK_MS_MAX = 500
 const RETENTION_MS = 60_000
 const PRUNE_INTERVAL_MS = 10_000
 
-/** How long a node's own notification may take to arrive. */
-const ECHO_MS_MAX = 3000
+/** How long a node waits for its own test notification before it concludes that notifications don't arrive. */
+const TEST_NOTIFICATION_MS_MAX = 3000
 /** If a node's test notification doesn't arrive, the node waits this long before it tries `LISTEN` again. */
 const LISTEN_AGAIN_MS = 60_000
 const CLOCK_JUMP_MS = 1000
@@ -38,18 +38,25 @@ export const runMaintenance = (
     return yield* Effect.raceFirst(maintenance.poll, maintenance.listen)
   })
 
+/**
+ * Runs a node's background work on the store: polling, listening for notifications, expiring leases and pruning old
+ * changes.
+ */
 class Maintenance {
   readonly #store: PostgresStore
   readonly #connections: ServerConnections
   readonly #settings: StoreSettings
   readonly #nowMs: () => number
   readonly #wallMs: () => number
-  readonly #leases = new LeaseWatch()
+  readonly #leaseWatch = new LeaseWatch()
   #hasNotifications = false
   #hasWarned = false
   #leaseCheckIntervalMs = LEASE_CHECK_MS_MAX
   #lastLeaseCheckMs = -Infinity
-  /** Samples of the store's revision over time. Changes up to a sample are deleted once the sample is old enough. */
+  /**
+   * Samples of the store's revision over time. Once a sample is older than `RETENTION_MS`, the history of changes up to
+   * its revision is deleted.
+   */
   #revisionSamples: ReadonlyArray<{ readonly revision: number; readonly atMs: number }> = []
   /** The offsets of the server's clock from this machine's monotonic and wall clocks, as of the last poll. */
   #clockOffsets:
@@ -105,7 +112,7 @@ class Maintenance {
     )
     const intervalMs = Math.min(...leases.map(({ ttlSeconds }) => ttlSeconds * 100))
     this.#leaseCheckIntervalMs = Math.max(LEASE_CHECK_MS_MIN, Math.min(LEASE_CHECK_MS_MAX, intervalMs))
-    for (const { id, renewed } of this.#leases.findExpired(leases, sentMs, respondedMs)) {
+    for (const { id, renewed } of this.#leaseWatch.findExpired(leases, sentMs, respondedMs)) {
       yield* this.#store.end(id, renewed)
     }
     yield* this.#prune(revision)
@@ -155,7 +162,7 @@ class Maintenance {
   readonly listen: Effect.Effect<never> = Effect.suspend(() => {
     const { listen } = this.#connections
     if (listen === undefined || !this.#settings.usesNotify) return Effect.never
-    const session = Effect.scoped(Effect.gen({ self: this }, function* () {
+    const listenUntilLost = Effect.scoped(Effect.gen({ self: this }, function* () {
       yield* this.#store.prepared
       const notifications = yield* listen(this.#settings.tables.channel)
       if (!(yield* this.#receivesTestNotification(notifications))) return
@@ -167,7 +174,7 @@ class Maintenance {
       }
     }))
     const listenForever = (failures: number): Effect.Effect<never> =>
-      Effect.matchCauseEffect(session, {
+      Effect.matchCauseEffect(listenUntilLost, {
         onSuccess: () => Effect.andThen(Effect.sleep(LISTEN_AGAIN_MS), listenForever(0)),
         onFailure: () => {
           const nextFailures = this.#hasNotifications ? 0 : failures + 1
@@ -187,10 +194,11 @@ class Maintenance {
       const operation = "send a notification"
       const sql = "select pg_notify($1::text, '0')"
       yield* this.#connections.reads.run({ operation, sql, params: [channel], limitMs: this.#settings.requestMs })
-      // Other notifications prove nothing, because a pooler forwards those that happen to arrive during a renewal.
+      // Only the test notification counts. Other notifications prove nothing, because a pooler forwards those that
+      // happen to arrive while a lease renewal is using the connection.
       const testNotification = Effect.repeat(Queue.take(notifications), { until: ({ payload }) => payload === "0" })
-      const echo = yield* Effect.timeoutOption(testNotification, ECHO_MS_MAX)
-      if (Option.isSome(echo)) return true
+      const receivedNotification = yield* Effect.timeoutOption(testNotification, TEST_NOTIFICATION_MS_MAX)
+      if (Option.isSome(receivedNotification)) return true
       if (this.#hasWarned) return false
       this.#hasWarned = true
       yield* warn(

@@ -8,8 +8,9 @@ import { type PgRow, TAG_PREFIX } from "./TaggedSession.ts"
 const QUERY_TIMEOUT_MS = 5000
 
 /**
- * Selects the sessions with the given tags. Behind a pooler, which invents the process id of a login, an idle session
- * belongs to the pool and is not an orphan.
+ * The `FROM` clause that selects leftover sessions (orphans): other sessions whose last statement begins with one of
+ * the identifying comments in `$1`. Behind a pooler, which is recognized because it invents the process id in `$2`, an
+ * idle session belongs to the pool and is not selected.
  */
 const FROM_ORPHANS =
   `from pg_stat_activity a join json_array_elements_text($1::text::json) tag on starts_with(a.query, tag)
@@ -30,7 +31,7 @@ export const END_ABANDONED: string = `select pg_terminate_backend(a.pid) from pg
   where starts_with(a.query, '${TAG_PREFIX}') and a.datname = current_database() and a.usename = current_user
     and a.backend_xid is not null and ${WAITS_FOR_CLIENT} and a.state_change < now() - interval '${RESPONSE_MS_MAX} ms'`
 
-/** Runs a statement on a connection that doesn't belong to a slot yet. */
+/** Runs a statement with a timeout on a newly opened connection, which no `SessionSlot` manages yet. */
 export const queryWithTimeout = (
   driver: DriverSession,
   sql: string,
@@ -46,7 +47,10 @@ export const queryWithTimeout = (
     })
   )
 
-/** Runs a trivial statement, so that `pg_stat_activity` shows the session with this tag. */
+/**
+ * Runs a trivial statement that begins with the SQL comment `tag`, so that `pg_stat_activity` identifies the session by
+ * that comment.
+ */
 export const retag = (driver: DriverSession, tag: string): Effect.Effect<unknown, PostgresError> =>
   queryWithTimeout(driver, `${tag}select 1`)
 
@@ -58,8 +62,8 @@ export const endAbandoned = (driver: DriverSession, tag: string): Effect.Effect<
   Effect.catchIf(queryWithTimeout(driver, tag + END_ABANDONED), ({ reason }) => reason !== "Timeout", () => Effect.void)
 
 /**
- * Returns the wait event of each other session that has one of these tags, by tag. Sessions that only wait for their
- * client are terminated.
+ * Finds the leftover sessions whose last statement begins with one of the SQL comments in `tags`, and returns what each
+ * session is waiting for, by tag. Sessions that only wait for their client are also terminated.
  */
 export const findOrphans = Effect.fnUntraced(function* (
   driver: DriverSession,
@@ -75,7 +79,8 @@ export const findOrphans = Effect.fnUntraced(function* (
     `tag, coalesce(a.wait_event, 'running') as wait, ${WAITS_FOR_CLIENT} as idle ${FROM_ORPHANS}`
   )
     .pipe(
-      // A role that may not read `pg_stat_activity` would otherwise never reconnect.
+      // A role that may not read `pg_stat_activity` assumes that no sessions are left over. It could otherwise never
+      // reconnect.
       Effect.catchIf(({ reason }) => reason === "PermissionDenied", () => Effect.succeed([]))
     )
   const busyOrphans = orphans.filter(({ idle }) => idle !== true)

@@ -6,12 +6,12 @@
  */
 
 /**
- * Configures a direct session, and returns a row only for such a session. A pooler is recognized because it invents the
- * process id of a login.
+ * The SQL that configures a session that is connected directly to the server. Behind a pooler, which is recognized
+ * because it invents the process id of a login, the statement changes nothing and returns no row.
  *
- * Generic plans also apply inside the backend's functions, which the server would otherwise plan for each call. A sequential
- * scan is the plan that suffers most when its table grows. A scan that cannot be avoided then looks expensive enough to be
- * compiled, so JIT is switched off as well.
+ * Generic plans are forced, also inside the backend's functions, which the server would otherwise plan for each call.
+ * Sequential scans are disabled, because they suffer most when a table grows after planning. A scan that cannot be
+ * avoided then looks expensive enough to be compiled, so JIT is switched off as well.
  */
 export const CONFIGURE_IF_DIRECT: string = `select set_config('plan_cache_mode', 'force_generic_plan', false),
   set_config('enable_seqscan', 'off', false), set_config('jit', 'off', false) where pg_backend_pid()::text = $1::text`
@@ -19,9 +19,15 @@ export const CONFIGURE_IF_DIRECT: string = `select set_config('plan_cache_mode',
 /** The limit of prepared statements in a session, each of which takes memory on the server. */
 export const PREPARED_STATEMENTS_MAX = 64
 
-/** Plans expire once their statements have taken this long in total, so a plan that has become slow expires soon. */
+/**
+ * A session discards its cached query plans once its prepared statements have run this long in total, so a plan that
+ * has become slow is soon replaced.
+ */
 export const PLAN_RUN_MS_MAX = 500
-/** The plans of a quiet session expire at this age, since other nodes fill the tables meanwhile. */
+/**
+ * A session discards its cached query plans at this age even if it runs few statements, since other nodes fill the
+ * tables meanwhile.
+ */
 const PLAN_AGE_MS_MAX = 10_000
 
 /**

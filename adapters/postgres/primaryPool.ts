@@ -53,8 +53,8 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
 ): Effect.fn.Return<SqlConnection.Acquirer, never, Scope.Scope> {
   const reactivity = yield* Reactivity.make
   /**
-   * Each server has a connection limit that outlives its pools, because statements of a replaced pool may still be
-   * running.
+   * The semaphore that limits the connections to each server. The semaphore outlives the server's pools, because
+   * statements of a replaced pool may still be running.
    */
   const limitsByServer = new Map<string, Semaphore.Semaphore>()
   const checkedSessions = new WeakSet<object>()
@@ -64,7 +64,8 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
   const openPool = Effect.gen(function* () {
     const { config } = primary = yield* Effect.catch(
       Effect.scoped(openPrimary(pg, servers, withPoolSettings)),
-      // A server that has too many connections is still the primary, so statements wait for its connections.
+      // If the server rejects the login because it has too many connections, the previous primary is used again. That
+      // server is still the primary, so statements wait for its connections.
       (error) =>
         primary !== undefined && isTooManyConnections(asSqlError(error)) ? Effect.succeed(primary) : Effect.fail(error)
     )

@@ -11,7 +11,7 @@ import type { PostgresError } from "./PostgresError.ts"
 import { isTooManyConnections, makePrimaryPool } from "./primaryPool.ts"
 import { StorePool } from "./StorePool.ts"
 
-/** The `Logins` of each client, with which the backend opens its dedicated connections. */
+/** Maps each client of `layerSqlClient` to the `Logins` with which the backend opens its dedicated connections. */
 export const loginsByClient: WeakMap<SqlClient.SqlClient, Logins> = new WeakMap()
 
 /** How long the stores share the program's pool after the server has rejected a login for lack of connections. */
@@ -34,7 +34,8 @@ export const makeSqlClient = (
     const programPool = yield* makePrimaryPool(pg, servers, maxConnections)
     const logins = yield* Logins.make(servers)
     const storePool = yield* StorePool.make(logins)
-    // If the program never uses its pool, as with `Setup`, that pool has no connections that the stores could share.
+    // The stores fall back to the program's pool only if the program has used that pool. An unused pool, as with
+    // `Setup`, has no connections to share.
     let isProgramPoolUsed = false
     let sharePoolUntilMs = 0
     const startSharingPool = Effect.suspend(() => {
@@ -47,7 +48,8 @@ export const makeSqlClient = (
         Effect.andThen(programPool),
         Effect.tapError((error) => isTooManyConnections(error) ? startSharingPool : Effect.void),
         Effect.retry({ times: 1 }),
-        // The server takes a moment to notice that the stores have closed their connections.
+        // A rejected connection is retried a few times, because the server takes a moment to notice that the stores
+        // have closed their connections.
         Effect.retry({ while: isTooManyConnections, times: 3, schedule: Schedule.spaced("100 millis") })
       ),
       compiler: pg.makeCompiler(),

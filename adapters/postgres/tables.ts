@@ -41,8 +41,8 @@ export interface StoreTables {
   readonly leases: string
   readonly fenced: string
   /**
-   * This name and the following names are those of functions. They end in a version, so that nodes of two releases can
-   * work together.
+   * The name of the SQL function that executes a transaction. This function's name, like those of the functions below,
+   * ends in a version number, so that nodes of two releases can work together.
    */
   readonly transact: string
   readonly read: string
@@ -63,8 +63,8 @@ export const tablesOf = (schema: string, prefix: string): StoreTables => {
   const qualifiedPrefix = `${schema}.${prefix}`
   return {
     qualifiedPrefix,
-    // If the name is too long for a channel, the schema is left out. Clusters that then share a channel only wake more
-    // often.
+    // If the qualified prefix is too long for a channel's name, the schema is left out. Clusters that then share a
+    // channel receive each other's notifications, which only causes extra reads.
     channel: new TextEncoder().encode(qualifiedPrefix).length <= CHANNEL_BYTES_MAX ? qualifiedPrefix : prefix,
     schema: quoteIdentifier(schema),
     state: qualifiedName("state"),
@@ -82,7 +82,8 @@ export const tablesOf = (schema: string, prefix: string): StoreTables => {
 }
 
 /**
- * Returns the name by which a snapshot store records this backend. Nodes with other tables belong to another cluster.
+ * Returns the name of this backend, as it appears in the snapshot store's note of which cluster uses that store. The
+ * name includes the table prefix, because nodes with other tables belong to another cluster.
  */
 export const nameInMark = ({ qualifiedPrefix }: StoreTables): string => `PostgreSQL (${qualifiedPrefix}*)`
 

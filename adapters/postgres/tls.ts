@@ -29,11 +29,11 @@ export const tlsChoices = (
     const options: Effect.Effect<ConnectionOptions, PostgresError> = ssl === undefined
       ? optionsFromFiles(sslmode, yield* usableFiles(address))
       : Effect.succeed(optionsFromSsl(ssl === true ? {} : ssl))
-    const encrypted = Effect.flatMap(options, loadCredentials)
-    yield* encrypted
+    const withTls = Effect.flatMap(options, loadCredentials)
+    yield* withTls
     // With `sslrootcert=system`, libpq never falls back to a connection without TLS.
-    if (ssl !== undefined || parameters.sslrootcert === "system") return [encrypted]
-    return sslmode === "allow" ? [withoutTls, encrypted] : sslmode === "prefer" ? [encrypted, withoutTls] : [encrypted]
+    if (ssl !== undefined || parameters.sslrootcert === "system") return [withTls]
+    return sslmode === "allow" ? [withoutTls, withTls] : sslmode === "prefer" ? [withTls, withoutTls] : [withTls]
   })
 
 /**
@@ -76,8 +76,8 @@ export const revealSecret = (secret: string | Redacted.Redacted): string =>
 type SslParameters = { readonly [Name in "sslrootcert" | "sslcert" | "sslkey" | "sslpassword"]?: string | undefined }
 
 /**
- * Removes the missing files that libpq also tolerates. This is decided once, so a file that disappears later is an
- * error.
+ * Drops the TLS parameters whose files are missing, with a warning, in the cases in which libpq also tolerates a
+ * missing file. This is decided once, so a file that disappears later causes an error.
  */
 const usableFiles = ({ parameters, sslmode }: PgAddress): Effect.Effect<SslParameters> =>
   Effect.gen(function* () {
@@ -95,8 +95,8 @@ const usableFiles = ({ parameters, sslmode }: PgAddress): Effect.Effect<SslParam
   })
 
 /**
- * Whether a file doesn't exist. Deno throws for a path that the program may not read, and the later read reports that
- * error.
+ * Whether a file doesn't exist. Deno throws for a path that the program may not read. Such a file counts as present, so
+ * that reading it later reports the error.
  */
 const isMissing = (path: string): boolean => {
   try {

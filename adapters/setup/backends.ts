@@ -58,8 +58,8 @@ const transportOf = (options: ClusterOptions, discovery?: WebSocketTransport.Web
   WebSocketTransport.layer({ ...pickKnownOptions(Known.webSockets, options), discovery })
 
 /**
- * Measures the memory use of a node that has no sockets. Virtual time skips the measurement, since tests must not
- * depend on it.
+ * Provides the measurement of memory use to a standalone node, which has no socket transport to do so. In virtual time,
+ * nothing is measured, since tests must not depend on real memory use.
  */
 const layerMemoryUse: Layer.Layer<never> = Layer.effect(
   ProgramMemory,
@@ -93,29 +93,30 @@ const layerOnEtcd = (options: ClusterOptions, sleepingNames = true): NodeLayer =
 const failingLayer = (error: InvalidInput): NodeLayer => Layer.effectContext(Effect.fail(error))
 
 /** Builds the chosen backend for a node whose stores are in PostgreSQL. */
-const besidePostgres = ({ backend }: Choice, options: SetupOptions): NodeLayer<SqlClient.SqlClient> =>
+const layerWithPostgresStores = ({ backend }: Choice, options: SetupOptions): NodeLayer<SqlClient.SqlClient> =>
   Layer.unwrap(Effect.gen(function* () {
     const database = yield* storesDatabase
     const storesSchema = options.schema ?? (yield* schemaOfStores(database))
     if (backend === "etcd") return layerOnEtcd(options)
     if (backend === "gossip") return layerOnGossip(options)
     const schema = options.schema ?? (yield* schemaOfBackend(database, storesSchema))
-    const strict = Postgres.layerClient({
+    const postgresBackend = Postgres.layerClient({
       ...pickKnownOptions(Known.postgresOnClient, options),
       schema,
       sleepingNames: true
     })
-    return Layer.provideMerge(strict, transportOf(options))
+    return Layer.provideMerge(postgresBackend, transportOf(options))
   }))
 
-const besideSqlite = ({ backend }: Choice, options: SetupOptions, file: string): NodeLayer => {
+const layerWithSqliteStores = ({ backend }: Choice, options: SetupOptions, file: string): NodeLayer => {
   if (backend === "alone") return Layer.provide(layerAlone(options, "checked"), layerLoneNode(file))
   return backend === "etcd" ? layerOnEtcd(options) : layerOnGossip(options)
 }
 
 /**
- * Records the backend in the store during the start. The engine rejects a start with a defect, since `Gossip.layer` has
- * no error type, so this function converts the defect to an error.
+ * Makes a starting node check, and note in the store, which backend uses that store, so that two clusters can't share
+ * it. A mismatch surfaces as a defect, since `Gossip.layer` has no error type, so this function converts the defect to
+ * an `InvalidInput` error.
  */
 const withStoreCheck = <R>(node: NodeLayer<R>): NodeLayer<R> =>
   Layer.effectContext(
@@ -141,11 +142,11 @@ export const backendOf = (
       return Layer.provideMerge(layerAlone(options, "encoded"), SnapshotStore.layerFencedMemory)
     case "Sqlite":
       return Layer.provideMerge(
-        withStoreCheck(besideSqlite(choice, options, database.file)),
+        withStoreCheck(layerWithSqliteStores(choice, options, database.file)),
         Sql.layerSqlite({ file: database.file })
       )
     case "Postgres":
-      return withStoreCheck(besidePostgres(choice, options)).pipe(
+      return withStoreCheck(layerWithPostgresStores(choice, options)).pipe(
         Layer.provideMerge(Sql.layer({ schema: options.schema })),
         Layer.provide(Postgres.layerSqlClient({ url: database.url, ssl: options.ssl }))
       )

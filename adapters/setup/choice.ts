@@ -18,7 +18,7 @@ export interface Choice<Database = DatabaseLocation | { readonly _tag: "None" }>
   readonly backend: "alone" | "gossip" | "postgres" | "etcd"
 }
 
-const invalid = (option: string, detail: string): InvalidInput =>
+const invalidOptionError = (option: string, detail: string): InvalidInput =>
   new InvalidInput({ what: `option ${option} of Setup`, detail })
 
 const DATABASE_ADVICE =
@@ -26,9 +26,9 @@ const DATABASE_ADVICE =
 
 export const databaseOf = (option: unknown): DatabaseLocation | InvalidInput => {
   const value = Redacted.isRedacted(option) ? Redacted.value(option) : option ?? ""
-  if (typeof value !== "string") return invalid("database", `it is not a string. ${DATABASE_ADVICE}`)
+  if (typeof value !== "string") return invalidOptionError("database", `it is not a string. ${DATABASE_ADVICE}`)
   const location = locationOf(value)
-  return location._tag === "Fault" ? invalid("database", `${location.detail} ${DATABASE_ADVICE}`) : location
+  return location._tag === "Fault" ? invalidOptionError("database", `${location.detail} ${DATABASE_ADVICE}`) : location
 }
 
 export const isOnThisMachine = (text: string): boolean => {
@@ -38,7 +38,8 @@ export const isOnThisMachine = (text: string): boolean => {
 }
 
 /**
- * The backends' rules for numeric options. The setup rejects the values about which the backends' own layers only warn.
+ * The validation rules for the backends' numeric options, each made fatal: `Setup` rejects an invalid value, whereas a
+ * backend's own layer may only warn about it.
  */
 const rules = Object.fromEntries(
   Object.entries({ ...gossipRules, ...postgresRules }).map(([name, rule]) => [name, { ...rule, isFatal: () => true }])
@@ -46,41 +47,45 @@ const rules = Object.fromEntries(
 
 const checkListOptions = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined => {
   if (peers !== undefined && !arePeers(peers)) {
-    return invalid(
+    return invalidOptionError(
       "peers",
       'give a list, like ["127.0.0.1:4100", "127.0.0.1:4101"], a source, or several in Discover.from'
     )
   }
   return etcd === undefined || isStringArray(etcd) || isStringArray(etcd?.endpoints)
     ? undefined
-    : invalid("etcd", 'give a list of endpoints, like ["http://10.0.0.9:2379"]')
+    : invalidOptionError("etcd", 'give a list of endpoints, like ["http://10.0.0.9:2379"]')
 }
 
-const mistakeIn = (options: ClusterOptions): InvalidInput | undefined =>
+const findOptionError = (options: ClusterOptions): InvalidInput | undefined =>
   errorForMistakes(mistakesIn("Setup", Known.setup, options)) ?? check("Setup", { ...options }, rules).fatalError ??
     checkListOptions({ ...options })
 
 export const chooseWithoutDatabase = (options: ClusterOptions): Choice | InvalidInput =>
   "database" in Object(options)
-    ? invalid("database", "this node runs without a database. Leave the option out, or use Setup.layer or Setup.start")
-    : mistakeIn(options) ?? { database: { _tag: "None" }, backend: options.etcd === undefined ? "gossip" : "etcd" }
+    ? invalidOptionError(
+      "database",
+      "this node runs without a database. Leave the option out, or use Setup.layer or Setup.start"
+    )
+    : findOptionError(options) ??
+      { database: { _tag: "None" }, backend: options.etcd === undefined ? "gossip" : "etcd" }
 
 export const choose = (userOptions: SetupOptions): Choice<DatabaseLocation> | InvalidInput => {
   const options = { ...userOptions }
-  const database = mistakeIn(userOptions) ?? databaseOf(options.database)
+  const database = findOptionError(userOptions) ?? databaseOf(options.database)
   if (database instanceof InvalidInput) return database
   const { etcd, listen, peers = database._tag === "Sqlite" ? peersOfEnvironment() : undefined } = options
   if ((etcd ?? peers) === undefined) return { database, backend: database._tag === "Postgres" ? "postgres" : "alone" }
 
   const [option, backend] = etcd === undefined ? ["peers", "gossip"] as const : ["etcd", "etcd"] as const
   if (database._tag === "Memory") {
-    return invalid(option, `nodes can't share ":memory:". Give them a file, or PostgreSQL`)
+    return invalidOptionError(option, `nodes can't share ":memory:". Give them a file, or PostgreSQL`)
   }
   const remoteAddress = [...isStringArray(peers) ? peers : [], listen].find((address) =>
     address !== undefined && !isOnThisMachine(address)
   )
   return database._tag === "Sqlite" && remoteAddress !== undefined
-    ? invalid(
+    ? invalidOptionError(
       option,
       `only nodes on this machine can share a file, and "${remoteAddress}" is not on loopback. Use PostgreSQL for several machines`
     )

@@ -18,14 +18,20 @@ const valueOf = <A>(name: string, { expected, read }: Values.ValueReader<A>): Co
 
 const text = (name: string): Config.Config<string | undefined> => valueOf(name, Values.word)
 
-/** The peer list that `sworm run` gives to a node is only a default, and must not select gossip. */
+/**
+ * Reads `SWORM_PEERS`. The list is ignored if it equals `SWORM_DEFAULT_PEERS`, because `sworm run` has then supplied
+ * it, and such a default must not select the gossip backend.
+ */
 const peers = Config.map(
   Config.all([optional(Config.String("SWORM_PEERS")), text("SWORM_DEFAULT_PEERS")]),
   ([configuredPeers, defaultPeers]) =>
     configuredPeers === undefined || configuredPeers === defaultPeers ? undefined : Values.itemsOf(configuredPeers)
 )
 
-/** A blank list selects gossip, as in 0.1.3, but is usually just the line ending of a file from Windows. */
+/**
+ * Warns if `SWORM_PEERS` is set but lists no address. Such a value selects the gossip backend, as in 0.1.3, but is
+ * usually just the line ending of a file from Windows.
+ */
 const warnOfNoPeers = (list: ReadonlyArray<string> | undefined) =>
   list?.length !== 0 ? Effect.void : warnOfMistake(
     "SWORM_PEERS has no address, but chooses gossip: this node is a cluster of its own until another dials it. " +
@@ -50,11 +56,17 @@ interface ObserveVariables {
   readonly states: boolean | undefined
 }
 
-/** Only `SWORM_SHOWN_AT` opens the dashboard's port, and the dashboard shows states only if it has a token. */
+/**
+ * Builds the option `observe` from environment variables, and warns about variables that have no effect. The dashboard
+ * is served only if `SWORM_SHOWN_AT` is set, and shows states only if it has a token.
+ */
 const observeOf = Effect.fnUntraced(function* ({ listen, states, token }: ObserveVariables) {
-  const missing = [...listen === undefined ? ["SWORM_SHOWN_AT"] : [], ...token === undefined ? ["SWORM_TOKEN"] : []]
-  const warnOf = (name: string) => warnOfMistake(`${name} has no effect without ${missing.join(" and ")}`)
-  if (states === true && missing.length > 0) yield* warnOf("SWORM_STATES")
+  const missingVariables = [
+    ...listen === undefined ? ["SWORM_SHOWN_AT"] : [],
+    ...token === undefined ? ["SWORM_TOKEN"] : []
+  ]
+  const warnOf = (name: string) => warnOfMistake(`${name} has no effect without ${missingVariables.join(" and ")}`)
+  if (states === true && missingVariables.length > 0) yield* warnOf("SWORM_STATES")
   if (token !== undefined && listen === undefined) yield* warnOf("SWORM_TOKEN")
   return listen !== undefined && { listen, token, states: states && token !== undefined }
 })

@@ -56,8 +56,8 @@ const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LIS
 }
 
 /**
- * Logs the node's conditions if `observe` is off. This is skipped in virtual time, where it would slow down tests that
- * simulate months.
+ * Logs the problems of the node (its conditions) when the option `observe` is off. This is skipped in virtual time,
+ * where it would slow down tests that simulate months.
  */
 const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(), isInRealTime))
 
@@ -65,7 +65,7 @@ const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(),
  * Validates the options when the layer is built, and returns the chosen backend with the dashboard and a log line about
  * the choice.
  */
-const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More>(
+const layerForChosenBackend = <Options extends ClusterOptions, Chosen extends Choice, More>(
   options: Options,
   choose: (options: Options) => Chosen | InvalidInput,
   backendOf: (choice: Chosen, options: Options) => Layer.Layer<SetupServices | More, SetupError>
@@ -74,14 +74,15 @@ const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More
     const choice = choose(options)
     if (choice instanceof InvalidInput) return yield* choice
     yield* Effect.forEach(unusedOptions(choice, options), warnOfMistake)
-    // The transport also listens to `sworm run`, but a node that runs alone has no transport.
+    // The node listens for the shutdown request of `sworm run`. The transport does so too, but a node that runs alone
+    // has no transport.
     yield* listenToCommand
     const { observe = false } = options
-    const observing = observe === false
+    const observeLayer = observe === false
       ? Layer.effectDiscard(logConditions)
       : Observe.layer(observe === true ? {} : typeof observe === "string" ? { listen: observe } : observe)
     return Layer.effectDiscard(info(summaryOf(choice, options))).pipe(
-      Layer.provide(observing),
+      Layer.provide(observeLayer),
       // `Layer.fresh` prevents two setups in one program from sharing an in-memory store. `Layer.suspend` lets all
       // users of one setup share its node.
       Layer.provideMerge(Layer.suspend(() => Layer.fresh(backendOf(choice, options))))
@@ -94,7 +95,7 @@ const layerChosen = <Options extends ClusterOptions, Chosen extends Choice, More
  * backend use the same database.
  */
 export const layer = (options: SetupOptions): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> =>
-  layerChosen(options, choose, backendOf)
+  layerForChosenBackend(options, choose, backendOf)
 
 /**
  * Provides a node for a cluster without a database. The node uses gossip, or etcd if you set `etcd`. The other options,
@@ -112,7 +113,7 @@ export const layer = (options: SetupOptions): Layer.Layer<SetupServices | Snapsh
  * ```
  */
 export const layerWithoutDatabase = (options: ClusterOptions = {}): Layer.Layer<SetupServices, SetupError> =>
-  layerChosen(options, chooseWithoutDatabase, backendWithoutDatabase)
+  layerForChosenBackend(options, chooseWithoutDatabase, backendWithoutDatabase)
 
 /** Like `layerWithoutDatabase`, but reads the options from environment variables with `configWithoutDatabase`. */
 export const layerConfigWithoutDatabase: Layer.Layer<SetupServices, SetupError | Config.ConfigError> = Layer.unwrap(

@@ -9,7 +9,10 @@ import { shownFile } from "../sql/location.ts"
 
 const FILES_IN_USE = Symbol.for("sworm/setup/filesInUse")
 
-/** The set is global, since a hot reload may also evaluate this module again. */
+/**
+ * Returns the SQLite files on which this program runs a standalone node. The set is stored on `globalThis`, since a hot
+ * reload may evaluate this module again.
+ */
 const filesInUse = (): Set<string> => (globalThis as { [FILES_IN_USE]?: Set<string> })[FILES_IN_USE] ??= new Set()
 
 /**

@@ -19,7 +19,8 @@ const asDiscovery = (found: Source | Discovery.Discovery) => "addresses" in foun
 export const discoveryOf = ({ listen, peers }: ClusterOptions): WebSocketOptions["discovery"] => {
   if (peers === undefined) return undefined
   if (!isStringArray(peers)) return Effect.isEffect(peers) ? Effect.flatMap(peers, asDiscovery) : asDiscovery(peers)
-  // The nodes of one `sworm run` must find each other even while the listed peers are down.
+  // If the node listens on the address that `sworm run` has assigned, the other nodes of that command are added to the
+  // peers, so that they find each other even while the listed peers are down.
   const usesRunAddress = listen === undefined || listen === variable("SWORM_LISTEN")
   return Discovery.seeds([...peers, ...usesRunAddress ? variable("SWORM_RUN_PEERS")?.split(",") ?? [] : []])
 }

@@ -1,4 +1,7 @@
-/** Determines the schema for the tables of the PostgreSQL backend, after the stores have created their tables. */
+/**
+ * Determines the schema for the tables of the PostgreSQL backend, after the snapshot store and the name store have
+ * created their tables.
+ */
 import { Effect } from "effect"
 import { SqlClient } from "effect/sql"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
@@ -15,7 +18,7 @@ export const storesDatabase: Effect.Effect<Database, SnapshotStoreError, SqlClie
   fromClient
 )
 
-/** Returns the schema in which the `search_path` finds the stores. */
+/** Returns the schema in which PostgreSQL's `search_path` finds the tables of the snapshot store and the name store. */
 export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
   const [row] = yield* database.read({
     sql: `SELECT CAST(n.nspname AS TEXT) AS found, CAST(current_schema() AS TEXT) AS first,
@@ -48,9 +51,11 @@ const schemasIn = (path: string): ReadonlyArray<string> =>
   )
 
 /**
- * Returns the backend's schema, which is normally that of the stores. Up to 0.1.3, the backend was always in `public`.
- * It stays there for stores that those releases have created, so that a rolling upgrade forms one cluster, unless
- * `public` has no backend or a backend has already run in the stores' schema.
+ * Returns the schema for the tables of the PostgreSQL backend, which is normally the schema of the stores' tables.
+ *
+ * Up to 0.1.3, the backend's tables were always in `public`. They stay there if one of those releases has created the
+ * stores, so that a rolling upgrade forms one cluster. That exception doesn't apply if `public` has no backend tables,
+ * or if a backend has already run in the stores' schema.
  */
 export const schemaOfBackend = Effect.fnUntraced(function* (database: Database, storesSchema: string) {
   if (storesSchema === "public" || (yield* hasRows(database, `${PREFIX}about WHERE key = ?`, ONE_SCHEMA))) {

@@ -1,4 +1,7 @@
-/** Closes nodes on SIGTERM and SIGINT. They share one listener, so that the program exits only when all have closed. */
+/**
+ * Closes the program's nodes on SIGTERM and SIGINT. All nodes share one listener, so that the program exits only when
+ * all of them have closed.
+ */
 import { constants } from "node:os"
 import process from "node:process"
 
@@ -11,15 +14,16 @@ const SIGNALS: ReadonlyArray<EndSignal> = process.platform === "win32" ? ["SIGIN
  * Signals within this time count as one. Ctrl-C and systemd signal both this program and its parent. If the parent is
  * `sworm run` or npm, it forwards its signal, so this program gets two.
  */
-const DUPLICATE_MS = 1000
+const DUPLICATE_SIGNAL_MS = 1000
 
-const closers = new Set<() => Promise<void>>()
-let signalledMs: number | undefined
-let shutdown: Promise<void> | undefined
+const nodeCloseFunctions = new Set<() => Promise<void>>()
+let firstSignalAtMs: number | undefined
+let shutdownPromise: Promise<void> | undefined
 
 /**
- * Counts the listeners of the package signal-exit (versions 3 and 4), which many dependencies load. They don't end the program
- * while another listener exists, so Sworm must not mistake them for the application's own.
+ * Counts the signal listeners of the package signal-exit (versions 3 and 4), which many dependencies load. Those
+ * listeners don't end the program while another listener exists, so Sworm must not mistake them for the application's
+ * own.
  */
 const countSignalExitListeners = (): number =>
   (Reflect.get(process, "__signal_exit_emitter__")?.count ?? 0) +
@@ -27,9 +31,9 @@ const countSignalExitListeners = (): number =>
 
 /** Closes all nodes, and then exits. An application that listens for the signal has to exit by itself. */
 const closeAll = async (signal: EndSignal): Promise<void> => {
-  signalledMs = performance.now()
+  firstSignalAtMs = performance.now()
   const hasOwnListener = process.listenerCount(signal) > 1 + countSignalExitListeners()
-  const outcomes = await Promise.allSettled([...closers].map((close) => close()))
+  const outcomes = await Promise.allSettled([...nodeCloseFunctions].map((close) => close()))
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason
   if (!hasOwnListener) process.exit()
 }
@@ -44,14 +48,14 @@ const raiseAgain = (signal: EndSignal): void => {
 }
 
 const onSignal = (signal: EndSignal): void => {
-  if (signalledMs === undefined) shutdown = closeAll(signal)
-  else if (performance.now() - signalledMs >= DUPLICATE_MS) raiseAgain(signal)
+  if (firstSignalAtMs === undefined) shutdownPromise = closeAll(signal)
+  else if (performance.now() - firstSignalAtMs >= DUPLICATE_SIGNAL_MS) raiseAgain(signal)
 }
 
 const listeners = SIGNALS.map((signal) => [signal, () => onSignal(signal)] as const)
 
 const startListening = (): void => {
-  signalledMs = undefined
+  firstSignalAtMs = undefined
   // Sworm's listener runs first, so that it can count `once` listeners before they are removed.
   for (const [signal, listener] of listeners) process.prependListener(signal, listener)
 }
@@ -61,20 +65,21 @@ const stopListening = (): void => {
 }
 
 /**
- * Calls `close` on a signal. The returned function unregisters it. Call that only after the node has closed: signal-exit ends
- * the program if it finds no other listener.
+ * Calls `close` when the program receives SIGTERM or SIGINT, and returns a function that unregisters `close`. Call that
+ * function only after the node has closed, because the package signal-exit ends the program if it finds no other
+ * listener.
  */
 export const closeOnSignals = (close: () => Promise<void>): () => void => {
-  if (closers.size === 0) startListening()
-  closers.add(close)
+  if (nodeCloseFunctions.size === 0) startListening()
+  nodeCloseFunctions.add(close)
   return () => {
-    closers.delete(close)
-    if (closers.size === 0) stopListening()
+    nodeCloseFunctions.delete(close)
+    if (nodeCloseFunctions.size === 0) stopListening()
   }
 }
 
 /**
- * Waits until the last signal has closed all nodes. Unless the application listens for that signal, the program exits
- * first.
+ * Waits until the shutdown that the last signal has started has closed all nodes. Unless the application has its own
+ * listener for that signal, the program exits before this promise resolves.
  */
-export const awaitShutdown = (): Promise<void> => shutdown ?? Promise.resolve()
+export const awaitShutdown = (): Promise<void> => shutdownPromise ?? Promise.resolve()

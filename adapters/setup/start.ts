@@ -67,71 +67,81 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
   program: Layer.Layer<Provided, E, SetupServices | Store>,
   options: Options
 ): Promise<SetupNode<Provided, Store>> => {
-  const refusal = errorForMistakes(mistakesIn("Setup", Known.start, options))
-  if (refusal !== undefined) throw refusal
-  const { signals = false, ...setup } = { ...options }
+  const optionsError = errorForMistakes(mistakesIn("Setup", Known.start, options))
+  if (optionsError !== undefined) throw optionsError
+  const { signals = false, ...setupOptions } = { ...options }
   const scope = Scope.makeUnsafe()
-  const app = Layer.provideMerge(program, layerOf(setup))
+  const app = Layer.provideMerge(program, layerOf(setupOptions))
   const buildNode = Effect.all([Layer.build(app), FiberSet.make(), FiberSet.make()])
   const startupFiber = Effect.runFork(
     Effect.onError(Scope.provide(buildNode, scope), (cause) => Scope.close(scope, Exit.failCause(cause)))
   )
 
   // A node may host processes before all layers are built, so a signal must close it during the start, too.
-  let closing: Promise<void> | undefined
+  let closePromise: Promise<void> | undefined
   const shutDown = Effect.gen(function* () {
     startupFiber.interruptUnsafe()
     const exit = yield* Fiber.await(startupFiber)
     if (Exit.isFailure(exit)) return
-    const [, calls] = exit.value
-    yield* Effect.timeoutOption(FiberSet.awaitEmpty(calls), FINISH_CALLS_MS)
+    const [, callFibers] = exit.value
+    yield* Effect.timeoutOption(FiberSet.awaitEmpty(callFibers), FINISH_CALLS_MS)
     yield* Scope.close(scope, Exit.void)
   })
-  const close = (): Promise<void> => closing ??= Effect.runPromise(shutDown).finally(stopListening)
+  const close = (): Promise<void> => closePromise ??= Effect.runPromise(shutDown).finally(stopListening)
   const stopListening = signals ? closeOnSignals(close) : undefined
 
-  const [services, calls, pulls] = await Effect.runPromise(Fiber.join(startupFiber)).catch(async (error: unknown) => {
-    if (closing === undefined) {
-      stopListening?.()
-      throw error
+  const [services, callFibers, streamPullFibers] = await Effect.runPromise(Fiber.join(startupFiber)).catch(
+    async (error: unknown) => {
+      if (closePromise === undefined) {
+        stopListening?.()
+        throw error
+      }
+      // The start fails only after the signal's shutdown has finished, because an unhandled rejection would end the
+      // program while its other nodes are still closing.
+      await awaitShutdown()
+      throw new Unavailable({ operation: "start the node", detail: "a signal has closed it" })
     }
-    // An unhandled rejection would end the program while its other nodes are still closing.
-    await awaitShutdown()
-    throw new Unavailable({ operation: "start the node", detail: "a signal has closed it" })
-  })
+  )
   const fork = Effect.runForkWith(Context.add(services, Scope.Scope, scope))
 
-  const promisingIn = (fibers: FiberSet.FiberSet): RunAsPromise =>
+  const makePromiseRunner = (fibers: FiberSet.FiberSet): RunAsPromise =>
     makeRunAsPromise({
-      isOpen: () => closing === undefined,
+      isOpen: () => closePromise === undefined,
       closed: (name, mayHaveRun) =>
         new CallError({
           name,
           reason: mayHaveRun ? "OutcomeUnknown" : "Stopped",
           detail: "this node is closed",
-          // An earlier pull may have begun the stream.
-          mayHaveRun: mayHaveRun || fibers === pulls
+          // A stream always counts as possibly run, because an earlier request for its next element may have started
+          // it.
+          mayHaveRun: mayHaveRun || fibers === streamPullFibers
         }),
       run: (effect, signal) =>
         new Promise((resolve) => {
-          if (closing !== undefined) return resolve(Exit.interrupt())
+          if (closePromise !== undefined) return resolve(Exit.interrupt())
           const fiber = fork(effect, { signal })
           FiberSet.addUnsafe(fibers, fiber)
           fiber.addObserver(resolve)
         })
     })
-  const [call, pull] = [promisingIn(calls), promisingIn(pulls)]
-  // A promise has no parent span in Effect, but OpenTelemetry's tracer makes the active span the parent of a new span.
+  const [runCall, runStreamPull] = [makePromiseRunner(callFibers), makePromiseRunner(streamPullFibers)]
+  // If the program has a tracer, each operation gets a span. A promise has no parent span in Effect, but
+  // OpenTelemetry's tracer makes the caller's active span the parent of the new span.
   const isTraced = hasTracer(services)
   const convert: ConvertResult = (result, operation, args) => {
     const { signal } = Object(args.at(-1)) as AbortOptions
     const abort = signal instanceof AbortSignal ? { signal } : {}
     if (Stream.isStream(result)) {
       const stream = result as Stream.Stream<unknown, unknown>
-      return iterableOf(pull, operation, isTraced ? Stream.withSpan(stream, `sworm.${operation}`) : stream, abort)
+      return iterableOf(
+        runStreamPull,
+        operation,
+        isTraced ? Stream.withSpan(stream, `sworm.${operation}`) : stream,
+        abort
+      )
     }
     const effect = result as Effect.Effect<unknown, unknown>
-    return call(operation, isTraced ? Effect.withSpan(effect, `sworm.${operation}`) : effect, abort)
+    return runCall(operation, isTraced ? Effect.withSpan(effect, `sworm.${operation}`) : effect, abort)
   }
 
   const clients = new Map<object, object>()
@@ -147,7 +157,7 @@ const startOn = async <Provided, E, Store, Options extends ClusterStartOptions>(
       if (!clients.has(client)) clients.set(client, mapClient(client, convert, (...value) => () => convert(...value)))
       return clients.get(client) as never
     },
-    run: (effect, abort) => call("run", effect as Effect.Effect<never>, abort) as never,
+    run: (effect, abort) => runCall("run", effect as Effect.Effect<never>, abort) as never,
     close
   }
 }

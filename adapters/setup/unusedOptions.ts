@@ -6,10 +6,12 @@ import type { ClusterOptions } from "./options.ts"
 const TRANSPORT_OPTIONS = Object.keys(Known.webSockets).filter((name) => !(name in Known.node))
 
 /**
- * Returns groups of options, each with whether the group is unused and why. Each backend warns about the other kind's
- * options itself.
+ * Returns groups of option names, each with whether the chosen database and backend ignore the group, and why. Options
+ * that are specific to gossip or to strict backends are not listed, because the backends warn about those themselves.
  */
-const groupsOf = ({ backend, database }: Choice): ReadonlyArray<readonly [ReadonlyArray<string>, boolean, string]> => [
+const optionGroupsOf = (
+  { backend, database }: Choice
+): ReadonlyArray<readonly [ReadonlyArray<string>, boolean, string]> => [
   [[...TRANSPORT_OPTIONS, "expect"], backend === "alone", "without peers or PostgreSQL, this node runs alone"],
   [["schema", "ssl"], database._tag !== "Postgres", "the database is not PostgreSQL"],
   [["notify", "pollInterval"], backend !== "postgres", "the backend is not PostgreSQL"],
@@ -19,7 +21,7 @@ const groupsOf = ({ backend, database }: Choice): ReadonlyArray<readonly [Readon
 
 /** Returns a warning for each option that is set but has no effect. */
 export const unusedOptions = (choice: Choice, options: ClusterOptions): ReadonlyArray<string> => [
-  ...groupsOf(choice).flatMap(([names, isUnused, why]) =>
+  ...optionGroupsOf(choice).flatMap(([names, isUnused, why]) =>
     names.filter((name) => isUnused && options[name as keyof ClusterOptions] !== undefined)
       .map((name) => `Option ${name} of Setup has no effect: ${why}. Leave it out`)
   ),

@@ -27,10 +27,10 @@ export interface Files {
 const SNAPSHOT_SUFFIX = ".snapshot"
 const TEMPORARY_SUFFIX = ".tmp"
 /**
- * The age at which temporary files are deleted. No write takes this long, whereas a younger file may belong to another
- * program.
+ * The age at which a leftover temporary file is deleted. No write takes this long, whereas a younger file may belong to
+ * a write of another running program.
  */
-const LEFTOVER_MS = 10 * 60_000
+const LEFTOVER_AGE_MS = 10 * 60_000
 
 /** Only the owner may read the files, since they contain process states. */
 const FILE_MODE = 0o600
@@ -54,6 +54,7 @@ const ignoreCodes = (codes: ReadonlyArray<unknown>) => (error: unknown): undefin
 /** A file is damaged: its content does not match its checksum. */
 export class DamagedFile extends Error {}
 
+/** Reads, writes and deletes the snapshot files in one directory. */
 export class SnapshotDirectory {
   readonly #root: string
   readonly #files: Files
@@ -69,9 +70,9 @@ export class SnapshotDirectory {
   /** Creates the directory, checks that it is writable, and deletes temporary files of earlier runs. */
   async open(nowMs: number): Promise<void> {
     await this.#files.mkdir(this.#root, { recursive: true, mode: DIRECTORY_MODE })
-    const probe = join(this.#root, this.#temporaryName("probe"))
-    await this.#write(probe, new Uint8Array(1))
-    await this.#files.unlink(probe)
+    const probePath = join(this.#root, this.#temporaryName("probe"))
+    await this.#write(probePath, new Uint8Array(1))
+    await this.#files.unlink(probePath)
     await this.#deleteLeftovers(this.#root, nowMs)
     for (const entry of await this.#files.readdir(this.#root)) {
       if (/^[0-9a-f]{2}$/.test(entry)) await this.#deleteLeftovers(join(this.#root, entry), nowMs)
@@ -84,7 +85,7 @@ export class SnapshotDirectory {
       const path = join(directory, entry)
       try {
         const { mtimeMs } = await this.#files.stat(path)
-        if (nowMs - mtimeMs > LEFTOVER_MS) await this.#files.unlink(path)
+        if (nowMs - mtimeMs > LEFTOVER_AGE_MS) await this.#files.unlink(path)
       } catch (error) {
         // Another program may have deleted the file first.
         if (!isMissing(error)) throw error
@@ -94,17 +95,19 @@ export class SnapshotDirectory {
 
   put(sworm: string, name: string, snapshot: Uint8Array): Promise<void> {
     const { directory, key, path } = this.#locate(sworm, name)
-    // The file is encoded before the write waits, since the caller may reuse the buffer.
+    // The file's content is encoded now, before the write waits in its queue, since the caller may reuse the snapshot's
+    // buffer.
     const file = encodeFile(sworm, name, snapshot)
     return this.#writeQueues.run(key, async () => {
       await this.#ensureDirectory(directory)
-      const temporary = join(directory, this.#temporaryName(key))
+      const temporaryPath = join(directory, this.#temporaryName(key))
       try {
-        await this.#write(temporary, file)
-        await this.#files.rename(temporary, path)
+        await this.#write(temporaryPath, file)
+        await this.#files.rename(temporaryPath, path)
       } catch (error) {
-        await this.#files.unlink(temporary).catch(() => {})
-        // Another program has removed the subdirectory, so the next write must create it again.
+        await this.#files.unlink(temporaryPath).catch(() => {})
+        // If another program has removed the subdirectory, it is dropped from the cache, so that the next write creates
+        // it again.
         if (isMissing(error)) this.#existingDirectories.delete(directory)
         throw error
       }
@@ -113,8 +116,8 @@ export class SnapshotDirectory {
   }
 
   /**
-   * Reads a snapshot. Throws `DamagedFile` for as long as the file is damaged, since the process would otherwise start
-   * from its args.
+   * Reads a process's snapshot. Throws `DamagedFile` for as long as the file is damaged. Reporting the snapshot as
+   * missing instead would make the process start from its args, without its state.
    */
   async get(sworm: string, name: string): Promise<Uint8Array | undefined> {
     const { path } = this.#locate(sworm, name)

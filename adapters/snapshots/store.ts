@@ -26,7 +26,7 @@ export const makeFileSystem = (directory: string, files: Files): Effect.Effect<S
     }
   })
 
-const advice: Readonly<Record<string, string>> = {
+const adviceByErrorCode: Readonly<Record<string, string>> = {
   ENOSPC: "the disk is full, make room on it",
   EDQUOT: "the quota is used up, make room or raise it",
   EACCES: "this program may not write there, give its user the rights",
@@ -38,6 +38,6 @@ const explain = (error: unknown): string => {
   const text = error instanceof Error ? error.message : String(error)
   const { code } = error as { readonly code?: unknown }
   if (isMissing(error)) return `${text}: was the directory removed?`
-  const suggestion = typeof code === "string" ? advice[code] : undefined
+  const suggestion = typeof code === "string" ? adviceByErrorCode[code] : undefined
   return suggestion === undefined ? text : `${suggestion} (${text})`
 }

@@ -5,15 +5,16 @@
 
 const BYTES_MAX = 8 * 1024 * 1024
 const BYTES_INITIAL = 64 * 1024
-/** Only a timeout makes transactions smaller than this. */
+/** The smallest byte limit to which slow transactions can reduce a batch. Only a timeout lowers the limit further. */
 const BYTES_MIN = 16 * 1024
 /** Transactions shrink if they take longer than this, and grow if they take less than half of it. */
 const TARGET_MS = 600
-/** After a timeout a batch is this many times smaller. */
+/** The factor by which a batch shrinks after a timeout. */
 export const TIMEOUT_DIVISOR = 8
 
+/** Computes the byte limit of the next batch from the durations and timeouts of earlier batches. */
 export class BatchSize {
-  /** A transaction takes no further row once it has this many bytes. */
+  /** The current byte limit: no further row is added to a transaction that already has this many bytes. */
   maxBytes: number = BYTES_INITIAL
   /**
    * The duration of the last transaction of about the minimum size. Smaller batches can't reduce this latency, so it is

@@ -15,13 +15,18 @@ import * as Plain from "../../src/util/plain.ts"
 
 /** Describes how to write rows of one kind, such as snapshots or name records. */
 export interface WriteKind<In, Out> {
-  /** Identifies the record that a row changes. A transaction changes no record twice. */
+  /**
+   * Returns a key for the database row that a write changes. A transaction never contains two writes with the same key.
+   */
   readonly placeOf: (row: In) => string
   readonly bytesOf: (row: In) => number
   readonly plan: (rows: ReadonlyArray<In>) => PlannedWrites<Out>
   /** Whether the write is conditional, so that a late or repeated attempt does no harm. */
   readonly isConditional?: boolean
-  /** Writes rows without a transaction, or returns `undefined` if it can't. After a failure, a transaction is used. */
+  /**
+   * Writes rows with a single statement instead of a transaction, or returns `undefined` if these rows need a
+   * transaction. If the statement fails, the rows are written in a transaction.
+   */
   readonly shortcut?: ((rows: ReadonlyArray<In>) => Effect.Effect<ReadonlyArray<Out>, unknown> | undefined) | undefined
   /** Whether the write matters only to running programs, so that it needn't survive a power failure. */
   readonly isVolatile?: boolean
@@ -30,7 +35,7 @@ export interface WriteKind<In, Out> {
 export interface PlannedWrites<Out> {
   readonly statements: ReadonlyArray<Statement>
   /** Computes the result for each row from the rows that the statements have returned. */
-  readonly results: (returned: ReadonlyArray<SqlRows>) => ReadonlyArray<Out>
+  readonly results: (returnedRows: ReadonlyArray<SqlRows>) => ReadonlyArray<Out>
 }
 
 /** The maximum number of rows in one transaction, so that later writes don't wait for long. */
@@ -48,7 +53,10 @@ const POSTGRES_WRITERS = 3
 const LOCKED_RETRIES = 10
 const LOCKED_KEYS_MAX = 10_000
 
-/** Writes that arrive one at a time yield once per this many, or a synchronous driver would starve the event loop. */
+/**
+ * When writes arrive one at a time, the writer yields to the event loop once per this many writes. A synchronous driver
+ * would otherwise starve the event loop.
+ */
 const SINGLE_WRITES_PER_YIELD = 16
 
 interface Write {
@@ -57,7 +65,7 @@ interface Write {
   readonly place: string
   readonly bytes: number
   readonly call: PendingCall
-  /** The position in the call's results. */
+  /** The index of this write's result among the results of its `call`. */
   readonly at: number
   /** Whether the write is being retried after its transaction has timed out. */
   readonly isRepeated?: boolean
@@ -71,7 +79,7 @@ interface Submission {
   readonly isSingle: boolean
 }
 
-/** A caller that waits for its rows. */
+/** A call of `write` or `writeOne` that waits until all its rows are written. */
 class PendingCall implements Plain.Interruptible {
   readonly #requester: Plain.Requester<unknown, SnapshotStoreError>
   readonly #results: Array<unknown> | undefined
@@ -102,11 +110,12 @@ class PendingCall implements Plain.Interruptible {
   }
 }
 
+/** Queues writes to the database, and combines the waiting writes into shared transactions. */
 export class GroupCommit {
   readonly #database: Database
   /** The callbacks that resume the idle writer fibers. */
   readonly #idleWriters: Array<(pause: Effect.Effect<void>) => void> = []
-  /** Whether a writer is about to take the waiting writes. */
+  /** Whether a writer fiber has been woken, and is about to take the queued writes. */
   #isWakingWriter = false
   /** The number of consecutive transactions, up to the latest, that contained a single write. */
   #singleWriteStreak = 0
@@ -114,12 +123,15 @@ export class GroupCommit {
   readonly #nowMs: () => number
   #queuedWrites: Array<Write> = []
   #queuedBytes = 0
-  /** The keys of the records that are being retried in the background, by one transaction at a time. */
+  /**
+   * The keys of the rows whose writes have hit a lock, and are being retried in the background. `#backgroundLock`
+   * allows one such transaction at a time.
+   */
   readonly #backgroundKeys = new Set<string>()
   readonly #backgroundLock = Semaphore.makeUnsafe(1)
-  /** The keys of the records whose last write failed because another transaction held their lock. */
+  /** The keys of the rows whose last write failed because another transaction held the row's lock. */
   readonly #lockedKeys = new Set<string>()
-  /** The keys of the records that the running transactions change. */
+  /** The keys of the rows that the running transactions change. */
   readonly #inFlightKeys = new Set<string>()
   #isClosed = false
 
@@ -161,7 +173,7 @@ export class GroupCommit {
       this.#queuedBytes += bytes
       const place = kind.placeOf(row)
       this.#queuedWrites.push({ kind, row, place, bytes, call, at })
-      if (!this.#isWakingWriter && this.#isFree(place)) this.#wakeWriter()
+      if (!this.#isWakingWriter && this.#isRowAvailable(place)) this.#wakeWriter()
     }
     return call
   }
@@ -191,11 +203,14 @@ export class GroupCommit {
     return Effect.asVoid(Effect.forkScoped(Effect.ensuring(loops, Effect.sync(() => this.#close()))))
   }
 
-  /** A writer waits one turn of the event loop for further writes, unless writes have been arriving one at a time. */
+  /**
+   * Wakes an idle writer fiber if a queued write can start. The writer first waits one event loop iteration for further
+   * writes, unless writes have been arriving one at a time.
+   */
   #wakeWriter(): void {
     if (
       this.#isWakingWriter || this.#idleWriters.length === 0 ||
-      !this.#queuedWrites.some(({ place }) => this.#isFree(place))
+      !this.#queuedWrites.some(({ place }) => this.#isRowAvailable(place))
     ) return
     this.#isWakingWriter = true
     queueMicrotask(() => {
@@ -206,7 +221,7 @@ export class GroupCommit {
     })
   }
 
-  #isFree(place: string): boolean {
+  #isRowAvailable(place: string): boolean {
     return !this.#inFlightKeys.has(place) && (this.#backgroundKeys.size === 0 || !this.#backgroundKeys.has(place))
   }
 
@@ -217,8 +232,8 @@ export class GroupCommit {
     this.#singleWriteStreak = this.#inFlightKeys.size === 1 ? this.#singleWriteStreak + 1 : 0
     this.#wakeWriter()
     const startMs = this.#nowMs()
-    const committed = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closedError())))
-    return Effect.map(committed, () => {
+    const commitBatch = Effect.onInterrupt(this.#commit(batch), () => Effect.sync(() => fail(batch, closedError())))
+    return Effect.map(commitBatch, () => {
       for (const { place } of batch) this.#inFlightKeys.delete(place)
       this.#batchSize.recordDuration(batch.length, bytesOf(batch), this.#nowMs() - startMs)
     })
@@ -230,7 +245,10 @@ export class GroupCommit {
     this.#queuedWrites = []
   }
 
-  /** Takes the next batch from the queue, in order. A write stays queued while its record is being written. */
+  /**
+   * Takes the next batch from the queue, in order. A write stays queued while an earlier write of the same row is in
+   * progress.
+   */
   #takeBatch(): ReadonlyArray<Write> {
     const batch: Array<Write> = []
     const deferredWrites: Array<Write> = []
@@ -240,7 +258,7 @@ export class GroupCommit {
       const write = this.#queuedWrites[at++]!
       if (write.call.isSettled) {
         this.#queuedBytes -= write.bytes
-      } else if (!this.#isFree(write.place)) {
+      } else if (!this.#isRowAvailable(write.place)) {
         deferredWrites.push(write)
       } else {
         this.#inFlightKeys.add(write.place)
@@ -254,18 +272,18 @@ export class GroupCommit {
   }
 
   #commit(batch: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
-    const locked = this.#lockedKeys.size === 0 ? [] : batch.filter(({ place }) => this.#lockedKeys.has(place))
-    if (locked.length > 0) {
-      const others = batch.filter(({ place }) => !this.#lockedKeys.has(place))
+    const lockedWrites = this.#lockedKeys.size === 0 ? [] : batch.filter(({ place }) => this.#lockedKeys.has(place))
+    if (lockedWrites.length > 0) {
+      const unlockedWrites = batch.filter(({ place }) => !this.#lockedKeys.has(place))
       return Effect.andThen(
-        Effect.forEach(locked, (write) => this.#retryInBackground([write])),
-        () => this.#commit(others)
+        Effect.forEach(lockedWrites, (write) => this.#retryInBackground([write])),
+        () => this.#commit(unlockedWrites)
       )
     }
     if (batch.length === 0) return Effect.void
-    // PostgreSQL commits transactions concurrently. Each kind gets its own transaction, because only then are the rows
-    // locked in a consistent order.
-    const transactions = this.#database.dialect === "sqlite" || batch.length === 1 ? [batch] : byKind(batch)
+    // On PostgreSQL, each kind of write gets its own transaction, and the transactions run concurrently. Only within
+    // one kind are rows locked in a consistent order, which prevents deadlocks.
+    const transactions = this.#database.dialect === "sqlite" || batch.length === 1 ? [batch] : groupByKind(batch)
     if (transactions.length === 1) return this.#send(batch)
     return Effect.forEach(transactions, (writes) => this.#send(writes), { concurrency: "unbounded", discard: true })
   }
@@ -314,18 +332,21 @@ export class GroupCommit {
     })
   }
 
-  /** Retries a batch that contains locked rows in the background. Later writes of the same records wait for it. */
+  /**
+   * Retries, in the background, a batch that has failed because some of its rows are locked. Later writes of the same
+   * rows wait for the retry.
+   */
   #retryInBackground(writes: ReadonlyArray<Write>): Effect.Effect<void, never, Scope.Scope> {
     for (const { place } of writes) this.#backgroundKeys.add(place)
-    const written = Effect.onInterrupt(
+    const writeEffect = Effect.onInterrupt(
       this.#writeLockedRows(writes),
       () => Effect.sync(() => fail(writes, closedError()))
     )
-    return Effect.asVoid(Effect.forkScoped(written, { startImmediately: true }))
+    return Effect.asVoid(Effect.forkScoped(writeEffect, { startImmediately: true }))
   }
 
   #writeLockedRows(writes: ReadonlyArray<Write>, retries = LOCKED_RETRIES): Effect.Effect<void> {
-    const end = (error?: SnapshotStoreError): void => {
+    const finishRetry = (error?: SnapshotStoreError): void => {
       if (this.#lockedKeys.size >= LOCKED_KEYS_MAX) this.#lockedKeys.clear()
       for (const { place } of writes) {
         this.#backgroundKeys.delete(place)
@@ -336,7 +357,7 @@ export class GroupCommit {
       if (error !== undefined) fail(writes, error)
     }
     return Effect.matchEffect(this.#backgroundLock.withPermits(1)(this.#attempt(writes, 1)), {
-      onSuccess: () => Effect.sync(() => end()),
+      onSuccess: () => Effect.sync(() => finishRetry()),
       onFailure: ({ error, isCausedByRows }) => {
         if (writes.length > 1 && (isCausedByRows || isLocked(error))) {
           return Effect.forEach(halvesOf(writes), (half) => this.#writeLockedRows(half), {
@@ -347,7 +368,7 @@ export class GroupCommit {
         const { call, place } = writes[0]!
         return isLocked(error) && retries > 0 && !call.isSettled && !this.#lockedKeys.has(place)
           ? Effect.delay(this.#writeLockedRows(writes, retries - 1), SHARED_LOCK_MS)
-          : Effect.sync(() => end(error))
+          : Effect.sync(() => finishRetry(error))
       }
     })
   }
@@ -357,7 +378,7 @@ export class GroupCommit {
       error: new SnapshotStoreError({ detail: String(defect) }),
       isCausedByRows
     })
-    return Effect.try({ try: () => byKind(writes).map(groupOf), catch: (defect) => failureOf(defect, true) }).pipe(
+    return Effect.try({ try: () => groupByKind(writes).map(groupOf), catch: (defect) => failureOf(defect, true) }).pipe(
       Effect.flatMap((groups) =>
         Effect.mapError(this.#write(groups, lockMs), (error) => ({ error, isCausedByRows: isRowError(error) }))
       ),
@@ -367,16 +388,16 @@ export class GroupCommit {
   }
 
   #write(groups: ReadonlyArray<Group>, lockMs: number): Effect.Effect<void, SnapshotStoreError> {
-    const written = this.#database.write(
+    const writeEffect = this.#database.write(
       groups.flatMap(({ plan }) => plan.statements),
       groups.every(({ writes: [write] }) => write!.kind.isVolatile === true),
       lockMs,
       groups.every(({ writes: [write] }) => write!.kind.isConditional === true)
     )
-    return Effect.map(written, (returned) => {
+    return Effect.map(writeEffect, (returnedRows) => {
       let at = 0
       for (const { plan, writes } of groups) {
-        const results = plan.results(returned.slice(at, at += plan.statements.length))
+        const results = plan.results(returnedRows.slice(at, at += plan.statements.length))
         writes.forEach((write, n) => succeed(write, results[n]))
       }
     })
@@ -404,7 +425,7 @@ interface Group {
   readonly plan: PlannedWrites<unknown>
 }
 
-const byKind = (writes: ReadonlyArray<Write>): ReadonlyArray<ReadonlyArray<Write>> =>
+const groupByKind = (writes: ReadonlyArray<Write>): ReadonlyArray<ReadonlyArray<Write>> =>
   [...new Set(writes.map(({ kind }) => kind))].map((kind) => writes.filter((write) => write.kind === kind))
 
 const groupOf = (writes: ReadonlyArray<Write>): Group => ({

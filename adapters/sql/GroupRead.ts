@@ -1,4 +1,7 @@
-/** Batches reads: those that arrive during a read share the next statement. This helps when many processes wake. */
+/**
+ * Batches reads: the reads that arrive while a statement runs share the next statement. This helps when many processes
+ * wake.
+ */
 import { Cause, Effect, Exit } from "effect"
 import type { SnapshotStoreError } from "../../src/SwormError.ts"
 import { BatchSize, TIMEOUT_DIVISOR } from "./BatchSize.ts"
@@ -20,6 +23,7 @@ interface WaitingRead<In, Out> {
   isCancelled?: boolean
 }
 
+/** Queues reads of single rows, and combines the waiting reads into shared statements. */
 export class GroupRead<In, Out> {
   readonly #read: (rows: ReadonlyArray<In>) => BatchResults<Out>
   #queuedReads: Array<WaitingRead<In, Out>> = []
@@ -27,7 +31,7 @@ export class GroupRead<In, Out> {
   /** The current limit of rows per batch. It falls when a read times out, and rises by one after each success. */
   #maxRows = ROWS_MAX
   readonly #batchSize = new BatchSize()
-  /** The mean size of the rows that were read last, which is the estimate for the next ones. */
+  /** The mean size of the rows in the last batch, which serves as the estimate for the next batch. */
   #meanRowBytes = 0
   readonly #bytesOf: (result: Out) => number
   readonly #nowMs: () => number

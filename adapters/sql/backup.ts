@@ -8,7 +8,10 @@ import { FILE_MODE, openExisting } from "./sqlite.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
-/** How long each step may take. Millions of names take minutes. */
+/**
+ * How long each statement of a backup may take. The limit is high, because a store with millions of names takes
+ * minutes.
+ */
 const STEP_MS_MAX = 6 * 60 * 60 * 1000
 
 /** The options of `Sql.backup`. */
@@ -35,28 +38,28 @@ export interface BackupContent {
  */
 export const backup = (options: BackupOptions): Effect.Effect<BackupContent, SnapshotStoreError> => {
   const { copy, file } = reportOptions("Sql.backup", Known.backup, options)
-  const partial = `${copy}.partial`
+  const partialPath = `${copy}.partial`
   const errorOf = (detail: string) => new SnapshotStoreError({ detail })
   const tryWriting = <A>(work: () => Promise<A>) =>
     Effect.tryPromise({ try: work, catch: (error) => errorOf(`cannot write ${copy}: ${String(error)}`) })
   const exists = (path: string) => Effect.promise(() => access(path).then(() => true, () => false))
   const write = Effect.gen(function* () {
-    yield* tryWriting(() => createEmpty(partial))
+    yield* tryWriting(() => createEmpty(partialPath))
     yield* Effect.scoped(Effect.flatMap(
       openExisting(file, [], STEP_MS_MAX),
-      (store) => store.read({ sql: "VACUUM INTO ?", params: [partial] })
+      (store) => store.read({ sql: "VACUUM INTO ?", params: [partialPath] })
     ))
-    const content = yield* Effect.scoped(verifyAndCount(partial))
-    yield* tryWriting(() => publish(partial, copy))
+    const content = yield* Effect.scoped(verifyAndCount(partialPath))
+    yield* tryWriting(() => publish(partialPath, copy))
     return content
   })
   return Effect.gen(function* () {
     if (!(yield* exists(file))) return yield* errorOf(`there is no ${file}`)
-    if (isPartOf(file, copy) || isPartOf(file, partial)) {
+    if (isPartOf(file, copy) || isPartOf(file, partialPath)) {
       return yield* errorOf(`the copy would overwrite a file of the store ${file}: give it another name`)
     }
     if (yield* exists(copy)) return yield* errorOf(`${copy} exists already: give the copy another name`)
-    return yield* Effect.onError(write, () => Effect.promise(() => rm(partial, { force: true })))
+    return yield* Effect.onError(write, () => Effect.promise(() => rm(partialPath, { force: true })))
   })
 }
 
@@ -89,10 +92,10 @@ const verifyAndCount = (path: string): Effect.Effect<BackupContent, SnapshotStor
   })
 
 /** Flushes the backup to disk, and then renames it to its final path. */
-const publish = async (partial: string, copy: string): Promise<void> => {
-  const file = await open(partial, "r+")
+const publish = async (partialPath: string, copy: string): Promise<void> => {
+  const file = await open(partialPath, "r+")
   await file.sync().finally(() => file.close())
-  await rename(partial, copy)
+  await rename(partialPath, copy)
   // Windows can't flush folders.
   if (process.platform === "win32") return
   const folder = await open(dirname(copy), "r")

@@ -1,16 +1,20 @@
 /**
- * Limits a query by size: the page ends with the row that reaches the byte limit. Both databases can find the length of
- * a value without reading it.
+ * Limits the result of a query by size: the last returned row is the one that reaches the byte limit. SQLite and
+ * PostgreSQL can both find the length of a value without reading the value.
  */
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import type { Dialect } from "./database.ts"
 import type { DataQuery } from "./largeRows.ts"
 
-/** Wraps a query, which must select from `table` alone. The result has the alias `n`, and is ordered by `name`. */
+/**
+ * Wraps a query so that it stops returning rows at `MAX_REQUEST_BYTES`. The query must select from `table` alone. The
+ * result has the alias `n`, and is ordered by `name`.
+ */
 export const boundedPage = (table: string, dialect: Dialect, query: DataQuery, isReversed = false): DataQuery => {
   const columns = query.columns.join(", ")
   const order = `ORDER BY name${isReversed ? " DESC" : ""}`
-  // SQLite would copy every value into the window, so it selects row ids. PostgreSQL passes large values by pointer.
+  // On SQLite, the inner query selects row ids instead of values, because SQLite would copy every value into the window
+  // function. PostgreSQL passes large values by pointer, so it can select them directly.
   const [innerColumn, data] = dialect === "pg"
     ? ["data", "data"]
     : ["rowid AS id", `(SELECT data FROM ${table} WHERE rowid = v.id)`]

@@ -1,4 +1,7 @@
-/** The commit of a row in SQL: the row, its items and its name's record in one transaction. */
+/**
+ * Builds the SQL that commits a process's state. One transaction writes the process's row in the snapshot store, its
+ * items (such as the entries of its collections), and its record in the name store.
+ */
 import type { ItemWrite } from "../../src/model/rows/transactions.ts"
 import type { PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import {
@@ -18,19 +21,22 @@ import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
 import { type EncodedCommit, idOfRow, IS_LATER, newWriter } from "./encodedRows.ts"
 import { commitStatements, shortcutOf } from "./singleStatements.ts"
 
-/** From this many rows on, parameters are packed. For fewer rows, `VALUES` gives the shorter statement. */
+/**
+ * The number of rows from which a statement's parameters are packed (see `packedValues.ts`). For fewer rows, a `VALUES`
+ * list gives the shorter statement.
+ */
 const MIN_ROWS_TO_PACK = 8
 
 /**
- * Builds the conditional upsert of rows. PostgreSQL checks the version again after it has waited for a row's lock. A
- * retried commit also takes that lock.
+ * Builds the conditional upsert of processes' rows in the snapshot table. If PostgreSQL has to wait for a row's lock,
+ * it checks the row's version again afterwards. A retry of a commit that was already written takes that lock too.
  */
 const upsertRows = (
   tables: Tables,
   dialect: Dialect,
   rows: ReadonlyArray<EncodedCommit>
 ): Statement => {
-  const bytes = BYTES[dialect]
+  const bytesType = BYTES[dialect]
   const hasRecords = rows.some(({ commit }) => commit.record !== undefined)
   const revision = `(SELECT n.revision FROM ${tables.names} n WHERE n.sworm = v.column1 AND n.name = v.column2${
     dialect === "pg" ? " FOR UPDATE" : ""
@@ -42,7 +48,7 @@ const upsertRows = (
     cells.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over))
     if (hasRecords) cells.push(record === undefined ? null : record.revision - 1)
   }
-  const types = [bytes, bytes, bytes, "BIGINT", bytes, bytes, ...hasRecords ? ["BIGINT"] : []]
+  const types = [bytesType, bytesType, bytesType, "BIGINT", bytesType, bytesType, ...hasRecords ? ["BIGINT"] : []]
   const { params, sql: values } = dialect === "pg" && rows.length >= MIN_ROWS_TO_PACK
     ? { sql: packedTable(types), params: packedParams(types.length, cells) }
     : { sql: valuesOf(types, rows.length), params: cells }
@@ -70,19 +76,21 @@ interface EncodedItem {
 }
 
 /**
- * Selects the items of those commits whose rows were written. Each row is looked up only once, because PostgreSQL
- * visits all versions of a row while a long transaction is open. The items' sworm is a subquery, for the reason given
- * at `OPAQUE`.
+ * Builds a query that selects those `items` whose process's row the same transaction has written, so that a rejected
+ * commit changes no items.
+ *
+ * Each process's row is looked up only once, because PostgreSQL visits all versions of a row while a long transaction
+ * is open. The value of the `sworm` column is a subquery, for the reason given at `OPAQUE`.
  */
 const itemsOfWrittenRows = (tables: Tables, dialect: Dialect, items: ReadonlyArray<EncodedItem>): Statement => {
-  const bytes = BYTES[dialect]
+  const bytesType = BYTES[dialect]
   const distinctRows = [...new Set(items.map(({ row }) => row))]
   const rows = dialect === "pg" ? distinctRows : padToPowerOfTwo(distinctRows)
-  const writtenRows = `SELECT v.column4 FROM ${valuesOf([bytes, bytes, bytes, "BIGINT"], rows.length)}
+  const writtenRows = `SELECT v.column4 FROM ${valuesOf([bytesType, bytesType, bytesType, "BIGINT"], rows.length)}
     WHERE ${idOfRow(tables)} = v.column3`
-  const types = items[0]!.cells.map(() => bytes)
+  const types = items[0]!.cells.map(() => bytesType)
   return {
-    sql: `SELECT (SELECT CAST('' AS ${bytes})), ${types.map((_, at) => `v.column${at + 2}`).join(", ")}
+    sql: `SELECT (SELECT CAST('' AS ${bytesType})), ${types.map((_, at) => `v.column${at + 2}`).join(", ")}
       FROM ${valuesOf(["BIGINT", ...types], items.length)}
       WHERE v.column1 ${dialect === "pg" ? `= ANY(ARRAY(${writtenRows}))` : `IN (${writtenRows})`}`,
     params: [
@@ -113,9 +121,9 @@ const writeItems = (tables: Tables, dialect: Dialect, rows: ReadonlyArray<Encode
 }
 
 /**
- * Returns the statements that run before and after commits that create a name's first record. `FOR UPDATE` can't lock a
- * missing record, so another transaction could insert the record after the row is written. A placeholder record at
- * revision 0 makes one of the two transactions wait for the other.
+ * Returns the statements that run before and after commits that create a name's first record in the name store. `FOR
+ * UPDATE` can't lock a missing record, so another transaction could insert the record after the process's snapshot row
+ * is written. A placeholder record at revision 0 makes one of the two transactions wait for the other.
  */
 const lockMissingRecords = (
   { names }: Tables,
@@ -126,20 +134,24 @@ const lockMissingRecords = (
     ? sortedByPlace(rows.filter(({ commit }) => commit.record?.revision === 1))
     : []
   if (newRecordRows.length === 0) return [[], []]
-  const places = valuesOf([BYTES.pg, BYTES.pg], newRecordRows.length)
+  const keysTable = valuesOf([BYTES.pg, BYTES.pg], newRecordRows.length)
   const params = newRecordRows.flatMap(({ name, sworm }) => [sworm, name])
   const insert = `INSERT INTO ${names} (sworm, name, revision, data, writer)
-    SELECT v.column1, v.column2, 0, '', 0 FROM ${places} ON CONFLICT DO NOTHING`
-  // With a join, PostgreSQL would read the whole table until it has statistics.
+    SELECT v.column1, v.column2, 0, '', 0 FROM ${keysTable} ON CONFLICT DO NOTHING`
+  // The placeholder records are deleted by `ctid` through a subquery. With a join, PostgreSQL would read the whole
+  // table until it has statistics.
   const placeholderQuery =
     `SELECT n.ctid FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2 AND n.revision = 0`
-  const remove = `DELETE FROM ${names} WHERE ctid = ANY(ARRAY(SELECT (${placeholderQuery}) FROM ${places}))`
+  const remove = `DELETE FROM ${names} WHERE ctid = ANY(ARRAY(SELECT (${placeholderQuery}) FROM ${keysTable}))`
   return [[{ sql: insert, params }], [{ sql: remove, params }]]
 }
 
 const isUpdate = ({ commit }: EncodedCommit): boolean => commit.over !== undefined && commit.record === undefined
 
-/** SQLite updates rows one by one in half the time of the upsert, which needs temporary tables. */
+/**
+ * Plans commits as one `UPDATE` per row. SQLite runs these in half the time of the batched upsert, which needs
+ * temporary tables.
+ */
 const planUpdates = (tables: Tables, rows: ReadonlyArray<EncodedCommit>): PlannedWrites<boolean> => {
   const sql = `UPDATE ${tables.snapshots} SET data = CAST(? AS BLOB), epoch = ?, copy = CAST(? AS BLOB)
     WHERE sworm = CAST(? AS BLOB) AND name = CAST(? AS BLOB) AND copy IN (CAST(? AS BLOB), CAST(? AS BLOB))`
@@ -149,8 +161,8 @@ const planUpdates = (tables: Tables, rows: ReadonlyArray<EncodedCommit>): Planne
   }
   return {
     statements: [{ sql, params, times: rows.length }, ...writeItems(tables, "sqlite", rows)],
-    results: ([unchanged]) => {
-      const rejectedIndexes = new Set(unchanged!.map(({ at }) => at))
+    results: ([unchangedRows]) => {
+      const rejectedIndexes = new Set(unchangedRows!.map(({ at }) => at))
       return rows.map((_, at) => !rejectedIndexes.has(at))
     }
   }

@@ -10,7 +10,8 @@ export interface Statement {
   readonly params: ReadonlyArray<Value>
   /**
    * Runs the statement this many times, each time with the next equal slice of `params`. Only a database with
-   * `canRepeat` supports this. The result has a row `{ at }` for each run that changed nothing.
+   * `canRepeat` supports this. For each execution that has changed nothing, the result has a row `{ at }` with the
+   * index of that execution.
    */
   readonly times?: number | undefined
 }
@@ -20,7 +21,10 @@ export type SqlRows = ReadonlyArray<SqlRow>
 
 export type Dialect = "sqlite" | "pg"
 
-/** How long a batch of writes waits for a row that another transaction has locked. It delays all names in the batch. */
+/**
+ * How long a batch of writes waits for a row that another transaction has locked. The limit is short, because the wait
+ * delays all other writes in the batch.
+ */
 export const SHARED_LOCK_MS = 100
 
 export interface Database {
@@ -54,8 +58,8 @@ export interface Database {
 export const BYTES: Readonly<Record<Dialect, string>> = { sqlite: "BLOB", pg: "BYTEA" }
 
 /**
- * A byte parameter whose value is hidden from the planner. If a sworm is newer than the table's statistics, PostgreSQL
- * expects it to have one row, and would search by the sworm alone.
+ * The SQL for a byte parameter whose value is hidden from the query planner. If a sworm's id is newer than the table's
+ * statistics, PostgreSQL expects only one row with that id, and would search by the `sworm` column alone.
  */
 export const OPAQUE: Readonly<Record<Dialect, string>> = { sqlite: "CAST(? AS BLOB)", pg: "(SELECT CAST(? AS BYTEA))" }
 

@@ -1,4 +1,7 @@
-/** The form in which commits and records wait to be written, and the parts of SQL that all their statements share. */
+/**
+ * The form in which commits of processes and records of the name store wait to be written, and the SQL fragments that
+ * their statements share.
+ */
 import type { RowCommit } from "../../src/model/rows/transactions.ts"
 import type { StoredName, WrittenName } from "../../src/NameStore.ts"
 import type { Tables } from "./tables.ts"
@@ -17,11 +20,14 @@ export interface EncodedName {
   readonly name: Uint8Array
   readonly record: WrittenName
   /**
-   * Identifies this write in the stored record, so that a repeated attempt recognizes an earlier one that has
-   * succeeded.
+   * A random number that is stored with the name's record, so that a retry of this write recognizes that an earlier
+   * attempt has succeeded.
    */
   readonly writer: number
-  /** The id of the commit that must have written the name's row, or else the record is not written. */
+  /**
+   * If set, the name's record is written only if the commit with this id has written the process's row in the snapshot
+   * table.
+   */
   readonly id?: Uint8Array
 }
 
@@ -38,12 +44,15 @@ export const keysOf = ({ aliases, groups }: StoredName): string | null =>
   aliases.length + groups.length === 0 ? null : toAsciiJson([aliases, groups])
 
 /**
- * A subquery for a row's column `copy`, which holds the id of its last commit. With a join, SQLite would scan the whole
- * table.
+ * Returns a subquery for the id of the last commit of a process, which is stored in the column `copy` of its row in the
+ * snapshot table. With a join instead of a subquery, SQLite would scan the whole table.
  */
 export const idOfRow = ({ snapshots }: Tables): string =>
   `(SELECT o.copy FROM ${snapshots} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
 
-/** The condition of `FencedSnapshots.put`. */
+/**
+ * The SQL condition under which a write may replace a row of the snapshot table, as `FencedSnapshots.put` requires: the
+ * writer has a higher epoch than the row, or has the same epoch while no other instance has written the row.
+ */
 export const IS_LATER =
   "s.epoch IS NULL OR excluded.epoch > s.epoch OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))"

@@ -50,8 +50,11 @@ export const failureOf = ({ message, reason: { cause } }: SqlError.SqlError): Fa
 export const isConnectionLost = ({ code }: Failure): boolean =>
   typeof code === "string" && /^(08...|25P0[34]|57P0[125]|ECONNRESET|EPIPE)$/.test(code)
 
-/** The database's code for each error. It is kept here because the public error class has no field for it. */
-const codes = new WeakMap<SnapshotStoreError, unknown>()
+/**
+ * The database's error code for each `SnapshotStoreError`. The codes are in a side table, because that public class has
+ * no field for them.
+ */
+const databaseErrorCodes = new WeakMap<SnapshotStoreError, unknown>()
 
 export const storeError = (subject: string, { code, message }: Failure): SnapshotStoreError => {
   const advice = typeof code === "number"
@@ -62,7 +65,7 @@ export const storeError = (subject: string, { code, message }: Failure): Snapsho
   const error = new SnapshotStoreError({
     detail: `${subject}: ${advice === undefined ? message : `${advice} (${message})`}`
   })
-  codes.set(error, code)
+  databaseErrorCodes.set(error, code)
   return error
 }
 
@@ -76,18 +79,18 @@ const postgresRowErrorCodes = /^((22|23|54|P0)...|XX00[12])$/
 
 /** Whether the database has rejected a statement because of some of its rows. The transaction has changed nothing. */
 export const isRowError = (error: SnapshotStoreError): boolean => {
-  const code = codes.get(error)
+  const code = databaseErrorCodes.get(error)
   return typeof code === "number" ? sqliteRowErrorCodes.includes(code & 0xff) : postgresRowErrorCodes.test(String(code))
 }
 
 /** Whether PostgreSQL has given up waiting for a lock. The transaction has then changed nothing. */
-export const isLocked = (error: SnapshotStoreError): boolean => codes.get(error) === "55P03"
+export const isLocked = (error: SnapshotStoreError): boolean => databaseErrorCodes.get(error) === "55P03"
 
 const NO_RESPONSE = "no response"
 
 export const noResponse = (millis: number): SnapshotStoreError => {
   const error = new SnapshotStoreError({ detail: `the database has not responded for ${millis / 1000} seconds` })
-  codes.set(error, NO_RESPONSE)
+  databaseErrorCodes.set(error, NO_RESPONSE)
   return error
 }
 
@@ -96,9 +99,9 @@ export const noResponse = (millis: number): SnapshotStoreError => {
  * executed nevertheless.
  */
 export const isTimedOut = (error: unknown): error is SnapshotStoreError =>
-  error instanceof SnapshotStoreError && [NO_RESPONSE, "57014"].includes(String(codes.get(error)))
+  error instanceof SnapshotStoreError && [NO_RESPONSE, "57014"].includes(String(databaseErrorCodes.get(error)))
 
-export const isDenied = (error: SnapshotStoreError): boolean => codes.get(error) === "42501"
+export const isDenied = (error: SnapshotStoreError): boolean => databaseErrorCodes.get(error) === "42501"
 
 export const isTableMissing = (error: SnapshotStoreError): boolean =>
-  codes.get(error) === "42P01" || error.detail.includes("no such table")
+  databaseErrorCodes.get(error) === "42P01" || error.detail.includes("no such table")

@@ -25,8 +25,9 @@ export const selectWithData = (database: Database, query: DataQuery): Effect.Eff
   )
   return Effect.flatMap(database.read({ sql: smallValuesQuery, params }), (rows) => {
     if (rows.every(({ bytes }) => Number(bytes) <= SLICE_BYTES)) return Effect.succeed(rows)
-    // One statement reads all rows again, so that the rows and their slices are consistent. `||` decompresses a value
-    // once instead of once per slice, and `OFFSET 0` stops the planner from optimizing that away.
+    // If any value is large, one statement reads all rows again in slices, so that the rows and their slices are
+    // consistent. `||` decompresses a value once instead of once per slice, and `OFFSET 0` stops the planner from
+    // optimizing that away.
     const sql = `SELECT ${columns.map((column) => column.split(".").at(-1)).join(", ")}, place, start,
         length(data) AS bytes, substring(data FROM start + 1 FOR ${SLICE_BYTES}) AS data
       FROM (SELECT row_number() OVER () AS place, * FROM (${select("data || CAST('' AS BYTEA) AS data")} OFFSET 0) q) r,

@@ -60,7 +60,7 @@ const locationOfUrl = (
 ): DatabaseLocation | LocationFault => {
   const mode = new URLSearchParams(query).get("mode") ?? "rwc"
   if (mode !== "rwc") return invalidLocation('its URL has a "mode", which Sworm does not support: leave it out.')
-  const path = unescaped(encoded).replace(DRIVE, "$1").replace(/^\/(?=\.\.?\/|:memory:$)/, "")
+  const path = percentDecode(encoded).replace(DRIVE, "$1").replace(/^\/(?=\.\.?\/|:memory:$)/, "")
   if (path === "") return invalidLocation("its URL has no path.")
   if (scheme!.toLowerCase() !== "file" && slashes !== undefined && mayBeRelative(path)) {
     return invalidLocation(
@@ -71,7 +71,10 @@ const locationOfUrl = (
   return location._tag === "Sqlite" && query !== "" ? { ...location, hasParameters: true } : location
 }
 
-/** The path of `sqlite:///app.db` is relative for SQLAlchemy, and absolute for most other tools. */
+/**
+ * Whether the path of a URL such as `sqlite:///app.db` may be meant as a relative path. SQLAlchemy treats such a path
+ * as relative, and most other tools treat it as absolute.
+ */
 const mayBeRelative = (path: string): boolean =>
   /^\/[^/]/.test(path) && !isFile(path) && (path.lastIndexOf("/") === 0 || isFile(`.${path}`))
 
@@ -95,7 +98,7 @@ const isEncodedUrl = (text: string): boolean => {
   return /^[\s"']*([\w+:]+:\/\/|file:|sqlite:|host=)/.test(decoded) || isEncodedUrl(decoded)
 }
 
-const unescaped = (path: string): string => {
+const percentDecode = (path: string): string => {
   try {
     return decodeURIComponent(path)
   } catch {

@@ -1,6 +1,6 @@
 /**
- * Reads everything that a process needs to start in one statement: the record of its name, the record that has the name
- * as an alias, and its row.
+ * Reads everything that a process needs to start, in one statement: its record in the name store, the record of any
+ * process that has the same name as an alias, and its row in the snapshot store.
  */
 import { Effect } from "effect"
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
@@ -40,7 +40,8 @@ export const makeLookUp = (database: Database, tables: Tables): LookUp => {
     const from = partsOfNames(tables, database.dialect, padToPowerOfTwo(requests).length)
     return selectWithData(database, { columns: COLUMNS, from, params }).pipe(
       Effect.map((rows) => toStoredParts(rows, requests)),
-      // A corrupt row must not hide the name's record, which is needed to reset the process.
+      // If a row is corrupt, the read is repeated without the snapshot rows. The name store's record must stay
+      // readable, because it is needed to reset the process.
       Effect.catchIf(
         (error) => isRowError(error) && requests.some(({ withRow }) => withRow),
         () => readAll(requests.map((request) => ({ ...request, withRow: false })))
@@ -54,26 +55,30 @@ export const makeLookUp = (database: Database, tables: Tables): LookUp => {
 const bytesIn = ({ aliased, own, row }: StoredParts): number =>
   (own?.data.length ?? 0) + (aliased?.data.length ?? 0) + (row?.data?.length ?? 0)
 
-/** Selects up to three parts for each name. A row's data is omitted if it exceeds the row's share of the size limit. */
+/**
+ * Returns the SQL that selects, for each of `count` names, its record in the name store, the record that has the name
+ * as an alias, and its snapshot row. A snapshot's data is omitted if it exceeds its share of the response's size limit.
+ */
 const partsOfNames = ({ keys, names, snapshots }: Tables, dialect: Dialect, count: number): string => {
-  const bytes = BYTES[dialect]
-  // Both forms force one primary-key search per name, so that the planner doesn't scan the table for a join.
+  const bytesType = BYTES[dialect]
+  // The join is written, in each dialect, so that it forces one primary-key search per name. The planner might
+  // otherwise scan the whole table.
   const joinByName = (table: string, name: string): string =>
     dialect === "pg"
       ? `v, LATERAL (SELECT * FROM ${table} WHERE sworm = v.column2 AND name = ${name} OFFSET 0) n`
       : `v CROSS JOIN ${table} n ON n.sworm = v.column2 AND n.name = ${name}`
-  const owner = ownerOfAlias(keys, dialect, "v.column2", "v.column4")
-  const record = "n.name, n.revision, n.keys, n.due, n.ended, n.data"
+  const aliasOwnerSql = ownerOfAlias(keys, dialect, "v.column2", "v.column4")
+  const recordColumns = "n.name, n.revision, n.keys, n.due, n.ended, n.data"
   const maxRowBytes = Math.min(SLICE_BYTES, MAX_REQUEST_BYTES / count)
-  return `(WITH v AS (${rowsOf(["BIGINT", bytes, bytes, bytes, "BIGINT"], count)})
-    SELECT v.column1 AS asked, 'own' AS part, ${record} FROM ${joinByName(names, "v.column3")}
-    UNION ALL SELECT v.column1, 'aliased', ${record} FROM ${joinByName(names, owner)}
+  return `(WITH v AS (${rowsOf(["BIGINT", bytesType, bytesType, bytesType, "BIGINT"], count)})
+    SELECT v.column1 AS asked, 'own' AS part, ${recordColumns} FROM ${joinByName(names, "v.column3")}
+    UNION ALL SELECT v.column1, 'aliased', ${recordColumns} FROM ${joinByName(names, aliasOwnerSql)}
     UNION ALL SELECT v.column1, 'row', NULL, NULL, NULL, NULL, NULL, CASE WHEN length(n.data) <= ${maxRowBytes} THEN n.data END
       FROM ${joinByName(snapshots, "v.column3")} WHERE v.column5 = 1) parts`
 }
 
 const toStoredParts = (rows: SqlRows, requests: ReadonlyArray<LookUpRequest>): ReadonlyArray<StoredParts> => {
-  const found = requests.map(({ withRow }): { -readonly [Part in keyof StoredParts]: StoredParts[Part] } => ({
+  const partsByRequest = requests.map(({ withRow }): { -readonly [Part in keyof StoredParts]: StoredParts[Part] } => ({
     own: undefined,
     aliased: undefined,
     row: withRow ? { data: undefined } : undefined
@@ -81,8 +86,8 @@ const toStoredParts = (rows: SqlRows, requests: ReadonlyArray<LookUpRequest>): R
   for (const row of rows) {
     const { asked, data, part } = row
     const at = Number(asked)
-    if (part === "own" || part === "aliased") found[at]![part] = recordOf(requests[at]!.sworm, row)
-    else found[at]!.row = data instanceof Uint8Array ? { data: new Uint8Array(data) } : undefined
+    if (part === "own" || part === "aliased") partsByRequest[at]![part] = recordOf(requests[at]!.sworm, row)
+    else partsByRequest[at]!.row = data instanceof Uint8Array ? { data: new Uint8Array(data) } : undefined
   }
-  return found
+  return partsByRequest
 }

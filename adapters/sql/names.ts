@@ -29,12 +29,13 @@ const READ_CHUNK_NAMES = 256
 const DELETE_CHUNK_ROWS = 1_000
 
 /**
- * Returns a subquery for the first name that has an alias. In a join, PostgreSQL would overestimate the result: it
- * expects as many names per alias as the average group has members.
+ * Returns a subquery for the first process name that has the alias `key`. A join is avoided because PostgreSQL would
+ * overestimate its result: aliases and groups share a table, so it expects as many names per alias as the average group
+ * has members.
  */
 export const ownerOfAlias = (keys: string, dialect: Dialect, sworm: string, key: string): string => {
-  // `BETWEEN` is used because with `=`, the index by name would also yield this order, and a plan made for a small
-  // table would scan that whole index.
+  // The key is compared with `BETWEEN` instead of `=`. With `=`, the index on names would also satisfy the `ORDER BY`,
+  // and a plan that was made while the table was small would scan that whole index.
   const owners = `SELECT k.name FROM ${keys} k WHERE k.sworm = ${sworm} AND k.key BETWEEN ${key} AND ${key}
     ORDER BY k.key, k.name`
   // SQLite takes the first row by itself. With `LIMIT`, PostgreSQL would need a transaction (see `readInPostgres`).
@@ -50,40 +51,45 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
       (rows) => rows.map((row) => recordOf(sworm, row))
     )
   /**
-   * Selects the records whose names `query` returns. The query takes pairs of the sworm and a value, because with a
-   * single condition on the sworm, PostgreSQL reads all rows of the sworm until it has statistics.
+   * Reads the name store's records for the names that `query` selects. `query` gets one pair of parameters, the sworm
+   * and a value, for each of `values`. With a single condition on the sworm instead, PostgreSQL would read all rows of
+   * the sworm until it has statistics.
    */
   const selectEach = (sworm: string, values: ReadonlyArray<string>, query: (pairs: number) => string) => {
     const [paddedValues, swormBytes] = [padToPowerOfTwo(values), toBytes(sworm)]
     const fromClause = `${names} n WHERE (n.sworm, n.name) IN (${query(paddedValues.length)})`
     return select(sworm, fromClause, ...paddedValues.flatMap((value) => [swormBytes, toBytes(value)]))
   }
-  const bytes = BYTES[database.dialect]
-  const byName = (pairs: number): string => `SELECT * FROM ${valuesOf([bytes, bytes], pairs)}`
+  const bytesType = BYTES[database.dialect]
+  const byNameSql = (pairs: number): string => `SELECT * FROM ${valuesOf([bytesType, bytesType], pairs)}`
   const namesWithKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ${OPAQUE[database.dialect]} AND key = ?`
-  const owner = ownerOfAlias(keys, database.dialect, "v.column1", "v.column2")
-  const byAlias = (pairs: number): string => `SELECT v.column1, ${owner} FROM ${valuesOf([bytes, bytes], pairs)}`
-  const withAliases = (sworm: string, aliases: ReadonlyArray<string>) =>
-    Effect.map(selectEach(sworm, aliases.map((alias) => ALIAS + alias), byAlias), (found) => {
-      found.sort((a, b) => compareUtf8(a.name, b.name))
-      return aliases.map((alias) => found.find((record) => record.aliases.includes(alias)))
+  const aliasOwnerSql = ownerOfAlias(keys, database.dialect, "v.column1", "v.column2")
+  const byAliasSql = (pairs: number): string =>
+    `SELECT v.column1, ${aliasOwnerSql} FROM ${valuesOf([bytesType, bytesType], pairs)}`
+  const readByAliases = (sworm: string, aliases: ReadonlyArray<string>) =>
+    Effect.map(selectEach(sworm, aliases.map((alias) => ALIAS + alias), byAliasSql), (foundRecords) => {
+      foundRecords.sort((a, b) => compareUtf8(a.name, b.name))
+      return aliases.map((alias) => foundRecords.find((record) => record.aliases.includes(alias)))
     })
-  /** Alias lookups are batched per sworm, because every new name is checked against the aliases of its sworm. */
+  /**
+   * The batched reads of aliases, by sworm. Batching pays off because every new name is checked against the aliases of
+   * its sworm.
+   */
   const aliasReads = new Map<string, GroupRead<string, StoredName | undefined>>()
   return {
     id,
     read: (sworm, requestedNames) =>
       Effect.gen(function* () {
-        const found = new Map<string, StoredName>()
+        const foundRecords = new Map<string, StoredName>()
         const all = [...new Set(requestedNames)]
         for (let at = 0; at < all.length; at += READ_CHUNK_NAMES) {
-          const part = selectEach(sworm, all.slice(at, at + READ_CHUNK_NAMES), byName)
-          for (const record of yield* part) found.set(record.name, record)
+          const part = selectEach(sworm, all.slice(at, at + READ_CHUNK_NAMES), byNameSql)
+          for (const record of yield* part) foundRecords.set(record.name, record)
         }
-        return requestedNames.map((name) => found.get(name))
+        return requestedNames.map((name) => foundRecords.get(name))
       }),
     withAlias: (sworm, alias) => {
-      if (!aliasReads.has(sworm)) aliasReads.set(sworm, new GroupRead((aliases) => withAliases(sworm, aliases)))
+      if (!aliasReads.has(sworm)) aliasReads.set(sworm, new GroupRead((aliases) => readByAliases(sworm, aliases)))
       return aliasReads.get(sworm)!.get(alias)
     },
     write: (records) => Effect.suspend(() => queue.write(nameWrites, records.map(encodeRecord))),
@@ -95,22 +101,23 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
         ...end === undefined ? [] : [["<", end] as const],
         ...after === undefined ? [] : [[">", toBytes(after)] as const]
       ]
-      const page = `${conditions.map(([operator]) => `AND name ${operator} ? `).join("")}ORDER BY name LIMIT ?`
+      const pageSql = `${conditions.map(([operator]) => `AND name ${operator} ? `).join("")}ORDER BY name LIMIT ?`
       const bounds = [...conditions.map(([, name]) => name), limit]
       if (group === undefined) {
-        const from = `${names} n WHERE sworm = ? AND ended IS NULL ${page}`
+        const from = `${names} n WHERE sworm = ? AND ended IS NULL ${pageSql}`
         const all = { columns: COLUMNS, from, params: [toBytes(sworm), ...bounds] }
         return select(sworm, isBounded === true ? boundedPage(names, database.dialect, all).from : from, ...all.params)
       }
-      // The page is selected before the join, or PostgreSQL would read all names that precede the page.
-      const members = `(${namesWithKey} ${page}) v
+      // The page of group members is selected before the join with the table of names. Otherwise, PostgreSQL would read
+      // all names that precede the page.
+      const membersSql = `(${namesWithKey} ${pageSql}) v
         JOIN ${names} n ON n.sworm = v.sworm AND n.name = v.name ORDER BY v.name`
-      return select(sworm, members, toBytes(sworm), toBytes(GROUP + group), ...bounds)
+      return select(sworm, membersSql, toBytes(sworm), toBytes(GROUP + group), ...bounds)
     },
     countPage: (sworm, { after = "", limit }) => {
-      const page = `SELECT name FROM ${names} WHERE sworm = ? AND ended IS NULL AND name > ? ORDER BY name LIMIT ?`
+      const pageSql = `SELECT name FROM ${names} WHERE sworm = ? AND ended IS NULL AND name > ? ORDER BY name LIMIT ?`
       // PostgreSQL before version 18 has no `max` for bytes, so the last name is found by sorting.
-      const sql = `WITH page AS (${page})
+      const sql = `WITH page AS (${pageSql})
         SELECT count(*) AS size, (SELECT name FROM page ORDER BY name DESC LIMIT 1) AS name FROM page`
       return Effect.map(database.read({ sql, params: [toBytes(sworm), toBytes(after), limit] }), ([row]) => {
         const count = Number(row!["size"])
@@ -125,22 +132,23 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
         ...[toBytes(sworm), integer(after.dueMs), toBytes(after.name), integer(untilMs), limit]
       ),
     forget: (beforeMs) => {
-      const oldest = (row: string): string =>
+      const oldestTombstonesSql = (row: string): string =>
         `SELECT ${row} FROM ${names} WHERE ended >= ? AND ended < ? ORDER BY ended LIMIT ${DELETE_CHUNK_ROWS}`
-      // PostgreSQL would scan the whole table for an `IN` subquery. Locked rows are skipped until the next call.
-      const isInChunk = database.dialect === "sqlite"
-        ? `rowid IN (${oldest("rowid")})`
-        : `ctid = ANY(ARRAY(${oldest("ctid")} FOR UPDATE SKIP LOCKED))`
-      const sql = `DELETE FROM ${names} WHERE ${isInChunk} RETURNING ended`
+      // On PostgreSQL, the rows are selected by `ctid`, since an `IN` subquery would scan the whole table. Locked rows
+      // are skipped until the next call.
+      const chunkCondition = database.dialect === "sqlite"
+        ? `rowid IN (${oldestTombstonesSql("rowid")})`
+        : `ctid = ANY(ARRAY(${oldestTombstonesSql("ctid")} FOR UPDATE SKIP LOCKED))`
+      const sql = `DELETE FROM ${names} WHERE ${chunkCondition} RETURNING ended`
       // Each chunk begins where the previous one ended, because deleted rows stay in the index while a long transaction
       // is open.
       const forgetFrom = (fromMs: number): ReturnType<NameStore["forget"]> =>
         Effect.flatMap(
           database.write([{ sql, params: [fromMs, integer(beforeMs)] }]),
-          ([deleted]) =>
-            deleted!.length < DELETE_CHUNK_ROWS
+          ([deletedRows]) =>
+            deletedRows!.length < DELETE_CHUNK_ROWS
               ? Effect.void
-              : forgetFrom(Math.max(...deleted!.map(({ ended }) => Number(ended))))
+              : forgetFrom(Math.max(...deletedRows!.map(({ ended }) => Number(ended))))
         )
       return forgetFrom(Number.MIN_SAFE_INTEGER)
     }
@@ -149,7 +157,7 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
 
 // ---- rows
 
-/** The first character of a key in the table `keys` says whether the key is an alias or a group. */
+/** The prefix of aliases in the table `keys`. That table also holds groups, which have the prefix `GROUP`. */
 export const ALIAS = "a"
 const GROUP = "g"
 
@@ -189,8 +197,9 @@ const writeNames = (tables: Tables, { dialect, send }: Database): WriteKind<Enco
 })
 
 /**
- * Plans the writes of name records. With `idOfRow`, a query for the id of a row's last commit, a record is written only
- * if its commit has written the row.
+ * Plans the statements that write records of the name store. `idOfRow` is a subquery for the id of the commit that last
+ * wrote a process's snapshot row. If it is given, a record is written only if the record's own commit has written that
+ * row.
  */
 export const planNames = (
   tables: Tables,
@@ -198,11 +207,13 @@ export const planNames = (
   rows: ReadonlyArray<EncodedName>,
   idOfRow?: string
 ): PlannedWrites<boolean> => {
-  const sorted = sortedByPlace(rows)
+  const sortedRows = sortedByPlace(rows)
   // The statements of a transaction are not prepared in PostgreSQL, so they can have any number of rows.
-  const upserts = (dialect === "pg" ? [sorted] : partsOf(sorted)).map((part) => upsert(tables, dialect, part, idOfRow))
-  const rowsWithNewKeys = sorted.filter(({ record }) => record.hasSameKeys !== true)
-  // The first record of a name has no keys to replace.
+  const upserts = (dialect === "pg" ? [sortedRows] : partsOf(sortedRows)).map((part) =>
+    upsert(tables, dialect, part, idOfRow)
+  )
+  const rowsWithNewKeys = sortedRows.filter(({ record }) => record.hasSameKeys !== true)
+  // Old aliases and groups are removed only from revision 2 on, because a name's first record has no predecessor.
   const rowsWithOldKeys = rowsWithNewKeys.filter(({ record }) => record.revision > 1)
   const removals = partsOf(rowsWithOldKeys).map((part) => removeKeys(tables, dialect, part))
   const newKeyRows = rowsWithNewKeys.flatMap((row) => row.record.endedMs === undefined ? keyRows(row) : [])
@@ -214,8 +225,9 @@ export const planNames = (
 }
 
 /**
- * Writes each record that has the next revision, or that an earlier attempt of the same write has stored. PostgreSQL
- * checks this condition again after it has waited for a row's lock.
+ * Builds the conditional upsert of records of the name store. A record is written if its revision follows the stored
+ * revision, or if an earlier attempt of the same write has stored it. PostgreSQL checks this condition again after it
+ * has waited for a row's lock.
  */
 const upsert = (
   { names }: Tables,
@@ -223,16 +235,17 @@ const upsert = (
   rows: ReadonlyArray<EncodedName>,
   idOfRow: string | undefined
 ): Statement => {
-  const bytes = BYTES[dialect]
+  const bytesType = BYTES[dialect]
   const columns = ["revision", "data", "keys", "due", "ended", "writer"]
-  const types = [bytes, bytes, "BIGINT", bytes, "TEXT", "BIGINT", "BIGINT", "BIGINT"]
-  const isNext = `v.column3 = 1 OR EXISTS (SELECT 1 FROM ${names} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
+  const types = [bytesType, bytesType, "BIGINT", bytesType, "TEXT", "BIGINT", "BIGINT", "BIGINT"]
+  const firstOrExistingCondition =
+    `v.column3 = 1 OR EXISTS (SELECT 1 FROM ${names} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
   return {
     sql: `INSERT INTO ${names} AS n (sworm, name, ${columns.join(", ")})
       SELECT ${types.map((_, at) => `v.column${at + 1}`).join(", ")} FROM ${
-      valuesOf(idOfRow === undefined ? types : [...types, bytes], rows.length)
+      valuesOf(idOfRow === undefined ? types : [...types, bytesType], rows.length)
     }
-      WHERE ${idOfRow === undefined ? isNext : `${idOfRow} = v.column9`}
+      WHERE ${idOfRow === undefined ? firstOrExistingCondition : `${idOfRow} = v.column9`}
       ORDER BY v.column1, v.column2
       ON CONFLICT (sworm, name) DO UPDATE SET ${columns.map((column) => `${column} = excluded.${column}`).join(", ")}
       WHERE n.revision = excluded.revision - 1 OR n.writer = excluded.writer
@@ -255,9 +268,10 @@ const upsert = (
 }
 
 /**
- * The condition that the writer in `column3` has written the record. With a join, SQLite would scan the whole table.
+ * Returns the SQL condition that a name's record was last written by the write whose id is in `v.column3`. With a join
+ * instead of a subquery, SQLite would scan the whole table.
  */
-const isWritten = (names: string): string =>
+const writtenByWriterCondition = (names: string): string =>
   `(SELECT n.writer FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2) = v.column3`
 
 const removeKeys = (
@@ -267,7 +281,7 @@ const removeKeys = (
 ): Statement => ({
   sql: `DELETE FROM ${keys} WHERE (sworm, name) IN (
       SELECT v.column1, v.column2 FROM ${valuesOf([BYTES[dialect], BYTES[dialect], "BIGINT"], rows.length)}
-      WHERE ${isWritten(names)})`,
+      WHERE ${writtenByWriterCondition(names)})`,
   params: rows.flatMap(({ name, sworm, writer }) => [sworm, name, writer])
 })
 
@@ -282,11 +296,11 @@ const addKeys = (
   dialect: Dialect,
   rows: ReadonlyArray<KeyRow>
 ): Statement => {
-  const bytes = BYTES[dialect]
+  const bytesType = BYTES[dialect]
   return {
     sql: `INSERT INTO ${keys} (sworm, name, key)
-      SELECT v.column1, v.column2, v.column4 FROM ${valuesOf([bytes, bytes, "BIGINT", bytes], rows.length)}
-      WHERE ${isWritten(names)}
+      SELECT v.column1, v.column2, v.column4 FROM ${valuesOf([bytesType, bytesType, "BIGINT", bytesType], rows.length)}
+      WHERE ${writtenByWriterCondition(names)}
       ON CONFLICT DO NOTHING`,
     params: rows.flat()
   }

@@ -14,8 +14,8 @@ export const packedParams = (width: number, cells: ReadonlyArray<PackedCell>): S
   const bytes = new Uint8Array(
     cells.reduce<number>((sum, cell) => sum + (cell instanceof Uint8Array ? cell.length : 0), 0)
   )
-  // Each row starts with the position of its bytes. Then each cell adds its byte length, or its value if it is a
-  // number.
+  // For each row, `numbers` first gets the position of the row's bytes in the buffer. Then it gets one number per cell:
+  // the cell's length if the cell is bytes, and otherwise its value.
   const numbers: Array<number> = []
   let position = 0
   cells.forEach((cell, at) => {

@@ -72,17 +72,17 @@ export const readInPostgres = (
     return Effect.map(Effect.onError(read, () => rollBack(connection)), (returned) => returned[2]!)
   })
 
-/** Runs a statement that commits by itself. It is never repeated. */
+/** Runs a single statement outside a transaction, so that it commits by itself. The statement is never retried. */
 export const sendToPostgres = (reserve: Reserve, statement: Statement): Effect.Effect<SqlRows, SqlError.SqlError> =>
   Effect.scoped(Effect.flatMap(reserve, (connection) => run(connection, statement)))
 
 /**
  * Runs statements in a transaction. Unless `isConditional` is set, `COMMIT` takes its own round trip. The rows are then
- * locked before anything can be committed, so an abandoned transaction can't arrive after the next one and overwrite
- * it.
+ * locked before anything can be committed, so a transaction that the client has given up on can't arrive after a later
+ * transaction and overwrite it.
  *
- * A conditional transaction is retried if its connection is lost. The retry of a record's write can then be rejected
- * because the first attempt has succeeded, which the writer discovers by reading the record.
+ * A conditional transaction is retried if its connection is lost. The retry of a write to the name store can then be
+ * rejected because the first attempt has succeeded, which the caller discovers by reading the name's record.
  */
 export const writeInPostgres = (
   reserve: Reserve,

@@ -32,10 +32,16 @@ export interface StoreConnections {
   ) => Effect.Effect<SqlRows | undefined, SqlError.SqlError | "no response">
 }
 
-/** The connections that a client dedicates to the stores. If the server rejects them, the stores use `shared`. */
+/**
+ * Maps a client to the function that creates its dedicated connections for the stores. That function gets `shared`,
+ * which reserves a connection of the program's pool, as the fallback for when the server rejects dedicated connections.
+ */
 export const ownConnections: WeakMap<SqlClient.SqlClient, (shared: Reserve) => StoreConnections> = new WeakMap()
 
-/** Nothing is prepared on the program's connections, since their settings and their plans belong to the program. */
+/**
+ * Wraps a connection of the program's own pool for the stores. Statements are not prepared on such a connection, since
+ * its settings and its cached plans belong to the program.
+ */
 const wrapSharedConnection = (connection: SqlConnection.Connection): StoreConnection => {
   const query: StoreConnection["query"] = (sql, params) => connection.executeUnprepared(sql, params, undefined)
   return {
@@ -62,10 +68,10 @@ export const storeConnectionsOf = (client: SqlClient.SqlClient): Effect.Effect<S
       ? "give Sql.layer a client of its own, or use Postgres.layerSqlClient"
       : "the server has refused further connections, so raise its limit, or lower maxConnections"
     const warningLimit = new RateLimit(WARN_EVERY_MS, () => performance.now())
-    const report = (): void =>
+    const warnOfPoolWait = (): void =>
       void (warningLimit.take("") && Effect.runForkWith(context)(warn(`${POOL_WAIT_WARNING}: ${advice}`)))
     const shared = Effect.suspend(() => {
-      const timer = setTimeout(report, LONG_WAIT_MS)
+      const timer = setTimeout(warnOfPoolWait, LONG_WAIT_MS)
       return Effect.ensuring(Effect.map(client.reserve, wrapSharedConnection), Effect.sync(() => clearTimeout(timer)))
     })
     return makeOwnConnections?.(shared) ?? { reserve: shared, queryIfFree: () => Effect.undefined }

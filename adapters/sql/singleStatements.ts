@@ -25,30 +25,43 @@ import { areWritten, PLACE, sortedByPlace, toBytes } from "./text.ts"
 /** This condition is always true. Its side effect limits how long the statement waits for locked rows. */
 const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
 
-/** The parameters of a row: its sworm, name, data, version and id, and the id of the row that it replaces. */
+/**
+ * The parameter types for a process's row in the snapshot table: its sworm, name, data, version and commit id, and the
+ * id of the commit that it replaces.
+ */
 const ROW_TYPES = ["BYTEA", "BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA"]
-/** The parameters of a record: its sworm, name, revision, data, keys, due time and writer. */
+/**
+ * The parameter types for a record of the name store: its sworm, name, revision, data, aliases and groups, due time,
+ * and the id of the write.
+ */
 const RECORD_TYPES = ["BYTEA", "BYTEA", "BIGINT", "BYTEA", "BYTEA", "BIGINT", "BIGINT"]
-/** The parameters of an item: the sworm and name of its row, its key and its value. */
+/**
+ * The parameter types for an item of a process, such as an entry of a collection: the process's sworm and name, and the
+ * item's key and value.
+ */
 const ITEM_TYPES = ["BYTEA", "BYTEA", "BYTEA", "BYTEA"]
 
 /**
- * `IS TRUE` makes the planner hash the written rows, instead of choosing a join for a number of rows that it cannot
- * know.
+ * The SQL condition that the same statement has written the process's snapshot row. `IS TRUE` makes the planner hash
+ * the written rows, instead of choosing a join for a number of rows that it cannot know.
  */
 const HAS_WRITTEN_ROW = "((v.column1, v.column2) IN (SELECT sworm, name FROM written)) IS TRUE"
 
-/** Whether a record is not a tombstone, and needs no change in the table of aliases and groups. */
-const isSimple = (record: WrittenName): boolean =>
+/**
+ * Whether a record of the name store can be written by a single statement: the record is not that of a deleted process,
+ * and needs no change in the table of aliases and groups.
+ */
+const isRecordSimple = (record: WrittenName): boolean =>
   record.endedMs === undefined && (record.dueMs ?? 0) >= 0 &&
   (record.hasSameKeys === true || (record.revision === 1 && keysOf(record) === null))
 
 /**
- * Whether one statement can write a commit. The removal of items needs a second statement, because only a later
- * statement sees the items that were written during the wait for the row's lock.
+ * Whether a single statement can write a process's commit. A commit that removes items needs a second statement,
+ * because only a later statement sees the items that were written while the first waited for the lock on the process's
+ * row.
  */
 const fitsOneStatement = ({ commit: { items, record } }: EncodedCommit): boolean =>
-  (record === undefined || isSimple(record)) && items.every(([, value]) => value !== undefined)
+  (record === undefined || isRecordSimple(record)) && items.every(([, value]) => value !== undefined)
 
 const cellsOfRecord = ({ name, record, sworm, writer }: EncodedName): ReadonlyArray<PackedCell> => {
   const keys = keysOf(record)
@@ -66,18 +79,20 @@ const OR_REPLACE_RECORD = `ON CONFLICT (sworm, name) DO UPDATE SET revision = ex
   WHERE n.revision = excluded.revision - 1 OR n.writer = excluded.writer`
 
 /**
- * Returns the SQL that writes rows, and the records and items of the rows that were not rejected. A missing record
- * can't be locked, so a first record is inserted without `ON CONFLICT`: if another transaction inserts the record
- * meanwhile, the whole statement fails.
+ * Returns one SQL statement that writes the snapshot rows of a batch of commits, and also the name records and items of
+ * the commits that were not rejected. A missing name record can't be locked, so a name's first record is inserted
+ * without `ON CONFLICT`: if another transaction inserts that record meanwhile, the whole statement fails.
  */
-const commitText = (tables: Tables, hasRecords: boolean, hasItems: boolean): string => {
+const commitSql = (tables: Tables, hasRecords: boolean, hasItems: boolean): string => {
   const { names, snapshots } = tables
   const revision = `(SELECT n.revision FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2 FOR UPDATE)`
-  const isRecordCurrent = `v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${idOfRow(tables)} = v.column5`
+  const recordIsCurrentSql = `v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${
+    idOfRow(tables)
+  } = v.column5`
   const rows = `written AS (INSERT INTO ${snapshots} AS s (sworm, name, data, epoch, copy)
     SELECT v.column1, v.column2, v.column3, v.column4, v.column5 FROM ${packedTable([...ROW_TYPES, "BIGINT"])}
     WHERE (SELECT ${SET_LOCK_TIMEOUT}) AND (v.column6 IS NULL OR ${idOfRow(tables)} IN (v.column6, v.column5))
-      ${hasRecords ? `AND (${isRecordCurrent})` : ""}
+      ${hasRecords ? `AND (${recordIsCurrentSql})` : ""}
     ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
     WHERE ${IS_LATER} RETURNING sworm, name)`
   const records = `, records AS (SELECT * FROM ${packedTable(RECORD_TYPES)} WHERE ${HAS_WRITTEN_ROW}),
@@ -95,13 +110,13 @@ const commitText = (tables: Tables, hasRecords: boolean, hasItems: boolean): str
  * written.
  */
 export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCommit>) => Statement | undefined => {
-  const update = `UPDATE ${tables.snapshots} SET data = ?, epoch = ?, copy = ?
+  const updateSql = `UPDATE ${tables.snapshots} SET data = ?, epoch = ?, copy = ?
     WHERE sworm = ? AND name = ? AND copy IN (?, ?) AND ${SET_LOCK_TIMEOUT} RETURNING ${WAIT_FOR_DISK}`
   const sqlCache = new Map<string, string>()
   return (batch) => {
     const { commit: first, id, name, sworm } = batch[0]!
     if (batch.length === 1 && first.over !== undefined && first.record === undefined && first.items.length === 0) {
-      return { sql: update, params: [first.data, first.version, id, sworm, name, toBytes(first.over), id] }
+      return { sql: updateSql, params: [first.data, first.version, id, sworm, name, toBytes(first.over), id] }
     }
     if (!batch.every(fitsOneStatement)) return undefined
     // `Array.of` avoids array literals, which V8 would allocate in the old generation after slow writes. Each row would
@@ -116,7 +131,7 @@ export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCo
     }
     const [hasRecords, hasItems] = [records.length > 0, items.length > 0]
     return {
-      sql: getOrInsert(sqlCache, `${hasRecords} ${hasItems}`, () => commitText(tables, hasRecords, hasItems)),
+      sql: getOrInsert(sqlCache, `${hasRecords} ${hasItems}`, () => commitSql(tables, hasRecords, hasItems)),
       params: [
         ...packedParams(ROW_TYPES.length + 1, rows),
         ...hasRecords ? packedParams(RECORD_TYPES.length, records) : [],
@@ -126,15 +141,22 @@ export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCo
   }
 }
 
-/** Returns a function that makes the statement for a batch of records. The statement returns the written records. */
+/**
+ * Returns a function that makes one statement for a batch of records of the name store. The statement returns the keys
+ * of the records that it has written.
+ */
 export const recordStatements = (tables: Tables): (rows: ReadonlyArray<EncodedName>) => Statement | undefined => {
-  const exists = `(SELECT true FROM ${tables.names} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
+  const recordExistsSql = `(SELECT true FROM ${tables.names} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
   const sql = `${
-    insertRecords(tables, packedTable(RECORD_TYPES), `(SELECT ${SET_LOCK_TIMEOUT}) AND (v.column3 = 1 OR ${exists})`)
+    insertRecords(
+      tables,
+      packedTable(RECORD_TYPES),
+      `(SELECT ${SET_LOCK_TIMEOUT}) AND (v.column3 = 1 OR ${recordExistsSql})`
+    )
   }
     ${OR_REPLACE_RECORD} RETURNING ${PLACE.pg}, ${WAIT_FOR_DISK}`
   return (batch) =>
-    batch.every(({ record }) => isSimple(record))
+    batch.every(({ record }) => isRecordSimple(record))
       ? { sql, params: packedParams(RECORD_TYPES.length, sortedByPlace(batch).flatMap(cellsOfRecord)) }
       : undefined
 }

@@ -34,37 +34,40 @@ import { boundedPage } from "./boundedPage.ts"
 import { commits } from "./commits.ts"
 import { IS_LATER } from "./encodedRows.ts"
 
-interface Place {
+interface RowAddress {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
-  /** Identifies the record among all that a transaction may change. */
+  /** Identifies the table row, so that `GroupCommit` never puts two writes of the same row into one transaction. */
   readonly key: string
 }
 
-interface SnapshotRow extends Place {
+interface SnapshotRow extends RowAddress {
   readonly data: Uint8Array
   readonly writer: SnapshotWriter | undefined
 }
 
-interface RowRemoval extends Place {
+interface RowRemoval extends RowAddress {
   /** If set, the row is removed only if the commit with this id wrote it last. */
   readonly id?: string
 }
 
-interface Fence extends Place {
+interface Fence extends RowAddress {
   readonly epoch: number
 }
 
-/** The encoding of the last sworm is cached, because consecutive requests mostly have the same sworm. */
+/**
+ * The encoded id of the most recently used sworm. It is cached because consecutive requests mostly concern the same
+ * sworm.
+ */
 let lastSworm = { sworm: "", bytes: toBytes(""), key: "snapshot 0/" }
 
-const encodePlace = (sworm: string, name: string): Place => {
+const encodeRowAddress = (sworm: string, name: string): RowAddress => {
   if (sworm !== lastSworm.sworm) lastSworm = { sworm, bytes: toBytes(sworm), key: `snapshot ${sworm.length}/${sworm}` }
   return { sworm: lastSworm.bytes, name: toBytes(name), key: lastSworm.key + name }
 }
 
 const snapshotRowOf = (
-  { key, name, sworm }: Place,
+  { key, name, sworm }: RowAddress,
   snapshot: Uint8Array,
   writer: SnapshotWriter | undefined
 ): SnapshotRow => {
@@ -82,23 +85,23 @@ export const makeSnapshots = (
 ): SnapshotStore => {
   const { snapshots } = tables
   const { dialect } = database
-  const [putWrites, commitWrites] = [puts(tables, dialect), commits(tables, database)]
-  const [fenceWrites, removalWrites] = [fences(tables, dialect), removals(tables, dialect)]
+  const [putWrites, commitWrites] = [makePutWrites(tables, dialect), commits(tables, database)]
+  const [fenceWrites, removalWrites] = [makeFenceWrites(tables, dialect), makeRemovalWrites(tables, dialect)]
   const put = (sworm: string, name: string, data: Uint8Array, writer?: SnapshotWriter) =>
-    Effect.suspend(() => queue.writeOne(putWrites, snapshotRowOf(encodePlace(sworm, name), data, writer)))
+    Effect.suspend(() => queue.writeOne(putWrites, snapshotRowOf(encodeRowAddress(sworm, name), data, writer)))
   const batchedReads = new GroupRead(
-    (places: ReadonlyArray<Place>) => readAll(database, snapshots, places),
+    (addresses: ReadonlyArray<RowAddress>) => readAll(database, snapshots, addresses),
     (data) => data?.length ?? 0
   )
   const store: SnapshotStore = {
     put: (sworm, name, snapshot) => Effect.asVoid(put(sworm, name, snapshot)),
-    get: (sworm, name) => batchedReads.get(encodePlace(sworm, name)),
-    remove: (sworm, name) => Effect.asVoid(queue.write(removalWrites, [encodePlace(sworm, name)])),
+    get: (sworm, name) => batchedReads.get(encodeRowAddress(sworm, name)),
+    remove: (sworm, name) => Effect.asVoid(queue.write(removalWrites, [encodeRowAddress(sworm, name)])),
     fenced: {
       fence: (sworm, name, epoch) =>
         Effect.andThen(
-          queue.write(fenceWrites, [{ ...encodePlace(sworm, name), epoch }]),
-          batchedReads.get(encodePlace(sworm, name))
+          queue.write(fenceWrites, [{ ...encodeRowAddress(sworm, name), epoch }]),
+          batchedReads.get(encodeRowAddress(sworm, name))
         ),
       put
     }
@@ -107,7 +110,7 @@ export const makeSnapshots = (
     names,
     lookUp: makeLookUp(database, tables),
     commit: (commit) => {
-      const { key, name, sworm } = encodePlace(commit.sworm, commit.name)
+      const { key, name, sworm } = encodeRowAddress(commit.sworm, commit.name)
       return queue.writeOne(commitWrites, { sworm, name, key, id: toBytes(commit.id), commit })
     },
     range: (range) =>
@@ -118,9 +121,10 @@ export const makeSnapshots = (
         ),
         (rows) => rows.map((row) => [toText(row["name"]), row["data"] as Uint8Array] as const)
       ),
-    items: (sworm, name, query) => readItems(database, snapshots, encodePlace(sworm, name), query),
+    items: (sworm, name, query) => readItems(database, snapshots, encodeRowAddress(sworm, name), query),
     removeRange: (range) => removeRange(database, snapshots, range),
-    removeRow: (sworm, name, id) => Effect.asVoid(queue.write(removalWrites, [{ ...encodePlace(sworm, name), id }]))
+    removeRow: (sworm, name, id) =>
+      Effect.asVoid(queue.write(removalWrites, [{ ...encodeRowAddress(sworm, name), id }]))
   })
 }
 
@@ -129,10 +133,12 @@ const rangeQuery = (
   dialect: Dialect,
   { from, isReversed, limit, sworm, to }: RowRange
 ): DataQuery => {
-  const bytes = `CAST(? AS ${BYTES[dialect]})`
+  const bytesSql = `CAST(? AS ${BYTES[dialect]})`
   return {
     columns: ["name"],
-    from: `${snapshots} WHERE sworm = ${bytes} AND name >= ${bytes}${to === undefined ? "" : ` AND name < ${bytes}`}
+    from: `${snapshots} WHERE sworm = ${bytesSql} AND name >= ${bytesSql}${
+      to === undefined ? "" : ` AND name < ${bytesSql}`
+    }
       AND data IS NOT NULL ORDER BY name${isReversed === true ? " DESC" : ""} LIMIT ?`,
     params: [toBytes(sworm), toBytes(from), ...to === undefined ? [] : [toBytes(to)], limit]
   }
@@ -157,21 +163,24 @@ const removeRange = (
   })
 }
 
-/** Reads items together with the id of their row's last commit, which the query returns as an item without a name. */
+/**
+ * Reads items of a process, such as the entries of a collection, together with the id of the process's last commit. The
+ * query returns that id as an extra result row whose `name` is NULL.
+ */
 const readItems = (
   database: Database,
   snapshots: string,
-  row: Place,
+  row: RowAddress,
   query: ItemQuery
 ): Effect.Effect<FoundItems, SnapshotStoreError> => {
-  const byKeys = (places: ReadonlyArray<Place>): DataQuery => ({
+  const byKeys = (addresses: ReadonlyArray<RowAddress>): DataQuery => ({
     columns: ["name"],
-    from: `${snapshots} WHERE ${placeCondition(database.dialect, places.length)}`,
-    params: paramsOfPlaces(places)
+    from: `${snapshots} WHERE ${rowAddressCondition(database.dialect, addresses.length)}`,
+    params: paramsOfAddresses(addresses)
   })
   const isReversed = "from" in query && query.isReversed === true
   const unboundedQuery = "keys" in query
-    ? byKeys(padToPowerOfTwo(query.keys.map((key) => encodePlace(ITEMS, key))))
+    ? byKeys(padToPowerOfTwo(query.keys.map((key) => encodeRowAddress(ITEMS, key))))
     : rangeQuery(snapshots, database.dialect, { ...query, sworm: ITEMS })
   const { from, params } = "keys" in query && query.keys.length === 1
     ? unboundedQuery
@@ -195,43 +204,46 @@ const readItems = (
 const readAll = (
   database: Database,
   snapshots: string,
-  places: ReadonlyArray<Place>
+  addresses: ReadonlyArray<RowAddress>
 ): BatchResults<Uint8Array | undefined> => {
-  const paddedPlaces = padToPowerOfTwo(places)
+  const paddedAddresses = padToPowerOfTwo(addresses)
   const unboundedQuery = {
     columns: ["sworm", "name"],
-    from: `${snapshots} WHERE ${placeCondition(database.dialect, paddedPlaces.length)}`,
-    params: paramsOfPlaces(paddedPlaces)
+    from: `${snapshots} WHERE ${rowAddressCondition(database.dialect, paddedAddresses.length)}`,
+    params: paramsOfAddresses(paddedAddresses)
   }
   const read = selectWithData(
     database,
-    places.length === 1 ? unboundedQuery : boundedPage(snapshots, database.dialect, unboundedQuery)
+    addresses.length === 1 ? unboundedQuery : boundedPage(snapshots, database.dialect, unboundedQuery)
   )
   return Effect.map(read, (rows) => {
-    const found = new Map(rows.map((row) => [placeIn(row), dataIn(row)]))
-    const isFull = [...found.values()].reduce((sum, data) => sum + (data?.length ?? 0), 0) >= MAX_REQUEST_BYTES
-    return places.map(({ name, sworm }) => found.get(placeOf(sworm, name)) ?? (isFull ? OMITTED : undefined))
+    const dataByRowKey = new Map(rows.map((row) => [rowKeyIn(row), dataIn(row)]))
+    const isResponseFull = [...dataByRowKey.values()].reduce((sum, data) =>
+      sum + (data?.length ?? 0), 0) >= MAX_REQUEST_BYTES
+    return addresses.map(({ name, sworm }) =>
+      dataByRowKey.get(placeOf(sworm, name)) ?? (isResponseFull ? OMITTED : undefined)
+    )
   })
 }
 
 const dataIn = ({ data }: SqlRow): Uint8Array | undefined =>
   data instanceof Uint8Array ? new Uint8Array(data) : undefined
 
-const placeIn = ({ name, sworm }: SqlRow): string => placeOf(sworm as Uint8Array, name as Uint8Array)
+const rowKeyIn = ({ name, sworm }: SqlRow): string => placeOf(sworm as Uint8Array, name as Uint8Array)
 
-const recordKeyOf = ({ key }: Place): string => key
+const recordKeyOf = ({ key }: RowAddress): string => key
 
-const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<SnapshotRow, boolean> => ({
+const makePutWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<SnapshotRow, boolean> => ({
   placeOf: recordKeyOf,
   bytesOf: ({ data, name }) => 200 + name.length + data.length,
   plan: (rows) => ({
     // In PostgreSQL these statements aren't prepared, so one can take all rows. It locks them in the order of `VALUES`.
     statements: (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part): Statement => {
-      const bytes = BYTES[dialect]
+      const bytesSql = BYTES[dialect]
       return {
         // A write without an epoch comes from the unfenced `put`, and leaves the recorded writer unchanged.
         sql: `INSERT INTO ${snapshots} AS s (sworm, name, data, epoch, copy)
-          ${rowsOf([bytes, bytes, bytes, "BIGINT", bytes], part.length)}
+          ${rowsOf([bytesSql, bytesSql, bytesSql, "BIGINT", bytesSql], part.length)}
           ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data,
             epoch = coalesce(excluded.epoch, s.epoch), copy = coalesce(excluded.copy, s.copy)
           WHERE excluded.epoch IS NULL OR ${IS_LATER}
@@ -248,23 +260,26 @@ const puts = ({ snapshots }: Tables, dialect: Dialect): WriteKind<SnapshotRow, b
 })
 
 /** Returns the condition that `(sworm, name)` is one of `rows` pairs of parameters. */
-const placeCondition = (dialect: Dialect, rows: number): string =>
+const rowAddressCondition = (dialect: Dialect, rows: number): string =>
   `(sworm, name) IN (SELECT * FROM ${valuesOf([BYTES[dialect], BYTES[dialect]], rows)})`
 
-const paramsOfPlaces = (rows: ReadonlyArray<Place>): Statement["params"] =>
+const paramsOfAddresses = (rows: ReadonlyArray<RowAddress>): Statement["params"] =>
   rows.flatMap(({ name, sworm }) => [sworm, name])
 
-/** A fence only locks out instances in other running programs, so it needn't survive a power failure that ends them. */
-const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void> => ({
+/**
+ * Describes the writes that raise a row's epoch, and so lock out older instances of the process. These writes needn't
+ * survive a power failure, because the failure also ends the programs in which those instances run.
+ */
+const makeFenceWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void> => ({
   isVolatile: true,
   placeOf: recordKeyOf,
   bytesOf: ({ name }) => 200 + name.length,
   plan: (rows) => {
-    const bytes = BYTES[dialect]
+    const bytesSql = BYTES[dialect]
     return {
       statements: (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part) => ({
         sql: `INSERT INTO ${snapshots} AS s (sworm, name, epoch)
-          SELECT * FROM ${valuesOf([bytes, bytes, "BIGINT"], part.length)}
+          SELECT * FROM ${valuesOf([bytesSql, bytesSql, "BIGINT"], part.length)}
           WHERE v.column1 IS NOT NULL ORDER BY v.column1, v.column2
           ON CONFLICT (sworm, name) DO UPDATE SET epoch = excluded.epoch, copy = NULL
           WHERE s.epoch IS NULL OR excluded.epoch > s.epoch`,
@@ -275,13 +290,13 @@ const fences = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fence, void>
   }
 })
 
-const removals = ({ snapshots }: Tables, dialect: Dialect): WriteKind<RowRemoval, void> => ({
+const makeRemovalWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<RowRemoval, void> => ({
   placeOf: recordKeyOf,
   bytesOf: ({ name }) => 200 + name.length,
   plan: (rows): PlannedWrites<void> => ({
     statements: partsOf(sortedByPlace(rows.filter(({ id }) => id === undefined))).flatMap(
       (part): ReadonlyArray<Statement> => {
-        const [condition, params] = [placeCondition(dialect, part.length), paramsOfPlaces(part)]
+        const [condition, params] = [rowAddressCondition(dialect, part.length), paramsOfAddresses(part)]
         const remove = { sql: `DELETE FROM ${snapshots} WHERE ${condition}`, params }
         // PostgreSQL deletes rows in any order, so they are first locked in sorted order to avoid deadlocks.
         const lock = `SELECT 1 FROM ${snapshots} WHERE ${condition} ORDER BY sworm, name FOR UPDATE`

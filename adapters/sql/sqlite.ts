@@ -13,7 +13,8 @@ import { type PackedStatements, packStatements, program } from "./thread.ts"
 const RESPONSE_MS_MAX = 15_000
 
 /**
- * Only the owner may read the file, since it contains process states. SQLite gives the files beside it the same mode.
+ * The permissions of a new store file. Only the owner may read the file, since it contains process states. SQLite gives
+ * its `-wal` and `-shm` files the same permissions.
  */
 export const FILE_MODE = 0o600
 const DIRECTORY_MODE = 0o700
@@ -45,11 +46,11 @@ type ThreadResponse =
 
 /** Opens the file, and creates it if it is missing. The file closes with the scope, after all pending requests. */
 export const openSqlite = (path: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> => {
-  const created = Effect.tryPromise({
-    try: () => create(path),
+  const createFile = Effect.tryPromise({
+    try: () => createIfMissing(path),
     catch: (error) => storeError(path, { message: String(error) })
   })
-  return Effect.andThen(created, openExisting(path, setup, RESPONSE_MS_MAX))
+  return Effect.andThen(createFile, openExisting(path, setup, RESPONSE_MS_MAX))
 }
 
 /** Opens an existing file, and runs the `setup` statements. Each request times out after `limitMs`. */
@@ -93,7 +94,7 @@ const NEW_FILE = { flag: "wx", mode: FILE_MODE } as const
  * program holds on the file, including SQLite's, and the next program to close the store would delete its log. The new
  * file is therefore closed before it gets its final name, under which another thread may open it immediately.
  */
-const create = async (file: string): Promise<void> => {
+const createIfMissing = async (file: string): Promise<void> => {
   if (existsSync(file)) return
   await mkdir(dirname(file), { recursive: true, mode: DIRECTORY_MODE })
   const tempFile = join(dirname(file), `.sworm-${randomUUID()}`)
@@ -124,16 +125,19 @@ class SqliteThread {
         "error" in response ? Effect.fail(response.error) : Effect.succeed(response.value)
       )
     })
-    this.#worker.on("error", (error) => this.#end(String(error)))
-    this.#worker.on("exit", () => this.#end("it was ended"))
+    this.#worker.on("error", (error) => this.#failAllRequests(String(error)))
+    this.#worker.on("exit", () => this.#failAllRequests("it was ended"))
   }
 
-  #end(reason: string): void {
+  #failAllRequests(reason: string): void {
     this.#exitFailure ??= { message: `the thread that writes it has ended, restart this program: ${reason}` }
     for (const respond of this.#pendingRequests.values()) respond(Effect.fail(this.#exitFailure))
   }
 
-  /** A request that is interrupted is executed nevertheless. */
+  /**
+   * Sends a request to the worker thread, and waits for the response. The thread executes the request even if the
+   * caller is interrupted.
+   */
   request(request: ThreadRequest): Effect.Effect<unknown, Failure> {
     return Effect.callback<unknown, Failure>((resume) => {
       if (this.#exitFailure !== undefined) return resume(Effect.fail(this.#exitFailure))

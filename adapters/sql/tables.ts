@@ -24,8 +24,8 @@ const VERSION = 1
 export const INCOMPLETE = 1_000_000
 
 /**
- * The key of a row of `about` in PostgreSQL. The row tells `Setup` to put the backend's tables into the stores' schema.
- * Stores created by 0.1.3 or earlier lack it.
+ * A key of the metadata table `about` in PostgreSQL. If the key is present, `Setup` puts the backend's tables into the
+ * same schema as the stores' tables. Stores created by 0.1.3 or earlier lack the key.
  */
 export const ONE_SCHEMA = "oneSchema"
 
@@ -61,7 +61,7 @@ const createStatements = (
   { about, keys, names, schema, snapshots }: Tables,
   dialect: Dialect
 ): ReadonlyArray<string> => {
-  const bytes = BYTES[dialect]
+  const bytesType = BYTES[dialect]
   // Without this option, SQLite would store a table that is little more than its key twice: as rows and as an index.
   const withoutRowId = dialect === "sqlite" ? " WITHOUT ROWID" : ""
   return [
@@ -71,16 +71,16 @@ const createStatements = (
       : [`DO $$ BEGIN IF to_regnamespace('${schema}') IS NULL THEN CREATE SCHEMA ${schema}; END IF; END $$`],
     `CREATE TABLE ${about} (key TEXT PRIMARY KEY, value TEXT NOT NULL)`,
     `CREATE TABLE ${names} (
-      sworm ${bytes} NOT NULL, name ${bytes} NOT NULL, revision BIGINT NOT NULL, data ${bytes} NOT NULL,
+      sworm ${bytesType} NOT NULL, name ${bytesType} NOT NULL, revision BIGINT NOT NULL, data ${bytesType} NOT NULL,
       keys TEXT, due BIGINT, ended BIGINT, writer BIGINT NOT NULL, PRIMARY KEY (sworm, name))`,
     `CREATE INDEX ${indexOf(names, "living")} (sworm, name) WHERE ended IS NULL`,
     `CREATE INDEX ${indexOf(names, "due")} (sworm, due, name) WHERE due IS NOT NULL AND ended IS NULL`,
     `CREATE INDEX ${indexOf(names, "ended")} (ended) WHERE ended IS NOT NULL`,
-    `CREATE TABLE ${keys} (sworm ${bytes} NOT NULL, key ${bytes} NOT NULL, name ${bytes} NOT NULL,
+    `CREATE TABLE ${keys} (sworm ${bytesType} NOT NULL, key ${bytesType} NOT NULL, name ${bytesType} NOT NULL,
       PRIMARY KEY (sworm, key, name))${withoutRowId}`,
     `CREATE INDEX ${indexOf(keys, "name")} (sworm, name)`,
-    `CREATE TABLE ${snapshots} (sworm ${bytes} NOT NULL, name ${bytes} NOT NULL, data ${bytes},
-      epoch BIGINT, copy ${bytes}, PRIMARY KEY (sworm, name))`
+    `CREATE TABLE ${snapshots} (sworm ${bytesType} NOT NULL, name ${bytesType} NOT NULL, data ${bytesType},
+      epoch BIGINT, copy ${bytesType}, PRIMARY KEY (sworm, name))`
   ]
 }
 
@@ -97,17 +97,17 @@ export const prepareTables = (database: Database, tables: Tables): Effect.Effect
       params: [key, value]
     })
     const lock = dialect === "pg" ? [withoutParams("SELECT pg_advisory_xact_lock(hashtext('sworm tables'))")] : []
-    const read = Effect.map(database.read(select), settingsOf)
+    const read = Effect.map(database.read(select), aboutMapOf)
     // The tables are read first, so that a user without the right to create tables can use existing ones.
     const firstRead = yield* Effect.result(read)
     if (firstRead._tag === "Success" && dialect === "pg") yield* failIfRowsAreHidden(database, tables)
     if (firstRead._tag === "Success" && firstRead.success.has("id")) {
-      const missingGrants = yield* missingRights(database, tables)
+      const missingGrants = yield* describeMissingGrants(database, tables)
       if (missingGrants !== undefined) yield* warn(missingRightsWarning(missingGrants))
       return yield* checkVersionAndGetId(firstRead.success)
     }
     if (firstRead._tag === "Failure" && isDenied(firstRead.failure)) {
-      return yield* withExplanation(firstRead.failure, (yield* missingRights(database, tables)) ?? NEEDS_USAGE)
+      return yield* withExplanation(firstRead.failure, (yield* describeMissingGrants(database, tables)) ?? NEEDS_USAGE)
     }
     if (yield* MustExist) {
       if (firstRead._tag === "Failure" && !isTableMissing(firstRead.failure)) return yield* firstRead.failure
@@ -144,7 +144,7 @@ export const MustExist: Context.Reference<boolean> = Context.Reference<boolean>(
 const withExplanation = ({ detail }: SnapshotStoreError, explanation: string): SnapshotStoreError =>
   new SnapshotStoreError({ detail: `${detail}: ${explanation}` })
 
-const missingRights = Effect.fnUntraced(function* (
+const describeMissingGrants = Effect.fnUntraced(function* (
   database: Database,
   { about, keys, names, snapshots }: Tables
 ): Effect.fn.Return<string | undefined> {
@@ -154,8 +154,8 @@ const missingRights = Effect.fnUntraced(function* (
       ? { [about]: ["SELECT"], [names]: ["SELECT"], [snapshots]: ["SELECT"] }
       : { [about]: ["SELECT"], [names]: READ_WRITE, [keys]: ["SELECT", "INSERT", "DELETE"], [snapshots]: READ_WRITE }
   )
-  const missing = database.read({ sql: missingRightsSql("?"), params: [needed] })
-  return yield* Effect.orElseSucceed(Effect.map(missing, describeMissingRights), () => undefined)
+  const missingRows = database.read({ sql: missingRightsSql("?"), params: [needed] })
+  return yield* Effect.orElseSucceed(Effect.map(missingRows, describeMissingRights), () => undefined)
 })
 
 const failIfRowsAreHidden = Effect.fnUntraced(function* (
@@ -164,15 +164,15 @@ const failIfRowsAreHidden = Effect.fnUntraced(function* (
 ): Effect.fn.Return<void, SnapshotStoreError> {
   const read = database.read({ sql: MISSING_POLICIES_SQL, params: [JSON.stringify([about, names, keys, snapshots])] })
   // This role may not be allowed to read the catalog. The check is then skipped.
-  const missing = yield* Effect.orElseSucceed(read, () => [])
-  if (missing.length === 0) return
-  const policies = missing.map(({ policy }) => policy).join(" ")
+  const missingRows = yield* Effect.orElseSucceed(read, () => [])
+  if (missingRows.length === 0) return
+  const policies = missingRows.map(({ policy }) => policy).join(" ")
   return yield* new SnapshotStoreError({
     detail: `row-level security hides stored data from this role. As the tables' owner, run: ${policies}`
   })
 })
 
-const settingsOf = (rows: SqlRows): ReadonlyMap<unknown, unknown> => new Map(rows.map(({ key, value }) => [key, value]))
+const aboutMapOf = (rows: SqlRows): ReadonlyMap<unknown, unknown> => new Map(rows.map(({ key, value }) => [key, value]))
 
 const checkVersionAndGetId = (about: ReadonlyMap<unknown, unknown>): Effect.Effect<string, SnapshotStoreError> => {
   const needed = Number(about.get("neededVersion"))

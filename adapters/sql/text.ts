@@ -2,17 +2,20 @@
 import type { Dialect, SqlRows } from "./database.ts"
 import { allocate } from "../../src/protocol/wire/slabs.ts"
 
-// A name may begin with a byte order mark, which a decoder drops by default.
+// `ignoreBOM` preserves a byte order mark at the beginning of a name, which the decoder would otherwise drop.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
 const encoder = new TextEncoder()
 
-/** Up to this length, a loop is faster than the encoder, which allocates a buffer for each string. */
+/**
+ * Up to this length, an ASCII string is encoded by a loop. That is faster than `TextEncoder`, which allocates a buffer
+ * for each string.
+ */
 const SHORT_BYTES = 64
 
 /** Encodes a string as UTF-8. Lone surrogates are encoded like other characters, so different strings never collide. */
 export const toBytes = (text: string): Uint8Array =>
-  shortAscii(text) ?? (text.isWellFormed() ? encoder.encode(text) : Uint8Array.from(
+  encodeShortAscii(text) ?? (text.isWellFormed() ? encoder.encode(text) : Uint8Array.from(
     Array.from(text, (char) => {
       const code = char.charCodeAt(0)
       return char.length === 1 && code >= 0xd800 && code < 0xe000
@@ -21,7 +24,7 @@ export const toBytes = (text: string): Uint8Array =>
     }).flat()
   ))
 
-const shortAscii = (text: string): Uint8Array | undefined => {
+const encodeShortAscii = (text: string): Uint8Array | undefined => {
   if (text.length > SHORT_BYTES) return undefined
   const bytes = allocate(text.length)
   for (let at = 0; at < text.length; at++) {
@@ -50,8 +53,8 @@ const hexOf = (bytes: Uint8Array): string => bytes.reduce((hex, byte) => hex + H
 /** Orders bytes as databases do. All transactions lock rows in this order, which prevents deadlocks. */
 export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
   if (a === b) return 0
-  const common = Math.min(a.length, b.length)
-  for (let at = 0; at < common; at++) if (a[at] !== b[at]) return a[at]! - b[at]!
+  const commonLength = Math.min(a.length, b.length)
+  for (let at = 0; at < commonLength; at++) if (a[at] !== b[at]) return a[at]! - b[at]!
   return a.length - b.length
 }
 
@@ -68,17 +71,20 @@ export const afterPrefix = (prefix: Uint8Array): Uint8Array | undefined => {
 export const toAsciiJson = (value: unknown): string =>
   JSON.stringify(value).replace(/[\u0080-\uffff]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`)
 
-interface BytePlace {
+interface EncodedRowAddress {
   readonly sworm: Uint8Array
   readonly name: Uint8Array
 }
 
-export const sortedByPlace = <A extends BytePlace>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
+export const sortedByPlace = <A extends EncodedRowAddress>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
   rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
 
-/** Returns for each row whether it was written, that is, whether the statement has returned its `PLACE`. */
-export const areWritten = (rows: ReadonlyArray<BytePlace>, written: SqlRows): ReadonlyArray<boolean> => {
+/**
+ * Returns for each of `rows` whether a statement has written it. `written` is the statement's result, which lists the
+ * key (`PLACE`) of each written row.
+ */
+export const areWritten = (rows: ReadonlyArray<EncodedRowAddress>, written: SqlRows): ReadonlyArray<boolean> => {
   if (written.length === rows.length) return rows.map(() => true)
-  const places = new Set(written.map(({ place }) => place))
-  return rows.map(({ name, sworm }) => places.has(placeOf(sworm, name)))
+  const writtenKeys = new Set(written.map(({ place }) => place))
+  return rows.map(({ name, sworm }) => writtenKeys.has(placeOf(sworm, name)))
 }

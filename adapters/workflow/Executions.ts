@@ -81,14 +81,14 @@ export interface Executions {
   ) => Effect.Effect<Option.Option<ExecutionDetails>, SwormError.Unavailable>
 }
 
-/** The key of the service, which both `Workflows.layer` and `Workflows.layerClient` provide. */
+/** The key of the `Executions` service, which both `Workflows.layer` and `Workflows.layerClient` provide. */
 export const Executions: Context.Service<Executions, Executions> = Context.Service<Executions>(
   "sworm/workflow/Executions"
 )
 
 const tagOf = (workflow: Workflow.Any | string): string => typeof workflow === "string" ? workflow : workflow._tag
 
-/** Converts the metadata of an execution's name to an entry of a list. */
+/** Converts the metadata that is registered with an execution's name to the entry that `Executions.list` returns. */
 export const executionEntryOf = (id: string, listed: ListedExecution | undefined): ExecutionEntry => ({
   id,
   status: listed?.status ?? "NotStarted",

@@ -16,17 +16,22 @@ import { OwedResults } from "./owedResults.ts"
 /** The maximum number of results that are delivered before the scheduler yields to other work. */
 const MAX_RESULTS_PER_SLICE = 200
 /**
- * A busy branch may never pause, so it can delay an interruption or a timeout by at most this many event loop turns.
+ * The maximum number of event loop iterations by which a busy branch of a workflow can delay an interruption or a
+ * timeout. The limit is needed because a branch may never pause.
  */
-const MAX_BUSY_TURNS = 1000
+const MAX_BUSY_ITERATIONS = 1000
 
 /**
- * The outcome of a wait for a result. With `"missed"`, the branch must suspend. With `"again"`, the branch must check
- * that the result's source still exists, and continue to wait.
+ * Tells a branch of a workflow why its wait for a step's result has ended. With `"stored"`, the result is in the
+ * journal. With `"missed"`, the branch must suspend. With `"again"`, the branch must check that the child workflow or
+ * job that produces the result still exists, and then wait again.
  */
 export type WaitOutcome = "stored" | "missed" | "again"
 
-/** A step that has started. The step doesn't count as working while code inside it waits for a result. */
+/**
+ * A workflow step that has started. While code inside the step waits for a result (`waiterCount > 0`), the step is not
+ * among the working steps, so it doesn't prevent the workflow from suspending.
+ */
 interface RunningStep {
   outer: RunningStep | undefined
   fiber?: BranchFiber | undefined
@@ -47,21 +52,27 @@ const CurrentStep = Context.Reference<RunningStep | undefined>("sworm/workflow/C
 /** Whether a fiber is running inside a step. */
 export const isInStep = (fiber: BranchFiber): boolean => fiber.getRef(CurrentStep) !== undefined
 
-/** The functions of the pass that `Branches` calls. */
+/** The callbacks that `Branches` needs from its pass, which is one run of a workflow's body. */
 export interface BranchesParts {
   /** Returns the position of a result in the journal, or `undefined` if the result is not stored. */
   readonly indexOf: (key: string) => number | undefined
   /** Called when branches wait and no step is running. `lossReason` is set if an awaited result will never arrive. */
   readonly onIdle: (lossReason: string | undefined) => void
-  /** Runs a sleep that is outside of any step. Such a sleep may be the timer of `Effect.timeout`. */
+  /**
+   * Runs an `Effect.sleep` that the workflow's body calls outside of any step. Such a sleep may be the timer of
+   * `Effect.timeout`.
+   */
   readonly sleep: (fiber: BranchFiber, ms: number, timer: Effect.Effect<void>) => Effect.Effect<void>
 }
 
-/** Delivers stored results to the branches of one pass, and detects when the pass is idle. */
+/**
+ * Delivers stored results to the concurrent branches of one run of a workflow's body (a pass), and detects when all
+ * branches are waiting and no step is running.
+ */
 export class Branches {
   readonly fibers: FiberTree = new FiberTree()
-  readonly owedResults: OwedResults = new OwedResults(this.fibers, () => this.#advanceSoon())
-  readonly #parts: BranchesParts
+  readonly owedResults: OwedResults = new OwedResults(this.fibers, () => this.#scheduleDelivery())
+  readonly #callbacks: BranchesParts
   readonly #waitersByKey = new Map<string, Set<WaitingBranch>>()
   /** The waiting branches whose results will never come, each with the reason. */
   readonly #lossReasons = new Map<WaitingBranch, string>()
@@ -70,21 +81,25 @@ export class Branches {
   readonly #workingSteps = new Set<RunningStep>()
   #context: Context.Context<never> = Context.empty()
   #isSorted = true
-  #barrierCount = 0
+  #deliveryWaitCount = 0
   /**
-   * The number of branches in a short wait before a step or the end of a race. No result is delivered while any waits.
+   * The number of branches that are briefly waiting, either for Effect to hash an id or for the winner of a race to be
+   * stored. No result is delivered while this number is above zero.
    */
-  #holdCount = 0
-  /** These two flags record whether a fiber has yielded, or anything else has happened, since `#advance` last ran. */
+  #deliveryHoldCount = 0
+  /** These two flags record whether a fiber has yielded, or anything else has happened, since `#deliverOrReportIdle` last ran. */
   #hasYielded = false
   #hasChanged = false
-  #isAdvancing = false
-  /** The number of sleeps whose timers have fired, but which still wait for owed results. */
+  #isDeliveryScheduled = false
+  /**
+   * The number of sleeps whose timers have fired, but which may not return until finished activities have delivered
+   * their results.
+   */
   #overdueSleepCount = 0
-  #busyTurns = 0
+  #busyIterations = 0
 
   constructor(parts: BranchesParts) {
-    this.#parts = parts
+    this.#callbacks = parts
   }
 
   get awaitedKeys(): Iterable<string> {
@@ -107,8 +122,8 @@ export class Branches {
         const digest: SubtleCrypto["digest"] = (...args) => {
           const digestPromise = crypto.subtle.digest(...args)
           if (Fiber.getCurrent()?.getRef(CurrentStep) !== undefined) return digestPromise
-          this.#holdCount++
-          digestPromise.then(this.#releaseHold, this.#releaseHold)
+          this.#deliveryHoldCount++
+          digestPromise.then(this.#releaseDeliveryHold, this.#releaseDeliveryHold)
           return digestPromise
         }
         const clock = Context.get(context, Clock.Clock)
@@ -116,7 +131,7 @@ export class Branches {
           Effect.withFiber((fiber) =>
             isInStep(fiber) || !Duration.isFinite(duration)
               ? clock.sleep(duration)
-              : this.#parts.sleep(fiber, Duration.toMillis(duration), clock.sleep(duration))
+              : this.#callbacks.sleep(fiber, Duration.toMillis(duration), clock.sleep(duration))
           )
         return body.pipe(
           // Effect has had supervisors since 4.1.2. Without a supervisor, no interruption is postponed.
@@ -142,8 +157,8 @@ export class Branches {
   }
 
   /**
-   * Delays the end of a sleep until the owed results are delivered, so that a timeout loses against an activity that
-   * has already finished.
+   * Waits until each activity that has already succeeded has delivered its result to its branch. A sleep waits for this
+   * before it returns, so that a timeout can't interrupt a finished activity.
    */
   readonly awaitOwedResults: Effect.Effect<void> = Effect.withFiber((fiber) => {
     const waits = this.owedResults.waitsOf(fiber)
@@ -155,37 +170,37 @@ export class Branches {
     )
   })
 
-  /** Runs a short effect, and delivers no results until the effect has ended. */
+  /** Runs a short effect, and delivers no stored results to the workflow's branches until the effect has finished. */
   holdResultsDuring<A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.acquireUseRelease(
-      Effect.sync(() => this.#holdCount++),
+      Effect.sync(() => this.#deliveryHoldCount++),
       () => effect,
-      () => Effect.sync(this.#releaseHold)
+      () => Effect.sync(this.#releaseDeliveryHold)
     )
   }
 
-  readonly #releaseHold = (): void => {
-    this.#holdCount--
+  readonly #releaseDeliveryHold = (): void => {
+    this.#deliveryHoldCount--
     this.#hasYielded = true
-    this.#advanceSoon()
+    this.#scheduleDelivery()
   }
 
   /**
-   * Runs `work` as a step, during which the pass is not idle. The returned effect must run only once. `key` identifies
-   * the result that the step stores and then waits for.
+   * Runs `work` as a workflow step, so that the workflow doesn't suspend while `work` runs. The returned effect must
+   * run only once. `key` is the journal key of the result that the step stores and then waits for.
    */
   step<A, E, R>(work: Effect.Effect<A, E, R>, key?: string): Effect.Effect<A, E, R> {
     const step: RunningStep = { outer: undefined, key, waiterCount: 0, isOver: false }
-    const begin = (context: Context.Context<R>): Context.Context<R> => {
+    const enterStep = (context: Context.Context<R>): Context.Context<R> => {
       step.fiber = Fiber.getCurrent()
       step.outer = Context.get(context, CurrentStep)
       return Context.add(context, CurrentStep, this.#updateWorkingSteps(step))
     }
-    const gatedWork = Effect.andThen(this.owedResults.untilDelivered, work)
-    return Effect.onExit(Effect.updateContext(gatedWork, begin), () => {
+    const workAfterInterruptions = Effect.andThen(this.owedResults.untilDelivered, work)
+    return Effect.onExit(Effect.updateContext(workAfterInterruptions, enterStep), () => {
       step.isOver = true
       this.#updateWorkingSteps(step)
-      this.#advanceSoon()
+      this.#scheduleDelivery()
       return Effect.void
     })
   }
@@ -196,7 +211,10 @@ export class Branches {
     return step
   }
 
-  /** Waits until a result is stored and all earlier results have been delivered. */
+  /**
+   * Waits until the result with this key is in the journal, and all results before it in the journal have been
+   * delivered.
+   */
   wait(key: string, lossReason?: string): Effect.Effect<WaitOutcome> {
     return Effect.withFiber((fiber) =>
       Effect.callback<WaitOutcome>((done) => {
@@ -211,8 +229,8 @@ export class Branches {
           if (isWaiting) countWaiter(-1)
           isWaiting = false
           this.#lossReasons.delete(waiter)
-          const others = this.#waitersByKey.get(key)
-          if (others?.delete(waiter) === true && others.size === 0) this.#waitersByKey.delete(key)
+          const waitersForKey = this.#waitersByKey.get(key)
+          if (waitersForKey?.delete(waiter) === true && waitersForKey.size === 0) this.#waitersByKey.delete(key)
         }
         const resume = (outcome: WaitOutcome): void => {
           stopWaiting()
@@ -231,98 +249,105 @@ export class Branches {
   /** Waits until the first `count` results of the journal have been delivered to the branches that wait for them. */
   awaitDeliveryOf(count: number): Effect.Effect<void> {
     return Effect.callback((done) => {
-      // The fractional index lies between two results, and orders such waits by the time of their calls.
-      const index = count - 1 / (2 + this.#barrierCount++)
+      // The waiter gets a fractional index, which sorts it after the first `count` results and before the next result.
+      // The fraction grows with each call, so waiters with the same `count` resume in the order of their calls.
+      const index = count - 1 / (2 + this.#deliveryWaitCount++)
       this.#isSorted = false
       this.#readyBranches.push([index, { resume: () => done(Effect.void) }])
-      this.#advanceSoon()
+      this.#scheduleDelivery()
     })
   }
 
   /** Queues the branches that wait for any of these keys, if the key's result is now stored. */
   noteStored(keys: ReadonlyArray<string>): void {
     for (const key of keys) {
-      const [index, waiters] = [this.#parts.indexOf(key), this.#waitersByKey.get(key)]
+      const [index, waiters] = [this.#callbacks.indexOf(key), this.#waitersByKey.get(key)]
       if (index === undefined || waiters === undefined) continue
       this.#waitersByKey.delete(key)
       this.#isSorted &&= index < (this.#readyBranches.at(-1)?.[0] ?? Infinity)
       for (const waiter of [...waiters].reverse()) this.#readyBranches.push([index, waiter])
     }
-    this.#advanceSoon()
+    this.#scheduleDelivery()
   }
 
   /**
-   * Resumes the branches whose results are missing. With `includesReady`, also resumes those whose results are queued.
+   * Resumes the branches that wait for a result that is not in the journal. With `includesReady`, also resumes the
+   * branches whose results are stored but not yet delivered.
    */
   resume(outcome: WaitOutcome, includesReady = false): void {
-    const ready = includesReady ? this.#readyBranches.splice(0).map(([, waiter]) => waiter) : []
-    const withoutResult = [...this.#waitersByKey.values()].flatMap((waiters) => [...waiters])
-    for (const waiter of [...ready, ...withoutResult]) waiter.resume(outcome)
+    const readyWaiters = includesReady ? this.#readyBranches.splice(0).map(([, waiter]) => waiter) : []
+    const waitersWithoutResult = [...this.#waitersByKey.values()].flatMap((waiters) => [...waiters])
+    for (const waiter of [...readyWaiters, ...waitersWithoutResult]) waiter.resume(outcome)
   }
 
-  #advanceSoon(): void {
+  #scheduleDelivery(): void {
     this.#hasChanged = true
     if (
-      this.#isAdvancing ||
+      this.#isDeliveryScheduled ||
       (this.#readyBranches.length + this.#waitersByKey.size === 0 && !this.owedResults.isPostponing)
     ) return
-    this.#isAdvancing = true
-    const advance = Effect.map(Effect.yieldNow, () => this.#isAdvancing = this.#advance())
+    this.#isDeliveryScheduled = true
+    const deliverAfterYield = Effect.map(Effect.yieldNow, () => this.#isDeliveryScheduled = this.#deliverOrReportIdle())
     Effect.runForkWith(this.#context)(
-      Effect.whileLoop({ while: () => this.#isAdvancing, body: () => advance, step: () => {} })
+      Effect.whileLoop({ while: () => this.#isDeliveryScheduled, body: () => deliverAfterYield, step: () => {} })
     )
   }
 
   /**
-   * Delivers results or reports an idle pass, once no branch has progressed for a turn of the event loop. Returns
-   * whether it must run again.
+   * Delivers stored results to their branches, or calls `onIdle` if all branches wait and no step is running. Does
+   * neither until a whole event loop iteration has passed in which no branch has progressed. Returns whether the caller
+   * must call this method again.
    */
-  #advance(): boolean {
-    if (this.#holdCount > 0) return false
+  #deliverOrReportIdle(): boolean {
+    if (this.#deliveryHoldCount > 0) return false
     const hasProgressed = this.#hasYielded || (this.#hasChanged && this.#readyBranches.length === 0)
     this.#hasYielded = this.#hasChanged = false
-    this.#busyTurns = hasProgressed && (this.owedResults.isPostponing || this.#overdueSleepCount > 0)
-      ? this.#busyTurns + 1
+    this.#busyIterations = hasProgressed && (this.owedResults.isPostponing || this.#overdueSleepCount > 0)
+      ? this.#busyIterations + 1
       : 0
-    if (hasProgressed && this.#busyTurns < MAX_BUSY_TURNS) return true
+    if (hasProgressed && this.#busyIterations < MAX_BUSY_ITERATIONS) return true
     if (this.owedResults.isPostponing) {
       return this.#hasChanged = this.#deliverUrgentResults() || this.owedResults.deliver()
     }
     if (this.#readyBranches.length > 0) return this.#deliverResults(this.#firstUnawaitedIndex(this.#workingSteps))
     if (this.#workingSteps.size > 0 || this.#waitersByKey.size === 0) return false
-    this.#parts.onIdle(this.#lossReasons.values().next().value)
+    this.#callbacks.onIdle(this.#lossReasons.values().next().value)
     return this.#hasChanged
   }
 
   /**
-   * Returns the index of the earliest stored result whose step is still running. Later results must not overtake it.
+   * Returns the journal position of the earliest result that is stored, but that its step has not yet begun to wait
+   * for. Results after that position must not be delivered yet, or they would be out of order.
    */
   #firstUnawaitedIndex(steps: Iterable<RunningStep>): number {
     let first = Infinity
     for (const { key } of steps) {
-      if (key !== undefined) first = Math.min(first, this.#parts.indexOf(key) ?? first)
+      if (key !== undefined) first = Math.min(first, this.#callbacks.indexOf(key) ?? first)
     }
     return first
   }
 
-  /** Delivers the results for which postponed interruptions wait. Returns whether there were any such results. */
+  /**
+   * Delivers activity results to the branches whose interruption is postponed until they have those results. Returns
+   * whether any result was delivered.
+   */
   #deliverUrgentResults(): boolean {
     const maxIndex = this.#firstUnawaitedIndex(
       [...this.#workingSteps].filter(({ fiber }) => this.owedResults.isUrgent(fiber))
     )
-    const urgent = new Set(
+    const urgentBranches = new Set(
       this.#readyBranches.filter(([index, { fiber }]) => index <= maxIndex && this.owedResults.isUrgent(fiber))
     )
-    this.#readyBranches = this.#readyBranches.filter((branch) => !urgent.has(branch))
-    for (const [, waiter] of [...urgent].sort(([a], [b]) => a - b)) waiter.resume("stored")
-    return urgent.size > 0
+    this.#readyBranches = this.#readyBranches.filter((branch) => !urgentBranches.has(branch))
+    for (const [, waiter] of [...urgentBranches].sort(([a], [b]) => a - b)) waiter.resume("stored")
+    return urgentBranches.size > 0
   }
 
   #deliverResults(maxIndex: number): boolean {
     this.#hasChanged = true
     for (
       let remaining = MAX_RESULTS_PER_SLICE;
-      remaining > 0 && this.#holdCount === 0 && !this.#hasYielded && !this.owedResults.isPostponing;
+      remaining > 0 && this.#deliveryHoldCount === 0 && !this.#hasYielded && !this.owedResults.isPostponing;
       remaining--
     ) {
       if (!this.#isSorted) this.#readyBranches.sort(([a], [b]) => b - a)

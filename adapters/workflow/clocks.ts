@@ -1,6 +1,6 @@
 /**
- * The durable clocks of an execution. The state holds only the next few clocks, since every write stores the whole
- * state.
+ * The durable clocks of a workflow execution. The execution's state holds only the next few clocks, since every write
+ * stores the whole state. The journal holds all clocks.
  */
 import { begunKey, begunStepKeyOf, stepOf } from "./entries.ts"
 import type { ExecutionState } from "./execution.ts"
@@ -29,7 +29,7 @@ export const sortClocks = (clocks: Clocks): Clocks => {
 /** The clocks of a journal, sorted by time, so that finding the due clocks doesn't search the whole journal. */
 export class ClockQueue {
   readonly #clocks: Array<Clocks[number]> = []
-  /** Invariant: all clocks before this position have a stored result. */
+  /** Invariant: every clock in `#clocks` before this index has fired, and its result is in the journal. */
   #firstPendingIndex = 0
   readonly #hasStoredResult: (key: string) => boolean
 
@@ -48,8 +48,8 @@ export class ClockQueue {
   }
 
   /**
-   * Returns the due clocks and the next `count` later clocks. `hasFired` also covers results that may not be stored
-   * yet.
+   * Returns the unfired clocks that are due at `nowMs`, followed by up to `count` clocks that are due later. `hasFired`
+   * excludes clocks that have fired, even if their results are not stored yet.
    */
   next(nowMs: number, count: number, hasFired: (key: string) => boolean): Clocks {
     const next: Array<Clocks[number]> = []

@@ -40,7 +40,10 @@ export interface HostSettings {
 
 type EngineService = WorkflowEngine.WorkflowEngine["Service"]
 
-/** The delay before the parents of a removed child check for it, which leaves time for the removal to be stored. */
+/**
+ * How long after the deletion of a child execution its parents are asked to check whether the child exists. The delay
+ * leaves time for the deletion to be stored.
+ */
 const REMOVAL_DELAY_MS = 2000
 
 const readResult = (workflow: Workflow.Any, text: string): Effect.Effect<AnyResult> =>
@@ -55,18 +58,18 @@ const makeExecute = (messenger: Messenger) =>
         return yield* pass.timeouts.step(key, executeChild(messenger, pass, workflow, options))
       }
       while (true) {
-        const started = yield* messenger.start(workflow, options, null)
+        const initialOutcome = yield* messenger.start(workflow, options, null)
         if (options.discard) return undefined
         const { result, status } = yield* messenger.awaitSettled(
           { workflow: workflow._tag, id: options.executionId },
-          started
+          initialOutcome
         )
         if (status !== "NotStarted") return yield* readResult(workflow, result)
       }
     }
   )
 
-const slotsOf = ({ _tag, annotations }: Workflow.Any): Effect.Effect<Semaphore.Semaphore | undefined> => {
+const makeActivitySemaphore = ({ _tag, annotations }: Workflow.Any): Effect.Effect<Semaphore.Semaphore | undefined> => {
   const limit = Context.get(annotations, ActivityConcurrency)
   if (limit === Infinity) return Effect.undefined
   if (Number.isInteger(limit) && limit > 0) return Semaphore.make(limit)
@@ -74,17 +77,21 @@ const slotsOf = ({ _tag, annotations }: Workflow.Any): Effect.Effect<Semaphore.S
   return Effect.die(new SwormError.InvalidInput({ what, detail: `${limit}: give a whole number above 0` }))
 }
 
-/** Sends a signal to another execution, unless an earlier pass has already sent the signal. */
+/**
+ * Runs `signal`, which completes a deferred of another execution, unless this execution's journal shows that the signal
+ * was already sent.
+ */
 const signalOnce = (pass: Pass, target: string, signal: Effect.Effect<boolean>): Effect.Effect<boolean> => {
   const { branches, journal, timeouts } = pass
   const key = signalledKey(target)
-  const signalAndMark = Effect.tap(signal, (isStored) => isStored ? journal.record(key, "null") : Effect.void)
-  const send = branches.step(Effect.andThen(beforeNewStep(pass), signalAndMark))
+  const signalAndRecord = Effect.tap(signal, (isStored) => isStored ? journal.record(key, "null") : Effect.void)
+  const send = branches.step(Effect.andThen(beforeNewStep(pass), signalAndRecord))
   return timeouts.step(key, journal.get(key) === undefined ? send : Effect.succeed(true))
 }
 
 /**
- * The secret paths of the deferred that is being completed. Effect passes the exit to the engine without its schema.
+ * The paths of the `Redacted` values in the result of the deferred that is being completed. The paths travel in the
+ * context, because Effect passes the deferred's exit to the engine without its schema.
  */
 const DeferredSecrets = Context.Reference<SecretPaths>("sworm/workflow/DeferredSecrets", {
   defaultValue: () => [["value"], ["error"]]
@@ -98,7 +105,8 @@ const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferre
     const [pass, secrets] = [yield* currentPass, yield* DeferredSecrets]
     if (pass?.self.name === id && pass.registered.workflow._tag === workflow) {
       pass.branches.owedResults.owe(yield* Effect.fiber)
-      // The end of this race may also decide an enclosing race.
+      // No other result is delivered during this write. The deferred may hold the winner of a race, and the winner may
+      // also decide an enclosing race.
       return void (yield* pass.branches.holdResultsDuring(pass.journal.record(key, text, { secrets })))
     }
     const signal = messenger.signal({ workflow, id }, key, text, secrets)
@@ -131,14 +139,15 @@ const makeRegister = (
       body,
       engine: parts.engine(),
       activities: new RunningActivities(),
-      slots: yield* slotsOf(workflow),
+      slots: yield* makeActivitySemaphore(workflow),
       minParkedSize: yield* MinParkedSize,
       interruptChildren: (pass) => interruptChildren(messenger, pass)
     }
     const scope = yield* Effect.scope
     const sworm = swormOf(tag, placement)
-    const executions = sworm.toLayer(Execution, () => Effect.sync(() => new ResidentExecution(retentionMs)), {
-      // Marking the process as busy in `init` puts the mark into the name's first record, which saves a write.
+    const executionsLayer = sworm.toLayer(Execution, () => Effect.sync(() => new ResidentExecution(retentionMs)), {
+      // A new process is marked as busy in `init`, so that the busy flag is stored with the first write to the name
+      // store, and needs no write of its own.
       init: (context) =>
         Effect.as(context.handoff === undefined ? Process.markBusy(context, true) : Effect.void, NOT_STARTED),
       run: (self) => new RunningExecution({ ...parts, messenger, registered }, self).run,
@@ -157,10 +166,13 @@ const makeRegister = (
       handlers
     })
     const services = Context.merge(backend, yield* Effect.context<Scope.Scope>())
-    yield* Effect.provideContext(Layer.build(Layer.provide(sworm.layer, executions)), services)
-    // This finalizer runs before the sworm's own finalizer, which moves the executions to other nodes.
-    const finish = Effect.all([registered.activities.finish(tag, finishMs), jobs.awaitJobsOf(tag)], { concurrency: 2 })
-    yield* Effect.addFinalizer(() => asShutdownStep(backend, finish))
+    yield* Effect.provideContext(Layer.build(Layer.provide(sworm.layer, executionsLayer)), services)
+    // This finalizer waits for the running activities and jobs. It runs before the sworm's own finalizer, which moves
+    // the executions to other nodes.
+    const finishRunningWork = Effect.all([registered.activities.finish(tag, finishMs), jobs.awaitJobsOf(tag)], {
+      concurrency: 2
+    })
+    yield* Effect.addFinalizer(() => asShutdownStep(backend, finishRunningWork))
   })
 }
 
@@ -175,7 +187,7 @@ export const makeEngine = Effect.fnUntraced(function* (
   const backend = yield* Effect.context<Sworm.Backend>()
   const retrier = yield* Retrier.make
   const messenger = new Messenger(clients, retrier)
-  const poke = (interrupt: Interrupt) => ({ _tag: workflow }: Workflow.Any, id: string) =>
+  const makeResumeOrInterrupt = (interrupt: Interrupt) => ({ _tag: workflow }: Workflow.Any, id: string) =>
     messenger.poke({ workflow, id }, interrupt)
   const baseEngine = WorkflowEngine.makeUnsafe({
     register: settings === undefined
@@ -188,9 +200,9 @@ export const makeEngine = Effect.fnUntraced(function* (
         messenger.poll({ workflow: workflow._tag, id }),
         ({ result }) => result === "" ? Effect.succeedNone : Effect.asSome(readResult(workflow, result))
       ),
-    resume: poke("no"),
-    interrupt: poke("safe"),
-    interruptUnsafe: poke("unsafe"),
+    resume: makeResumeOrInterrupt("no"),
+    interrupt: makeResumeOrInterrupt("safe"),
+    interruptUnsafe: makeResumeOrInterrupt("unsafe"),
     activityExecute,
     deferredResult,
     deferredDone: makeDeferredDone(messenger),
@@ -206,8 +218,8 @@ export const makeEngine = Effect.fnUntraced(function* (
         DeferredSecrets,
         secretsOfResult(deferred)
       ),
-    // The unused scope discards Effect's finalizer that interrupts a child. That finalizer misses the children in
-    // races, and wrongly interrupts the children of compensations.
+    // A scope that is never closed receives, and so disables, the finalizer with which Effect would interrupt a child
+    // workflow. That finalizer misses the children in races, and wrongly interrupts the children of compensations.
     execute: (workflow, options) =>
       enteringStep(
         Effect.suspend(() =>

@@ -1,14 +1,17 @@
 /** The stored format of journal entries: a line with a key, a time and notes, followed by a value as JSON. */
 import type { SecretPaths } from "./secrets.ts"
 
-/** The details of an entry that only timelines need. Earlier releases neither read nor write them. */
+/**
+ * The optional details of a journal entry, which only the dashboard's timeline needs. Earlier releases neither read nor
+ * write these details.
+ */
 export interface EntryNotes {
   readonly secrets?: SecretPaths | undefined
   readonly startMs?: number | undefined
   readonly isCompensation?: boolean | undefined
 }
 
-/** A decoded entry. `text` is its value as JSON. */
+/** A decoded entry of a workflow's journal. `text` is the entry's value as JSON. */
 export interface JournalEntry extends EntryNotes {
   readonly key: string
   readonly atMs: number
@@ -29,20 +32,28 @@ export const PAYLOAD_KEY = "p"
 export const activityKey = (name: string, attempt: number): string => `a/${attempt}/${name}`
 export const deferredKey = (name: string): string => `d/${name}`
 export const childKey = (workflow: string, id: string): string => `c/${workflow}/${id}`
-/** Returns the key of a child that is not awaited. The entry prevents a replay from starting an expired child again. */
+/**
+ * Returns the journal key that records the start of a child workflow whose result is not awaited. The entry prevents a
+ * replay from starting the child again after the child has expired.
+ */
 export const discardedKey = (workflow: string, id: string): string => `s/${workflow}/${id}`
 
 /**
- * Returns the key of the mark that a clock, job or child has started, so that a replay only waits for the result. The
- * value of a clock's mark is its time. The value of a child's mark, like that of a discarded child's entry, is the
- * child if interrupts propagate to it, and `null` otherwise.
+ * Returns the key of the journal entry that records that a clock, job or child workflow has started, so that a replay
+ * waits for the result instead of starting the step again.
+ *
+ * For a clock, the entry's value is the time at which the clock fires. For a child, the value is the child's workflow
+ * and id if interrupts propagate to the child, and `null` otherwise. An entry with a `discardedKey` has the same value.
  */
 export const begunKey = (key: string): string => `b/${key}`
 
 /** Inverts `begunKey`. Returns `undefined` for any other key. */
 export const begunStepKeyOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
 
-/** Returns the children to which an interrupt propagates, according to the marks among these entries. */
+/**
+ * Returns the child workflows whose start these journal entries record, except the children to which interrupts don't
+ * propagate.
+ */
 export const markedChildren = (
   entries: Iterable<readonly [key: string, text: string]>
 ): ReadonlyArray<{ readonly workflow: string; readonly id: string }> =>
@@ -50,22 +61,36 @@ export const markedChildren = (
     key.startsWith("s/") || key.startsWith("b/c/") ? JSON.parse(text) ?? [] : []
   )
 
-/** Returns the key of the mark that a signal has been sent to another execution. */
+/**
+ * Returns the key of the journal entry that records that this execution has completed a deferred of another execution.
+ */
 export const signalledKey = (target: string): string => `m/${target}`
 
-/** Returns the key of the mark that a timeout has interrupted a call of a step (see `timeouts.ts`). */
+/**
+ * Returns the key of the journal entry that records that a timeout has interrupted a call of a step (see
+ * `timeouts.ts`).
+ */
 export const timedOutKey = (call: string): string => `m//${call}`
 
-/** Returns the key of the mark that revokes the mark with `timedOutKey`, so that the call is retried. */
+/**
+ * Returns the key of the journal entry that cancels a recorded timeout (see `timedOutKey`), so that a replay tries the
+ * step again.
+ */
 export const retriedKey = (call: string): string => `m//r/${call}`
 
-/** Returns the name of a sleep that follows the step with this key. */
+/** Returns the key that identifies an `Effect.sleep` by the key of the step that precedes the sleep. */
 export const pauseKey = (key: string): string => `z/${key}`
 
-/** Whether an entry is only a mark, rather than the result of a step. */
+/**
+ * Whether a journal entry is a mark: an entry that records an event, such as the start of a step or a timeout, and
+ * holds no result.
+ */
 export const isMark = (key: string): boolean => key.startsWith("b/") || key.startsWith("m/")
 
-/** Whether an entry is a result that arrives from outside the pass: that of a deferred or a child. */
+/**
+ * Whether a journal entry holds the result of a deferred or of a child workflow. Such results arrive in messages, at
+ * any time.
+ */
 export const isReceived = (key: string): boolean => key.startsWith("d/") || key.startsWith("c/")
 
 export const deferredNameOf = (key: string): string | undefined => key.startsWith("d/") ? key.slice(2) : undefined

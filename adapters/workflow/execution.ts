@@ -32,7 +32,10 @@ export type Parent = typeof Parent.Type
 
 const Span = Schema.Struct({ traceId: Schema.String, spanId: Schema.String, sampled: Schema.Boolean })
 
-/** The paths of the secrets in the value that accompanies this field. Earlier releases omit the field. */
+/**
+ * The paths of the `Redacted` parts in the payload or result that the same struct contains. Earlier releases omit this
+ * field.
+ */
 const secrets = Schema.optionalKey(SecretPaths)
 
 /** The status and result of an execution. `result` is empty while the execution is running. */
@@ -47,8 +50,8 @@ const ExecutionState = Schema.Struct({
   /** Why the execution is stuck. For a finished execution, this describes its defect or failed compensation. */
   reason: Schema.String,
   /**
-   * The encoded entry of the attempt at which the execution is stuck. It is not in the journal, since a resume retries
-   * it.
+   * The failed attempt of a step that has made the execution stuck, encoded as a journal entry. The attempt is not
+   * added to the journal, because resuming the execution must run the step again.
    */
   stuckAt: Schema.optionalKey(HiddenText),
   /**
@@ -57,11 +60,13 @@ const ExecutionState = Schema.Struct({
   journal: JournalLog,
   /** The total length of all journal entries. */
   size: Schema.Int,
-  /** The number of entries that are only marks, rather than results. */
+  /**
+   * The number of journal entries that record an event, such as the start of a step, and hold no result (see `isMark`).
+   */
   marks: Schema.optionalKey(Schema.Int),
   /**
-   * The number of results of deferreds and children. They can arrive during a step, so they don't prove that the step
-   * has ended.
+   * The number of journal entries that hold results of deferreds and child workflows. Such results can arrive while an
+   * activity runs, so they are not counted as progress when a quarantine identifies the current step.
    */
   received: Schema.optionalKey(Schema.Int),
   /** The durable clocks that fire next, which share one timer. The journal contains all clocks. */
@@ -73,15 +78,19 @@ const ExecutionState = Schema.Struct({
   interrupt: Interrupt,
   /** Whether the execution was running when it was interrupted, in which case an activity may have been in progress. */
   wasRunning: Schema.Boolean,
-  /** How long the body had run when it failed. This field is set before the first step of a compensation. */
+  /**
+   * How long the workflow's body had run when it failed. This field is stored before the first step of a compensation
+   * runs.
+   */
   failedAfterMs: Schema.optionalKey(Schema.Number),
   /**
-   * The number of resumes and interrupts so far. A pass compares this count to notice those that arrive while it runs.
+   * The number of `Poke` messages (resumes, interrupts and checks) that the execution has accepted. The engine compares
+   * this count before and after it runs the workflow's body, to notice messages that have arrived in between.
    */
   pokes: Schema.Int,
   /**
-   * What the last `Poke` has requested if a child or a job is lost: to get stuck (`check`), or to start it again
-   * (`retry`).
+   * What the execution does if an awaited child workflow or job no longer exists, as the last `Poke` message has
+   * requested: become `Stuck` (`check`), or start the child or job again (`retry`).
    */
   review: Schema.optionalKey(Schema.Literals(["no", "check", "retry"])),
   /** The number of changes to this state. */
@@ -149,7 +158,8 @@ export const Execution = Process.make("Execution", {
       success: Schema.Boolean,
       error: Unreadable
     }),
-    // `Poke` resumes or interrupts an execution. With `isCheck`, it doesn't resume a stuck execution.
+    // `Poke` resumes or interrupts an execution. With `isCheck`, the execution only checks that its children and jobs
+    // still exist, and a stuck execution stays stuck.
     Rpc.make("Poke", { payload: { interrupt: Interrupt, isCheck: Schema.optionalKey(Schema.Boolean) } }),
     Rpc.make("Ring"),
     Rpc.make("Expire"),

@@ -1,12 +1,15 @@
 /**
- * Describes the failures of a pass for logs and lists. Errors that a workflow declares are results, and are not
- * included.
+ * Describes why a run of a workflow's body (a pass) has failed, for logs and for lists of executions. Errors that a
+ * workflow declares in its schema are ordinary results, and are not described.
  */
 import { Cause, Exit, Predicate } from "effect"
 import { type JournalEntry, type StepName, stepOf } from "./entries.ts"
 import type { AnyExit } from "./values.ts"
 
-/** The defect of a replay that gets past the point at which an earlier pass has failed (see `undoing.ts`). */
+/**
+ * The defect with which a replay fails if it gets past the point at which the workflow has already failed and begun its
+ * compensations (see `undoing.ts`).
+ */
 export const ALREADY_COMPENSATED = "it had failed, and can't go on, since its compensations have begun"
 
 /** Describes an error by its name and message, without its other fields, which may be private. */
@@ -33,7 +36,10 @@ interface FailedStep extends StepName {
   readonly isCompensation: boolean
 }
 
-/** Collects the failures of one pass, in order to explain its outcome. */
+/**
+ * Collects the failures during one run of a workflow's body (a pass), in order to explain why the execution has failed
+ * or is stuck.
+ */
 export class PassFailures {
   /** The steps whose latest attempt has failed. */
   readonly #failedSteps = new Map<string, FailedStep>()
@@ -67,35 +73,38 @@ export class PassFailures {
    * Finds the step that has caused a defect. Defects are compared as strings, since Effect decodes a deferred's defect
    * again.
    */
-  #sourceOf(defect: unknown): FailedStep | undefined {
+  #stepThatCaused(defect: unknown): FailedStep | undefined {
     return [...this.#failedSteps.values()].find(({ defects }) => defects.map(nameError).includes(nameError(defect)))
   }
 
   #describeBodyDefect(defect: unknown): string {
-    const step = this.#sourceOf(defect)
+    const step = this.#stepThatCaused(defect)
     return `${step === undefined ? "it" : `its ${step.kind} "${step.name}"`} has died: ${nameError(defect)}`
   }
 
   /**
-   * Describes the failed finalizers. A compensation can't declare errors, so programs often ignore the error of its
-   * activity. Such an error is still reported.
+   * Describes each finalizer or compensation of the workflow that has failed. A compensation can't declare errors, so
+   * programs often ignore the error of an activity inside a compensation. Such an ignored error is reported too.
    */
   #describeFinalizerFailures(result: AnyExit): ReadonlyArray<string> {
     const kind = this.bodyExit._tag === "Success" ? "finalizer" : "compensation"
-    const failed = [...this.#failedSteps.values()].filter(({ isCompensation }) => isCompensation)
-    const reportedDefects = [...defectsOf(this.bodyExit), ...failed.flatMap(({ defects }) => defects)].map(nameError)
-    const others = defectsOf(result).filter((defect) => !reportedDefects.includes(nameError(defect)))
+    const failedCompensations = [...this.#failedSteps.values()].filter(({ isCompensation }) => isCompensation)
+    const reportedDefects = [...defectsOf(this.bodyExit), ...failedCompensations.flatMap(({ defects }) => defects)].map(
+      nameError
+    )
+    const unreportedDefects = defectsOf(result).filter((defect) => !reportedDefects.includes(nameError(defect)))
     return [
-      ...failed.map(({ defects, name }) => withDefect(`its ${kind} "${name}" has failed`, defects)),
-      ...others.length === 0 ? [] : [withDefect(`a ${kind} has died`, others)]
+      ...failedCompensations.map(({ defects, name }) => withDefect(`its ${kind} "${name}" has failed`, defects)),
+      ...unreportedDefects.length === 0 ? [] : [withDefect(`a ${kind} has died`, unreportedDefects)]
     ]
   }
 
   /**
-   * Where the body has thrown its defect. An activity logs that location itself, since a stored defect has no stack.
+   * The top stack frame of the defect that the workflow's body has thrown. It is empty if the defect comes from a step:
+   * a stored defect has no stack, so an activity logs the frame itself when it fails.
    */
   get stackLocation(): string {
     const [defect] = defectsOf(this.bodyExit)
-    return this.#sourceOf(defect) === undefined ? stackLocationOf(defect) : ""
+    return this.#stepThatCaused(defect) === undefined ? stackLocationOf(defect) : ""
   }
 }

@@ -7,10 +7,14 @@ export type BranchFiber = Fiber.Fiber<unknown, unknown>
 /** The `blockedOn` label of a fiber that waits for a result in the journal. */
 export const AWAITS_RESULT: object = {}
 
+/** Records which fiber has forked which while a workflow's body runs, and which of those fibers are active. */
 export class FiberTree {
   readonly finalizers: UserFinalizers = new UserFinalizers()
   readonly #parents = new WeakMap<BranchFiber, BranchFiber>()
-  /** The fibers that are running, or are waiting for something outside the pass, such as a timer or a promise. */
+  /**
+   * The fibers that are running, or are waiting for something other than the workflow's own results and fibers, such as
+   * a timer or a promise.
+   */
   readonly #activeFibers = new Set<BranchFiber>()
 
   readonly supervisor: Supervisor.Supervisor = {
@@ -27,7 +31,7 @@ export class FiberTree {
       this.#parents.delete(fiber)
     },
     onBlock: (fiber, blockedOn) => {
-      if (!this.#isWithinPass(blockedOn)) return
+      if (!this.#isResultOrOwnFiber(blockedOn)) return
       this.#activeFibers.delete(fiber)
       this.finalizers.noteWaiting(fiber)
     },
@@ -45,10 +49,11 @@ export class FiberTree {
     return this.#parents.has(body) && this.#activeFibers.size === 0
   }
 
-  #isWithinPass(blockedOn: unknown): boolean {
-    // A set holds the fibers that a race or a concurrent `forEach` has forked.
+  #isResultOrOwnFiber(blockedOn: unknown): boolean {
+    // Effect passes a `Set` as `blockedOn` when a fiber waits for the fibers that its race or concurrent `forEach` has
+    // forked.
     if (blockedOn === AWAITS_RESULT || blockedOn instanceof Set) return true
-    if (Array.isArray(blockedOn)) return blockedOn.every((blocker) => this.#isWithinPass(blocker))
+    if (Array.isArray(blockedOn)) return blockedOn.every((blocker) => this.#isResultOrOwnFiber(blocker))
     return Fiber.isFiber(blockedOn) && (this.#parents.has(blockedOn) || blockedOn.pollUnsafe() !== undefined)
   }
 

@@ -20,14 +20,20 @@ const finalizersOf = (fiber: StackedFiber): ReadonlyArray<StackFrame> =>
   fiber._stack
     ?.filter(({ onExit }) => typeof onExit === "function") ?? []
 
-/** Each finalizer is a new closure, so only its source code identifies the function that has created it. */
-const sourceOf = ({ onExit }: StackFrame): string => String(onExit)
+/**
+ * Returns the source code of a finalizer. Each finalizer is a new closure, so only its source code identifies the
+ * Effect function that has created it.
+ */
+const sourceCodeOf = ({ onExit }: StackFrame): string => String(onExit)
 
-/** Collects the finalizers with which Effect restores services, ends spans, and cancels the losers of a race. */
-const probeBookkeeping = (): ReadonlySet<string> => {
+/**
+ * Returns the source code of Effect's own finalizers, which restore services, end spans, and cancel the losers of a
+ * race.
+ */
+const findBuiltInFinalizers = (): ReadonlySet<string> => {
   const sources = new Set<string>()
   const probe = Effect.withFiber((fiber) => {
-    const collect = Effect.sync(() => finalizersOf(fiber).forEach((frame) => sources.add(sourceOf(frame))))
+    const collect = Effect.sync(() => finalizersOf(fiber).forEach((frame) => sources.add(sourceCodeOf(frame))))
     return Effect.all([Effect.raceAll([collect]), Effect.raceAllFirst([collect])])
   })
   const service = Context.Service<boolean>("sworm/workflow/Probe")
@@ -35,39 +41,48 @@ const probeBookkeeping = (): ReadonlySet<string> => {
   return sources
 }
 
-let bookkeepingSources: ReadonlySet<string> | undefined
+let builtInFinalizerSources: ReadonlySet<string> | undefined
 
-const mayRelease = (frame: StackFrame): boolean => !(bookkeepingSources ??= probeBookkeeping()).has(sourceOf(frame))
+const mayBeUserFinalizer = (frame: StackFrame): boolean =>
+  !(builtInFinalizerSources ??= findBuiltInFinalizers()).has(sourceCodeOf(frame))
 
+/** Tracks whether any waiting fiber of a workflow's body has a finalizer that the user's code has added. */
 export class UserFinalizers {
   /** The finalizers with which Effect wraps steps. No user code runs on a step's fiber until the step has ended. */
-  readonly #stepWrappers = new WeakSet<StackFrame>()
+  readonly #stepFinalizers = new WeakSet<StackFrame>()
   /**
-   * The fibers that run no user code: the parent of the body, and the fibers that a step forks, as a stored race does.
+   * The fibers that run no user code: the parent of the workflow body's fiber, and the fibers that a step such as
+   * `DurableDeferred.raceAll` forks.
    */
   readonly #engineFibers = new WeakSet<StackedFiber>()
-  /** The engine's own finalizer around the body. */
-  #bodyWrapper: StackFrame | undefined
+  /** The finalizer in which the workflow engine itself wraps the workflow's body. */
+  #bodyFinalizer: StackFrame | undefined
   #bodyScope: Scope.Scope | undefined
   /** The waiting fibers whose stacks have not been examined yet. */
   readonly #unexaminedFibers = new Set<StackedFiber>()
   readonly #fibersWithFinalizers = new Set<StackedFiber>()
 
-  /** Called on the fiber of the body, before any user code runs. */
+  /**
+   * Remembers the engine's own fiber and finalizer, so that they don't count as the user's. Must be called on the fiber
+   * of the workflow's body, before any user code runs.
+   */
   enterBody(fiber: StackedFiber, parent: StackedFiber | undefined): void {
     if (parent !== undefined) this.#engineFibers.add(parent)
-    this.#bodyWrapper = finalizersOf(fiber).at(-1)
+    this.#bodyFinalizer = finalizersOf(fiber).at(-1)
     this.#bodyScope = Context.getOrUndefined(fiber.context, Scope.Scope)
   }
 
-  /** Called when Effect calls the engine for a step that can wait. */
+  /**
+   * Remembers the finalizer in which Effect has just wrapped a step that can wait, so that this finalizer doesn't count
+   * as the user's.
+   */
   enterStep(fiber: StackedFiber): void {
-    const wrapper = finalizersOf(fiber).findLast(mayRelease)
-    if (wrapper !== undefined && wrapper !== this.#bodyWrapper) this.#stepWrappers.add(wrapper)
+    const wrapper = finalizersOf(fiber).findLast(mayBeUserFinalizer)
+    if (wrapper !== undefined && wrapper !== this.#bodyFinalizer) this.#stepFinalizers.add(wrapper)
   }
 
   noteFork(fiber: StackedFiber, parent: StackedFiber): void {
-    if (finalizersOf(parent).some((frame) => this.#stepWrappers.has(frame))) this.#engineFibers.add(fiber)
+    if (finalizersOf(parent).some((frame) => this.#stepFinalizers.has(frame))) this.#engineFibers.add(fiber)
   }
 
   noteWaiting(fiber: StackedFiber): void {
@@ -80,8 +95,8 @@ export class UserFinalizers {
   }
 
   /**
-   * Whether a suspension would run a user's finalizer. Each wait is examined only once, so the cost of a result doesn't
-   * grow with the size of the pass.
+   * Whether suspending the workflow would run a finalizer of the user. A waiting fiber's stack is examined only once
+   * per wait, so the cost of this check doesn't grow with the number of waiting fibers.
    */
   get wouldRunOnSuspension(): boolean {
     for (const fiber of this.#unexaminedFibers) if (this.#hasUserFinalizer(fiber)) this.#fibersWithFinalizers.add(fiber)
@@ -90,7 +105,7 @@ export class UserFinalizers {
   }
 
   #hasUserFinalizer(fiber: StackedFiber): boolean {
-    const outermost = finalizersOf(fiber).find((frame) => frame !== this.#bodyWrapper && mayRelease(frame))
-    return outermost !== undefined && !this.#stepWrappers.has(outermost)
+    const outermost = finalizersOf(fiber).find((frame) => frame !== this.#bodyFinalizer && mayBeUserFinalizer(frame))
+    return outermost !== undefined && !this.#stepFinalizers.has(outermost)
   }
 }

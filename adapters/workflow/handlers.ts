@@ -36,21 +36,21 @@ const MAX_DESCRIBED_STEPS = 1000
 /** The delay before due clocks are retried if the journal can't be read. */
 const CLOCK_RETRY_MS = 5000
 
-const unreadable = ({ message }: Error) => ({ _tag: "Unreadable", message }) as const
+const toUnreadableError = ({ message }: Error) => ({ _tag: "Unreadable", message }) as const
 
 /**
  * Returns the keys of the running activities and the awaited results. The key of a clock maps to the time at which it
  * fires.
  */
-const pendingOf = (
+const pendingStepsOf = (
   { held }: ExecutionSelf,
   { clocks, missed }: ExecutionState,
   entries: ReadonlyArray<JournalEntry>
 ): ReadonlyMap<string, number | undefined> => {
   const texts = new Map(entries.map(({ key, text }) => [key, text]))
-  const begunKeys = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunStepKeyOf(key) ?? [])
+  const startedStepKeys = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunStepKeyOf(key) ?? [])
   const activities = [...held.running.keys()].filter((key) => stepOf(key).kind !== "child")
-  const keys = [...activities, ...held.awaitedKeys(), ...missed, ...begunKeys.filter((key) => !texts.has(key))]
+  const keys = [...activities, ...held.awaitedKeys(), ...missed, ...startedStepKeys.filter((key) => !texts.has(key))]
   const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
   return new Map(keys.map((key) => [key, times.get(key)]))
 }
@@ -66,24 +66,24 @@ type ExecutionHandlers = Process.Handlers<
 export const handlers: ExecutionHandlers = {
   Start: Effect.fnUntraced(function* ({ parent, payload, secrets, span }, self) {
     const { isExpired, parents, status } = Ref.getUnsafe(self.state)
-    const isKnown = parent === null ||
+    const isParentKnown = parent === null ||
       parents.some(({ id, workflow }) => id === parent.id && workflow === parent.workflow)
-    const withParent = { parents: isKnown ? parents : [...parents, parent] }
+    const parentsUpdate = { parents: isParentKnown ? parents : [...parents, parent] }
     // An expired execution doesn't start. `execute` retries until the execution has been removed and its name is free.
     if (status === "NotStarted" && !isExpired) {
-      yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload, { secrets }]], { ...RUNNING, ...withParent, span }))
+      yield* Effect.orDie(append(self, [[PAYLOAD_KEY, payload, { secrets }]], { ...RUNNING, ...parentsUpdate, span }))
       yield* self.held.changed.open
-    } else if (!isKnown && !hasEnded(status) && !isExpired) yield* changeState(self, withParent)
+    } else if (!isParentKnown && !hasEnded(status) && !isExpired) yield* changeState(self, parentsUpdate)
     return outcomeOf(shownState(self))
   }),
 
   Signal: Effect.fnUntraced(function* ({ key, secrets, text }, self) {
     const state = Ref.getUnsafe(self.state)
     if (hasEnded(state.status) || state.isExpired) return true
-    if ((yield* Effect.mapError(keysInTurn(self), unreadable))(key)) return true
+    if ((yield* Effect.mapError(keysInTurn(self), toUnreadableError))(key)) return true
     // The result of a child is accepted even by a full journal, since the result would otherwise be lost.
     if (!hasRoom(state) && stepOf(key).kind !== "child") return false
-    yield* Effect.mapError(append(self, [[key, text, { secrets }]]), unreadable)
+    yield* Effect.mapError(append(self, [[key, text, { secrets }]]), toUnreadableError)
     yield* self.held.changed.open
     return true
   }),
@@ -128,26 +128,27 @@ export const handlers: ExecutionHandlers = {
   Orphans: Effect.fnUntraced(function* (_, self) {
     const { status } = Ref.getUnsafe(self.state)
     if (status !== "Succeeded" && status !== "Failed") return []
-    const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
-    // A child that has finished quickly has a result but no mark. After a failure, such a child may belong to a
-    // compensation, and must not be interrupted.
-    const unmarkedChildren = status === "Failed" ? [] : entries.flatMap(({ key }) => {
+    const entries = (yield* Effect.mapError(Entries.read(self), toUnreadableError)).map(decodeEntry)
+    // A child workflow that has finished quickly has a result in the journal, but no entry for its start. Such children
+    // are included only if this execution has succeeded. After a failure, a compensation may have started the child,
+    // and the child must then not be interrupted.
+    const childrenWithResults = status === "Failed" ? [] : entries.flatMap(({ key }) => {
       const [, workflow, id] = /^c\/(.*)\/(.*)$/s.exec(key) ?? []
       return workflow === undefined ? [] : [{ workflow, id: id! }]
     })
-    return [...markedChildren(entries.map(({ key, text }) => [key, text])), ...unmarkedChildren]
+    return [...markedChildren(entries.map(({ key, text }) => [key, text])), ...childrenWithResults]
   }),
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {
     const state = shownState(self)
-    const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
+    const entries = (yield* Effect.mapError(Entries.read(self), toUnreadableError)).map(decodeEntry)
     const stepEntries = entries.filter(({ key }) => key !== PAYLOAD_KEY && !isMark(key))
     const steps = stepEntries.slice(from, from + MAX_DESCRIBED_STEPS).map((entry) => ({
       ...stepOf(entry.key),
       outcome: outcomeOfEntry(entry),
       atMs: entry.atMs
     }))
-    const pending = [...pendingOf(self, state, entries)].slice(0, MAX_DESCRIBED_STEPS).map(([key, untilMs]) => {
+    const pending = [...pendingStepsOf(self, state, entries)].slice(0, MAX_DESCRIBED_STEPS).map(([key, untilMs]) => {
       const { kind, name } = stepOf(key)
       return untilMs === undefined ? { kind, name } : { kind, name, untilMs }
     })
@@ -156,8 +157,8 @@ export const handlers: ExecutionHandlers = {
 
   Timeline: Effect.fnUntraced(function* (query, self) {
     const state = shownState(self)
-    const entries = (yield* Effect.mapError(Entries.read(self), unreadable)).map(decodeEntry)
-    const source = { state, entries, running: self.held.running, pending: pendingOf(self, state, entries) }
+    const entries = (yield* Effect.mapError(Entries.read(self), toUnreadableError)).map(decodeEntry)
+    const source = { state, entries, running: self.held.running, pending: pendingStepsOf(self, state, entries) }
     return { ...timelineOf(source, query), status: state.status, reason: state.reason }
   })
 }

@@ -9,7 +9,10 @@ import { decodeEntry, encodeEntry, isMark } from "./entries.ts"
 
 export const HiddenText: Schema.String = Schema.String.annotate({ "sworm/hidden": true })
 
-/** Replaces an entry's value, and retains its key and time. A mark contains no user data, so it stays unchanged. */
+/**
+ * Replaces the value of a journal entry with `placeholder`, and retains its key and time. An entry that only records an
+ * event (see `isMark`) contains no user data, so it stays unchanged.
+ */
 const maskEntry = (stored: string, placeholder: string): string => {
   const { atMs, key } = decodeEntry(stored)
   return isMark(key) ? stored : encodeEntry({ key, atMs, text: placeholder })

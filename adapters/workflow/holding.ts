@@ -3,8 +3,9 @@ import { Effect, Option } from "effect"
 import { Workflow, WorkflowEngine } from "effect/workflow"
 
 /**
- * Makes suspending branches wait for `effect`, as they wait for an activity. Otherwise they would interrupt the effect,
- * and a clock or a queue item would start only in the next pass.
+ * Runs `effect`, and makes other branches of the workflow wait for it before they suspend, as they wait for an
+ * activity. Otherwise the suspension would interrupt `effect`, and the clock or queue item that it stores would start
+ * only in the next replay.
  */
 export const holdingSuspension = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.flatMap(

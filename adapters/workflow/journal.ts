@@ -12,14 +12,17 @@ import type { Retrier } from "./retry.ts"
 import { append, changeState, type ExecutionSelf, keysInTurn, type NewEntries, StoredEntries } from "./turns.ts"
 
 /** How long a successful write counts as proof that no other instance has taken over. */
-const CONFIRMED_MS = 100
-/** A write that has taken longer than this doesn't prove that this instance is still the current one. */
+const OWNERSHIP_PROOF_MS = 100
+/**
+ * A write that has taken longer than this is too old to prove that no other instance of the execution has taken over.
+ */
 const SLOW_WRITE_MS = 2000
-/** The maximum total length of the results that share one turn. */
+/** The maximum total length of the step results that are written in one commit. */
 const MAX_BATCH_LENGTH = 1024 * 1024
 
 type StateChange<A> = Effect.Effect<A, SwormError.SnapshotStoreError>
 
+/** Reads and appends the journal of one execution. Reads return only entries that are known to be stored. */
 export class Journal {
   readonly #self: ExecutionSelf
   readonly #retrier: Retrier
@@ -28,7 +31,7 @@ export class Journal {
   readonly #writeLock = Semaphore.makeUnsafe(1)
   readonly #pendingEntries = new Map<string, NewEntries[number]>()
   #state: ExecutionState | undefined
-  #confirmedMs = -Infinity
+  #ownershipConfirmedAtMs = -Infinity
 
   /** `onStored` is called after each commit, with the keys of the new entries. */
   constructor(self: ExecutionSelf, retrier: Retrier, onStored: (keys: ReadonlyArray<string>) => void) {
@@ -38,7 +41,7 @@ export class Journal {
     self.held.stored = this.#storedEntries
   }
 
-  /** The latest stored state. It must not be read before the first commit. */
+  /** The latest stored state of the execution. This getter must not be used before the first commit. */
   get state(): ExecutionState {
     return this.#state!
   }
@@ -51,7 +54,7 @@ export class Journal {
     return this.#storedEntries
   }
 
-  /** Makes a single attempt to commit a change. */
+  /** Makes a single attempt to run `turn` and to store its changes. Returns the stored state of the execution. */
   tryCommit(
     turn: StateChange<void>
   ): Effect.Effect<ExecutionState, SwormError.CallError | SwormError.SnapshotStoreError> {
@@ -70,7 +73,9 @@ export class Journal {
     )
   }
 
-  /** Commits a change, and retries until the commit succeeds. The change must therefore be safe to repeat. */
+  /**
+   * Runs `turn` and stores its changes, and retries until the commit succeeds. `turn` must therefore be safe to repeat.
+   */
   commit(turn: StateChange<void> = Effect.void): Effect.Effect<ExecutionState> {
     return this.#retrier.retryInProcess(
       () => `execution "${this.#self.name}" of "${this.#self.sworm}"`,
@@ -92,7 +97,7 @@ export class Journal {
     this.#storedEntries.count += entries.length
     if (state.revision >= (this.#state?.revision ?? 0)) this.#state = state
     if (held.lastChange?.revision === state.revision) {
-      if (nowMs - held.lastChange.atMs < SLOW_WRITE_MS) this.#confirmedMs = nowMs
+      if (nowMs - held.lastChange.atMs < SLOW_WRITE_MS) this.#ownershipConfirmedAtMs = nowMs
       held.lastChange = undefined
     }
     this.#onStored(keys)
@@ -100,21 +105,23 @@ export class Journal {
   }
 
   /**
-   * Confirms that this instance was still the current one a moment ago. Only a write reveals that an instance is
-   * outdated, and an outdated instance would start a step that its successor has already completed.
+   * Confirms that no other instance of this execution has taken over, by writing the state unless a write has just
+   * succeeded. Only a rejected write reveals that an instance is outdated, and an outdated instance would start a step
+   * that its successor has already completed.
    */
   readonly confirm: Effect.Effect<void> = Effect.suspend(() => {
     const unlessConfirmed = (write: Effect.Effect<unknown>): Effect.Effect<void> =>
       Effect.flatMap(
         Clock.currentTimeMillis,
-        (nowMs) => Math.abs(nowMs - this.#confirmedMs) <= CONFIRMED_MS ? Effect.void : Effect.asVoid(write)
+        (nowMs) =>
+          Math.abs(nowMs - this.#ownershipConfirmedAtMs) <= OWNERSHIP_PROOF_MS ? Effect.void : Effect.asVoid(write)
       )
     return unlessConfirmed(this.#writeLock.withPermits(1)(unlessConfirmed(this.commit(changeState(this.#self, {})))))
   })
 
   /**
-   * Stores a result, and returns the first result that was stored under this key. The results of concurrent steps share
-   * a turn, and therefore a flush.
+   * Stores a result in the journal, and returns the first result that was stored under this key. The results of
+   * concurrent steps are written in one commit, so they share a disk flush.
    */
   record(key: string, text: string, notes?: EntryNotes): Effect.Effect<string> {
     const writeUntilStored: Effect.Effect<string> = Effect.suspend(() => {

@@ -7,6 +7,7 @@ import { warn } from "./warn.ts"
 export const asShutdownStep = <A>(backend: Context.Context<Sworm.Backend>, wait: Effect.Effect<A>): Effect.Effect<A> =>
   Sworm.shuttingDown(Context.getOrUndefined(backend, Handoff.Handoff)?.finishWork?.(wait) ?? wait)
 
+/** Counts the running activities of one workflow on this node, and lets a leaving node wait for them. */
 export class RunningActivities {
   readonly #noneRunning = Latch.makeUnsafe(true)
   #count = 0
@@ -18,12 +19,13 @@ export class RunningActivities {
   }
 
   /**
-   * Runs an activity and counts it, except while it waits for a sworm that this node has closed, since it can't finish
-   * here then.
+   * Runs an activity, and counts it among the activities for which a leaving node waits. The activity is not counted
+   * while it waits for a sworm that this node has already closed, since it can't finish on this node then.
    */
   count<A, E, R>(activity: Effect.Effect<A, E, R>, isAbandoned: () => boolean): Effect.Effect<A, E, R> {
     return Effect.suspend(() => {
-      // The activity is counted while `blockers` is 0. It is blocked before it starts, and permanently after it ends.
+      // The activity is counted while `blockers` is 0. The value is 1 before the activity starts, rises with each call
+      // that waits for a closed sworm, and is raised for good when the activity finishes.
       let blockers = 1
       const block = (change: 1 | -1): void => {
         const wasCounted = blockers === 0

@@ -20,13 +20,13 @@ import { codecsOf } from "./values.ts"
 export type ExecuteOptions = Parameters<WorkflowEngine.Encoded["execute"]>[1]
 
 /**
- * Further starts wait before their timeouts begin. Otherwise, a burst of starts would time out and be retried all
- * together.
+ * The maximum number of `Start` messages that a node has in flight per workflow. Further starts wait on this node,
+ * before their timeouts begin. Otherwise, a burst of starts would time out and be retried all together.
  */
 const CONCURRENT_STARTS = 200
 /**
- * Further signals to one execution wait on this node, since thousands of children that end together would overload
- * their parent.
+ * The maximum number of `Signal` messages that a node has in flight to one execution. Further signals wait on this
+ * node, since thousands of children that finish together would overload their parent.
  */
 const CONCURRENT_SIGNALS = 16
 /** The maximum length of an idempotency key in lists. Every node stores the key with the execution's name. */
@@ -43,6 +43,7 @@ const shownKeyOf = (workflow: Workflow.Any, payload: object): { readonly key?: s
     ? { key: (workflow as Workflow.AnyWithProps).idempotencyKey(payload).slice(0, MAX_SHOWN_KEY_LENGTH).toWellFormed() }
     : {}
 
+/** Sends messages to workflow executions, and retries each message until it gets a response. */
 export class Messenger {
   readonly #clients: Clients
   readonly #retrier: Retrier
@@ -116,10 +117,11 @@ export class Messenger {
   exists(execution: Parent): Effect.Effect<boolean> {
     return Effect.flatMap(
       this.#send("search", execution, (sworm) => Stream.runHead(sworm.stored({ prefix: execution.id }))),
-      (found) => {
-        if (Option.isNone(found) || found.value.name !== execution.id) return Effect.succeed(false)
-        // A signal may have created the name before the execution's start or after its removal.
-        const isStarted = (found.value.metadata?.status ?? "NotStarted") !== "NotStarted"
+      (firstEntry) => {
+        if (Option.isNone(firstEntry) || firstEntry.value.name !== execution.id) return Effect.succeed(false)
+        // Metadata that says `NotStarted` is not conclusive, so the execution is polled in that case. A signal may have
+        // created the process, with that status, before the execution was started or after it was deleted.
+        const isStarted = (firstEntry.value.metadata?.status ?? "NotStarted") !== "NotStarted"
         return isStarted
           ? Effect.succeed(true)
           : Effect.map(this.poll(execution), ({ status }) => status !== "NotStarted")
@@ -178,7 +180,10 @@ export class Messenger {
     )
   }
 
-  /** Waits for an execution to end. The wait may miss the end, since Effect also polls the execution on a schedule. */
+  /**
+   * Waits for an execution to finish. If the subscription fails, this effect never returns. That is safe, since Effect
+   * also polls the execution on a schedule.
+   */
   awaitEnd({ id, workflow }: Parent): Effect.Effect<void> {
     return Effect.flatMap(
       this.#clients(workflow),

@@ -84,7 +84,10 @@ export type WorkflowServices = WorkflowEngine.WorkflowEngine | Executions
 /** The services that `layerQueues` and `layerQueuesClient` provide. */
 export type QueueServices = PersistedQueue.PersistedQueueFactory | PersistedQueue.PersistedQueueStore
 
-/** A waiting caller polls again after at most 30 seconds, and must still find the result then. */
+/**
+ * The minimum of `keepFor`. A caller that waits for an execution polls again after at most 30 seconds, and must still
+ * find the result then.
+ */
 const MIN_RETENTION_MS = 60_000
 
 const millisOf = (option: string, duration: Duration.Input, minMs: number): Effect.Effect<number> => {

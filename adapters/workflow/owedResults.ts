@@ -10,16 +10,24 @@
 import { Effect, Fiber, Latch } from "effect"
 import type { BranchFiber, FiberTree } from "./fibers.ts"
 
+/**
+ * Tracks the fibers that have yet to receive the result of a successful activity, and postpones their interruption
+ * until they have received it.
+ */
 export class OwedResults {
   readonly #onChange: () => void
   readonly #fibers: FiberTree
   readonly #guardedFibers = new WeakSet<BranchFiber>()
-  /** The fibers that are owed a result. Each latch opens when its fiber has received the result. */
+  /**
+   * The fibers that have yet to receive the result of a successful activity. Each latch opens when its fiber has
+   * received the result.
+   */
   readonly #owedFibers = new Map<BranchFiber, Latch.Latch>()
   readonly #postponedInterrupts = new Map<BranchFiber, () => void>()
   readonly #blockedSteps: Array<() => void> = []
   /**
-   * The fibers that still wait for results, set only during `deliver`. All other fibers are interrupted immediately.
+   * The fibers that still wait for an activity's result, and their ancestors. This field is set only while `deliver`
+   * runs, and any other fiber can then be interrupted immediately.
    */
   #waitingFibers: ReadonlySet<BranchFiber> | undefined
   #isClosed = false
@@ -33,12 +41,18 @@ export class OwedResults {
     return this.#postponedInterrupts.size > 0
   }
 
-  /** Records that a fiber is owed a result. The debt ends with the step that the fiber runs in `settleAfter`. */
+  /**
+   * Records that a fiber has yet to receive the result of a successful activity, and postpones interruptions of the
+   * fiber and its ancestors. The fiber has received the result when the step that it runs in `settleAfter` returns.
+   */
   owe(fiber: BranchFiber): void {
     this.#owedFibers.set(fiber, Latch.makeUnsafe(false))
-    for (const ancestor of this.#fibers.ancestryOf(fiber)) if (!this.#guardedFibers.has(ancestor)) this.#guard(ancestor)
+    for (const ancestor of this.#fibers.ancestryOf(fiber)) {
+      if (!this.#guardedFibers.has(ancestor)) this.#interceptInterrupts(ancestor)
+    }
   }
 
+  /** Runs `step`, and then records that the calling fiber has received the result that it was owed. */
   settleAfter<A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.ensuring(
       step,
@@ -51,14 +65,15 @@ export class OwedResults {
   }
 
   /**
-   * Postpones the interruptions of a fiber. The guard stays after the result is delivered, since the fiber may yield
-   * before it registers its compensation.
+   * Replaces a fiber's `interruptUnsafe` with a version that postpones the interruption. The replacement stays after
+   * the fiber has received its activity's result, since the fiber may yield before it registers its compensation.
    */
-  #guard(fiber: BranchFiber): void {
+  #interceptInterrupts(fiber: BranchFiber): void {
     const interrupt = fiber.interruptUnsafe.bind(fiber)
     const interruptUnsafe: BranchFiber["interruptUnsafe"] = (...args) => {
       if (this.#isClosed || this.#waitingFibers?.has(fiber) === false) return interrupt(...args)
-      // A branch suspends by interrupting itself, and that must not be postponed.
+      // A fiber that interrupts itself, which is how a workflow's branch suspends, is interrupted immediately. So is a
+      // fiber that has already finished.
       if (fiber === Fiber.getCurrent() || fiber.pollUnsafe() !== undefined) return interrupt(...args)
       this.#postponedInterrupts.set(fiber, () => interrupt(...args))
       this.#onChange()
@@ -70,15 +85,19 @@ export class OwedResults {
     return this.#guardedFibers.has(fiber)
   }
 
-  /** Whether an interruption waits for the result that this fiber is owed. */
+  /**
+   * Whether this fiber has yet to receive an activity's result, and an interruption of the fiber or of an ancestor is
+   * postponed until then.
+   */
   isUrgent(fiber: BranchFiber | undefined): boolean {
     return fiber !== undefined && this.#owedFibers.has(fiber) &&
       this.#fibers.ancestryOf(fiber).some((ancestor) => this.#postponedInterrupts.has(ancestor))
   }
 
   /**
-   * Returns an effect that waits for each result that is currently owed. Returns no effects inside a step that is owed
-   * a result, since that step would wait for itself.
+   * Returns one effect for each activity result that has yet to reach its fiber. Each effect waits until its result is
+   * delivered. Returns no effects if `fiber` or an ancestor is itself owed a result, since the fiber would wait for
+   * itself.
    */
   waitsOf(fiber: BranchFiber): ReadonlyArray<Effect.Effect<void>> {
     if (this.#isClosed || this.#fibers.ancestryOf(fiber).some((ancestor) => this.#owedFibers.has(ancestor))) return []
@@ -92,23 +111,29 @@ export class OwedResults {
       : Effect.void
   )
 
-  /** Delivers the interruptions that no longer wait for a result. Returns whether there were any such interruptions. */
+  /**
+   * Carries out the postponed interruptions of the fibers that have received their activity results. Returns whether
+   * any fiber was interrupted.
+   */
   deliver(): boolean {
-    const waiting = new Set(
+    const fibersAwaitingResults = new Set(
       this.#isClosed ? [] : [...this.#owedFibers.keys()].flatMap((fiber) => this.#fibers.ancestryOf(fiber))
     )
-    const due = [...this.#postponedInterrupts].filter(([fiber]) => !waiting.has(fiber))
-    this.#waitingFibers = waiting
-    for (const [fiber, interrupt] of due) {
+    const dueInterrupts = [...this.#postponedInterrupts].filter(([fiber]) => !fibersAwaitingResults.has(fiber))
+    this.#waitingFibers = fibersAwaitingResults
+    for (const [fiber, interrupt] of dueInterrupts) {
       this.#postponedInterrupts.delete(fiber)
       interrupt()
     }
     this.#waitingFibers = undefined
     if (!this.isPostponing) this.#blockedSteps.splice(0).forEach((resume) => resume())
-    return due.length > 0
+    return dueInterrupts.length > 0
   }
 
-  /** Stops postponing interruptions. This is for a pass that runs no compensations, because a replay follows it. */
+  /**
+   * Stops postponing interruptions, and carries out those that are pending. This is safe when the workflow's body is
+   * stopped without running its compensations, because a replay follows.
+   */
   close(): void {
     this.#isClosed = true
     this.deliver()

@@ -1,35 +1,45 @@
 /**
- * Decides how long a pass stays parked. The execution of a parked pass is stored as `Suspended`, but its branches keep waiting in
- * memory, so the next result needs no replay. A parked pass is only a cache: after its loss, the execution replays as usual.
+ * Decides how long a pass, which is one run of a workflow's body, stays parked. The execution of a parked pass is
+ * stored as `Suspended`, but its branches keep waiting in memory, so the next result needs no replay. Parking is only
+ * an optimization: if the node is lost, the execution replays as usual.
  */
 import { Context, Effect } from "effect"
 import { Process } from "../../mod.ts"
 import type { ExecutionSelf } from "./turns.ts"
 
-/** A smaller pass is cheap to replay, and is never parked. Tests lower this size. */
+/**
+ * The number of journal entries and awaited results from which a waiting workflow stays in memory (is parked). A
+ * smaller workflow is cheap to replay, so it suspends instead. Tests lower this number.
+ */
 export const MinParkedSize: Context.Reference<number> = Context.Reference("sworm/workflow/MinParkedSize", {
   defaultValue: (): number => 100
 })
 
 /**
- * The time in memory grows with the cost of a replay, so replays take a constant share of the time between two results.
+ * How long a waiting workflow stays in memory per journal entry. The time grows with the cost of a replay, so replays
+ * take at most a constant share of the time between two results.
  */
 const PARKED_MS_PER_ENTRY = 100
 /**
- * This limit is shorter than the time until a parent first checks its children, so a parent that gets no results leaves
- * memory.
+ * The longest time that a waiting workflow stays in memory. This limit is shorter than the time until a parent first
+ * checks its children (`FIRST_CHECK_MS`), so those checks don't keep an idle parent in memory.
  */
 const MAX_PARKED_MS = 5 * 60_000
-/** This interval is below the `idleTimeout` of an execution. */
+/**
+ * The interval of the empty commits that keep a waiting execution in memory. It must be below the execution's
+ * `idleTimeout`.
+ */
 const KEEP_AWAKE_MS = 3000
 
+/** Describes a run of a workflow's body (a pass) that waits in memory for a result instead of suspending. */
 export interface ParkedPass {
   /** The length of the journal when the pass was parked. */
   readonly entries: number
   /** The number of entries plus the number of awaited results, which estimates the cost of a replay. */
   readonly size: number
   /**
-   * The keys that have been stored since the pass was parked. The branches get these results when the pass continues.
+   * The keys of the journal entries that have been stored since the pass was parked. The waiting branches get these
+   * results when the pass continues.
    */
   readonly newKeys: Array<string>
 }

@@ -35,12 +35,12 @@ export interface RegisteredWorkflow {
   readonly interruptChildren: (pass: Pass) => Effect.Effect<void>
 }
 
-/** A child or a job whose result the pass expects. */
+/** A child workflow or a queue job whose result the workflow's body waits for. */
 export interface ResultSource {
   /** Returns the reason why the result will never arrive, or `undefined` if the source still exists. */
   readonly whyLost: Effect.Effect<string | undefined>
   readonly begin: Effect.Effect<unknown>
-  /** The value of the state's `pokes` when the source was last known to exist. */
+  /** The value of the execution's `pokes` counter when the child or job was last known to exist. */
   checkedAtPokes: number
 }
 
@@ -65,8 +65,9 @@ export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended, { stuc
 const outcomeWith = ({ failures, missedResults, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
   if (result._tag === "Suspended") {
     if (result.failed === true) return stuckOutcome(whySuspended(result, failures), text)
-    // Effect drops `failed` in a race and in `DurableDeferred.into`, even if nothing is left that could wake the
-    // execution.
+    // The execution is also stuck if a step has failed with `SuspendOnFailure`, and no branch waits for a result that
+    // could wake the execution. `result.failed` doesn't show this case, because Effect drops that flag in a race and in
+    // `DurableDeferred.into`.
     if (failures.stuckAt !== undefined && missedResults.size === 0) return stuckOutcome(whySuspended(result, failures))
     return { status: "Suspended", result: text, reason: "" }
   }
@@ -80,6 +81,7 @@ const outcomeWith = ({ failures, missedResults, registered }: Pass, result: AnyR
   }
 }
 
+/** One run of a workflow's body, from its beginning until it suspends or finishes. */
 export class Pass implements CallingPass {
   readonly self: ExecutionSelf
   readonly journal: Journal
@@ -95,35 +97,39 @@ export class Pass implements CallingPass {
   /** Maps the `WorkflowInstance` of each running activity to the instance of the activity's branch. */
   readonly activityInstances: Map<Instance, Instance> = new Map()
   readonly sources: Map<string, ResultSource> = new Map()
-  /** The children that this pass has requested and to which an interrupt propagates, by the keys of their results. */
+  /**
+   * The child workflows that this run of the body has started or awaited, by the journal keys of their results.
+   * Children to which interrupts don't propagate are left out.
+   */
   readonly children: Map<string, Parent> = new Map()
   readonly timeouts: Timeouts
   /** The number of times that this pass has suspended its waiting branches. */
   suspensions = 0
   startMs = 0
   /**
-   * The number of resumes and interrupts when the pass started. A later one causes a replay, unless the execution ends.
+   * The number of resumes and interrupts that the execution had received when this pass started. If another arrives
+   * during the pass, the body is replayed afterwards, unless the execution has finished.
    */
   readonly initialPokes: number
-  readonly #interrupted = Latch.makeUnsafe(false)
-  /** The instance of a suspended branch whose result has arrived while other branches are still running. */
+  readonly #interruptLatch = Latch.makeUnsafe(false)
+  /** The `WorkflowInstance` of a suspended branch whose result has arrived while other branches are still running. */
   #overtakenBranch: Instance | undefined
-  #handledPokes: number
+  #handledPokeCount: number
   /** The number of journal entries that this pass replays. */
   readonly #replayedEntryCount: number
   readonly #observedFibers = new WeakSet<object>()
   /** Whether a branch has failed since the body's fiber last requested a result. */
   #hasFailedBranch = false
   #parked: ParkedPass | undefined
-  #hasExpired = false
+  #hasParkingExpired = false
   /** The next outcome that `run` returns. */
   #outcome = Deferred.makeUnsafe<PassOutcome>()
-  readonly #abandoned = Deferred.makeUnsafe<never>()
+  readonly #abandonSignal = Deferred.makeUnsafe<never>()
   #isAbandoned = false
   #isFinalizing = false
   /**
-   * Whether the pass was ended early for a replay. An interrupt waits for the replay, since branches may have missed
-   * their results.
+   * Whether the workflow's body was stopped early so that it can be replayed. A pending interrupt is then left to the
+   * replay, since branches may have missed their results in this pass.
    */
   #awaitsReplay = false
   #fiber: Fiber.Fiber<unknown, unknown> | undefined
@@ -131,11 +137,14 @@ export class Pass implements CallingPass {
   #bodyFiber: Fiber.Fiber<unknown, unknown> | undefined
   #context: Context.Context<never> = Context.empty()
   /**
-   * Whether an unsafe interrupt was already stored when the pass started. The body then replays to collect its
-   * compensations.
+   * Whether an unsafe interrupt was already stored when this pass started. The workflow's body then replays only to
+   * register its compensations.
    */
   readonly #isReplayOfInterrupt: boolean
-  /** Whether this pass replaces a lost pass, and has not yet stored the result of an activity. */
+  /**
+   * Whether this pass follows a crash or a move that may have cut off an activity, and has not yet stored the result of
+   * any activity.
+   */
   #isRecovering: boolean
   #isPastReplay = false
 
@@ -146,13 +155,13 @@ export class Pass implements CallingPass {
     this.registered = registered
     this.instance = WorkflowEngine.WorkflowInstance.initial(registered.workflow, self.name)
     this.#isReplayOfInterrupt = journal.state.interrupt === "unsafe"
-    this.#handledPokes = this.initialPokes = journal.state.pokes
+    this.#handledPokeCount = this.initialPokes = journal.state.pokes
     this.#replayedEntryCount = journal.stored.texts.size
     this.branches = new Branches({
       indexOf: (key) => journal.stored.indexes.get(key),
       onIdle: (lossReason) => {
-        if (lossReason !== undefined && !this.isStopping) this.#getStuck(lossReason)
-        // Effect can't suspend a finalizer.
+        if (lossReason !== undefined && !this.isStopping) this.#abandonAsStuck(lossReason)
+        // The waiting branches are not suspended while compensations run, because Effect can't suspend a finalizer.
         else if (!this.isCompensating) this.#suspendBranches()
       },
       sleep: (fiber, ms, timer) => this.timeouts.sleep(fiber, ms, timer)
@@ -174,8 +183,8 @@ export class Pass implements CallingPass {
   }
 
   /**
-   * Whether the body has ended, so that only the workflow's finalizers are left. An interrupt doesn't stop their
-   * activities.
+   * Whether the workflow's body has exited, so that only its finalizers are left. Interrupting the execution doesn't
+   * stop the activities of finalizers.
    */
   get isFinalizing(): boolean {
     return this.#isFinalizing
@@ -191,19 +200,25 @@ export class Pass implements CallingPass {
     return this.isCompensating && this.failures.bodyExit._tag === "Failure"
   }
 
-  /** Waits for an interrupt that applies to the calling code. No interrupt applies to finalizers. */
+  /**
+   * Waits until the execution is interrupted. Never returns while the workflow's finalizers run, since interrupts don't
+   * apply to them.
+   */
   get untilStopping(): Effect.Effect<void> {
-    return this.isStopping ? Effect.void : this.#isFinalizing ? Effect.never : this.#interrupted.await
+    return this.isStopping ? Effect.void : this.#isFinalizing ? Effect.never : this.#interruptLatch.await
   }
 
-  /** Whether an interrupt is pending. The body then only replays, in order to collect its compensations. */
+  /**
+   * Whether the execution has been interrupted, and its body has not exited yet. The body then only replays its stored
+   * steps, in order to register their compensations.
+   */
   get isStopping(): boolean {
     return this.journal.state.interrupt !== "no" && !this.#isFinalizing
   }
 
   /**
-   * Whether activities run despite the interrupt. The lost pass may have started an activity, and an activity is
-   * compensated only if its result is stored.
+   * Whether activities still run although the execution has been interrupted. An activity may have been cut off by a
+   * crash or a move, and only an activity with a stored result is compensated, so that activity must run again.
    */
   get repeatsLostActivities(): boolean {
     const { interrupt, wasRunning } = this.journal.state
@@ -211,8 +226,8 @@ export class Pass implements CallingPass {
   }
 
   /**
-   * Whether a branch has received a result that arrived during this pass. No earlier pass can have started the steps
-   * after that result.
+   * Whether a branch has received a result that was stored after this run of the body began. No earlier run can have
+   * started the steps that follow such a result.
    */
   get isPastReplay(): boolean {
     return this.#isPastReplay
@@ -225,10 +240,13 @@ export class Pass implements CallingPass {
 
   /** Waits until the pass is abandoned, and then interrupts the caller, even inside an uninterruptible region. */
   get untilAbandoned(): Effect.Effect<never> {
-    return Deferred.await(this.#abandoned)
+    return Deferred.await(this.#abandonSignal)
   }
 
-  /** Interrupts the body without waiting for it, since its finalizers may wait for a frozen process. */
+  /**
+   * Interrupts the workflow's body without running its compensations. Doesn't wait for the body, since its finalizers
+   * may be waiting for this execution's process, which handles no messages during a move.
+   */
   abandon(): void {
     this.#isAbandoned = true
     this.#parked = undefined
@@ -237,19 +255,19 @@ export class Pass implements CallingPass {
     this.branches.owedResults.close()
     this.#fiber?.interruptUnsafe()
     this.branches.resume("again", true)
-    Deferred.doneUnsafe(this.#abandoned, Effect.interrupt)
+    Deferred.doneUnsafe(this.#abandonSignal, Effect.interrupt)
   }
 
   /** Makes a parked pass suspend when it runs again. */
   expire(): void {
-    this.#hasExpired = true
+    this.#hasParkingExpired = true
   }
 
   stopAsStuck(reason: string): Effect.Effect<never> {
-    return Effect.andThen(Effect.sync(() => this.#getStuck(reason)), Effect.interrupt)
+    return Effect.andThen(Effect.sync(() => this.#abandonAsStuck(reason)), Effect.interrupt)
   }
 
-  #getStuck(reason: string): void {
+  #abandonAsStuck(reason: string): void {
     if (this.#isAbandoned) return
     this.abandon()
     Deferred.doneUnsafe(this.#outcome, Effect.succeed(stuckOutcome(reason)))
@@ -272,21 +290,29 @@ export class Pass implements CallingPass {
     body.interruptUnsafe()
   }
 
-  /** Parks the pass if it is large, and if a suspension would only make it wait. Returns whether the pass is parked. */
+  /**
+   * Parks this pass, so that its branches wait in memory instead of suspending. A pass is parked only if it is costly
+   * to replay, and if suspending would have no other effect than waiting. Returns whether the pass is parked.
+   */
   #park(body: Fiber.Fiber<unknown, unknown>): boolean {
     if (this.#parked !== undefined) return true
     const { branches, failures, instance, journal: { stored, state } } = this
     const size = stored.count + branches.awaitedCount
-    const mayEnd = this.isStopping || state.failedAfterMs !== undefined || failures.stuckAt !== undefined
+    const isFailingOrStopping = this.isStopping || state.failedAfterMs !== undefined || failures.stuckAt !== undefined
     const needsReplay = this.suspensions > 0 || instance.suspended || state.pokes !== this.initialPokes
-    // A suspension cancels timeouts, and frees the slot of an activity that waits.
+    // The pass is not parked while a timeout or an activity is running, because a suspension would cancel the timeout,
+    // and would free the activity's concurrency slot.
     const isIdle = branches.fibers.awaitsOnlyResults(body) && this.activityInstances.size === 0
-    if (size < this.registered.minParkedSize || this.#hasExpired || mayEnd || needsReplay || !isIdle) return false
-    // A suspension also releases the permits and locks around the wait.
+    if (
+      size < this.registered.minParkedSize || this.#hasParkingExpired || isFailingOrStopping || needsReplay || !isIdle
+    ) return false
+    // The pass is not parked inside a user's finalizer region, because a suspension would release the permits and locks
+    // that the waiting code holds.
     if (branches.fibers.finalizers.wouldRunOnSuspension) return false
     this.#parked = { entries: stored.count, size, newKeys: [] }
     this.#isRecovering = false
-    // The body may end while the pass is parked, since other code can interrupt its fibers.
+    // A new deferred receives the next outcome right away, because the body may exit while the pass is parked: other
+    // code can interrupt its fibers.
     const outcome = this.#outcome
     this.#outcome = Deferred.makeUnsafe()
     Deferred.doneUnsafe(outcome, Effect.succeed({ status: "Suspended", result: SUSPENDED_RESULT, reason: "" }))
@@ -313,12 +339,15 @@ export class Pass implements CallingPass {
     }
   }
 
-  /** Waits until the other branches have replayed, since one of them may have interrupted the calling branch. */
+  /**
+   * Waits until the other branches have received the results that are being replayed, since one of those branches may
+   * then interrupt the calling branch.
+   */
   get untilReplayed(): Effect.Effect<void> {
     return this.#replayedEntryCount <= 1 ? Effect.void : this.branches.awaitDeliveryOf(this.#replayedEntryCount)
   }
 
-  /** Whether the calling code runs on the body's fiber, and is therefore not part of a race. */
+  /** Whether the calling code runs on the main fiber of the workflow's body, and is therefore not part of a race. */
   get isOnBody(): boolean {
     return Fiber.getCurrent() === this.#bodyFiber && !this.#hasFailedBranch
   }
@@ -331,7 +360,8 @@ export class Pass implements CallingPass {
     return Effect.withFiber((fiber) => {
       if (this.#isAbandoned) return Effect.interrupt
       this.observe(fiber)
-      // The body's fiber is not part of a race, so the order of its results doesn't matter.
+      // The main fiber of the workflow's body gets a stored result immediately. That fiber is not part of a race, so
+      // the order of delivery doesn't matter.
       if (fiber === this.#bodyFiber && this.journal.get(key) !== undefined) return Effect.succeed(true)
       const wait = (why: string | undefined) => this.#isAbandoned ? Effect.interrupt : this.branches.wait(key, why)
       return Effect.flatMap(Effect.flatMap(this.#checkSource(key), wait), (outcome) => {
@@ -346,24 +376,26 @@ export class Pass implements CallingPass {
   }
 
   /**
-   * Checks after each `Poke` whether the source of a result still exists. If the source is lost, starts it again after
-   * a `resume`, and otherwise returns the reason.
+   * Checks, once per `Poke` message, whether the child workflow or job that produces the result with this key still
+   * exists. If the child or job is gone, a `resume` starts it again. After any other `Poke`, this method returns the
+   * reason why the result will never arrive.
    */
   readonly #checkSource = Effect.fnUntraced(
     { self: this },
     function* (this: Pass, key: string): Effect.fn.Return<string | undefined> {
       const { branches, journal } = this
       const source = this.sources.get(key)
-      const isDue = (): boolean =>
+      const needsCheck = (): boolean =>
         (journal.state.review ?? "no") !== "no" && journal.get(key) === undefined && !this.isStopping
       let why: string | undefined
-      while (source !== undefined && source.checkedAtPokes !== journal.state.pokes && isDue()) {
+      while (source !== undefined && source.checkedAtPokes !== journal.state.pokes && needsCheck()) {
         source.checkedAtPokes = journal.state.pokes
-        // A source stores its result before it ends, so this commit reveals a result that has just arrived.
+        // If the child or job is gone, a commit reloads the journal. A child or job sends its result before it
+        // disappears, so the result may have just arrived.
         why = yield* branches.step(
           Effect.tap(source.whyLost, (why) => why === undefined ? Effect.void : journal.commit())
         )
-        if (why !== undefined && isDue() && journal.state.review === "retry") {
+        if (why !== undefined && needsCheck() && journal.state.review === "retry") {
           why = void (yield* branches.step(source.begin))
         }
       }
@@ -371,18 +403,21 @@ export class Pass implements CallingPass {
     }
   )
 
-  /** Reacts to a commit. `keys` are the keys of the newly stored entries. */
+  /**
+   * Delivers newly stored results to their branches, and applies a newly stored resume or interrupt. `keys` are the
+   * keys of the new journal entries.
+   */
   noteStored(keys: ReadonlyArray<string>): void {
     const parked = this.#parked
     if (parked !== undefined) return keys.forEach((key) => parked.newKeys.push(key))
     this.#isRecovering &&= !keys.some((key) => stepOf(key).kind === "activity")
     this.branches.noteStored(keys)
-    if (this.#handledPokes !== this.journal.state.pokes) {
-      this.#handledPokes = this.journal.state.pokes
+    if (this.#handledPokeCount !== this.journal.state.pokes) {
+      this.#handledPokeCount = this.journal.state.pokes
       this.branches.resume("again")
     }
     const isInterrupted = this.isStopping || (this.isCompensating && this.journal.state.interrupt !== "no")
-    if (isInterrupted && !this.#isAbandoned && this.#interrupted.openUnsafe()) {
+    if (isInterrupted && !this.#isAbandoned && this.#interruptLatch.openUnsafe()) {
       // The children are interrupted immediately, since an activity may delay the end of the body.
       Effect.runForkWith(Context.add(this.#context, CurrentPass, this))(this.registered.interruptChildren(this))
     }
@@ -400,8 +435,9 @@ export class Pass implements CallingPass {
   }
 
   /**
-   * Ends the pass for a replay if a suspended branch has received its result while it races code that is not a step,
-   * such as `Effect.sleep`. Activities outside that race finish first.
+   * Stops the workflow's body so that it is replayed, if the result of a suspended branch has arrived while that branch
+   * races code that is not a step, such as `Effect.sleep`. Does nothing until the activities outside that race have
+   * finished.
    */
   replayIfOvertaken(): void {
     const [body, race] = [this.#bodyFiber, this.#overtakenBranch]
@@ -422,18 +458,20 @@ export class Pass implements CallingPass {
       Effect.provideService(WorkflowEngine.WorkflowEngine, this.registered.engine),
       Effect.provideService(CurrentPass, this)
     )
-    const traced = span === null ? runBody : Effect.withParentSpan(runBody, Tracer.externalSpan(span))
-    this.#fiber = yield* Effect.forkDetach(traced)
-    this.#fiber.addObserver((exit) => exit._tag === "Failure" && this.#getStuck("a finalizer has interrupted itself"))
+    const tracedBody = span === null ? runBody : Effect.withParentSpan(runBody, Tracer.externalSpan(span))
+    this.#fiber = yield* Effect.forkDetach(tracedBody)
+    this.#fiber.addObserver((exit) =>
+      exit._tag === "Failure" && this.#abandonAsStuck("a finalizer has interrupted itself")
+    )
   })
 
   /** Starts the body, or continues it if the pass is parked. */
   readonly run: Effect.Effect<PassOutcome> = Effect.gen({ self: this }, function* () {
     this.startMs = yield* Clock.currentTimeMillis
-    const next = this.#outcome
+    const pendingOutcome = this.#outcome
     if (this.#parked === undefined) yield* this.#start
     else this.#unpark(this.#parked)
-    const outcome = yield* Deferred.await(next)
+    const outcome = yield* Deferred.await(pendingOutcome)
     if (outcome.status !== "Stuck") return outcome
     const { bodyExit, stuckAt } = this.failures
     if (bodyExit._tag === "Failure" && !this.#isAbandoned) yield* this.timeouts.revokeUnhandled
@@ -442,9 +480,9 @@ export class Pass implements CallingPass {
 
   #outcomeOfBody(): Effect.Effect<PassOutcome, never, WorkflowEngine.WorkflowEngine | WorkflowEngine.WorkflowInstance> {
     const { body, workflow } = this.registered
-    const { payload: payloads, result: results } = codecsOf(workflow)
+    const { payload: payloadCodec, result: resultCodec } = codecsOf(workflow)
     return Effect.gen({ self: this }, function* () {
-      const read = payloads.read(this.journal.get(PAYLOAD_KEY)!)
+      const read = payloadCodec.read(this.journal.get(PAYLOAD_KEY)!)
       const payload = yield* Effect.catch(read, (why) => this.stopAsStuck(`the payload ${why}`))
       const watchedBody = Effect.withFiber((fiber) => {
         this.#bodyFiber = fiber
@@ -457,8 +495,8 @@ export class Pass implements CallingPass {
           enterBody,
           (exit) =>
             this.isStopping && !this.#isAbandoned
-              ? Effect.andThen(this.registered.interruptChildren(this), () => this.#honourInterrupt(exit))
-              : this.#honourInterrupt(exit)
+              ? Effect.andThen(this.registered.interruptChildren(this), () => this.#applyPendingInterrupt(exit))
+              : this.#applyPendingInterrupt(exit)
         )
       })
       const exit = yield* Effect.exit(Workflow.intoResult(watchedBody))
@@ -467,14 +505,17 @@ export class Pass implements CallingPass {
       }
       // A body that has interrupted itself has already run its compensations, so the execution is complete.
       const result = exit._tag === "Success" ? exit.value : new Workflow.Complete({ exit })
-      return yield* Effect.match(results.write(result), {
+      return yield* Effect.match(resultCodec.write(result), {
         onFailure: (why) => stuckOutcome(`the result of the workflow ${why}`),
         onSuccess: (text) => outcomeWith(this, result, text)
       })
     })
   }
 
-  /** Fails a body that succeeds or suspends although an earlier pass has started its compensations. */
+  /**
+   * Fails the workflow's body with a defect if it succeeds or suspends in a replay, although the execution has already
+   * failed and started its compensations.
+   */
   #failIfCompensated(exit: AnyExit): Effect.Effect<void> {
     const succeedsOrSuspends = exit._tag === "Success" ||
       (this.instance.suspended && Cause.hasInterruptsOnly(exit.cause))
@@ -485,10 +526,10 @@ export class Pass implements CallingPass {
   }
 
   /**
-   * Applies a pending interrupt. A safe interrupt takes effect where the body would suspend, and an unsafe one however
-   * the body ends.
+   * Applies a pending interrupt of the execution when the workflow's body exits. A safe interrupt takes effect only if
+   * the body would suspend. An unsafe interrupt takes effect however the body exits.
    */
-  #honourInterrupt(exit: AnyExit): Effect.Effect<void> {
+  #applyPendingInterrupt(exit: AnyExit): Effect.Effect<void> {
     const { instance, journal, self } = this
     this.#bodyFiber = undefined
     this.#isFinalizing = true
@@ -498,16 +539,19 @@ export class Pass implements CallingPass {
     const { interrupt } = journal.state
     if (this.#isAbandoned || this.#awaitsReplay) return Effect.void
     if (interrupt === "no" || (interrupt === "safe" && !wouldSuspend)) return this.#failIfCompensated(exit)
-    // The interrupt is stored as unsafe before the first compensation. After a crash, a replay may get further than
-    // this pass, and must not succeed.
-    const makeFinal = Effect.suspend(() =>
+    // A safe interrupt is stored as unsafe before the first compensation runs. After a crash, a replay may get further
+    // than this run of the body, and the execution must then still be interrupted rather than succeed.
+    const storeInterruptAsUnsafe = Effect.suspend(() =>
       Ref.getUnsafe(self.state).interrupt === "unsafe" ? Effect.void : changeState(self, { interrupt: "unsafe" })
     )
-    return Effect.andThen(interrupt === "safe" ? Effect.asVoid(journal.commit(makeFinal)) : Effect.void, () => {
-      if (this.#isAbandoned) return Effect.interrupt
-      instance.interrupted = true
-      instance.suspended = false
-      return Effect.interruptible(Effect.withFiber(Fiber.interrupt))
-    })
+    return Effect.andThen(
+      interrupt === "safe" ? Effect.asVoid(journal.commit(storeInterruptAsUnsafe)) : Effect.void,
+      () => {
+        if (this.#isAbandoned) return Effect.interrupt
+        instance.interrupted = true
+        instance.suspended = false
+        return Effect.interruptible(Effect.withFiber(Fiber.interrupt))
+      }
+    )
   }
 }

@@ -17,8 +17,8 @@ export const LEASE_MS = 30_000
 /** The maximum number of items in memory on one node. */
 const MAX_ITEMS = 100_000
 /**
- * The maximum total length of a node's elements. Each element is in memory several times: as a string, encoded, and on
- * replicas.
+ * The maximum total length of the queue elements that one node hosts. Each element is in memory several times: as a
+ * string, encoded, and on replicas.
  */
 const MAX_BACKLOG_LENGTH = 128 * 2 ** 20
 
@@ -47,9 +47,9 @@ const ItemState = Schema.Struct({
   ...ItemListed.fields,
   element: HiddenText,
   attempts: Schema.Int,
-  /** Identifies the `Take` with which the current worker has acquired the item. */
+  /** Identifies the `Take` message with which the current worker has acquired the item. */
   token: Schema.String,
-  /** The latest `round` that is known to be in the metadata. */
+  /** The latest status change, counted by `round`, that is known to have been copied to the process's metadata. */
   listedRound: Schema.Int
 })
 type ItemState = typeof ItemState.Type
@@ -90,7 +90,7 @@ type ItemSelf = Process.Self<ItemState, typeof Item.protocol[number], unknown, L
 
 const NEW_ITEM: ItemState = { status: "New", round: 0, sinceMs: 0, element: "", attempts: 0, token: "", listedRound: 0 }
 
-const isOver = ({ status }: ItemState): boolean => status === "Done" || status === "Failed"
+const isDoneOrFailed = ({ status }: ItemState): boolean => status === "Done" || status === "Failed"
 
 /** Changes an item's status. The item is marked as busy until its metadata shows the new status. */
 const changeStatus = Effect.fnUntraced(function* (self: ItemSelf, changes: Partial<ItemState>, dueInMs?: number) {
@@ -101,7 +101,7 @@ const changeStatus = Effect.fnUntraced(function* (self: ItemSelf, changes: Parti
   yield* self.held.open
 })
 
-const readyIn = (self: ItemSelf, delayMs: number, changes: Partial<ItemState> = {}): Effect.Effect<void> =>
+const makeReadyAfter = (self: ItemSelf, delayMs: number, changes: Partial<ItemState> = {}): Effect.Effect<void> =>
   delayMs > 0
     ? changeStatus(self, { ...changes, status: "Delayed" }, delayMs)
     : changeStatus(self, { ...changes, status: "Ready" })
@@ -128,10 +128,11 @@ const makeItemRun = (retrier: Retrier, messenger: Messenger, backlog: ItemBacklo
           queues.updateMetadata(self.name, () => ({ status, round, sinceMs }))
         )
       }
-      // An item that is ready or taken stays busy, since its next turn comes soon.
+      // Nothing is left to do if this status change was already handled. An item that is `Ready` or `Taken` also keeps
+      // its busy flag, since its status will soon change again.
       if (listedRound === round || status === "Ready" || status === "Taken") continue
-      const isLostJob = status === "Failed" && self.name.startsWith(`"${DURABLE_QUEUE_PREFIX}`)
-      const execution = isLostJob ? executionOf(JSON.parse(element)) : undefined
+      const isFailedJob = status === "Failed" && self.name.startsWith(`"${DURABLE_QUEUE_PREFIX}`)
+      const execution = isFailedJob ? executionOf(JSON.parse(element)) : undefined
       if (execution !== undefined) yield* messenger.check(execution)
       const markIdle = Effect.suspend(() => {
         const state = Ref.getUnsafe(self.state)
@@ -158,7 +159,7 @@ export const layerItems = (
     handlers: {
       Offer: ({ delayMs, element, isRenewable }, self) => {
         const state = Ref.getUnsafe(self.state)
-        const acceptsOffer = state.status === "New" || (isRenewable && isOver(state))
+        const acceptsOffer = state.status === "New" || (isRenewable && isDoneOrFailed(state))
         if (!acceptsOffer) return Effect.void
         if (backlog.total + element.length > MAX_BACKLOG_LENGTH) {
           const message = `The queues are full: ${
@@ -167,11 +168,11 @@ export const layerItems = (
           return Effect.fail({ _tag: "Full", message } as const)
         }
         backlog.set(self, element.length)
-        return readyIn(self, delayMs, { element, attempts: 0 })
+        return makeReadyAfter(self, delayMs, { element, attempts: 0 })
       },
       Take: Effect.fnUntraced(function* ({ maxAttempts, token }, self) {
-        const { attempts, element, status, token: holder } = Ref.getUnsafe(self.state)
-        if (status === "Taken" && holder === token) return { element, attempts }
+        const { attempts, element, status, token: currentToken } = Ref.getUnsafe(self.state)
+        if (status === "Taken" && currentToken === token) return { element, attempts }
         if (status !== "Ready") return null
         if (attempts < maxAttempts) {
           yield* changeStatus(self, { status: "Taken", token, attempts: attempts + 1 }, LEASE_MS)
@@ -194,16 +195,16 @@ export const layerItems = (
         if (as === "Done" || as === "Failed") {
           return changeStatus(self, { status: as, ...as === "Done" ? { element: "" } : {} })
         }
-        return readyIn(self, delayMs, { attempts: as === "Released" ? state.attempts - 1 : state.attempts })
+        return makeReadyAfter(self, delayMs, { attempts: as === "Released" ? state.attempts - 1 : state.attempts })
       },
       Forget: ({ round }, self) => {
         const state = Ref.getUnsafe(self.state)
-        return isOver(state) && state.round === round ? self.stop : Effect.void
+        return isDoneOrFailed(state) && state.round === round ? self.stop : Effect.void
       },
       Due: (_, self) => {
         const { status } = Ref.getUnsafe(self.state)
         if (status === "New") return self.stop
-        return status === "Delayed" || status === "Taken" ? readyIn(self, 0) : Effect.void
+        return status === "Delayed" || status === "Taken" ? makeReadyAfter(self, 0) : Effect.void
       }
     }
   })

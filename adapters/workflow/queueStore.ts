@@ -16,7 +16,8 @@ import { beforeNewStep } from "./undoing.ts"
 import { annotateWith, warn } from "./warn.ts"
 
 /**
- * The interval at which a watch restarts. A restart rediscovers the items that a worker has requested without success.
+ * The interval at which a node restarts its watch of a queue's items. A restart rediscovers the ready items that a
+ * worker has tried to take without success.
  */
 const REWATCH_MS = 60_000
 /** How long a worker pauses after an item has failed to respond. */
@@ -64,15 +65,20 @@ class ReadyItems {
   })
 }
 
-/** Decides what happens to an item whose worker has ended with `exit`. */
+/**
+ * Decides whether a queue item is done, released, retried or failed permanently, after its worker has finished with
+ * `exit`.
+ */
 const settlementOf = Effect.fnUntraced(
   function* (name: string, exit: Exit.Exit<unknown, unknown>, attempts: number, options: TakeOptions) {
     if (exit._tag === "Success") return { as: "Done", delayMs: 0 } as const
     if (Cause.hasInterruptsOnly(exit.cause)) return { as: "Released", delayMs: 0 } as const
     const isUnreadable = PersistedQueue.isDeadLetterCause(exit.cause)
-    // An unreadable job is retried, since another worker may be able to read it during a deploy.
-    const isLast = (isUnreadable && !options.name.startsWith(DURABLE_QUEUE_PREFIX)) || attempts >= options.maxAttempts
-    const delayMs = isLast ? Infinity : Duration.toMillis(yield* options.retryDelay(attempts))
+    // An item that this worker can't decode fails permanently, unless it is a workflow's job. A job is retried, since a
+    // worker of another release may be able to decode it during a deploy.
+    const isLastAttempt = (isUnreadable && !options.name.startsWith(DURABLE_QUEUE_PREFIX)) ||
+      attempts >= options.maxAttempts
+    const delayMs = isLastAttempt ? Infinity : Duration.toMillis(yield* options.retryDelay(attempts))
     const why = isUnreadable ? "it doesn't fit the schema of this worker" : messageOf(Cause.squash(exit.cause))
     if (delayMs === Infinity) yield* warn(`The item ${name} of a queue is given up in attempt ${attempts}: ${why}`)
     else if (isUnreadable && attempts === 1) yield* warn(`The item ${name} of a queue is tried again later: ${why}`)
@@ -97,32 +103,33 @@ const makeTake = (
   node: string | undefined
 ): QueueStoreService["take"] => {
   const readyByQueue = new Map<string, ReadyItems>()
-  const readyOf = (queue: string): Effect.Effect<ReadyItems> =>
+  const readyItemsOf = (queue: string): Effect.Effect<ReadyItems> =>
     Effect.suspend(() => {
       const existing = readyByQueue.get(queue)
       if (existing !== undefined) return Effect.succeed(existing)
-      const ready = new ReadyItems()
-      readyByQueue.set(queue, ready)
+      const readyItems = new ReadyItems()
+      readyByQueue.set(queue, readyItems)
       const watch = Stream.runForEach(queues.watch({ prefix: prefixOf(queue) }), (event) =>
-        Effect.sync(() => ready.applyEvent(event)))
-      const forever = Effect.forever(Effect.timeoutOption(watch, REWATCH_MS))
-      return Effect.as(Effect.forkIn(Effect.interruptible(forever), scope), ready)
+        Effect.sync(() => readyItems.applyEvent(event)))
+      const watchForever = Effect.forever(Effect.timeoutOption(watch, REWATCH_MS))
+      return Effect.as(Effect.forkIn(Effect.interruptible(watchForever), scope), readyItems)
     })
   return (options) =>
     Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore) {
-      const ready = yield* readyOf(options.name)
+      const readyItems = yield* readyItemsOf(options.name)
       const token = `${yield* Clock.currentTimeMillis}/${yield* Random.nextInt}/${yield* Random.nextInt}`
       while (true) {
-        const name = yield* restore(ready.next)
+        const name = yield* restore(readyItems.next)
         const item = queues.client(Item, name)
-        const taken = yield* Effect.option(orAbsent(item.Take({ token, maxAttempts: options.maxAttempts }), null))
-        if (taken._tag === "None") {
-          // Only the response may have been lost. A retry with the same token then gets the item.
-          ready.add(name)
+        const takeResult = yield* Effect.option(orAbsent(item.Take({ token, maxAttempts: options.maxAttempts }), null))
+        if (takeResult._tag === "None") {
+          // The item is put back for a retry, because `Take` may have succeeded and only its response been lost. A
+          // retry with the same token then gets the item.
+          readyItems.add(name)
           yield* restore(Effect.sleep(PAUSE_MS))
         }
-        if (taken._tag === "None" || taken.value === null) continue
-        const { attempts, element } = taken.value
+        if (takeResult._tag === "None" || takeResult.value === null) continue
+        const { attempts, element } = takeResult.value
         const subject = { sworm: Queues.key, name, node }
         yield* Effect.addFinalizer((exit) =>
           Effect.flatMap(annotateWith(subject, settlementOf(name, exit, attempts, options)), (settlement) => {
@@ -158,15 +165,16 @@ const makeOffer = (queues: QueuesClient, retrier: Retrier): QueueStoreService["o
     const pass = yield* currentPass
     const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE_PREFIX)
     const key = jobKey(name, id)
-    // A job is not offered after an interrupt, since a worker would start it after the compensations. The workflow next
-    // waits for the job, and ends at that wait.
+    // A job is not offered if its result is already in the journal. Nor is a job offered after an interrupt, since a
+    // worker would start the job after the compensations. The interrupt then takes effect when the workflow waits for
+    // the job.
     if (isJob && (pass.isStopping || pass.journal.get(key) !== undefined)) return
     const element = yield* Effect.catch(stringify(value), (why) => {
       const message = `an item of the queue "${name}" ${why}`
       return pass?.stopAsStuck(message) ?? Effect.fail(queueError({ message }))
     })
-    // The journal records whether a job was offered, so a finished item belongs to an earlier execution with the same
-    // key.
+    // A job may replace a finished item with the same id. The journal prevents an execution from offering a job twice,
+    // so the finished item belongs to an earlier execution with the same key.
     const isRenewable = isJob || deduplicate === "untilExecuted"
     const item = prefixOf(name) + id
     const offer = Effect.mapError(
@@ -178,29 +186,31 @@ const makeOffer = (queues: QueuesClient, retrier: Retrier): QueueStoreService["o
     if (!isJob) return yield* holdingSuspension(pass?.branches.step(offer) ?? offer)
     const { branches, journal, sources } = pass
     const retry = <A>(call: Effect.Effect<A, RetryableFailure>) => retrier.retry(() => `job ${item}`, call)
-    // The offer is retried here. Effect would pause between its own attempts, and the workflow could then suspend
-    // without the job.
+    // The offer is retried here until it succeeds. If Effect retried the offer, the workflow could suspend during
+    // Effect's pause between attempts, and the job would not have been queued.
     const begin = Effect.andThen(
       beforeNewStep(pass),
       retry(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
     )
-    const isBegun = journal.get(begunKey(key)) !== undefined
+    const wasOffered = journal.get(begunKey(key)) !== undefined
     sources.set(key, {
       begin,
       whyLost: retry(whyLost(queues, item)),
-      checkedAtPokes: isBegun ? -1 : journal.state.pokes
+      checkedAtPokes: wasOffered ? -1 : journal.state.pokes
     })
-    if (!isBegun) yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(begunKey(key), "null"))))
+    if (!wasOffered) {
+      yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(begunKey(key), "null"))))
+    }
   })
 
 const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
   Effect.fnUntraced(function* ({ failedTimeToLive, timeToLive }) {
     const nowMs = yield* Clock.currentTimeMillis
-    const isOld = ({ sinceMs, status }: ItemListed): boolean => {
+    const isPastRetention = ({ sinceMs, status }: ItemListed): boolean => {
       const retention = status === "Done" ? timeToLive : status === "Failed" ? failedTimeToLive : undefined
       return retention !== undefined && sinceMs <= nowMs - Duration.toMillis(retention)
     }
-    yield* queues.stored({ where: ({ metadata }) => metadata !== undefined && isOld(metadata) }).pipe(
+    yield* queues.stored({ where: ({ metadata }) => metadata !== undefined && isPastRetention(metadata) }).pipe(
       Stream.mapEffect(
         ({ metadata, name }) => orAbsent(queues.client(Item, name).Forget({ round: metadata!.round }), undefined),
         { concurrency: 16 }

@@ -8,7 +8,10 @@ import { warn } from "./warn.ts"
 
 const FIRST_PAUSE_MS = 10
 const MAX_PAUSE_MS = 1000
-/** The pause grows with the number of pausing calls, so that a node makes about 500 retries per second. */
+/**
+ * The minimum pause before a retry grows by this much for each other call that is pausing, so that a node makes at most
+ * about 500 retries per second.
+ */
 const PAUSE_PER_CALL_MS = 2
 /**
  * How long a call must fail before a warning is logged. This is also the minimum interval between a node's warnings.
@@ -20,11 +23,11 @@ export interface RetryableFailure {
   readonly message: string
 }
 
-/** The parts of a fiber's pass that decide whether its calls are retried. */
+/** The parts of a workflow's current run (its pass) that decide whether the calls of that workflow are retried. */
 export interface CallingPass {
   readonly isAbandoned: boolean
   readonly isStopping: boolean
-  /** Ends the pass without a result, until the execution is resumed. */
+  /** Stops the workflow's body without a result, and leaves the execution `Stuck` until it is resumed. */
   stopAsStuck(reason: string): Effect.Effect<never>
 }
 
@@ -32,7 +35,10 @@ export const CurrentPass: Context.Reference<CallingPass | undefined> = Context.R
   defaultValue: (): CallingPass | undefined => undefined
 })
 
-/** Rejects an invalid value. A workflow gets stuck, so that a fixed release can continue it. Any other caller dies. */
+/**
+ * Rejects an invalid payload or result. Inside a workflow, the execution becomes `Stuck`, so that it can continue after
+ * a fix is deployed. Any other caller dies with `InvalidInput`.
+ */
 export const rejectValue = (what: string, detail: string): Effect.Effect<never> =>
   Effect.flatMap(
     CurrentPass,
@@ -50,7 +56,8 @@ export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.
   )
 
 /**
- * The message of `StoreUnavailable` blames the store even if no node runs the workflow, so its detail is used instead.
+ * Returns the text that explains a failed call in a warning. For `StoreUnavailable`, this is the error's detail,
+ * because its message blames the store even if the real cause is that no node runs the workflow.
  */
 const causeOf = (error: RetryableFailure): string =>
   error instanceof SwormError.StoreUnavailable ? error.detail : error.message
@@ -59,7 +66,7 @@ const causeOf = (error: RetryableFailure): string =>
 export class Retrier {
   readonly #calls = new Set<Fiber.Fiber<unknown>>()
   #isClosed = false
-  #warnedMs = -Infinity
+  #lastWarningMs = -Infinity
   #pausingCount = 0
 
   /** Creates a retrier. Its calls are interrupted when the scope closes. */
@@ -73,43 +80,48 @@ export class Retrier {
   )
 
   /**
-   * Retries a call from the code of a process, which is interrupted with that process. `describe` names the call in
-   * warnings.
+   * Retries a call until it succeeds. This method is for code that runs in a process, and is therefore interrupted when
+   * that process stops. `describe` names the call in warnings.
    */
   retryInProcess<A, R>(
     describe: () => string,
     call: Effect.Effect<A, RetryableFailure, R>
   ): Effect.Effect<A, never, R> {
-    const attempt = (pass: CallingPass | undefined, failures: number, sinceMs?: number): Effect.Effect<A, never, R> =>
+    const attempt = (
+      pass: CallingPass | undefined,
+      failureCount: number,
+      sinceMs?: number
+    ): Effect.Effect<A, never, R> =>
       this.#isClosed || pass?.isAbandoned === true ? Effect.interrupt : Effect.catch(call, (error) => {
         if (error instanceof SwormError.InvalidInput) return rejectValue(describe(), `is refused: ${error.detail}`)
         return Effect.gen({ self: this }, function* () {
           const nowMs = yield* Clock.currentTimeMillis
-          if (nowMs - Math.max(sinceMs ?? nowMs, this.#warnedMs) >= WARN_MS) {
-            this.#warnedMs = nowMs
+          if (nowMs - Math.max(sinceMs ?? nowMs, this.#lastWarningMs) >= WARN_MS) {
+            this.#lastWarningMs = nowMs
             yield* warn(`The ${describe()} waits, and is tried again: ${causeOf(error)}`)
           }
-          yield* this.#pause(failures, 0.5 + (yield* Random.next))
+          yield* this.#pause(failureCount, 0.5 + (yield* Random.next))
           return sinceMs ?? nowMs
-        }).pipe(Effect.flatMap((firstMs) => attempt(pass, failures + 1, firstMs)))
+        }).pipe(Effect.flatMap((firstMs) => attempt(pass, failureCount + 1, firstMs)))
       })
     return Effect.flatMap(CurrentPass, (pass) => attempt(pass, 0))
   }
 
-  #pause(failures: number, jitter: number): Effect.Effect<void> {
+  #pause(failureCount: number, jitter: number): Effect.Effect<void> {
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#pausingCount++),
-      (others) =>
+      (otherPausingCalls) =>
         Effect.sleep(
-          Math.max(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failures), others * PAUSE_PER_CALL_MS) * jitter
+          Math.max(Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** failureCount), otherPausingCalls * PAUSE_PER_CALL_MS) *
+            jitter
         ),
       () => Effect.sync(() => this.#pausingCount--)
     )
   }
 
   /**
-   * Retries a call from any caller, and interrupts the call when the node closes. Otherwise, the call would wait for
-   * its timeout.
+   * Retries a call until it succeeds, and interrupts the call when the node shuts down, so that the call doesn't wait
+   * for its timeout. This method also works outside a process.
    */
   retry<A>(describe: () => string, call: Effect.Effect<A, RetryableFailure>): Effect.Effect<A> {
     return Effect.flatMap(

@@ -31,13 +31,22 @@ export interface RunningParts {
   readonly messenger: Messenger
 }
 
+/**
+ * The main loop of one execution's process, which runs the workflow's body and acts on each stored change of the state.
+ */
 export class RunningExecution {
   readonly #parts: RunningParts
   readonly #self: ExecutionSelf
   readonly #journal: Journal
-  /** The passes, with the current pass last. The scopes of suspended passes stay open until the execution ends. */
+  /**
+   * The runs of the workflow's body (passes), with the current pass last. A suspended pass stays in this list while its
+   * scope is open, which lasts until the execution finishes.
+   */
   #passes: Array<Pass> = []
-  /** Whether the next pass may be replacing a pass that was lost. */
+  /**
+   * Whether the execution has been restored from a stored state, so that a crash or a move may have cut off the
+   * previous run of its body.
+   */
   #isRecovering = false
 
   constructor(parts: RunningParts, self: ExecutionSelf) {
@@ -47,13 +56,13 @@ export class RunningExecution {
   }
 
   readonly run: Effect.Effect<void> = Effect.gen({ self: this }, function* () {
-    let state = yield* this.#begin()
+    let state = yield* this.#loadInitialState()
     while (!state.isExpired) state = yield* state.status === "Running" ? this.#runPass() : this.#awaitChange(state)
     yield* this.#retry(Entries.clear(this.#self))
     yield* this.#commit(this.#self.stop)
   }).pipe(Effect.ensuring(Effect.suspend(() => this.#abandon())))
 
-  /** Shows a quarantine as `Stuck`. Returns when a resume or an interrupt is stored. */
+  /** Shows a quarantined execution as `Stuck` to callers. Returns when a resume or an interrupt is stored. */
   awaitResume(reason: string): Effect.Effect<void> {
     const { held, state } = this.#self
     return Effect.gen({ self: this }, function* () {
@@ -79,7 +88,7 @@ export class RunningExecution {
     return this.#parts.retrier.retryInProcess(() => `execution "${this.#self.name}" of "${this.#workflow}"`, call)
   }
 
-  /** Commits a change without reading the journal, and returns the stored state. */
+  /** Runs `turn` and stores its changes without reading the journal. Returns the stored state of the execution. */
   #commit(turn: Effect.Effect<void> = Effect.void): Effect.Effect<ExecutionState> {
     const self = this.#self
     return Effect.andThen(
@@ -88,7 +97,7 @@ export class RunningExecution {
     )
   }
 
-  #begin(): Effect.Effect<ExecutionState> {
+  #loadInitialState(): Effect.Effect<ExecutionState> {
     const self = this.#self
     const isNew = (): boolean => Ref.getUnsafe(self.state).revision === 0
     this.#isRecovering = !isNew()
@@ -97,33 +106,39 @@ export class RunningExecution {
     return Effect.andThen(Effect.timeoutOption(self.held.changed.await, FIRST_MESSAGE_MS), this.#commit(storeIfNew))
   }
 
-  /** Runs a pass until it ends or is parked, and stores the outcome. */
+  /** Runs the workflow's body until it finishes, suspends or is parked, and stores the outcome. */
   readonly #runPass = Effect.fnUntraced({ self: this }, function* (this: RunningExecution) {
     const [self, journal] = [this.#self, this.#journal]
-    const loaded = yield* this.#load()
-    if (typeof loaded === "string") return yield* this.#commit(this.#finish(stuckOutcome(loaded), []))
-    if (loaded.status !== "Running") return loaded
-    yield* this.#publishStatus(loaded)
+    const stateOrDamage = yield* this.#load()
+    if (typeof stateOrDamage === "string") {
+      return yield* this.#commit(this.#storeOutcome(stuckOutcome(stateOrDamage), []))
+    }
+    if (stateOrDamage.status !== "Running") return stateOrDamage
+    yield* this.#publishStatus(stateOrDamage)
     const pass = this.#nextPass()
     const followChanges = Effect.forever(
       self.held.changed.await.pipe(Effect.andThen(self.held.changed.close), Effect.andThen(journal.commit()))
     )
     const outcome = yield* Effect.raceFirst(pass.run, followChanges)
     if (hasEnded(outcome.status)) yield* this.#closeScopes()
-    // The metadata is updated first. Once the busy mark is gone, nothing would correct the metadata after a crash.
+    // The status is written to the metadata before it is stored in the state. Storing the state clears the process's
+    // busy flag, and after a crash nothing would then wake the process to correct the metadata.
     yield* this.#publishStatus(outcome)
     if (outcome.reason !== "") yield* this.#warn(outcome, pass)
     const { branches, parked } = pass
-    // Any entry continues a parked pass, so the first keys suffice, with one more to show that the list is incomplete.
-    const awaited = parked === undefined
+    // For a parked pass, only the first awaited keys are collected, since any new journal entry continues such a pass.
+    // One key more than `MAX_MISSED` shows that the list is incomplete.
+    const awaitedResultKeys = parked === undefined
       ? pass.missedResults.keys()
       : Iterable.take(branches.awaitedKeys, MAX_MISSED + 1)
-    const missed = outcome.status === "Suspended" ? [...awaited] : []
-    const finish = Effect.flatMap(keysInTurn(self), (has) => {
+    const missingResultKeys = outcome.status === "Suspended" ? [...awaitedResultKeys] : []
+    const finish = Effect.flatMap(keysInTurn(self), (hasJournalKey) => {
       const state = Ref.getUnsafe(self.state)
-      const hasResult = parked === undefined ? missed.some(has) : Log.length(state.journal) > parked.entries
-      const isOvertaken = state.pokes !== pass.initialPokes || hasResult
-      return isOvertaken && !hasEnded(outcome.status) ? Effect.void : this.#finish(outcome, missed)
+      const hasResult = parked === undefined
+        ? missingResultKeys.some(hasJournalKey)
+        : Log.length(state.journal) > parked.entries
+      const mustRunAgain = state.pokes !== pass.initialPokes || hasResult
+      return mustRunAgain && !hasEnded(outcome.status) ? Effect.void : this.#storeOutcome(outcome, missingResultKeys)
     })
     yield* self.held.changed.close
     return yield* journal.commit(this.#ifRunning(finish))
@@ -140,26 +155,36 @@ export class RunningExecution {
   }
 
   /**
-   * Makes a change only while the execution is `Running`, so that a retry of a stored change does nothing. A signal may
-   * have woken the execution in between.
+   * Runs `turn` only if the execution is `Running`, so that retrying a commit that was already stored changes nothing.
+   * A signal may have woken the execution between the attempts.
    */
   #ifRunning<E>(turn: Effect.Effect<void, E>): Effect.Effect<void, E> {
     return Effect.suspend(() => Ref.getUnsafe(this.#self.state).status === "Running" ? turn : Effect.void)
   }
 
-  #finish(outcome: PassOutcome, missed: ReadonlyArray<string>): Effect.Effect<void> {
-    const ended = hasEnded(outcome.status) ? { clocks: [], span: null } : {}
-    const changed = changeState(this.#self, { ...outcome, missed: missed.slice(0, MAX_MISSED), review: "no", ...ended })
-    // A periodic check is needed in two cases: a child may be removed while the parent sleeps, and an earlier release
-    // wakes an execution only for the keys in its state.
-    if (missed.length <= MAX_MISSED && !missed.some((key) => stepOf(key).kind === "child")) return changed
-    return Effect.flatMap(Effect.andThen(changed, Clock.currentTimeMillis), (nowMs) => {
+  #storeOutcome(outcome: PassOutcome, missingResultKeys: ReadonlyArray<string>): Effect.Effect<void> {
+    const clearedFields = hasEnded(outcome.status) ? { clocks: [], span: null } : {}
+    const storeOutcome = changeState(this.#self, {
+      ...outcome,
+      missed: missingResultKeys.slice(0, MAX_MISSED),
+      review: "no",
+      ...clearedFields
+    })
+    // A timer makes the execution check its awaited results periodically in two cases. If it waits for a child, the
+    // child may be deleted while the parent sleeps. If it waits for more results than its state lists, a node of an
+    // earlier release would wake it only for the listed results.
+    if (missingResultKeys.length <= MAX_MISSED && !missingResultKeys.some((key) => stepOf(key).kind === "child")) {
+      return storeOutcome
+    }
+    return Effect.flatMap(Effect.andThen(storeOutcome, Clock.currentTimeMillis), (nowMs) => {
       const waitedMs = nowMs - this.#journal.stored.lastMs
       return this.#self.timers.after("Poke", Math.min(LAST_CHECK_MS, Math.max(FIRST_CHECK_MS, waitedMs)), CHECK_POKE)
     })
   }
 
-  /** Reads the journal. Returns the reason if it is damaged. */
+  /**
+   * Reads the journal, and returns the execution's state. If the journal is damaged, returns the error message instead.
+   */
   #load(): Effect.Effect<ExecutionState | string> {
     return this.#retry(Effect.catchIf(
       this.#journal.tryCommit(Effect.void),
@@ -168,7 +193,10 @@ export class RunningExecution {
     ))
   }
 
-  /** Responds to the waiting callers, and waits for the next change. */
+  /**
+   * Responds to the callers that wait for the execution's outcome, and then waits until a message changes the
+   * execution's state.
+   */
   readonly #awaitChange = Effect.fnUntraced({ self: this }, function* (this: RunningExecution, state: ExecutionState) {
     const self = this.#self
     const { held } = self
@@ -182,18 +210,20 @@ export class RunningExecution {
     }
     const pass = this.#passes.at(-1)
     if (pass?.parked !== undefined && state.status === "Suspended") {
-      const expired = Effect.as(stayAwakeWhileParked(self, pass.parked), true)
-      if (yield* Effect.raceFirst(Effect.as(held.changed.await, false), expired)) return yield* this.#expire(pass)
+      const parkingExpiry = Effect.as(stayAwakeWhileParked(self, pass.parked), true)
+      if (yield* Effect.raceFirst(Effect.as(held.changed.await, false), parkingExpiry)) {
+        return yield* this.#expireParkedPass(pass)
+      }
     }
     yield* held.changed.await
     return yield* this.#commit()
   })
 
   /**
-   * Lets a parked pass suspend. The execution is `Running` meanwhile, since the finalizers of its body may run steps or
-   * fail.
+   * Makes a parked pass suspend, because its time in memory is up. The execution is stored as `Running` meanwhile,
+   * since the finalizers of the workflow's body may run steps or fail.
    */
-  #expire(pass: Pass): Effect.Effect<ExecutionState> {
+  #expireParkedPass(pass: Pass): Effect.Effect<ExecutionState> {
     pass.expire()
     return this.#commit(changeState(this.#self, RUNNING))
   }
@@ -203,8 +233,8 @@ export class RunningExecution {
     const { clients, messenger } = this.#parts
     const notify = (parent: Parent) =>
       Effect.flatMap(clients(parent.workflow), (sworm) => {
-        const signalled = orAbsent(sworm.client(Execution, parent.id).Signal(signal), true)
-        return this.#retry(messenger.paceSignal(parent, signalled))
+        const sendResult = orAbsent(sworm.client(Execution, parent.id).Signal(signal), true)
+        return this.#retry(messenger.paceSignal(parent, sendResult))
       })
     return Effect.forEach(parents, notify, { concurrency: 16, discard: true })
   }
@@ -214,37 +244,40 @@ export class RunningExecution {
     { self: this },
     function* (this: RunningExecution, { reason, status }: PassOutcome) {
       const sworm = yield* this.#parts.clients(this.#workflow)
-      const listed = Option.getOrUndefined(yield* sworm.entry(this.#self.name))?.metadata
-      if (listed?.status === status && (listed.reason ?? "") === reason) return
+      const currentMetadata = Option.getOrUndefined(yield* sworm.entry(this.#self.name))?.metadata
+      if (currentMetadata?.status === status && (currentMetadata.reason ?? "") === reason) return
       const sinceMs = yield* Clock.currentTimeMillis
-      const startedMs = listed === undefined || listed.status === "NotStarted" ? sinceMs : listed.startedMs
+      const startedMs = currentMetadata === undefined || currentMetadata.status === "NotStarted"
+        ? sinceMs
+        : currentMetadata.startedMs
       const metadata = {
         status,
         startedMs,
         sinceMs,
         ...reason === "" ? {} : { reason },
-        ...listed?.key === undefined ? {} : { key: listed.key }
+        ...currentMetadata?.key === undefined ? {} : { key: currentMetadata.key }
       }
       yield* this.#retry(sworm.updateMetadata(this.#self.name, () => metadata))
     }
   )
 
   /**
-   * Closes the scopes of the passes, latest first. The compensations of earlier passes see a success, so they do
-   * nothing.
+   * Closes the scopes of all runs of the workflow's body (passes), latest first. The scopes are closed with a success,
+   * so the compensations that earlier passes have registered do nothing.
    */
   #closeScopes(): Effect.Effect<void> {
-    const open = this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open").reverse()
-    if (open.length === 0) return Effect.void
+    const openPasses = this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open").reverse()
+    if (openPasses.length === 0) return Effect.void
     const close = ({ instance }: Pass) => Effect.ignoreCause(Scope.close(instance.scope, Exit.void), { log: "Warn" })
     // The fiber is detached, since finalizers can't be interrupted, and a move waits for `run` to end.
-    return Effect.flatMap(Effect.forkDetach(Effect.forEach(open, close, { discard: true })), Fiber.join)
+    return Effect.flatMap(Effect.forkDetach(Effect.forEach(openPasses, close, { discard: true })), Fiber.join)
   }
 
   #abandon(): Effect.Effect<void> {
     this.#self.held.stored = new StoredEntries()
     for (const pass of this.#passes) pass.abandon()
-    // The current pass closes its own scope after its body has ended.
+    // A pass whose body is still running is dropped from the list, since that pass closes its own scope when its body
+    // exits.
     this.#passes = this.#passes.filter(({ isOver }) => isOver)
     return this.#passes.length === 0 ? Effect.void : Effect.asVoid(Effect.forkDetach(this.#closeScopes()))
   }

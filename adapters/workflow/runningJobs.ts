@@ -27,12 +27,15 @@ interface RunningJob {
   readonly element: unknown
   /** This latch is open while the job waits for a sworm that this node has closed, and therefore can't finish here. */
   readonly blocked: Latch.Latch
-  /** The deadline for the job to finish, which the first wait for the job sets. */
+  /**
+   * The deadline for the job to finish during a shutdown. The first call of `#awaitJob` for the job sets the deadline.
+   */
   untilMs?: number
 }
 
 type Worker = Fiber.Fiber<unknown, unknown>
 
+/** Tracks the `DurableQueue` jobs that this node's workers are running, so that a leaving node can wait for them. */
 class RunningJobs {
   finishMs: number = DEFAULT_FINISH_MS
   readonly #jobs = new Map<Worker, RunningJob>()
@@ -97,7 +100,8 @@ class RunningJobs {
       this.#awaitJob(worker),
       (isInTime) => Effect.andThen(isInTime ? Effect.void : warn(timeoutWarning), Fiber.interrupt(worker))
     )
-    // This method also runs after each finished job, which must not count as a step of a shutdown.
+    // A worker that has already finished needs no stopping. This method also runs after each ordinary job, which must
+    // not be reported as a step of the node's shutdown.
     return worker.pollUnsafe() === undefined ? asShutdownStep(this.#backend, stop) : Effect.void
   }
 }
@@ -106,11 +110,11 @@ class RunningJobs {
  * The engine and the queues find their shared `RunningJobs` through the backend, since their layers don't depend on
  * each other.
  */
-const byBackend = new WeakMap<object, RunningJobs>()
+const runningJobsByRegistry = new WeakMap<object, RunningJobs>()
 
 export const jobsOn = (backend: Context.Context<Sworm.Backend>): RunningJobs => {
   const registry = Context.get(backend, Registry.Registry)
-  const jobs = byBackend.get(registry) ?? new RunningJobs(backend)
-  byBackend.set(registry, jobs)
+  const jobs = runningJobsByRegistry.get(registry) ?? new RunningJobs(backend)
+  runningJobsByRegistry.set(registry, jobs)
   return jobs
 }

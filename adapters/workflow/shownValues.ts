@@ -14,7 +14,10 @@ const MAX_SHOWN_LENGTH = 1000
 interface StoredExit {
   readonly value?: unknown
   readonly cause?: ReadonlyArray<{ readonly _tag: string; readonly error?: unknown; readonly defect?: unknown }>
-  /** Only the result of a workflow has this field, which wraps the actual exit. */
+  /**
+   * The exit of a workflow. Only the result of a workflow has this field, since that result wraps its exit in an
+   * object.
+   */
   readonly exit?: StoredExit
 }
 

@@ -7,7 +7,10 @@ import { Deferred, Effect } from "effect"
 import type { Branches } from "./branches.ts"
 import type { BranchFiber } from "./fibers.ts"
 
-/** The sleeps of one level that have ended during a step: their number, and the duration of the last sleep. */
+/**
+ * Describes the sleeps that have finished during a step, at one level of the fiber tree above the step: how many have
+ * finished, and the duration of the last one.
+ */
 export type EndedSleeps = readonly [level: number, count: number, lastMs: number]
 
 interface Sleep {
@@ -16,15 +19,15 @@ interface Sleep {
   readonly skipped: Deferred.Deferred<void>
 }
 
-/** The sleeps of the fibers that one parent has forked. */
+/** The running and finished sleeps of sibling fibers, which the same parent fiber has forked. */
 export class SiblingSleeps {
   readonly running: Set<Sleep> = new Set()
   endedCount = 0
   lastMs = 0
 
   /**
-   * Ends the sleep whose duration is nearest to `ms`, since a replay may compute a different duration. Returns whether
-   * a sleep was ended.
+   * Cuts short the running sleep whose duration is nearest to `ms`. An exact match isn't required, since a replay may
+   * compute a different duration. Returns whether a sleep was cut short.
    */
   endNearest(ms: number): boolean {
     const nearestFirst = [...this.running].sort((a, b) => Math.abs(a.ms - ms) - Math.abs(b.ms - ms))
@@ -32,6 +35,7 @@ export class SiblingSleeps {
   }
 }
 
+/** Tracks the calls of `Effect.sleep` that a workflow's body makes outside of its steps, grouped by parent fiber. */
 export class Sleeps {
   readonly #branches: Branches
   readonly #byParent = new WeakMap<BranchFiber, SiblingSleeps>()
@@ -46,7 +50,7 @@ export class Sleeps {
     return this.#byParent.get(parent)!
   }
 
-  /** Waits for the timer of a sleep, unless a replay skips it. */
+  /** Runs a sleep: waits for `timer`, unless a replay cuts the sleep short to reproduce a recorded timeout. */
   run(fiber: BranchFiber, ms: number, timer: Effect.Effect<void>): Effect.Effect<void> {
     const siblings = this.siblingsOf(fiber)
     const sleep: Sleep = { ms, skipped: Deferred.makeUnsafe() }

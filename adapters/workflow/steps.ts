@@ -52,11 +52,17 @@ const inPass = <A, R>(
     return pass.isAbandoned ? Effect.interrupt : pass.timeouts.step(key, step(pass, key))
   })
 
-/** Runs a step whose branch may be owed a result. The debt lasts until Effect has also decoded the result. */
+/**
+ * Runs a workflow step, and then records that the calling branch has received the step's result, so that the branch can
+ * be interrupted again (see `owedResults.ts`). `step` must include Effect's decoding of the result.
+ */
 export const settlingOwedResult = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
   Effect.flatMap(currentPass, (pass) => pass?.branches.owedResults.settleAfter(step) ?? step)
 
-/** Runs a step that may wait for a result, and records the finalizer in which Effect has just wrapped the step. */
+/**
+ * Runs a workflow step that may wait for a result. First remembers the finalizer in which Effect has just wrapped the
+ * step, so that this finalizer isn't mistaken for one of the user's.
+ */
 export const enteringStep = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.withFiber((fiber) => {
     const pass = fiber.getRef(CurrentPass)
@@ -78,10 +84,10 @@ export const orStuck = <A, R>(
     }))
 
 /**
- * Reads and validates an exit that another release may have stored. Effect decodes the exit again, and a defect there
- * would fail the workflow.
+ * Reads a step's exit from the journal, and makes the execution stuck if the exit doesn't fit `schema`, as can happen
+ * after a deploy. Without this check, Effect's own decoding would throw a defect, which would fail the workflow.
  */
-const readChecked = (
+const readValidatedExit = (
   pass: Pass,
   key: string,
   exits: JsonCodec<AnyExit>,
@@ -101,7 +107,7 @@ interface ActivityCall {
  * Describes the failure of an activity. The error is already encoded, so its secrets are in plain text, and must be
  * removed.
  */
-const nameFailure = (cause: Cause.Cause<unknown>, notes: EntryNotes): string => {
+const describeFailure = (cause: Cause.Cause<unknown>, notes: EntryNotes): string => {
   const failure = cause.reasons.find(Cause.isFailReason)
   return nameError(failure ? withoutSecrets("error", failure.error, notes.secrets!) : Cause.squash(cause))
 }
@@ -113,15 +119,15 @@ const nameFailure = (cause: Cause.Cause<unknown>, notes: EntryNotes): string => 
 const noteUnjournaledFailure = Effect.fnUntraced(
   function* (pass: Pass, key: string, notes: EntryNotes, cause: Cause.Cause<unknown>) {
     const text = yield* Effect.orElseSucceed(activityExits.write(Exit.failCause(cause)), () => "null")
-    const description = nameFailure(cause, notes)
+    const description = describeFailure(cause, notes)
     // This failure replaces any earlier failure, which may have lost a race.
     pass.failures.stuckAt = { entry: { ...notes, key, atMs: yield* Clock.currentTimeMillis, text }, description }
   }
 )
 
 /**
- * A few failed attempts are normal. From this attempt on, a failure is logged whenever the number of attempts has
- * doubled.
+ * The first attempt of an activity whose failure is logged, since a few failed attempts are normal. After this attempt,
+ * a failure is logged whenever the number of attempts has doubled.
  */
 const FIRST_LOGGED_ATTEMPT = 4
 
@@ -139,19 +145,22 @@ const warnOfFailure = (
     return annotateWith(self, warn(`${subject} has died: ${nameError(defects[0])}${stackLocationOf(defects[0])}`))
   }
   return attempt >= FIRST_LOGGED_ATTEMPT && Number.isInteger(Math.log2(attempt))
-    ? annotateWith(self, warn(`${subject} keeps failing, now in attempt ${attempt}: ${nameFailure(cause, notes)}`))
+    ? annotateWith(self, warn(`${subject} keeps failing, now in attempt ${attempt}: ${describeFailure(cause, notes)}`))
     : Effect.void
 }
 
 const runActivity = (
   pass: Pass,
   { activity, caller, key }: ActivityCall,
-  outer: Instance,
-  inner: Instance = WorkflowEngine.WorkflowInstance.initial(outer.workflow, outer.executionId)
+  branchInstance: Instance,
+  activityInstance: Instance = WorkflowEngine.WorkflowInstance.initial(
+    branchInstance.workflow,
+    branchInstance.executionId
+  )
 ) =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (restore): Effect.fn.Return<AnyResult> {
-    inner.interrupted = outer.interrupted
-    pass.activityInstances.set(inner, outer)
+    activityInstance.interrupted = branchInstance.interrupted
+    pass.activityInstances.set(activityInstance, branchInstance)
     const notes = {
       secrets: secretsOfResult(activity as unknown as Activity.AnyWithProps),
       startMs: yield* Clock.currentTimeMillis,
@@ -164,7 +173,7 @@ const runActivity = (
       (cause) => Effect.sync(() => failure = Cause.hasInterruptsOnly(cause) ? undefined : cause)
     )
     const exit = yield* restore(Workflow.intoResult(execute)).pipe(
-      Effect.provideService(WorkflowEngine.WorkflowInstance, inner),
+      Effect.provideService(WorkflowEngine.WorkflowInstance, activityInstance),
       Effect.provideService(IsInActivity, true),
       Effect.exit
     )
@@ -179,7 +188,8 @@ const runActivity = (
     if (result._tag === "Suspended") {
       return pass.isCompensating ? yield* pass.stopAsStuck(whySuspended(result, pass.failures)) : result
     }
-    // A compensation that a move has interrupted must not store that interruption as its result.
+    // Nothing is stored if the execution has left this node or is stuck. In particular, a compensation that a move has
+    // interrupted must not store that interruption as its result.
     if (pass.isAbandoned) {
       return yield* Effect.interrupt
     }
@@ -193,11 +203,14 @@ const runActivity = (
     )
     // The result is decoded even on the first run, so that a replay sees exactly the same value.
     return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
-  })).pipe(Effect.ensuring(Effect.sync(() => pass.activityInstances.delete(inner) && pass.replayIfOvertaken())))
+  })).pipe(
+    Effect.ensuring(Effect.sync(() => pass.activityInstances.delete(activityInstance) && pass.replayIfOvertaken()))
+  )
 
 const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCall, isNew: boolean) {
   const { branches: { owedResults }, journal, registered: { activities } } = pass
-  // The confirmation may expire during a wait for postponed interruptions, so both are repeated.
+  // Before the activity starts, no interruption may be pending, and this instance must have just confirmed that it
+  // still owns the execution. Either condition can lapse during the wait for the other, so the loop repeats both waits.
   do {
     yield* owedResults.untilDelivered
     yield* journal.confirm
@@ -212,14 +225,17 @@ const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCal
   return yield* isClock ? run : activities.count(run, () => pass.isAbandoned)
 })
 
-/** Starts an activity when a slot is free. An interrupt of the execution ends the wait for a slot. */
-const inSlot = <R>(pass: Pass, slots: Semaphore.Semaphore, begin: Effect.Effect<AnyResult, never, R>) => {
+/**
+ * Starts an activity as soon as the workflow's `ActivityConcurrency` limit allows. If the execution is interrupted
+ * first, the activity doesn't start, and its branch suspends.
+ */
+const withConcurrencySlot = <R>(pass: Pass, slots: Semaphore.Semaphore, begin: Effect.Effect<AnyResult, never, R>) => {
   let hasSlot = false
-  const unlessBegun = () =>
+  const suspendUnlessStarted = () =>
     hasSlot || pass.repeatsLostActivities ? Effect.never : Effect.succeed(new Workflow.Suspended({}))
   return Effect.raceFirst(
     slots.withPermits(1)(Effect.andThen(Effect.sync(() => hasSlot = true), begin)),
-    Effect.flatMap(pass.untilStopping, unlessBegun)
+    Effect.flatMap(pass.untilStopping, suspendUnlessStarted)
   )
 }
 
@@ -234,7 +250,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
         if (isSuccess(journal.get(key))) branches.owedResults.owe(caller)
         const { exitSchemaPartial } = activity as unknown as Activity.Activity
         yield* pass.awaitResult(key)
-        const exit = yield* readChecked(pass, key, activityExits, exitSchemaPartial)
+        const exit = yield* readValidatedExit(pass, key, activityExits, exitSchemaPartial)
         pass.failures.noteStepExit(key, exit, isCompensation)
         return new Workflow.Complete({ exit })
       }
@@ -244,7 +260,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       if (pass.isAbandoned) return yield* Effect.interrupt
       const needsNoSlot = slots === undefined || (yield* IsInActivity) ||
         [CLOCK_PREFIX, RETRY_PREFIX].some((prefix) => activity.name.startsWith(prefix))
-      const work = Effect.andThen(beforeNewStep(pass), needsNoSlot ? begin : inSlot(pass, slots, begin))
+      const work = Effect.andThen(beforeNewStep(pass), needsNoSlot ? begin : withConcurrencySlot(pass, slots, begin))
       const result = yield* branches.step(work, key)
       if (result._tag === "Complete" ? !isOnBody || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
       if (result._tag === "Complete") pass.failures.noteStepExit(key, result.exit, isCompensation)
@@ -257,14 +273,21 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
     deferredKey(deferred.name),
     Effect.fnUntraced(function* (pass, key) {
       const { awaitedDeferreds } = yield* WorkflowEngine.WorkflowInstance
-      // A race only checks whether it is already decided, and doesn't await its deferred.
+      // A deferred without a result is waited for only if the workflow awaits it. A race also reads its deferred, but
+      // only to check whether a winner is already stored.
       const isAwaited = pass.journal.get(key) !== undefined || awaitedDeferreds.has(deferred.name)
-      // In a replay, the result of the winning activity comes from the race's deferred.
+      // In a replay, the result of a race's winning activity comes from the race's deferred. The branch must not be
+      // interrupted before it has received that result, just as for an activity.
       if (deferred.name.startsWith(RACE_PREFIX) && isSuccess(pass.journal.get(key))) {
         pass.branches.owedResults.owe(yield* Effect.fiber)
       }
       if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
-      const exit = yield* readChecked(pass, key, deferredExits, (deferred as DurableDeferred.AnyWithProps).exitSchema)
+      const exit = yield* readValidatedExit(
+        pass,
+        key,
+        deferredExits,
+        (deferred as DurableDeferred.AnyWithProps).exitSchema
+      )
       pass.failures.noteStepExit(key, exit, pass.isCompensating)
       return Option.some(exit)
     })
@@ -283,7 +306,9 @@ export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock)
         const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
         yield* holdingSuspension(branches.step(journal.record(...clockMarkOf({ key, atMs }))))
       } else if (clocks.length < MAX_STATE_CLOCKS) {
-        // An earlier release has fired a clock without loading the next clock from the journal.
+        // The clock is in the journal but not in the state, although the state has room. A node of an earlier release
+        // causes this when it fires a clock without loading the next one. Appending no entries refills the state's
+        // clocks from the journal.
         yield* holdingSuspension(branches.step(journal.commit(append(self, []))))
       }
     })

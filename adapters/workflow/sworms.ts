@@ -1,4 +1,4 @@
-/** The sworm of each workflow, and this node's clients of them. */
+/** Defines the sworm in which the executions of each workflow run, and caches this node's clients of those sworms. */
 import { type Context, Effect } from "effect"
 import { type Placement, Sworm } from "../../mod.ts"
 import { Execution, ListedExecution } from "./execution.ts"

@@ -27,7 +27,10 @@ export interface TimelineSource {
   readonly state: ExecutionState
   readonly entries: ReadonlyArray<JournalEntry>
   readonly running: ReadonlyMap<string, BegunStep>
-  /** The keys for which the execution waits. The key of a clock maps to the time at which it fires. */
+  /**
+   * The journal keys of the results for which the execution waits. The key of a clock maps to the time at which the
+   * clock fires.
+   */
   readonly pending: ReadonlyMap<string, number | undefined>
 }
 

@@ -6,7 +6,7 @@ export const STEPS_PER_PAGE = 100
 export const TimelineQuery = Schema.Struct({
   from: Schema.Int,
   showsValues: Schema.Boolean,
-  /** The id of a value that must not be truncated. */
+  /** The id of the one payload or result that the response must contain in full. Other long values are truncated. */
   whole: Schema.optional(Schema.String)
 })
 export type TimelineQuery = typeof TimelineQuery.Type
@@ -55,8 +55,8 @@ export const TimelinePage = Schema.Struct({
   /** One page of steps, sorted by start time. */
   steps: Schema.Array(TimelineStep),
   /**
-   * The first few steps, from any page, that are running, are waiting or have stopped the execution. They have no
-   * values.
+   * A few steps, from any page, that are running, are waiting, or have made the execution fail or become stuck. Their
+   * results and errors are omitted.
    */
   current: Schema.Array(TimelineStep),
   payload: Schema.optional(ShownValue),

@@ -25,11 +25,14 @@ export interface TimedPass {
   observe(fiber: BranchFiber): void
 }
 
-/** One call of a step. `Effect.retry` and loops call the same key many times. */
+/** One call of a workflow step. `Effect.retry` and loops can call a step with the same journal key many times. */
 interface StepCall {
   readonly id: string
   readonly key: string
-  /** The call of the enclosing stored race. A replay skips the calls inside a decided race. */
+  /**
+   * The call of the enclosing race, if that race stores its winner in the journal. A replay skips the steps inside a
+   * race whose winner is stored.
+   */
   readonly race: StepCall | undefined
   readonly ancestry: ReadonlyArray<BranchFiber>
   readonly levels: ReadonlyArray<SiblingSleeps>
@@ -37,15 +40,16 @@ interface StepCall {
 
 const RACE_KEY_PREFIX = deferredKey(RACE_PREFIX)
 
+/** Records in the journal which steps a timeout has interrupted, and reproduces those timeouts in a replay. */
 export class Timeouts {
   readonly #pass: TimedPass
   readonly #sleeps: Sleeps
   readonly #callCounts = new Map<string, number>()
-  /** The latest stored race that each fiber has begun. */
+  /** The latest race that each fiber has begun, among the races that store their winners in the journal. */
   readonly #races = new WeakMap<BranchFiber, StepCall>()
   /** The key of the step that has ended most recently in each fiber or its descendants. */
   readonly #latestStepKeys = new WeakMap<BranchFiber, string>()
-  /** The ids of the calls that have timed out since the last step started. */
+  /** The ids of the step calls that have timed out since the last step started. */
   #unhandledTimeouts: Array<string> = []
 
   constructor(pass: TimedPass) {
@@ -65,21 +69,25 @@ export class Timeouts {
       const recordAsLatest = Effect.sync(() =>
         call.ancestry.forEach((ancestor) => this.#latestStepKeys.set(ancestor, key))
       )
-      return Effect.ensuring(this.#markIfTimedOut(call, work), recordAsLatest)
+      return Effect.ensuring(this.#recordIfTimedOut(call, work), recordAsLatest)
     })
   }
 
   /**
-   * Runs a sleep. A sleep that follows a step is marked like a step, since a replay reaches it sooner, and would
-   * otherwise beat the timeout.
+   * Runs a sleep of the workflow's body. If the sleep follows a step, a timeout that interrupts the sleep is recorded
+   * in the journal, as for a step. A replay reaches the sleep sooner, so the sleep could otherwise finish before the
+   * timeout fires.
    */
   sleep(fiber: BranchFiber, ms: number, timer: Effect.Effect<void>): Effect.Effect<void> {
-    const [sleep, latest] = [this.#sleeps.run(fiber, ms, timer), this.#latestStepKeys.get(fiber)]
-    if (latest === undefined || this.#pass.isBody(fiber)) return sleep
-    return this.#markIfTimedOut(this.#callOf(fiber, pauseKey(latest)), sleep)
+    const [sleep, latestStepKey] = [this.#sleeps.run(fiber, ms, timer), this.#latestStepKeys.get(fiber)]
+    if (latestStepKey === undefined || this.#pass.isBody(fiber)) return sleep
+    return this.#recordIfTimedOut(this.#callOf(fiber, pauseKey(latestStepKey)), sleep)
   }
 
-  /** Revokes the marks of the timeouts that have failed the body, so that a resume tries their steps again. */
+  /**
+   * Cancels the journal entries of the timeouts that have made the workflow's body fail, so that resuming the execution
+   * tries the timed-out steps again.
+   */
   readonly revokeUnhandled: Effect.Effect<void> = Effect.suspend(() =>
     Effect.forEach(this.#unhandledTimeouts, (id) => this.#pass.journal.record(retriedKey(id), "null"), {
       concurrency: "unbounded",
@@ -101,49 +109,55 @@ export class Timeouts {
     return { id: id(), key, race, ancestry, levels: ancestry.map((ancestor) => this.#sleeps.siblingsOf(ancestor)) }
   }
 
-  #markIfTimedOut<A, E, R>(call: StepCall, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+  #recordIfTimedOut<A, E, R>(call: StepCall, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     const pass = this.#pass
     const { branches, journal, suspensions } = pass
     const key = timedOutKey(call.id)
-    const isMarked = journal.get(key) !== undefined
-    const endedBefore = call.levels.map(({ endedCount }) => endedCount)
-    return Effect.onInterrupt(isMarked ? Effect.andThen(this.#repeatTimeout(call), work) : work, () => {
+    const isTimeoutRecorded = journal.get(key) !== undefined
+    const endedCountsBefore = call.levels.map(({ endedCount }) => endedCount)
+    return Effect.onInterrupt(isTimeoutRecorded ? Effect.andThen(this.#repeatTimeout(call), work) : work, () => {
       const endedSleeps = call.levels.map((
         { endedCount, lastMs },
         level
-      ): EndedSleeps => [level, endedCount - endedBefore[level]!, lastMs])
+      ): EndedSleeps => [level, endedCount - endedCountsBefore[level]!, lastMs])
         .filter(([, count]) => count > 0)
-      const endsPass = pass.isAbandoned || pass.awaitsReplay || pass.isOver || pass.suspensions > suspensions
-      if (endedSleeps.length === 0 || endsPass) return Effect.void
-      // The timeout may fail a branch of a race that has not requested any result itself.
+      const isBodyStopping = pass.isAbandoned || pass.awaitsReplay || pass.isOver || pass.suspensions > suspensions
+      if (endedSleeps.length === 0 || isBodyStopping) return Effect.void
+      // The enclosing fibers are watched for failures, because the timeout may fail a branch of a race that has never
+      // waited for a result, and is therefore not watched yet.
       for (const fiber of call.ancestry) if (!pass.isBody(fiber)) pass.observe(fiber)
-      const mark = Effect.andThen(
+      const recordTimeout = Effect.andThen(
         branches.step(journal.record(key, JSON.stringify(endedSleeps)), key),
         branches.wait(key)
       )
-      return Effect.map(isMarked ? Effect.void : mark, () => {
-        for (let enclosing: StepCall | undefined = call; enclosing !== undefined; enclosing = enclosing.race) {
-          this.#unhandledTimeouts.push(enclosing.id)
+      return Effect.map(isTimeoutRecorded ? Effect.void : recordTimeout, () => {
+        for (
+          let enclosingCall: StepCall | undefined = call;
+          enclosingCall !== undefined;
+          enclosingCall = enclosingCall.race
+        ) {
+          this.#unhandledTimeouts.push(enclosingCall.id)
         }
       })
     })
   }
 
   /**
-   * Ends the sleeps that originally interrupted a call. Returns only if they no longer interrupt it, as after a deploy
-   * that has removed the timeout.
+   * Reproduces a recorded timeout in a replay, by cutting short the sleeps that originally interrupted this step call.
+   * The caller is normally interrupted as a result. This method returns only if that doesn't happen, for example after
+   * a deploy has removed the timeout.
    */
   readonly #repeatTimeout = Effect.fnUntraced({ self: this }, function* (this: Timeouts, call: StepCall) {
     const key = timedOutKey(call.id)
     const pass = this.#pass
-    const awaitTurn = Effect.andThen(
+    const awaitJournalPosition = Effect.andThen(
       pass.branches.awaitDeliveryOf(pass.journal.stored.indexes.get(key) ?? Infinity),
       () => pass.isAbandoned ? Effect.interrupt : Effect.void
     )
-    yield* awaitTurn
+    yield* awaitJournalPosition
     for (const [level, count, ms] of JSON.parse(pass.journal.get(key)!) as ReadonlyArray<EndedSleeps>) {
       for (let remaining = count; remaining > 0 && call.levels[level]?.endNearest(ms) === true; remaining--) {
-        yield* awaitTurn
+        yield* awaitJournalPosition
       }
     }
   })

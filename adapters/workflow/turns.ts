@@ -1,6 +1,6 @@
 /**
- * Changes the state of an execution. Each change runs in a turn, and sets the busy mark and the timers that the new
- * state needs.
+ * Changes the state of an execution. Each change runs in a turn, and also updates the process's timers and its busy
+ * flag (`Process.markBusy`) to match the new state.
  */
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
@@ -46,11 +46,20 @@ export class ResidentExecution {
   /** How long the execution is retained after it has finished. */
   readonly retentionMs: number
   stored: StoredEntries = new StoredEntries()
-  /** Completes the next time that the execution stops running. */
+  /**
+   * Callers of `Await` wait for this deferred, which completes the next time that the execution suspends, becomes stuck
+   * or finishes.
+   */
   settled: Deferred.Deferred<ExecutionOutcome> = Deferred.makeUnsafe()
-  /** The latest change that this instance has made, whether or not the change is stored. */
+  /**
+   * The revision and time of the latest state change that this instance has made, whether or not the change is stored
+   * yet.
+   */
   lastChange: { readonly revision: number; readonly atMs: number } | undefined
-  /** The fields that callers see during a quarantine, until the next `Poke`. */
+  /**
+   * The fields that replace those of the stored state for callers while the execution is quarantined. A resume or an
+   * interrupt ends the replacement.
+   */
   quarantine: Pick<ExecutionState, "pokes" | "reason" | "result" | "status"> | undefined
 
   constructor(retentionMs: number) {
@@ -79,9 +88,9 @@ export const mayExpire = ({ parents, status }: ExecutionState): boolean =>
   status === "NotStarted" || (hasEnded(status) && parents.length === 0)
 
 const nextClockMs = ({ clocks }: ExecutionState): number =>
-  clocks.reduce((first, { atMs }) => Math.min(first, atMs), Infinity)
+  clocks.reduce((precedingEntries, { atMs }) => Math.min(precedingEntries, atMs), Infinity)
 
-/** Applies `changes` to the state, and updates the timers and the busy mark accordingly. */
+/** Applies `changes` to the execution's state, and updates the process's timers and busy flag to match. */
 export const changeState = Effect.fnUntraced(function* (self: ExecutionSelf, changes: Partial<ExecutionState>) {
   const { held, state, timers } = self
   const before = Ref.getUnsafe(state)
@@ -103,12 +112,16 @@ export const changeState = Effect.fnUntraced(function* (self: ExecutionSelf, cha
 export const hasRoom = ({ journal, marks = 0, size }: ExecutionState): boolean =>
   Log.length(journal) - marks < MAX_ENTRIES && size < MAX_JOURNAL_SIZE
 
-/** The maximum length of `missed`. An execution that waits for this many results is woken by any new entry. */
+/**
+ * The maximum number of awaited results that the state of a suspended execution lists in `missed`. An execution that
+ * waits for at least this many results is woken by any new journal entry.
+ */
 export const MAX_MISSED = 16
 
 /**
- * Returns the state's clocks after `added`, and the entries that must precede `added`, such as the results of due
- * clocks.
+ * Determines which durable clocks the execution's state holds once the entries `added` are appended to the journal.
+ * Also returns, as `first`, the entries that must be appended before `added`, such as the results of the clocks that
+ * are due.
  */
 const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: NewEntries, nowMs: number) {
   const { clocks } = Ref.getUnsafe(self.state)
@@ -117,22 +130,23 @@ const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: N
   if (added.length > 0 && addedClocks.length === 0 && !clocks.some(isDue)) return { clocks, first: [] }
   const hasAllInState = clocks.length < MAX_STATE_CLOCKS && (added.length > 0 || clocks.some(isDue))
   const journal = hasAllInState ? { clocks: [], has: () => false } : yield* clocksInTurn(self, nowMs)
-  const all = sortClocks([...clocks, ...addedClocks, ...journal.clocks])
-  const later = all.filter((clock) => !isDue(clock))
-  // An earlier release stored its clocks only in the state, so they need marks before they leave the state.
-  const unmarked = later.slice(MAX_STATE_CLOCKS).filter((clock) =>
+  const allClocks = sortClocks([...clocks, ...addedClocks, ...journal.clocks])
+  const laterClocks = allClocks.filter((clock) => !isDue(clock))
+  // A clock that no longer fits into the state gets a journal entry if it has none, or the clock would be lost. An
+  // earlier release stored its clocks only in the state.
+  const clocksWithoutEntry = laterClocks.slice(MAX_STATE_CLOCKS).filter((clock) =>
     !journal.has(begunKey(clock.key)) && clocks.includes(clock)
   )
-  const first: NewEntries = [
-    ...all.filter(isDue).map(({ key }) => [key, VOID_EXIT] as const),
-    ...unmarked.map(clockMarkOf)
+  const precedingEntries: NewEntries = [
+    ...allClocks.filter(isDue).map(({ key }) => [key, VOID_EXIT] as const),
+    ...clocksWithoutEntry.map(clockMarkOf)
   ]
-  return { clocks: later.slice(0, MAX_STATE_CLOCKS), first }
+  return { clocks: laterClocks.slice(0, MAX_STATE_CLOCKS), first: precedingEntries }
 })
 
 /**
- * Appends entries, and wakes a suspended execution that waits for one of them. Due clocks fire first, so that they win
- * their races even after an outage.
+ * Appends entries to the journal, and wakes the execution if it is suspended and waits for one of them. The results of
+ * due clocks are appended first, so that those clocks win their races even after an outage.
  */
 export const append = Effect.fnUntraced(function* (
   self: ExecutionSelf,
@@ -142,8 +156,10 @@ export const append = Effect.fnUntraced(function* (
   const { clocks: before, marks = 0, missed, received = 0, size, status } = Ref.getUnsafe(self.state)
   const atMs = yield* Clock.currentTimeMillis
   const hasClocks = before.length > 0 || added.length === 0 || added.some(([key]) => isMark(key))
-  const { clocks, first } = hasClocks ? yield* advanceClocks(self, added, atMs) : { clocks: before, first: [] }
-  const texts = [...first, ...added]
+  const { clocks, first: precedingEntries } = hasClocks
+    ? yield* advanceClocks(self, added, atMs)
+    : { clocks: before, first: [] }
+  const texts = [...precedingEntries, ...added]
   const entries = texts.map(([key, text, notes]) => encodeEntry({ ...notes, key, atMs, text }))
   yield* Entries.append(self, entries)
   const isWoken = status === "Suspended" && texts.some(([key]) => missed.length >= MAX_MISSED || missed.includes(key))
@@ -160,31 +176,33 @@ export const append = Effect.fnUntraced(function* (
 export const RUNNING: Partial<ExecutionState> = { status: "Running", result: "", reason: "", missed: [] }
 
 /**
- * Returns the journal's next clocks and a predicate for its keys. Both include the entries that `run` has not seen yet.
+ * Returns the next unfired clocks in the journal, and a function that tests whether the journal has a key. Both also
+ * cover the entries that were appended after the execution's main loop last read the journal.
  */
 const clocksInTurn = Effect.fnUntraced(function* (self: ExecutionSelf, nowMs: number): Effect.fn.Return<
   { readonly clocks: Clocks; readonly has: (key: string) => boolean },
   SwormError.SnapshotStoreError
 > {
   const { clocks, count, texts } = self.held.stored
-  const unseen = new Map((yield* Entries.read(self, count)).map(decodeEntry).map(({ key, text }) => [key, text]))
-  const has = (key: string): boolean => texts.has(key) || unseen.has(key)
-  // The clocks of the state may replace some of these, and enough others must remain to refill the state.
-  const known = clocks.next(nowMs, MAX_STATE_CLOCKS + Ref.getUnsafe(self.state).clocks.length, has)
-  return { clocks: [...known, ...clocksIn(unseen).filter(({ key }) => !has(key))], has }
+  const unreadEntries = new Map((yield* Entries.read(self, count)).map(decodeEntry).map(({ key, text }) => [key, text]))
+  const has = (key: string): boolean => texts.has(key) || unreadEntries.has(key)
+  // More clocks are read than the execution's state can hold. Some of them may duplicate clocks that the state already
+  // has, and `MAX_STATE_CLOCKS` others must remain to refill the state.
+  const storedClocks = clocks.next(nowMs, MAX_STATE_CLOCKS + Ref.getUnsafe(self.state).clocks.length, has)
+  return { clocks: [...storedClocks, ...clocksIn(unreadEntries).filter(({ key }) => !has(key))], has }
 })
 
 /**
- * Returns a predicate for whether the journal has a key in this turn, including the entries that `run` has not seen
- * yet.
+ * Returns a function that tests whether the journal has a key. The test also covers the entries that were appended
+ * after the execution's main loop last read the journal.
  */
 export const keysInTurn = (
   self: ExecutionSelf
 ): Effect.Effect<(key: string) => boolean, SwormError.SnapshotStoreError> =>
   Effect.suspend(() => {
     const { count, texts } = self.held.stored
-    return Effect.map(Entries.read(self, count), (unseen) => {
-      const keys = new Set(unseen.map((entry) => decodeEntry(entry).key))
+    return Effect.map(Entries.read(self, count), (unreadEntries) => {
+      const keys = new Set(unreadEntries.map((entry) => decodeEntry(entry).key))
       return (key) => texts.has(key) || keys.has(key)
     })
   })

@@ -7,13 +7,18 @@ import { ALREADY_COMPENSATED } from "./failures.ts"
 import type { Pass } from "./pass.ts"
 import { changeState } from "./turns.ts"
 
-/** The time that the other branches get to replay, and thereby to register their compensations. */
+/**
+ * How long a replay of a failed workflow waits before it fails again, so that the other branches can replay and
+ * register their compensations.
+ */
 const REPLAY_MS = 1000
 
 /**
- * Runs before each step that is not in the journal. The first step of a compensation stores that the body has failed. A
- * replay of a failed body starts no new step. Instead, a branch waits as long as the body originally ran, so that the
- * same timeout can interrupt the branch again.
+ * Runs before each workflow step that is not in the journal yet.
+ *
+ * Before the first step of a compensation, this function stores that the workflow's body has failed. In a later replay
+ * of that body, it fails the branch instead of letting a new step start. A forked branch first waits as long as the
+ * body originally ran, so that a timeout that interrupted the branch then can interrupt it again.
  */
 export const beforeNewStep = (pass: Pass): Effect.Effect<void> =>
   Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {

@@ -1,6 +1,6 @@
 /**
- * Encodes payloads and results as JSON strings. An error is the rest of a sentence about the value, such as "is not
- * JSON".
+ * Encodes payloads and results as JSON strings. Each error is a phrase such as "is not JSON", which the caller appends
+ * to a description of the value.
  */
 import { Cause, Effect, Exit, Schema } from "effect"
 import { Workflow } from "effect/workflow"
@@ -63,7 +63,8 @@ export const isSuccess = (exit: string | undefined): boolean => exit?.startsWith
 const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
   const encoded = Schema.Union([Schema.Undefined, Schema.Any])
   const { write } = jsonOf<AnyExit>(Schema.Exit(encoded, encoded, defect))
-  // Reading preserves `null`, since Effect decodes the error as JSON.
+  // Reading uses a schema without `Undefined`, so that a stored `null` stays `null`. Effect decodes the error from JSON
+  // afterwards, and expects JSON values.
   const { read } = jsonOf<AnyExit>(Schema.Exit(Schema.Any, Schema.Any, defect))
   return {
     write: (exit) => exit._tag === "Success" ? stringify({ _tag: "Success", value: exit.value ?? null }) : write(exit),

@@ -31,14 +31,14 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     id: "renewal-cancelled",
     what: "a renewal that waits for a standby is cancelled",
     rule: "stores",
-    edits: edit("adapters/postgres/TaggedSession.ts", "? detached(rows)", "? rows"),
+    edits: edit("adapters/postgres/TaggedSession.ts", "? runDetached(rows)", "? rows"),
     test: ["test/postgres/slots.test.ts", "a slot cancels no statement"]
   },
   {
     id: "lost-write-runs-twice",
     what: "a transaction whose response is lost is committed a second time",
     rule: "stores",
-    edits: edit("adapters/postgres/store.ts", "[...when, ...unchanged]", "when"),
+    edits: edit("adapters/postgres/store.ts", "[...when, ...unchangedConditions]", "when"),
     test: ["test/postgres/idle.real.test.ts", "neither run twice nor reported as refused"]
   },
   {

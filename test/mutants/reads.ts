@@ -84,7 +84,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     id: "left-out-state-missing",
     what: "a state that an answer had no room for counts as missing",
     rule,
-    edits: edit("adapters/sql/snapshots.ts", "isFull ?", "false ?"),
+    edits: edit("adapters/sql/snapshots.ts", "isResponseFull ?", "false ?"),
     test: ["test/sql/statements.test.ts", "large states"]
   },
   {

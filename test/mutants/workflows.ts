@@ -102,7 +102,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "interrupt-not-final",
     what: "an execution succeeds after its compensations have begun",
     rule: "workflows",
-    edits: edit("adapters/workflow/pass.ts", "Effect.asVoid(journal.commit(makeFinal))", "Effect.void"),
+    edits: edit("adapters/workflow/pass.ts", "Effect.asVoid(journal.commit(storeInterruptAsUnsafe))", "Effect.void"),
     test: [cluster, "stay interrupted after a crash"]
   },
   {
@@ -179,7 +179,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     id: "child-result-unkept",
     what: "a replay starts a child again that has expired",
     rule: "workflows",
-    edits: edit("adapters/workflow/children.ts", "!isBegun && !pass.isStopping", "!pass.isStopping"),
+    edits: edit("adapters/workflow/children.ts", "!wasStarted && !pass.isStopping", "!pass.isStopping"),
     test: [engine, "run again for a parent that outlives it"]
   },
   {

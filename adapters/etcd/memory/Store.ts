@@ -38,11 +38,12 @@ export interface StoredLease {
 export const isInRange = ({ from, to }: KeyRange, key: string): boolean =>
   to === undefined ? key === from : key >= from && (to === "\0" || key < to)
 
+/** The revisioned key-value data and the leases of the in-memory etcd. */
 export class Store {
   readonly leases = new Map<string, StoredLease>()
   readonly #currentKeys = new Map<string, StoredKey>()
   #changes: Array<KeyChange> = []
-  /** The keys as of the revision `compacted`. */
+  /** The keys and values as of the last compaction, from which `#keysAt` rebuilds later revisions. */
   #keysAtCompaction = new Map<string, StoredKey>()
   #revision = 1
   #compactedRevision = 0

@@ -4,6 +4,7 @@ import { ErrorResponse } from "./serve.ts"
 
 const isLogin = Schema.is(Schema.Struct({ name: Schema.String, password: Schema.String }))
 
+/** The users of the in-memory etcd, which issues and checks their login tokens. */
 export class Users {
   #passwords: Readonly<Record<string, string>> | undefined
   #authRevision = 0

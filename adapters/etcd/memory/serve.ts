@@ -132,7 +132,7 @@ const checkRevision = (store: Store, revision: number): void => {
   if (revision !== 0 && revision < store.compacted) throw compactedError()
 }
 
-const range = (store: Store, request: typeof RangeRequest.Type) => {
+const serveRange = (store: Store, request: typeof RangeRequest.Type) => {
   checkRevision(store, request.revision)
   const matches = store.range(toKeyRange(request), request.revision === 0 ? store.revision : request.revision)
   const kvs = request.limit === 0 ? matches : matches.slice(0, request.limit)
@@ -149,7 +149,7 @@ const checkPut = (store: Store, request: typeof PutRequest.Type): void => {
   if (request.lease !== "0" && !store.leases.has(request.lease)) throw leaseNotFoundError()
 }
 
-const put = (store: Store, writer: KeyWriter, request: typeof PutRequest.Type) => {
+const servePut = (store: Store, writer: KeyWriter, request: typeof PutRequest.Type) => {
   checkPut(store, request)
   const before = writer.put(toKey(request.key), request.value, request.lease)
   return {
@@ -158,7 +158,7 @@ const put = (store: Store, writer: KeyWriter, request: typeof PutRequest.Type) =
   }
 }
 
-const remove = (store: Store, writer: KeyWriter, request: typeof DeleteRequest.Type) => {
+const serveDeleteRange = (store: Store, writer: KeyWriter, request: typeof DeleteRequest.Type) => {
   const matches = store.range(toKeyRange(request))
   for (const { key } of matches) writer.remove(key)
   return {
@@ -170,11 +170,11 @@ const remove = (store: Store, writer: KeyWriter, request: typeof DeleteRequest.T
 
 const isConditionMet = (store: Store, request: typeof CompareRequest.Type): boolean => {
   const entry = store.get(toKey(request.key))
-  const order = compare(entry, request)
-  if (order === undefined) return false
-  if (request.result === "EQUAL") return order === 0
-  if (request.result === "NOT_EQUAL") return order !== 0
-  return request.result === "LESS" ? order < 0 : order > 0
+  const comparison = compare(entry, request)
+  if (comparison === undefined) return false
+  if (request.result === "EQUAL") return comparison === 0
+  if (request.result === "NOT_EQUAL") return comparison !== 0
+  return request.result === "LESS" ? comparison < 0 : comparison > 0
 }
 
 const compare = (entry: StoredKey | undefined, request: typeof CompareRequest.Type): number | undefined => {
@@ -193,16 +193,18 @@ const checkTxn = ({ compare, failure, success }: typeof TxnRequest.Type): void =
   }
   for (const branch of [success, failure]) {
     const keys = branch.flatMap(({ request_put }) => request_put === undefined ? [] : [toKey(request_put.key)])
-    const deleted = branch.flatMap(({ request_delete_range: deletion }) =>
+    const deletedRanges = branch.flatMap(({ request_delete_range: deletion }) =>
       deletion === undefined ? [] : [toKeyRange(deletion)]
     )
-    if (new Set(keys).size < keys.length || keys.some((key) => deleted.some((keyRange) => isInRange(keyRange, key)))) {
+    if (
+      new Set(keys).size < keys.length || keys.some((key) => deletedRanges.some((keyRange) => isInRange(keyRange, key)))
+    ) {
       throw new ErrorResponse(3, "etcdserver: duplicate key given in txn request")
     }
   }
 }
 
-const txn = (store: Store, request: typeof TxnRequest.Type) => {
+const serveTxn = (store: Store, request: typeof TxnRequest.Type) => {
   checkTxn(request)
   const succeeded = request.compare.every((condition) => isConditionMet(store, condition))
   const steps = succeeded ? request.success : request.failure
@@ -214,11 +216,11 @@ const txn = (store: Store, request: typeof TxnRequest.Type) => {
   }
   const responses = store.write((writer) =>
     steps.map((step) => ({
-      ...(step.request_range === undefined ? {} : { response_range: range(store, step.request_range) }),
-      ...(step.request_put === undefined ? {} : { response_put: put(store, writer, step.request_put) }),
+      ...(step.request_range === undefined ? {} : { response_range: serveRange(store, step.request_range) }),
+      ...(step.request_put === undefined ? {} : { response_put: servePut(store, writer, step.request_put) }),
       ...(step.request_delete_range === undefined
         ? {}
-        : { response_delete_range: remove(store, writer, step.request_delete_range) })
+        : { response_delete_range: serveDeleteRange(store, writer, step.request_delete_range) })
     }))
   )
   return { header: headerOf(store), succeeded, responses }
@@ -274,20 +276,20 @@ export const serve = (store: Store, path: string, body: unknown, nowMs: number):
   }
   switch (path) {
     case "/v3/kv/range":
-      return range(store, readRange(body))
+      return serveRange(store, readRange(body))
     case "/v3/kv/put":
-      return store.write((writer) => put(store, writer, readPut(body)))
+      return store.write((writer) => servePut(store, writer, readPut(body)))
     case "/v3/kv/deleterange":
-      return store.write((writer) => remove(store, writer, readDelete(body)))
+      return store.write((writer) => serveDeleteRange(store, writer, readDelete(body)))
     case "/v3/kv/txn":
-      return txn(store, readTxn(body))
+      return serveTxn(store, readTxn(body))
     case "/v3/kv/compaction":
       return compact(store, readCompact(body).revision)
     case "/v3/lease/grant": {
       const { TTL } = readGrant(body)
       if (TTL > MAX_TTL_SECONDS) throw new ErrorResponse(11, "etcdserver: too large lease TTL")
-      const granted = store.grant(Math.max(TTL, MIN_TTL_SECONDS), nowMs)
-      return { header: headerOf(store), ID: granted.id, TTL: String(granted.ttlSeconds) }
+      const grantedLease = store.grant(Math.max(TTL, MIN_TTL_SECONDS), nowMs)
+      return { header: headerOf(store), ID: grantedLease.id, TTL: String(grantedLease.ttlSeconds) }
     }
     case "/v3/lease/keepalive":
       return keepAlive(store, readLease(body).ID, nowMs)

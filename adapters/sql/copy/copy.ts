@@ -1,9 +1,9 @@
 /**
  * Copies a store from a SQLite file to PostgreSQL, in two passes over each table in the order of its primary key.
  *
- * The first pass skips the batches that an earlier run has already copied, deletes the target's rows after them, and
- * appends the rest. The second pass reads both tables again and compares every value. Only then can nodes use the
- * target.
+ * The first pass skips the batches that an earlier, interrupted copy has already written, deletes the target's rows
+ * after them, and appends the rest. The second pass reads both tables again and compares every value. Only then can
+ * nodes use the target.
  */
 import { Effect, type Scope } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
@@ -38,18 +38,18 @@ export interface CopyResult {
   readonly endedNames: number
   /** The number of stored states, and of the parts of their stored responses to idempotent calls. */
   readonly snapshots: number
-  /** Whether the database already had the complete copy before this run. */
+  /** Whether the database already had the complete copy before this call. */
   readonly wasComplete: boolean
 }
 
-/** One table in both stores. */
+/** A table of the SQLite source, the matching table of the PostgreSQL target, and the number of rows in the source. */
 interface TablePair {
   readonly from: StoreTable
   readonly to: StoreTable
   readonly total: number
 }
 
-type UseBatch = (
+type BatchHandler = (
   rows: ReadonlyArray<CopiedRow>,
   after: CopiedRow | undefined
 ) => Effect.Effect<void, SnapshotStoreError>
@@ -74,15 +74,16 @@ export const copyStore = (options: CopyOptions): Effect.Effect<CopyResult, Snaps
     )
     if (!target.isComplete) {
       yield* target.begin(source.about)
-      for (const pair of pairs) yield* eachBatch(options, source, pair, "copying", batchWriter(target, pair))
+      for (const pair of pairs) yield* forEachBatch(options, source, pair, "copying", batchWriter(target, pair))
     }
-    for (const pair of pairs) yield* eachBatch(options, source, pair, "verifying", batchVerifier(target, pair))
+    for (const pair of pairs) yield* forEachBatch(options, source, pair, "verifying", batchVerifier(target, pair))
     const [names, , snapshots] = pairs
     const endedNames = yield* names!.from.count("ended IS NOT NULL")
     const result = {
       names: names!.total - endedNames,
       endedNames,
-      // The condition excludes rows without a sworm, such as the marker of the cluster that uses the store.
+      // Rows with an empty `sworm` column are not counted, since they are not snapshots. One example is the row that
+      // identifies the cluster that uses the store.
       snapshots: yield* snapshots!.from.count("data IS NOT NULL AND length(sworm) > 0"),
       wasComplete: target.isComplete
     }
@@ -93,12 +94,12 @@ export const copyStore = (options: CopyOptions): Effect.Effect<CopyResult, Snaps
   }))
 
 /** Runs `use` for each batch of the source, including the final empty batch. */
-const eachBatch = Effect.fnUntraced(function* (
+const forEachBatch = Effect.fnUntraced(function* (
   { file, onProgress }: CopyOptions,
   source: CopySource,
   { from, to, total }: TablePair,
   step: CopyProgress["step"],
-  use: UseBatch
+  use: BatchHandler
 ) {
   let rows = 0
   let after: CopiedRow | undefined
@@ -114,7 +115,7 @@ const eachBatch = Effect.fnUntraced(function* (
   return yield* failWith(`${from.name} has ${total} rows, and its index ${rows}: ${file} is damaged, copy a backup`)
 })
 
-const batchWriter = (target: CopyTarget, { to }: TablePair): UseBatch => {
+const batchWriter = (target: CopyTarget, { to }: TablePair): BatchHandler => {
   let isAppending = false
   return Effect.fnUntraced(function* (rows, after) {
     if (!isAppending) {
@@ -126,7 +127,7 @@ const batchWriter = (target: CopyTarget, { to }: TablePair): UseBatch => {
   })
 }
 
-const batchVerifier = ({ isComplete }: CopyTarget, { to }: TablePair): UseBatch => (rows, after) =>
+const batchVerifier = ({ isComplete }: CopyTarget, { to }: TablePair): BatchHandler => (rows, after) =>
   Effect.flatMap(to.batch(after), (copied) => {
     if (areSame(rows, copied)) return Effect.void
     return failWith(

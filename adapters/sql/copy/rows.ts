@@ -7,7 +7,10 @@ import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 import { BYTES, type Database, type Statement } from "../database.ts"
 import type { Tables } from "../tables.ts"
 
-/** These limits bound a batch. A single row that exceeds the byte limit forms a batch of its own. */
+/**
+ * `ROWS_MAX` and `BYTES_MAX` limit a batch of copied rows. A single row that exceeds the byte limit forms a batch of
+ * its own.
+ */
 const ROWS_MAX = 2000
 const BYTES_MAX = 4 * 1024 * 1024
 
@@ -16,7 +19,7 @@ export type ColumnKind = "bytes" | "integer" | "json"
 export interface TableLayout {
   /** The name of the table without the prefix. */
   readonly name: "names" | "keys" | "snapshots"
-  /** The columns of the primary key come first, and are bytes. */
+  /** The table's columns. The first `keyLength` columns form the primary key, and have the kind `"bytes"`. */
   readonly columns: Readonly<Record<string, ColumnKind>>
   readonly keyLength: number
 }
@@ -60,7 +63,7 @@ const cellOf = (value: unknown, kind: ColumnKind): string | null => {
 export const areSame = (a: ReadonlyArray<CopiedRow>, b: ReadonlyArray<CopiedRow>): boolean =>
   a.length === b.length && a.every((row, at) => row.every((cell, column) => cell === b[at]![column]))
 
-/** One table of a store. */
+/** Reads one table of a store in batches, in the order of its primary key. */
 export class StoreTable {
   readonly #database: Database
   readonly layout: TableLayout
@@ -73,8 +76,8 @@ export class StoreTable {
   }
 
   /**
-   * Returns the `FROM` clause for the rows that follow `after`, or for all rows. The clause has no upper bound, because
-   * that would make PostgreSQL read the whole sworm.
+   * Returns the `FROM` clause for the rows that follow the row `after`, or for all rows. The clause sets no upper bound
+   * on the key, because such a bound would make PostgreSQL read all rows of a sworm.
    */
   rowsAfter(after: CopiedRow | undefined): Statement {
     const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
@@ -125,7 +128,7 @@ const countFittingRows = (sizes: ReadonlyArray<number>): number => {
   return firstExcessIndex < 0 ? sizes.length : Math.max(1, firstExcessIndex)
 }
 
-/** Reads the table `about`. */
+/** Reads the table `about`, which holds the store's id and the version of its tables as key-value pairs. */
 export const aboutOf = (
   database: Database,
   { about }: Tables

@@ -11,7 +11,7 @@ import { aboutOf, layouts, StoreTable } from "./rows.ts"
 const STEP_MS_MAX = 60 * 60 * 1000
 
 export interface CopySource {
-  /** The rows of `about`, with the store's `id`. */
+  /** The key-value pairs of the table `about`, which include the store's `id` and the version of its tables. */
   readonly about: ReadonlyMap<string, string>
   readonly tables: ReadonlyArray<StoreTable>
   /** Fails if another program has written to the file since it was opened. */
@@ -33,8 +33,11 @@ export const openSource = Effect.fnUntraced(function* (
   }
   const database = yield* openExisting(file, ["PRAGMA query_only = ON"], STEP_MS_MAX)
   // SQLite changes `data_version` whenever another connection commits.
-  const version = Effect.map(database.read({ sql: "PRAGMA data_version", params: [] }), ([row]) => row!["data_version"])
-  const initialVersion = yield* version
+  const readDataVersion = Effect.map(
+    database.read({ sql: "PRAGMA data_version", params: [] }),
+    ([row]) => row!["data_version"]
+  )
+  const initialVersion = yield* readDataVersion
   yield* checkTables(database, file, prefix)
   const tables = tablesOf(prefix)
   const about = yield* aboutOf(database, tables)
@@ -46,7 +49,7 @@ export const openSource = Effect.fnUntraced(function* (
     about,
     tables: layouts.map((layout) => new StoreTable(database, tables, layout)),
     unchanged: Effect.flatMap(
-      version,
+      readDataVersion,
       (currentVersion) => currentVersion === initialVersion ? Effect.void : failWith(changedMessage)
     )
   }
@@ -79,10 +82,10 @@ const checkTables = Effect.fnUntraced(function* (database: Database, file: strin
   if (missingColumn !== undefined) {
     return yield* failWith(`${file} lacks ${missingColumn}: it is damaged, put a backup in its place`)
   }
-  const [unknown] = foundColumns
-  if (unknown === undefined) return
+  const [unknownColumn] = foundColumns
+  if (unknownColumn === undefined) return
   return yield* failWith(
-    `${file} has ${unknown}, which this release of Sworm doesn't know: copy it with the release that has written it, or ` +
+    `${file} has ${unknownColumn}, which this release of Sworm doesn't know: copy it with the release that has written it, or ` +
       `give tables of your own a name that doesn't begin with "${prefix}"`
   )
 })

@@ -1,9 +1,10 @@
 /**
  * The target of a copy: the tables of a store in PostgreSQL.
  *
- * While a copy is incomplete, `about` has the source's `id`, a row `copy` with a token that identifies the run, and a
- * `neededVersion` that no release supports, so that every node rejects the tables. Each write is one statement that
- * checks the token, so a run writes nothing more once a later run has replaced it.
+ * While a copy is incomplete, the metadata table `about` holds the source's `id`, a row `copy` with a random token that
+ * identifies the running copy command, and a `neededVersion` that no release supports, so that every node rejects the
+ * tables. Each write is one statement that checks the token, so a copy command writes nothing more once a later command
+ * has replaced the token.
  */
 import { Effect } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
@@ -11,29 +12,34 @@ import type { Database, Statement } from "../database.ts"
 import { INCOMPLETE, prepareTables, type Tables } from "../tables.ts"
 import { aboutOf, type ColumnKind, type CopiedRow, layouts, StoreTable } from "./rows.ts"
 
-/** The value of the row `copy` once the copy is complete. */
+/** The value of the key `copy` in the metadata table `about` once the copy is complete. */
 const COMPLETE = "complete"
 const DELETE_CHUNK_ROWS = 5000
 
-/** Rows of `about` that describe the tables of one database, and are not copied. */
+/**
+ * The keys of the metadata table `about` that are not copied, because they describe the tables of one particular
+ * database.
+ */
 const UNCOPIED_ABOUT_KEYS: ReadonlyArray<string> = ["version", "neededVersion", "copy"]
 
-/** Selects the marker row of the cluster that uses the store. The last node to shut down removes that row. */
+/** Selects the row that identifies the cluster that uses the store. The last node to shut down removes that row. */
 const CLUSTER_MARK_CONDITION = "sworm = '' AND name = 'used by cluster'"
 
 export const OTHER_TARGET_ADVICE = "copy into another database, or give the tables another prefix"
 
 type AboutRow = readonly [key: string, value: string]
 
-const valueOf = (kind: ColumnKind, at: number): string =>
+const columnSqlOf = (kind: ColumnKind, at: number): string =>
   ({ bytes: `decode(r->>${at}, 'base64')`, integer: `CAST(r->>${at} AS BIGINT)`, json: `r->>${at}` })[kind]
 
+/** Writes the copied rows to the PostgreSQL tables, and locks nodes out of those tables until the copy is complete. */
 export class CopyTarget {
   readonly #database: Database
   readonly #aboutTable: string
   readonly #neededVersion: number
   /**
-   * The row of `about` that each write requires. It is the previous run's row until `begin` writes this run's token.
+   * The row that must be in the metadata table `about` for a write to take effect, which prevents two copy commands
+   * from writing at the same time. `begin` replaces the row that was found there with this command's own token.
    */
   #guardRow: AboutRow
   readonly tables: ReadonlyArray<StoreTable>
@@ -41,13 +47,13 @@ export class CopyTarget {
   readonly isComplete: boolean
 
   private constructor(database: Database, tables: Tables, about: ReadonlyMap<string, string>, id: string) {
-    const run = about.get("copy") ?? COMPLETE
+    const copyToken = about.get("copy") ?? COMPLETE
     this.#database = database
     this.#aboutTable = tables.about
     this.#neededVersion = Number(about.get("neededVersion")) % INCOMPLETE
-    this.#guardRow = run === COMPLETE ? ["id", about.get("id")!] : ["copy", run]
+    this.#guardRow = copyToken === COMPLETE ? ["id", about.get("id")!] : ["copy", copyToken]
     this.tables = layouts.map((layout) => new StoreTable(database, tables, layout))
-    this.isComplete = run === COMPLETE && about.get("id") === id
+    this.isComplete = copyToken === COMPLETE && about.get("id") === id
   }
 
   /**
@@ -60,11 +66,11 @@ export class CopyTarget {
     source: ReadonlyMap<string, string>
   ): Effect.Effect<CopyTarget, SnapshotStoreError> {
     return Effect.gen(function* () {
-      const [found] = yield* database.read({
+      const [tableCheck] = yield* database.read({
         sql: "SELECT to_regclass(?) IS NULL AS missing",
         params: [tables.about]
       })
-      if (found!["missing"] === true) yield* prepareTables(database, tables)
+      if (tableCheck!["missing"] === true) yield* prepareTables(database, tables)
       const about = yield* aboutOf(database, tables)
       if (!(Number(source.get("neededVersion")) <= Number(about.get("version")))) {
         const detail = "a later release of Sworm has written the file: copy it with that one"
@@ -78,7 +84,8 @@ export class CopyTarget {
           (rows) => rows.length > 0
         )
       for (const { name } of target.tables) {
-        // Rows without a sworm are ignored: they belong to a state, or are bookkeeping that every starting node writes.
+        // Rows with an empty `sworm` column don't count as data. They are either items of a state, which has a row of
+        // its own, or bookkeeping that every starting node writes.
         if (!(yield* hasRows(name, "length(sworm) > 0"))) continue
         const detail =
           `the database has the data of another store in ${name}, and nothing was changed: ${OTHER_TARGET_ADVICE}`
@@ -93,13 +100,13 @@ export class CopyTarget {
     })
   }
 
-  /** Marks the tables as incomplete, which locks out nodes and earlier runs of the copy. */
+  /** Marks the tables as incomplete, which locks out nodes and any earlier copy command that is still running. */
   begin(source: ReadonlyMap<string, string>): Effect.Effect<void, SnapshotStoreError> {
-    const run: AboutRow = ["copy", crypto.randomUUID()]
-    const copied = [...source].filter(([key]) => !UNCOPIED_ABOUT_KEYS.includes(key))
+    const copyToken: AboutRow = ["copy", crypto.randomUUID()]
+    const copiedAboutRows = [...source].filter(([key]) => !UNCOPIED_ABOUT_KEYS.includes(key))
     return Effect.map(
-      this.#setAbout([...copied, ["neededVersion", String(INCOMPLETE + this.#neededVersion)], run]),
-      () => void (this.#guardRow = run)
+      this.#setAbout([...copiedAboutRows, ["neededVersion", String(INCOMPLETE + this.#neededVersion)], copyToken]),
+      () => void (this.#guardRow = copyToken)
     )
   }
 
@@ -115,7 +122,7 @@ export class CopyTarget {
   }
 
   append({ layout, name }: StoreTable, rows: ReadonlyArray<CopiedRow>): Effect.Effect<void, SnapshotStoreError> {
-    const values = Object.values(layout.columns).map(valueOf)
+    const values = Object.values(layout.columns).map(columnSqlOf)
     return this.#write({
       sql: `INSERT INTO ${name} (${Object.keys(layout.columns).join(", ")})
         SELECT ${values.join(", ")} FROM jsonb_array_elements(CAST(? AS JSONB)) r WHERE EXISTS (TABLE own)`,
@@ -123,7 +130,7 @@ export class CopyTarget {
     })
   }
 
-  /** Deletes the rows that an earlier run has written after the row `after`. */
+  /** Deletes the rows that follow the row `after`, which an earlier, interrupted copy has written. */
   deleteAfter(table: StoreTable, after: CopiedRow | undefined): Effect.Effect<void, SnapshotStoreError> {
     const { params, sql } = table.rowsAfter(after)
     const deleteChunk = this.#write({
@@ -135,7 +142,7 @@ export class CopyTarget {
     // is open.
     return Effect.flatMap(
       Effect.tap(table.nthKeyAfter(after, DELETE_CHUNK_ROWS), deleteChunk),
-      (last) => last === undefined ? Effect.void : this.deleteAfter(table, last)
+      (lastDeletedKey) => lastDeletedKey === undefined ? Effect.void : this.deleteAfter(table, lastDeletedKey)
     )
   }
 
@@ -148,16 +155,19 @@ export class CopyTarget {
     })
   }
 
-  /** Runs a statement that has the condition `EXISTS (TABLE own)`. */
+  /**
+   * Runs a write, and fails if another copy command has taken over the tables. The statement must have the condition
+   * `EXISTS (TABLE own)`, which holds only while `#guardRow` is in the table `about`.
+   */
   #write({ params, sql }: Statement): Effect.Effect<void, SnapshotStoreError> {
-    const written = Effect.suspend(() =>
+    const guardedWrite = Effect.suspend(() =>
       this.#database.write([{
         sql: `WITH own AS (SELECT 1 FROM ${this.#aboutTable} WHERE key = ? AND value = ? FOR UPDATE), done AS (${sql})
           SELECT count(*) AS own FROM own`,
         params: [...this.#guardRow, ...params]
       }])
     )
-    return Effect.flatMap(written, ([rows]) => {
+    return Effect.flatMap(guardedWrite, ([rows]) => {
       const { own } = rows![0]!
       const detail = "another copy has begun to write into these tables: let that one finish"
       return Number(own) === 1 ? Effect.void : Effect.fail(new SnapshotStoreError({ detail }))
