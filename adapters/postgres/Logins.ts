@@ -9,7 +9,7 @@
 import { Deferred, Effect, Exit, Latch, Scope, Semaphore } from "effect"
 import { Signal } from "../../src/util/signal.ts"
 import { loadPg, openReadCommitted, type PgConfig, type PgModule, type PgServer } from "./dialling.ts"
-import { endAbandoned, findOrphans, queryWithTimeout, retag } from "./orphans.ts"
+import { findOrphans, queryWithTimeout, retag, terminateAbandoned } from "./orphans.ts"
 import { PostgresError } from "./PostgresError.ts"
 import { type Login, newTag } from "./TaggedSession.ts"
 import { CONFIGURE_IF_DIRECT, PREPARED_STATEMENTS_MAX } from "./plans.ts"
@@ -196,7 +196,7 @@ export class Logins {
       const spare = yield* this.#open(this.#servers, this.#spareTag)
       // Abandoned transactions are terminated first, because the waiting slots may have timed out on locks that a lost
       // node still holds.
-      yield* Effect.onError(endAbandoned(spare.driver, this.#spareTag), () => spare.close)
+      yield* Effect.onError(terminateAbandoned(spare.driver, this.#spareTag), () => spare.close)
       for (let checks = 0; checks < ORPHAN_CHECKS_MAX && this.#waitingSlots.size > 0; checks++) {
         if (yield* Effect.onError(this.#admitSlots(spare), () => spare.close)) return
         yield* Effect.sleep(ORPHAN_CHECK_INTERVAL_MS)

@@ -11,7 +11,7 @@ import { RESPONSE_MS_MAX } from "../sql/client.ts"
 import { failureOf, isConnectionLost } from "../sql/errors.ts"
 import type { Reserve, StoreConnection, StoreConnections } from "../sql/reserving.ts"
 import type { Logins } from "./Logins.ts"
-import { END_ABANDONED } from "./orphans.ts"
+import { TERMINATE_ABANDONED_SQL } from "./orphans.ts"
 import { sqlStateOf } from "./PostgresError.ts"
 import { asSqlError, isTooManyConnections, NO_RESPONSE_MS_MAX, READ_ONLY } from "./primaryPool.ts"
 import type { TaggedSession } from "./TaggedSession.ts"
@@ -250,7 +250,7 @@ export class StorePool {
     // trivial query has shown that the statement has finished.
     if (loan.pendingSinceMs !== undefined) return this.#returnToPoolAfter("SELECT 1", loan, releaseCount)
     if (loan.hasLockTimeout && this.#endAbandonedLimit.take("")) {
-      return this.#returnToPoolAfter(END_ABANDONED, loan, releaseCount)
+      return this.#returnToPoolAfter(TERMINATE_ABANDONED_SQL, loan, releaseCount)
     }
     return this.#returnToPool(loan, releaseCount)
   }

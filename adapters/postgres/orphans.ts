@@ -27,7 +27,7 @@ const WAITS_FOR_CLIENT = "a.wait_event in ('ClientRead', 'ClientWrite')"
  * timeout. The server would keep such a session forever: a session that has received half of a request isn't idle, and
  * a proxy responds to TCP's keepalive probes.
  */
-export const END_ABANDONED: string = `select pg_terminate_backend(a.pid) from pg_stat_activity a
+export const TERMINATE_ABANDONED_SQL: string = `select pg_terminate_backend(a.pid) from pg_stat_activity a
   where starts_with(a.query, '${TAG_PREFIX}') and a.datname = current_database() and a.usename = current_user
     and a.backend_xid is not null and ${WAITS_FOR_CLIENT} and a.state_change < now() - interval '${RESPONSE_MS_MAX} ms'`
 
@@ -58,8 +58,12 @@ export const retag = (driver: DriverSession, tag: string): Effect.Effect<unknown
  * Terminates abandoned transactions. Fails only on a timeout, because a role that may not terminate sessions must still
  * be able to log in.
  */
-export const endAbandoned = (driver: DriverSession, tag: string): Effect.Effect<unknown, PostgresError> =>
-  Effect.catchIf(queryWithTimeout(driver, tag + END_ABANDONED), ({ reason }) => reason !== "Timeout", () => Effect.void)
+export const terminateAbandoned = (driver: DriverSession, tag: string): Effect.Effect<unknown, PostgresError> =>
+  Effect.catchIf(
+    queryWithTimeout(driver, tag + TERMINATE_ABANDONED_SQL),
+    ({ reason }) => reason !== "Timeout",
+    () => Effect.void
+  )
 
 /**
  * Finds the leftover sessions whose last statement begins with one of the SQL comments in `tags`, and returns what each

@@ -18,7 +18,7 @@ import * as Postgres from "../postgres/mod.ts"
 import * as Sql from "../sql/mod.ts"
 import { makeReadMemory } from "../websocket/memory.ts"
 import * as WebSocketTransport from "../websocket/mod.ts"
-import type { Choice } from "./choice.ts"
+import type { BackendChoice } from "./choice.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { discoveryOf, isStringArray } from "./peers.ts"
 import { schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
@@ -34,7 +34,10 @@ export type SetupError = InvalidInput | SnapshotStoreError | TransportError | Po
 
 type NodeLayer<R = never> = Layer.Layer<SetupServices, SetupError, R>
 
-const defaultsOf = ({ backend }: Choice, { leaseTtl = TIMINGS.leaseTtl }: ClusterOptions): Partial<ClusterOptions> => {
+const defaultsOf = (
+  { backend }: BackendChoice,
+  { leaseTtl = TIMINGS.leaseTtl }: ClusterOptions
+): Partial<ClusterOptions> => {
   const { callTimeout, preset, silenceTimeout } = TIMINGS
   if (backend === "alone") return { callTimeout, formDelay: 0, redialInterval: "1 day" }
   if (backend === "gossip") return { callTimeout, preset, silenceTimeout }
@@ -45,7 +48,7 @@ const defaultsOf = ({ backend }: Choice, { leaseTtl = TIMINGS.leaseTtl }: Cluste
   }
 }
 
-const withDefaults = <Options extends ClusterOptions>(choice: Choice, options: Options): Options => ({
+const withDefaults = <Options extends ClusterOptions>(choice: BackendChoice, options: Options): Options => ({
   ...options,
   ...Object.fromEntries(
     Object.entries(defaultsOf(choice, options)).map((
@@ -93,7 +96,7 @@ const layerOnEtcd = (options: ClusterOptions, sleepingNames = true): NodeLayer =
 const failingLayer = (error: InvalidInput): NodeLayer => Layer.effectContext(Effect.fail(error))
 
 /** Builds the chosen backend for a node whose stores are in PostgreSQL. */
-const layerWithPostgresStores = ({ backend }: Choice, options: SetupOptions): NodeLayer<SqlClient.SqlClient> =>
+const layerWithPostgresStores = ({ backend }: BackendChoice, options: SetupOptions): NodeLayer<SqlClient.SqlClient> =>
   Layer.unwrap(Effect.gen(function* () {
     const database = yield* storesDatabase
     const storesSchema = options.schema ?? (yield* schemaOfStores(database))
@@ -108,7 +111,7 @@ const layerWithPostgresStores = ({ backend }: Choice, options: SetupOptions): No
     return Layer.provideMerge(postgresBackend, transportOf(options))
   }))
 
-const layerWithSqliteStores = ({ backend }: Choice, options: SetupOptions, file: string): NodeLayer => {
+const layerWithSqliteStores = ({ backend }: BackendChoice, options: SetupOptions, file: string): NodeLayer => {
   if (backend === "alone") return Layer.provide(layerAlone(options, "checked"), layerLoneNode(file))
   return backend === "etcd" ? layerOnEtcd(options) : layerOnGossip(options)
 }
@@ -126,13 +129,13 @@ const withStoreCheck = <R>(node: NodeLayer<R>): NodeLayer<R> =>
   )
 
 /** Builds a node without a database. `sleepingNames` is off on etcd, since a process can't sleep without a store. */
-export const backendWithoutDatabase = (choice: Choice, userOptions: ClusterOptions): NodeLayer => {
+export const backendWithoutDatabase = (choice: BackendChoice, userOptions: ClusterOptions): NodeLayer => {
   const options = withDefaults(choice, userOptions)
   return withStoreCheck(choice.backend === "etcd" ? layerOnEtcd(options, false) : layerOnGossip(options))
 }
 
 export const backendOf = (
-  choice: Choice<DatabaseLocation>,
+  choice: BackendChoice<DatabaseLocation>,
   userOptions: SetupOptions
 ): Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError> => {
   const { database } = choice

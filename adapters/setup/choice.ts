@@ -13,7 +13,7 @@ import { isLoopback, parseAddress } from "../websocket/address.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { arePeers, isStringArray } from "./peers.ts"
 
-export interface Choice<Database = DatabaseLocation | { readonly _tag: "None" }> {
+export interface BackendChoice<Database = DatabaseLocation | { readonly _tag: "None" }> {
   readonly database: Database
   readonly backend: "alone" | "gossip" | "postgres" | "etcd"
 }
@@ -61,7 +61,7 @@ const findOptionError = (options: ClusterOptions): InvalidInput | undefined =>
   errorForMistakes(mistakesIn("Setup", Known.setup, options)) ?? check("Setup", { ...options }, rules).fatalError ??
     checkListOptions({ ...options })
 
-export const chooseWithoutDatabase = (options: ClusterOptions): Choice | InvalidInput =>
+export const chooseWithoutDatabase = (options: ClusterOptions): BackendChoice | InvalidInput =>
   "database" in Object(options)
     ? invalidOptionError(
       "database",
@@ -70,7 +70,7 @@ export const chooseWithoutDatabase = (options: ClusterOptions): Choice | Invalid
     : findOptionError(options) ??
       { database: { _tag: "None" }, backend: options.etcd === undefined ? "gossip" : "etcd" }
 
-export const choose = (userOptions: SetupOptions): Choice<DatabaseLocation> | InvalidInput => {
+export const choose = (userOptions: SetupOptions): BackendChoice<DatabaseLocation> | InvalidInput => {
   const options = { ...userOptions }
   const database = findOptionError(userOptions) ?? databaseOf(options.database)
   if (database instanceof InvalidInput) return database

@@ -18,10 +18,10 @@ import { shownFile } from "../sql/location.ts"
 import * as Sql from "../sql/mod.ts"
 import { MustExist } from "../sql/tables.ts"
 import { backendOf, backendWithoutDatabase, type SetupError, type SetupServices } from "./backends.ts"
-import { type Choice, choose, chooseWithoutDatabase, databaseOf, isOnThisMachine } from "./choice.ts"
+import { type BackendChoice, choose, chooseWithoutDatabase, databaseOf, isOnThisMachine } from "./choice.ts"
 import { config, configWithoutDatabase } from "./config.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
-import { unusedOptions } from "./unusedOptions.ts"
+import { unusedOptionWarnings } from "./unusedOptions.ts"
 
 export type { SetupError, SetupServices }
 
@@ -38,7 +38,10 @@ const serverOf = (url: Redacted.Redacted): string => {
 }
 
 /** Describes the chosen backend and database, and which failures the data survives. */
-const summaryOf = ({ backend, database }: Choice, { listen = variable("SWORM_LISTEN") }: ClusterOptions): string => {
+const summaryOf = (
+  { backend, database }: BackendChoice,
+  { listen = variable("SWORM_LISTEN") }: ClusterOptions
+): string => {
   if (database._tag === "Memory") return "Sworm runs as one node in memory: nothing survives this program"
   if (database._tag === "Sqlite") {
     return `Sworm runs ${BACKEND_PHRASES[backend]} with SQLite in ${shownFile(database.file)}: ` +
@@ -65,7 +68,7 @@ const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(),
  * Validates the options when the layer is built, and returns the chosen backend with the dashboard and a log line about
  * the choice.
  */
-const layerForChosenBackend = <Options extends ClusterOptions, Chosen extends Choice, More>(
+const layerForChosenBackend = <Options extends ClusterOptions, Chosen extends BackendChoice, More>(
   options: Options,
   choose: (options: Options) => Chosen | InvalidInput,
   backendOf: (choice: Chosen, options: Options) => Layer.Layer<SetupServices | More, SetupError>
@@ -73,7 +76,7 @@ const layerForChosenBackend = <Options extends ClusterOptions, Chosen extends Ch
   Layer.unwrap(Effect.gen(function* () {
     const choice = choose(options)
     if (choice instanceof InvalidInput) return yield* choice
-    yield* Effect.forEach(unusedOptions(choice, options), warnOfMistake)
+    yield* Effect.forEach(unusedOptionWarnings(choice, options), warnOfMistake)
     // The node listens for the shutdown request of `sworm run`. The transport does so too, but a node that runs alone
     // has no transport.
     yield* listenToCommand

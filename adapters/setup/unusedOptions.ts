@@ -1,6 +1,6 @@
 /** Finds the options that have no effect with the chosen database and backend. */
 import * as Known from "../../src/util/knownOptions.ts"
-import type { Choice } from "./choice.ts"
+import type { BackendChoice } from "./choice.ts"
 import type { ClusterOptions } from "./options.ts"
 
 const TRANSPORT_OPTIONS = Object.keys(Known.webSockets).filter((name) => !(name in Known.node))
@@ -10,7 +10,7 @@ const TRANSPORT_OPTIONS = Object.keys(Known.webSockets).filter((name) => !(name 
  * that are specific to gossip or to strict backends are not listed, because the backends warn about those themselves.
  */
 const optionGroupsOf = (
-  { backend, database }: Choice
+  { backend, database }: BackendChoice
 ): ReadonlyArray<readonly [ReadonlyArray<string>, boolean, string]> => [
   [[...TRANSPORT_OPTIONS, "expect"], backend === "alone", "without peers or PostgreSQL, this node runs alone"],
   [["schema", "ssl"], database._tag !== "Postgres", "the database is not PostgreSQL"],
@@ -20,7 +20,7 @@ const optionGroupsOf = (
 ]
 
 /** Returns a warning for each option that is set but has no effect. */
-export const unusedOptions = (choice: Choice, options: ClusterOptions): ReadonlyArray<string> => [
+export const unusedOptionWarnings = (choice: BackendChoice, options: ClusterOptions): ReadonlyArray<string> => [
   ...optionGroupsOf(choice).flatMap(([names, isUnused, why]) =>
     names.filter((name) => isUnused && options[name as keyof ClusterOptions] !== undefined)
       .map((name) => `Option ${name} of Setup has no effect: ${why}. Leave it out`)

@@ -5,8 +5,8 @@ import { SnapshotStoreError } from "../../src/SwormError.ts"
 import type { Database, Dialect, SqlRows, Statement } from "./database.ts"
 import { failureOf, noResponse, SQLITE_BUSY, storeError } from "./errors.ts"
 import {
+  hasLimitClause,
   hasLostConnection,
-  hasPage,
   numbered,
   readInPostgres,
   sendToPostgres,
@@ -61,7 +61,7 @@ export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database,
       read: (statement) => {
         const withReservation = () => runIsolated(readInPostgres(reserve, statement))
         const isRepeatable = (error: SqlError.SqlError): boolean => hasLostConnection(error) || isConflict(error)
-        return hasPage(statement)
+        return hasLimitClause(statement)
           ? withReservation()
           : queryOrReserve(queryIfFree, statement, withReservation, isRepeatable)
       },

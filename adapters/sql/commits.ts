@@ -16,9 +16,9 @@ import {
 } from "./database.ts"
 import { planNames } from "./names.ts"
 import type { Tables } from "./tables.ts"
-import { areWritten, PLACE, sortedByPlace, toBytes } from "./text.ts"
+import { areWritten, PLACE, sortedByPrimaryKey, toBytes } from "./text.ts"
 import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
-import { type EncodedCommit, idOfRow, IS_LATER, newWriter } from "./encodedRows.ts"
+import { type EncodedCommit, IS_CURRENT_WRITER_SQL, lastCommitIdSql, newWriter } from "./encodedRows.ts"
 import { commitStatements, shortcutOf } from "./singleStatements.ts"
 
 /**
@@ -56,14 +56,14 @@ const upsertRows = (
     sql: `INSERT INTO ${tables.snapshots} AS s (sworm, name, data, epoch, copy)
       SELECT v.column1, v.column2, v.column3, v.column4, v.column5
       FROM ${values}
-      WHERE (v.column6 IS NULL OR ${idOfRow(tables)} IN (v.column6, v.column5))
+      WHERE (v.column6 IS NULL OR ${lastCommitIdSql(tables)} IN (v.column6, v.column5))
         ${
       hasRecords
-        ? `AND (v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${idOfRow(tables)} = v.column5)`
+        ? `AND (v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${lastCommitIdSql(tables)} = v.column5)`
         : ""
     }
       ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
-      WHERE ${IS_LATER}
+      WHERE ${IS_CURRENT_WRITER_SQL}
       RETURNING ${PLACE[dialect]}`,
     params
   }
@@ -80,14 +80,14 @@ interface EncodedItem {
  * commit changes no items.
  *
  * Each process's row is looked up only once, because PostgreSQL visits all versions of a row while a long transaction
- * is open. The value of the `sworm` column is a subquery, for the reason given at `OPAQUE`.
+ * is open. The value of the `sworm` column is a subquery, for the reason given at `OPAQUE_BYTES_PARAM`.
  */
 const itemsOfWrittenRows = (tables: Tables, dialect: Dialect, items: ReadonlyArray<EncodedItem>): Statement => {
   const bytesType = BYTES[dialect]
   const distinctRows = [...new Set(items.map(({ row }) => row))]
   const rows = dialect === "pg" ? distinctRows : padToPowerOfTwo(distinctRows)
   const writtenRows = `SELECT v.column4 FROM ${valuesOf([bytesType, bytesType, bytesType, "BIGINT"], rows.length)}
-    WHERE ${idOfRow(tables)} = v.column3`
+    WHERE ${lastCommitIdSql(tables)} = v.column3`
   const types = items[0]!.cells.map(() => bytesType)
   return {
     sql: `SELECT (SELECT CAST('' AS ${bytesType})), ${types.map((_, at) => `v.column${at + 2}`).join(", ")}
@@ -131,7 +131,7 @@ const lockMissingRecords = (
   rows: ReadonlyArray<EncodedCommit>
 ): readonly [ReadonlyArray<Statement>, ReadonlyArray<Statement>] => {
   const newRecordRows = dialect === "pg"
-    ? sortedByPlace(rows.filter(({ commit }) => commit.record?.revision === 1))
+    ? sortedByPrimaryKey(rows.filter(({ commit }) => commit.record?.revision === 1))
     : []
   if (newRecordRows.length === 0) return [[], []]
   const keysTable = valuesOf([BYTES.pg, BYTES.pg], newRecordRows.length)
@@ -177,13 +177,15 @@ export const commits = (tables: Tables, { canRepeat, dialect, send }: Database):
   shortcut: shortcutOf(send, commitStatements(tables)),
   plan: (rows) => {
     if (canRepeat === true && rows.every(isUpdate)) return planUpdates(tables, rows)
-    const upserts = (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part) =>
+    const upserts = (dialect === "pg" ? [sortedByPrimaryKey(rows)] : partsOf(rows)).map((part) =>
       upsertRows(tables, dialect, part)
     )
     const records = rows.flatMap(({ commit: { record }, id, name, sworm }) =>
       record === undefined ? [] : [{ sworm, name, record, id, writer: newWriter() }]
     )
-    const recordWrites = records.length === 0 ? [] : planNames(tables, dialect, records, idOfRow(tables)).statements
+    const recordWrites = records.length === 0
+      ? []
+      : planNames(tables, dialect, records, lastCommitIdSql(tables)).statements
     const [locks, unlocks] = lockMissingRecords(tables, dialect, rows)
     return {
       statements: [...locks, ...upserts, ...writeItems(tables, dialect, rows), ...recordWrites, ...unlocks],

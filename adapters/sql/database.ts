@@ -61,7 +61,10 @@ export const BYTES: Readonly<Record<Dialect, string>> = { sqlite: "BLOB", pg: "B
  * The SQL for a byte parameter whose value is hidden from the query planner. If a sworm's id is newer than the table's
  * statistics, PostgreSQL expects only one row with that id, and would search by the `sworm` column alone.
  */
-export const OPAQUE: Readonly<Record<Dialect, string>> = { sqlite: "CAST(? AS BLOB)", pg: "(SELECT CAST(? AS BYTEA))" }
+export const OPAQUE_BYTES_PARAM: Readonly<Record<Dialect, string>> = {
+  sqlite: "CAST(? AS BLOB)",
+  pg: "(SELECT CAST(? AS BYTEA))"
+}
 
 const ROWS_MAX = 256
 

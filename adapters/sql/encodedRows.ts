@@ -47,12 +47,12 @@ export const keysOf = ({ aliases, groups }: StoredName): string | null =>
  * Returns a subquery for the id of the last commit of a process, which is stored in the column `copy` of its row in the
  * snapshot table. With a join instead of a subquery, SQLite would scan the whole table.
  */
-export const idOfRow = ({ snapshots }: Tables): string =>
+export const lastCommitIdSql = ({ snapshots }: Tables): string =>
   `(SELECT o.copy FROM ${snapshots} o WHERE o.sworm = v.column1 AND o.name = v.column2)`
 
 /**
  * The SQL condition under which a write may replace a row of the snapshot table, as `FencedSnapshots.put` requires: the
  * writer has a higher epoch than the row, or has the same epoch while no other instance has written the row.
  */
-export const IS_LATER =
+export const IS_CURRENT_WRITER_SQL =
   "s.epoch IS NULL OR excluded.epoch > s.epoch OR (excluded.epoch = s.epoch AND (s.copy IS NULL OR s.copy = excluded.copy))"

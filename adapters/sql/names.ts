@@ -6,7 +6,7 @@ import {
   BYTES,
   type Database,
   type Dialect,
-  OPAQUE,
+  OPAQUE_BYTES_PARAM,
   padToPowerOfTwo,
   partsOf,
   type SqlRow,
@@ -16,7 +16,7 @@ import {
 import { boundedPage } from "./boundedPage.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { afterPrefix, areWritten, PLACE, sortedByPlace, toBytes, toText } from "./text.ts"
+import { afterPrefix, areWritten, PLACE, sortedByPrimaryKey, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 import { type EncodedName, integer, integerOrNull, keysOf, newWriter } from "./encodedRows.ts"
@@ -62,7 +62,9 @@ export const makeNames = (database: Database, queue: GroupCommit, tables: Tables
   }
   const bytesType = BYTES[database.dialect]
   const byNameSql = (pairs: number): string => `SELECT * FROM ${valuesOf([bytesType, bytesType], pairs)}`
-  const namesWithKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ${OPAQUE[database.dialect]} AND key = ?`
+  const namesWithKey = `SELECT sworm, name FROM ${keys} WHERE sworm = ${
+    OPAQUE_BYTES_PARAM[database.dialect]
+  } AND key = ?`
   const aliasOwnerSql = ownerOfAlias(keys, database.dialect, "v.column1", "v.column2")
   const byAliasSql = (pairs: number): string =>
     `SELECT v.column1, ${aliasOwnerSql} FROM ${valuesOf([bytesType, bytesType], pairs)}`
@@ -197,20 +199,20 @@ const writeNames = (tables: Tables, { dialect, send }: Database): WriteKind<Enco
 })
 
 /**
- * Plans the statements that write records of the name store. `idOfRow` is a subquery for the id of the commit that last
- * wrote a process's snapshot row. If it is given, a record is written only if the record's own commit has written that
- * row.
+ * Plans the statements that write records of the name store. `lastCommitIdSql` is a subquery for the id of the commit
+ * that last wrote a process's snapshot row. If it is given, a record is written only if the record's own commit has
+ * written that row.
  */
 export const planNames = (
   tables: Tables,
   dialect: Dialect,
   rows: ReadonlyArray<EncodedName>,
-  idOfRow?: string
+  lastCommitIdSql?: string
 ): PlannedWrites<boolean> => {
-  const sortedRows = sortedByPlace(rows)
+  const sortedRows = sortedByPrimaryKey(rows)
   // The statements of a transaction are not prepared in PostgreSQL, so they can have any number of rows.
   const upserts = (dialect === "pg" ? [sortedRows] : partsOf(sortedRows)).map((part) =>
-    upsert(tables, dialect, part, idOfRow)
+    upsert(tables, dialect, part, lastCommitIdSql)
   )
   const rowsWithNewKeys = sortedRows.filter(({ record }) => record.hasSameKeys !== true)
   // Old aliases and groups are removed only from revision 2 on, because a name's first record has no predecessor.
@@ -233,7 +235,7 @@ const upsert = (
   { names }: Tables,
   dialect: Dialect,
   rows: ReadonlyArray<EncodedName>,
-  idOfRow: string | undefined
+  lastCommitIdSql: string | undefined
 ): Statement => {
   const bytesType = BYTES[dialect]
   const columns = ["revision", "data", "keys", "due", "ended", "writer"]
@@ -243,9 +245,9 @@ const upsert = (
   return {
     sql: `INSERT INTO ${names} AS n (sworm, name, ${columns.join(", ")})
       SELECT ${types.map((_, at) => `v.column${at + 1}`).join(", ")} FROM ${
-      valuesOf(idOfRow === undefined ? types : [...types, bytesType], rows.length)
+      valuesOf(lastCommitIdSql === undefined ? types : [...types, bytesType], rows.length)
     }
-      WHERE ${idOfRow === undefined ? firstOrExistingCondition : `${idOfRow} = v.column9`}
+      WHERE ${lastCommitIdSql === undefined ? firstOrExistingCondition : `${lastCommitIdSql} = v.column9`}
       ORDER BY v.column1, v.column2
       ON CONFLICT (sworm, name) DO UPDATE SET ${columns.map((column) => `${column} = excluded.${column}`).join(", ")}
       WHERE n.revision = excluded.revision - 1 OR n.writer = excluded.writer

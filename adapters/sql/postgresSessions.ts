@@ -60,14 +60,14 @@ const PREFER_INDEX_ORDER: Statement = {
 }
 
 /** Whether a statement reads a page, and therefore needs a transaction with the settings `PREFER_INDEX_ORDER`. */
-export const hasPage = ({ sql }: Statement): boolean => sql.includes("LIMIT ")
+export const hasLimitClause = ({ sql }: Statement): boolean => sql.includes("LIMIT ")
 
 export const readInPostgres = (
   reserve: Reserve,
   statement: Statement
 ): Effect.Effect<SqlRows, SqlError.SqlError> =>
   onLiveConnection(reserve, (connection) => {
-    if (!hasPage(statement)) return run(connection, statement)
+    if (!hasLimitClause(statement)) return run(connection, statement)
     const read = runAll(connection, [BEGIN, PREFER_INDEX_ORDER, statement, COMMIT])
     return Effect.map(Effect.onError(read, () => rollBack(connection)), (returned) => returned[2]!)
   })
@@ -91,7 +91,11 @@ export const writeInPostgres = (
   isConditional = false
 ): Effect.Effect<ReadonlyArray<SqlRows>, SqlError.SqlError> =>
   onLiveConnection(reserve, (connection, markCommitting) => {
-    const openingStatements = [BEGIN, settingsOf(limits), ...statements.some(hasPage) ? [PREFER_INDEX_ORDER] : []]
+    const openingStatements = [
+      BEGIN,
+      settingsOf(limits),
+      ...statements.some(hasLimitClause) ? [PREFER_INDEX_ORDER] : []
+    ]
     return Effect.gen(function* () {
       const allStatements = [...openingStatements, ...statements]
       if (isConditional) {

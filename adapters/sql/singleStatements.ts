@@ -10,17 +10,17 @@ import { type Database, SHARED_LOCK_MS, type Statement } from "./database.ts"
 import {
   type EncodedCommit,
   type EncodedName,
-  idOfRow,
   integerOrNull,
-  IS_LATER,
+  IS_CURRENT_WRITER_SQL,
   keysOf,
+  lastCommitIdSql,
   newWriter
 } from "./encodedRows.ts"
 import type { WriteKind } from "./GroupCommit.ts"
 import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
 import { WAIT_FOR_DISK } from "./postgresSessions.ts"
 import type { Tables } from "./tables.ts"
-import { areWritten, PLACE, sortedByPlace, toBytes } from "./text.ts"
+import { areWritten, PLACE, sortedByPrimaryKey, toBytes } from "./text.ts"
 
 /** This condition is always true. Its side effect limits how long the statement waits for locked rows. */
 const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
@@ -87,14 +87,14 @@ const commitSql = (tables: Tables, hasRecords: boolean, hasItems: boolean): stri
   const { names, snapshots } = tables
   const revision = `(SELECT n.revision FROM ${names} n WHERE n.sworm = v.column1 AND n.name = v.column2 FOR UPDATE)`
   const recordIsCurrentSql = `v.column7 IS NULL OR v.column7 = coalesce(${revision}, 0) OR ${
-    idOfRow(tables)
+    lastCommitIdSql(tables)
   } = v.column5`
   const rows = `written AS (INSERT INTO ${snapshots} AS s (sworm, name, data, epoch, copy)
     SELECT v.column1, v.column2, v.column3, v.column4, v.column5 FROM ${packedTable([...ROW_TYPES, "BIGINT"])}
-    WHERE (SELECT ${SET_LOCK_TIMEOUT}) AND (v.column6 IS NULL OR ${idOfRow(tables)} IN (v.column6, v.column5))
+    WHERE (SELECT ${SET_LOCK_TIMEOUT}) AND (v.column6 IS NULL OR ${lastCommitIdSql(tables)} IN (v.column6, v.column5))
       ${hasRecords ? `AND (${recordIsCurrentSql})` : ""}
     ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data, epoch = excluded.epoch, copy = excluded.copy
-    WHERE ${IS_LATER} RETURNING sworm, name)`
+    WHERE ${IS_CURRENT_WRITER_SQL} RETURNING sworm, name)`
   const records = `, records AS (SELECT * FROM ${packedTable(RECORD_TYPES)} WHERE ${HAS_WRITTEN_ROW}),
     created AS (${insertRecords(tables, "records v", "v.column3 = 1")}),
     replaced AS (${insertRecords(tables, "records v", "v.column3 > 1")} ${OR_REPLACE_RECORD})`
@@ -122,7 +122,7 @@ export const commitStatements = (tables: Tables): (rows: ReadonlyArray<EncodedCo
     // `Array.of` avoids array literals, which V8 would allocate in the old generation after slow writes. Each row would
     // then stay in memory until a full garbage collection.
     const [rows, records, items] = [Array.of<PackedCell>(), Array.of<PackedCell>(), Array.of<PackedCell>()]
-    for (const { commit, id, name, sworm } of sortedByPlace(batch)) {
+    for (const { commit, id, name, sworm } of sortedByPrimaryKey(batch)) {
       const { data, over, record, version } = commit
       const revisionBefore = record === undefined ? null : record.revision - 1
       rows.push(sworm, name, data, version, id, over === undefined ? null : toBytes(over), revisionBefore)
@@ -157,7 +157,7 @@ export const recordStatements = (tables: Tables): (rows: ReadonlyArray<EncodedNa
     ${OR_REPLACE_RECORD} RETURNING ${PLACE.pg}, ${WAIT_FOR_DISK}`
   return (batch) =>
     batch.every(({ record }) => isRecordSimple(record))
-      ? { sql, params: packedParams(RECORD_TYPES.length, sortedByPlace(batch).flatMap(cellsOfRecord)) }
+      ? { sql, params: packedParams(RECORD_TYPES.length, sortedByPrimaryKey(batch).flatMap(cellsOfRecord)) }
       : undefined
 }
 

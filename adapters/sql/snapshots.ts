@@ -7,7 +7,7 @@ import {
   BYTES,
   type Database,
   type Dialect,
-  OPAQUE,
+  OPAQUE_BYTES_PARAM,
   padToPowerOfTwo,
   partsOf,
   rowsOf,
@@ -18,7 +18,7 @@ import {
 import { type DataQuery, selectWithData } from "./largeRows.ts"
 import { makeLookUp } from "./lookUps.ts"
 import type { Tables } from "./tables.ts"
-import { areWritten, compareBytes, PLACE, placeOf, sortedByPlace, toBytes, toText } from "./text.ts"
+import { areWritten, compareBytes, PLACE, placeOf, sortedByPrimaryKey, toBytes, toText } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { type BatchResults, GroupRead, OMITTED } from "./GroupRead.ts"
 import type { NameStore } from "../../src/NameStore.ts"
@@ -32,7 +32,7 @@ import {
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"
 import { boundedPage } from "./boundedPage.ts"
 import { commits } from "./commits.ts"
-import { IS_LATER } from "./encodedRows.ts"
+import { IS_CURRENT_WRITER_SQL } from "./encodedRows.ts"
 
 interface RowAddress {
   readonly sworm: Uint8Array
@@ -151,7 +151,7 @@ const removeRange = (
 ): Effect.Effect<string | undefined, SnapshotStoreError> => {
   const { from, params } = rangeQuery(snapshots, dialect, range)
   const page = `WITH page AS (SELECT name FROM ${from})`
-  const remove = `DELETE FROM ${snapshots} WHERE sworm = ${OPAQUE[dialect]} AND name`
+  const remove = `DELETE FROM ${snapshots} WHERE sworm = ${OPAQUE_BYTES_PARAM[dialect]} AND name`
   // PostgreSQL needs its own form: it would scan the whole table for `IN`, and `RETURNING` would omit the rows that
   // another node deletes meanwhile.
   const sql = dialect === "sqlite"
@@ -238,7 +238,7 @@ const makePutWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Snaps
   bytesOf: ({ data, name }) => 200 + name.length + data.length,
   plan: (rows) => ({
     // In PostgreSQL these statements aren't prepared, so one can take all rows. It locks them in the order of `VALUES`.
-    statements: (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part): Statement => {
+    statements: (dialect === "pg" ? [sortedByPrimaryKey(rows)] : partsOf(rows)).map((part): Statement => {
       const bytesSql = BYTES[dialect]
       return {
         // A write without an epoch comes from the unfenced `put`, and leaves the recorded writer unchanged.
@@ -246,7 +246,7 @@ const makePutWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Snaps
           ${rowsOf([bytesSql, bytesSql, bytesSql, "BIGINT", bytesSql], part.length)}
           ON CONFLICT (sworm, name) DO UPDATE SET data = excluded.data,
             epoch = coalesce(excluded.epoch, s.epoch), copy = coalesce(excluded.copy, s.copy)
-          WHERE excluded.epoch IS NULL OR ${IS_LATER}
+          WHERE excluded.epoch IS NULL OR ${IS_CURRENT_WRITER_SQL}
           RETURNING ${PLACE[dialect]}`,
         params: part.flatMap(({ data, name, sworm, writer }) =>
           writer === undefined
@@ -277,7 +277,7 @@ const makeFenceWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Fen
   plan: (rows) => {
     const bytesSql = BYTES[dialect]
     return {
-      statements: (dialect === "pg" ? [sortedByPlace(rows)] : partsOf(rows)).map((part) => ({
+      statements: (dialect === "pg" ? [sortedByPrimaryKey(rows)] : partsOf(rows)).map((part) => ({
         sql: `INSERT INTO ${snapshots} AS s (sworm, name, epoch)
           SELECT * FROM ${valuesOf([bytesSql, bytesSql, "BIGINT"], part.length)}
           WHERE v.column1 IS NOT NULL ORDER BY v.column1, v.column2
@@ -294,7 +294,7 @@ const makeRemovalWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<R
   placeOf: recordKeyOf,
   bytesOf: ({ name }) => 200 + name.length,
   plan: (rows): PlannedWrites<void> => ({
-    statements: partsOf(sortedByPlace(rows.filter(({ id }) => id === undefined))).flatMap(
+    statements: partsOf(sortedByPrimaryKey(rows.filter(({ id }) => id === undefined))).flatMap(
       (part): ReadonlyArray<Statement> => {
         const [condition, params] = [rowAddressCondition(dialect, part.length), paramsOfAddresses(part)]
         const remove = { sql: `DELETE FROM ${snapshots} WHERE ${condition}`, params }
@@ -303,7 +303,7 @@ const makeRemovalWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<R
         return dialect === "sqlite" ? [remove] : [{ sql: lock, params }, remove]
       }
     ).concat(
-      sortedByPlace(rows).flatMap(({ id, name, sworm }) =>
+      sortedByPrimaryKey(rows).flatMap(({ id, name, sworm }) =>
         id === undefined ? [] : [{
           sql: `DELETE FROM ${snapshots} WHERE sworm = ? AND name = ? AND copy = ?`,
           params: [sworm, name, toBytes(id)]

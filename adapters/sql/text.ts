@@ -76,7 +76,7 @@ interface EncodedRowAddress {
   readonly name: Uint8Array
 }
 
-export const sortedByPlace = <A extends EncodedRowAddress>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
+export const sortedByPrimaryKey = <A extends EncodedRowAddress>(rows: ReadonlyArray<A>): ReadonlyArray<A> =>
   rows.toSorted((a, b) => compareBytes(a.sworm, b.sworm) || compareBytes(a.name, b.name))
 
 /**

@@ -161,7 +161,7 @@ export class Branches {
    * before it returns, so that a timeout can't interrupt a finished activity.
    */
   readonly awaitOwedResults: Effect.Effect<void> = Effect.withFiber((fiber) => {
-    const waits = this.owedResults.waitsOf(fiber)
+    const waits = this.owedResults.resultWaitsFor(fiber)
     if (waits.length === 0) return Effect.void
     return Effect.acquireUseRelease(
       Effect.sync(() => this.#overdueSleepCount++),
@@ -196,7 +196,7 @@ export class Branches {
       step.outer = Context.get(context, CurrentStep)
       return Context.add(context, CurrentStep, this.#updateWorkingSteps(step))
     }
-    const workAfterInterruptions = Effect.andThen(this.owedResults.untilDelivered, work)
+    const workAfterInterruptions = Effect.andThen(this.owedResults.untilInterruptsDelivered, work)
     return Effect.onExit(Effect.updateContext(workAfterInterruptions, enterStep), () => {
       step.isOver = true
       this.#updateWorkingSteps(step)
@@ -333,10 +333,12 @@ export class Branches {
    */
   #deliverUrgentResults(): boolean {
     const maxIndex = this.#firstUnawaitedIndex(
-      [...this.#workingSteps].filter(({ fiber }) => this.owedResults.isUrgent(fiber))
+      [...this.#workingSteps].filter(({ fiber }) => this.owedResults.delaysInterruption(fiber))
     )
     const urgentBranches = new Set(
-      this.#readyBranches.filter(([index, { fiber }]) => index <= maxIndex && this.owedResults.isUrgent(fiber))
+      this.#readyBranches.filter(([index, { fiber }]) =>
+        index <= maxIndex && this.owedResults.delaysInterruption(fiber)
+      )
     )
     this.#readyBranches = this.#readyBranches.filter((branch) => !urgentBranches.has(branch))
     for (const [, waiter] of [...urgentBranches].sort(([a], [b]) => a - b)) waiter.resume("stored")

@@ -3,7 +3,7 @@
  */
 import { Cause, Clock, Effect } from "effect"
 import { Workflow } from "effect/workflow"
-import { begunKey, childKey, discardedKey, markedChildren } from "./entries.ts"
+import { childKey, discardedKey, startedChildrenIn, stepStartKey } from "./entries.ts"
 import { hasEnded, type Parent } from "./execution.ts"
 import type { ExecuteOptions, Messenger } from "./messenger.ts"
 import type { Pass } from "./pass.ts"
@@ -26,7 +26,7 @@ export const interruptChildren = Effect.fnUntraced(
     const interrupt = (child: Parent) => Effect.andThen(messenger.poke(child, "safe"), messenger.orphans(child))
     // The children are also collected from the journal, because a replay skips the branches of a race that already has
     // a winner, and so never sees the children that those branches have started.
-    let childrenToInterrupt = [...children.values(), ...markedChildren(journal.stored.texts)]
+    let childrenToInterrupt = [...children.values(), ...startedChildrenIn(journal.stored.texts)]
     while (childrenToInterrupt.length > 0) {
       childrenToInterrupt = (yield* Effect.forEach(childrenToInterrupt.filter(isNew), interrupt, INTERRUPT_OPTIONS))
         .flat()
@@ -60,7 +60,7 @@ export const executeChild = Effect.fnUntraced(function* (
   const key = childKey(child.workflow, child.id)
   const propagatesInterrupts = options.detached !== true && !pass.isFinalizing
   if (propagatesInterrupts) pass.children.set(key, child)
-  const startEntryKey = options.discard ? discardedKey(child.workflow, child.id) : begunKey(key)
+  const startEntryKey = options.discard ? discardedKey(child.workflow, child.id) : stepStartKey(key)
   const step = { startMs: yield* Clock.currentTimeMillis, isCompensation: pass.isRollingBack }
   const recordChildStart = journal.record(startEntryKey, JSON.stringify(propagatesInterrupts ? child : null), step)
   const wasStarted = journal.get(startEntryKey) !== undefined || (!options.discard && journal.get(key) !== undefined)
@@ -95,8 +95,8 @@ export const executeChild = Effect.fnUntraced(function* (
     if (status === "NotStarted") yield* messenger.check(parent)
   }).pipe(Effect.ensuring(Effect.sync(() => pass.self.held.running.delete(key))))
   const removalReason = `its child "${child.id}" of "${child.workflow}" was removed. A resume starts it again`
-  const whyLost = Effect.map(messenger.exists(child), (exists) => exists ? undefined : removalReason)
-  pass.sources.set(key, { begin, whyLost, checkedAtPokes: wasStarted ? -1 : journal.state.pokes })
+  const findLossReason = Effect.map(messenger.exists(child), (exists) => exists ? undefined : removalReason)
+  pass.sources.set(key, { begin, findLossReason, checkedAtPokeCount: wasStarted ? -1 : journal.state.pokes })
   if (!wasStarted && !pass.isStopping) yield* branches.step(begin, key)
   if (!(yield* pass.awaitResult(key))) return new Workflow.Suspended({})
   const result = resultForParent(pass, yield* orStuck(pass, key, codecsOf(workflow).result.read(journal.get(key)!)))

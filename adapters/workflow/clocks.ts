@@ -2,7 +2,7 @@
  * The durable clocks of a workflow execution. The execution's state holds only the next few clocks, since every write
  * stores the whole state. The journal holds all clocks.
  */
-import { begunKey, begunStepKeyOf, stepOf } from "./entries.ts"
+import { startedStepKeyOf, stepOf, stepStartKey } from "./entries.ts"
 import type { ExecutionState } from "./execution.ts"
 
 /** Durable clocks, each with the key of its result and the time at which it fires. */
@@ -16,7 +16,7 @@ type EntryTexts = Iterable<readonly [key: string, text: string, notes?: unknown]
 /** Returns the clocks that these journal entries schedule. */
 export const clocksIn = (entries: EntryTexts): Clocks =>
   Array.from(entries).flatMap(([mark, text]) => {
-    const key = begunStepKeyOf(mark)
+    const key = startedStepKeyOf(mark)
     return key !== undefined && stepOf(key).kind === "clock" ? [{ key, atMs: Number(text) }] : []
   })
 
@@ -71,6 +71,6 @@ export class ClockQueue {
 }
 
 /** Returns the journal entry that marks a clock as scheduled. */
-export const clockMarkOf = (
+export const clockStartEntryOf = (
   { atMs, key }: Clocks[number]
-): readonly [key: string, text: string] => [begunKey(key), `${atMs}`]
+): readonly [key: string, text: string] => [stepStartKey(key), `${atMs}`]

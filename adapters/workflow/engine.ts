@@ -22,9 +22,9 @@ import {
   activityExecute,
   currentPass,
   deferredResult,
-  enteringStep,
-  scheduleClock,
-  settlingOwedResult
+  markingResultReceived,
+  notingStepFinalizer,
+  scheduleClock
 } from "./steps.ts"
 import { type Clients, swormOf } from "./sworms.ts"
 import { ResidentExecution } from "./turns.ts"
@@ -104,7 +104,7 @@ const makeDeferredDone = (messenger: Messenger): WorkflowEngine.Encoded["deferre
     const text = yield* Effect.catch(deferredExits.write(exit), (why) => rejectValue(what, why))
     const [pass, secrets] = [yield* currentPass, yield* DeferredSecrets]
     if (pass?.self.name === id && pass.registered.workflow._tag === workflow) {
-      pass.branches.owedResults.owe(yield* Effect.fiber)
+      pass.branches.owedResults.markOwed(yield* Effect.fiber)
       // No other result is delivered during this write. The deferred may hold the winner of a race, and the winner may
       // also decide an enclosing race.
       return void (yield* pass.branches.holdResultsDuring(pass.journal.record(key, text, { secrets })))
@@ -210,18 +210,18 @@ export const makeEngine = Effect.fnUntraced(function* (
   })
   const engine: EngineService = {
     ...baseEngine,
-    activityExecute: (activity, attempt) => settlingOwedResult(baseEngine.activityExecute(activity, attempt)),
-    deferredResult: (deferred) => enteringStep(settlingOwedResult(baseEngine.deferredResult(deferred))),
+    activityExecute: (activity, attempt) => markingResultReceived(baseEngine.activityExecute(activity, attempt)),
+    deferredResult: (deferred) => notingStepFinalizer(markingResultReceived(baseEngine.deferredResult(deferred))),
     deferredDone: (deferred, options) =>
       Effect.provideService(
-        settlingOwedResult(baseEngine.deferredDone(deferred, options)),
+        markingResultReceived(baseEngine.deferredDone(deferred, options)),
         DeferredSecrets,
         secretsOfResult(deferred)
       ),
     // A scope that is never closed receives, and so disables, the finalizer with which Effect would interrupt a child
     // workflow. That finalizer misses the children in races, and wrongly interrupts the children of compensations.
     execute: (workflow, options) =>
-      enteringStep(
+      notingStepFinalizer(
         Effect.suspend(() =>
           Effect.provideService(baseEngine.execute(workflow, options), Scope.Scope, Scope.makeUnsafe())
         )

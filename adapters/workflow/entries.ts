@@ -45,16 +45,16 @@ export const discardedKey = (workflow: string, id: string): string => `s/${workf
  * For a clock, the entry's value is the time at which the clock fires. For a child, the value is the child's workflow
  * and id if interrupts propagate to the child, and `null` otherwise. An entry with a `discardedKey` has the same value.
  */
-export const begunKey = (key: string): string => `b/${key}`
+export const stepStartKey = (key: string): string => `b/${key}`
 
-/** Inverts `begunKey`. Returns `undefined` for any other key. */
-export const begunStepKeyOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
+/** Inverts `stepStartKey`. Returns `undefined` for any other key. */
+export const startedStepKeyOf = (key: string): string | undefined => key.startsWith("b/") ? key.slice(2) : undefined
 
 /**
  * Returns the child workflows whose start these journal entries record, except the children to which interrupts don't
  * propagate.
  */
-export const markedChildren = (
+export const startedChildrenIn = (
   entries: Iterable<readonly [key: string, text: string]>
 ): ReadonlyArray<{ readonly workflow: string; readonly id: string }> =>
   Array.from(entries).flatMap(([key, text]) =>

@@ -71,7 +71,7 @@ const ExecutionState = Schema.Struct({
   received: Schema.optionalKey(Schema.Int),
   /** The durable clocks that fire next, which share one timer. The journal contains all clocks. */
   clocks: Schema.Array(Schema.Struct({ key: Schema.String, atMs: Schema.Number })),
-  /** The keys of the results for which a suspended execution waits, up to `MAX_MISSED` of them. */
+  /** The keys of the results for which a suspended execution waits, up to `MAX_AWAITED_KEYS` of them. */
   missed: Strings,
   /** The parent executions that have not yet received the result. */
   parents: Schema.Array(Parent),

@@ -6,12 +6,12 @@ import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
 import { clocksIn } from "./clocks.ts"
 import {
-  begunStepKeyOf,
   decodeEntry,
   isMark,
   type JournalEntry,
-  markedChildren,
   PAYLOAD_KEY,
+  startedChildrenIn,
+  startedStepKeyOf,
   stepOf
 } from "./entries.ts"
 import { Entries, type Execution, type ExecutionState, hasEnded, outcomeOf } from "./execution.ts"
@@ -21,8 +21,8 @@ import {
   changeState,
   type ExecutionSelf,
   hasRoom,
-  keysInTurn,
-  MAX_MISSED,
+  makeJournalKeyTest,
+  MAX_AWAITED_KEYS,
   mayExpire,
   type ResidentExecution,
   RUNNING,
@@ -48,7 +48,9 @@ const pendingStepsOf = (
   entries: ReadonlyArray<JournalEntry>
 ): ReadonlyMap<string, number | undefined> => {
   const texts = new Map(entries.map(({ key, text }) => [key, text]))
-  const startedStepKeys = missed.length < MAX_MISSED ? [] : entries.flatMap(({ key }) => begunStepKeyOf(key) ?? [])
+  const startedStepKeys = missed.length < MAX_AWAITED_KEYS
+    ? []
+    : entries.flatMap(({ key }) => startedStepKeyOf(key) ?? [])
   const activities = [...held.running.keys()].filter((key) => stepOf(key).kind !== "child")
   const keys = [...activities, ...held.awaitedKeys(), ...missed, ...startedStepKeys.filter((key) => !texts.has(key))]
   const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
@@ -80,7 +82,7 @@ export const handlers: ExecutionHandlers = {
   Signal: Effect.fnUntraced(function* ({ key, secrets, text }, self) {
     const state = Ref.getUnsafe(self.state)
     if (hasEnded(state.status) || state.isExpired) return true
-    if ((yield* Effect.mapError(keysInTurn(self), toUnreadableError))(key)) return true
+    if ((yield* Effect.mapError(makeJournalKeyTest(self), toUnreadableError))(key)) return true
     // The result of a child is accepted even by a full journal, since the result would otherwise be lost.
     if (!hasRoom(state) && stepOf(key).kind !== "child") return false
     yield* Effect.mapError(append(self, [[key, text, { secrets }]]), toUnreadableError)
@@ -136,7 +138,7 @@ export const handlers: ExecutionHandlers = {
       const [, workflow, id] = /^c\/(.*)\/(.*)$/s.exec(key) ?? []
       return workflow === undefined ? [] : [{ workflow, id: id! }]
     })
-    return [...markedChildren(entries.map(({ key, text }) => [key, text])), ...childrenWithResults]
+    return [...startedChildrenIn(entries.map(({ key, text }) => [key, text])), ...childrenWithResults]
   }),
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {

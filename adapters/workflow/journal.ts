@@ -9,7 +9,7 @@ import { clocksIn } from "./clocks.ts"
 import { decodeEntry, type EntryNotes } from "./entries.ts"
 import { Entries, type ExecutionState } from "./execution.ts"
 import type { Retrier } from "./retry.ts"
-import { append, changeState, type ExecutionSelf, keysInTurn, type NewEntries, StoredEntries } from "./turns.ts"
+import { append, changeState, type ExecutionSelf, makeJournalKeyTest, type NewEntries, StoredEntries } from "./turns.ts"
 
 /** How long a successful write counts as proof that no other instance has taken over. */
 const OWNERSHIP_PROOF_MS = 100
@@ -143,7 +143,10 @@ export class Journal {
       batch.push(entry)
       if ((length += entry[1].length) > MAX_BATCH_LENGTH) break
     }
-    const turn = Effect.flatMap(keysInTurn(this.#self), (has) => append(this.#self, batch.filter(([key]) => !has(key))))
+    const turn = Effect.flatMap(
+      makeJournalKeyTest(this.#self),
+      (has) => append(this.#self, batch.filter(([key]) => !has(key)))
+    )
     return Effect.map(this.commit(turn), () => batch.forEach(([key]) => this.#pendingEntries.delete(key)))
   }
 }

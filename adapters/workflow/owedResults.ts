@@ -43,9 +43,10 @@ export class OwedResults {
 
   /**
    * Records that a fiber has yet to receive the result of a successful activity, and postpones interruptions of the
-   * fiber and its ancestors. The fiber has received the result when the step that it runs in `settleAfter` returns.
+   * fiber and its ancestors. The fiber has received the result when the step that it runs in `markReceivedAfter`
+   * returns.
    */
-  owe(fiber: BranchFiber): void {
+  markOwed(fiber: BranchFiber): void {
     this.#owedFibers.set(fiber, Latch.makeUnsafe(false))
     for (const ancestor of this.#fibers.ancestryOf(fiber)) {
       if (!this.#guardedFibers.has(ancestor)) this.#interceptInterrupts(ancestor)
@@ -53,7 +54,7 @@ export class OwedResults {
   }
 
   /** Runs `step`, and then records that the calling fiber has received the result that it was owed. */
-  settleAfter<A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+  markReceivedAfter<A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     return Effect.ensuring(
       step,
       Effect.withFiber((fiber) => {
@@ -89,7 +90,7 @@ export class OwedResults {
    * Whether this fiber has yet to receive an activity's result, and an interruption of the fiber or of an ancestor is
    * postponed until then.
    */
-  isUrgent(fiber: BranchFiber | undefined): boolean {
+  delaysInterruption(fiber: BranchFiber | undefined): boolean {
     return fiber !== undefined && this.#owedFibers.has(fiber) &&
       this.#fibers.ancestryOf(fiber).some((ancestor) => this.#postponedInterrupts.has(ancestor))
   }
@@ -99,15 +100,15 @@ export class OwedResults {
    * delivered. Returns no effects if `fiber` or an ancestor is itself owed a result, since the fiber would wait for
    * itself.
    */
-  waitsOf(fiber: BranchFiber): ReadonlyArray<Effect.Effect<void>> {
+  resultWaitsFor(fiber: BranchFiber): ReadonlyArray<Effect.Effect<void>> {
     if (this.#isClosed || this.#fibers.ancestryOf(fiber).some((ancestor) => this.#owedFibers.has(ancestor))) return []
     return Array.from(this.#owedFibers.values(), (latch) => latch.await)
   }
 
   /** Waits until no interruption is postponed, so that an interrupted branch starts no further step. */
-  readonly untilDelivered: Effect.Effect<void> = Effect.suspend(() =>
+  readonly untilInterruptsDelivered: Effect.Effect<void> = Effect.suspend(() =>
     this.isPostponing
-      ? Effect.callback<void>((done) => void this.#blockedSteps.push(() => done(this.untilDelivered)))
+      ? Effect.callback<void>((done) => void this.#blockedSteps.push(() => done(this.untilInterruptsDelivered)))
       : Effect.void
   )
 

@@ -38,10 +38,10 @@ export interface RegisteredWorkflow {
 /** A child workflow or a queue job whose result the workflow's body waits for. */
 export interface ResultSource {
   /** Returns the reason why the result will never arrive, or `undefined` if the source still exists. */
-  readonly whyLost: Effect.Effect<string | undefined>
+  readonly findLossReason: Effect.Effect<string | undefined>
   readonly begin: Effect.Effect<unknown>
   /** The value of the execution's `pokes` counter when the child or job was last known to exist. */
-  checkedAtPokes: number
+  checkedAtPokeCount: number
 }
 
 export interface PassOutcome extends ExecutionOutcome {
@@ -110,7 +110,7 @@ export class Pass implements CallingPass {
    * The number of resumes and interrupts that the execution had received when this pass started. If another arrives
    * during the pass, the body is replayed afterwards, unless the execution has finished.
    */
-  readonly initialPokes: number
+  readonly initialPokeCount: number
   readonly #interruptLatch = Latch.makeUnsafe(false)
   /** The `WorkflowInstance` of a suspended branch whose result has arrived while other branches are still running. */
   #overtakenBranch: Instance | undefined
@@ -155,7 +155,7 @@ export class Pass implements CallingPass {
     this.registered = registered
     this.instance = WorkflowEngine.WorkflowInstance.initial(registered.workflow, self.name)
     this.#isReplayOfInterrupt = journal.state.interrupt === "unsafe"
-    this.#handledPokeCount = this.initialPokes = journal.state.pokes
+    this.#handledPokeCount = this.initialPokeCount = journal.state.pokes
     this.#replayedEntryCount = journal.stored.texts.size
     this.branches = new Branches({
       indexOf: (key) => journal.stored.indexes.get(key),
@@ -299,7 +299,7 @@ export class Pass implements CallingPass {
     const { branches, failures, instance, journal: { stored, state } } = this
     const size = stored.count + branches.awaitedCount
     const isFailingOrStopping = this.isStopping || state.failedAfterMs !== undefined || failures.stuckAt !== undefined
-    const needsReplay = this.suspensions > 0 || instance.suspended || state.pokes !== this.initialPokes
+    const needsReplay = this.suspensions > 0 || instance.suspended || state.pokes !== this.initialPokeCount
     // The pass is not parked while a timeout or an activity is running, because a suspension would cancel the timeout,
     // and would free the activity's concurrency slot.
     const isIdle = branches.fibers.awaitsOnlyResults(body) && this.activityInstances.size === 0
@@ -388,12 +388,12 @@ export class Pass implements CallingPass {
       const needsCheck = (): boolean =>
         (journal.state.review ?? "no") !== "no" && journal.get(key) === undefined && !this.isStopping
       let why: string | undefined
-      while (source !== undefined && source.checkedAtPokes !== journal.state.pokes && needsCheck()) {
-        source.checkedAtPokes = journal.state.pokes
+      while (source !== undefined && source.checkedAtPokeCount !== journal.state.pokes && needsCheck()) {
+        source.checkedAtPokeCount = journal.state.pokes
         // If the child or job is gone, a commit reloads the journal. A child or job sends its result before it
         // disappears, so the result may have just arrived.
         why = yield* branches.step(
-          Effect.tap(source.whyLost, (why) => why === undefined ? Effect.void : journal.commit())
+          Effect.tap(source.findLossReason, (why) => why === undefined ? Effect.void : journal.commit())
         )
         if (why !== undefined && needsCheck() && journal.state.review === "retry") {
           why = void (yield* branches.step(source.begin))

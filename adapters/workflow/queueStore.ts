@@ -9,7 +9,7 @@ import { holdingSuspension } from "./holding.ts"
 import { orAbsent, type Retrier, type RetryableFailure } from "./retry.ts"
 import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
 import { messageOf, stringify } from "./values.ts"
-import { begunKey, deferredKey } from "./entries.ts"
+import { deferredKey, stepStartKey } from "./entries.ts"
 import { DURABLE_QUEUE_PREFIX } from "./runningJobs.ts"
 import { currentPass } from "./steps.ts"
 import { beforeNewStep } from "./undoing.ts"
@@ -151,7 +151,7 @@ const makeTake = (
 }
 
 /** Returns why the job with this name will never be done, or `undefined` if it can still be done. */
-const whyLost = (queues: QueuesClient, name: string): Effect.Effect<string | undefined, RetryableFailure> =>
+const findLossReason = (queues: QueuesClient, name: string): Effect.Effect<string | undefined, RetryableFailure> =>
   Effect.map(Stream.runHead(queues.stored({ prefix: name })), (found) => {
     const status = Option.isSome(found) && found.value.name === name ? found.value.metadata?.status : "Done"
     if (status !== "Failed" && status !== "Done") return undefined
@@ -192,14 +192,14 @@ const makeOffer = (queues: QueuesClient, retrier: Retrier): QueueStoreService["o
       beforeNewStep(pass),
       retry(Effect.suspend(() => pass.isStopping ? Effect.void : offer))
     )
-    const wasOffered = journal.get(begunKey(key)) !== undefined
+    const wasOffered = journal.get(stepStartKey(key)) !== undefined
     sources.set(key, {
       begin,
-      whyLost: retry(whyLost(queues, item)),
-      checkedAtPokes: wasOffered ? -1 : journal.state.pokes
+      findLossReason: retry(findLossReason(queues, item)),
+      checkedAtPokeCount: wasOffered ? -1 : journal.state.pokes
     })
     if (!wasOffered) {
-      yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(begunKey(key), "null"))))
+      yield* holdingSuspension(branches.step(Effect.andThen(begin, journal.record(stepStartKey(key), "null"))))
     }
   })
 
@@ -232,7 +232,7 @@ export const makeQueueStore = Effect.fnUntraced(function* (
         currentPass,
         (pass) =>
           pass !== undefined && item.name.startsWith(DURABLE_QUEUE_PREFIX)
-            ? pass.timeouts.step(begunKey(jobKey(item.name, item.id)), offer(item))
+            ? pass.timeouts.step(stepStartKey(jobKey(item.name, item.id)), offer(item))
             : offer(item)
       ),
     take: makeTake(queues, retrier, yield* Effect.scope, node),

@@ -13,7 +13,14 @@ import { stayAwakeWhileParked } from "./parking.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckOutcome } from "./pass.ts"
 import { orAbsent, type Retrier, type RetryableFailure } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
-import { changeState, type ExecutionSelf, keysInTurn, MAX_MISSED, RUNNING, StoredEntries } from "./turns.ts"
+import {
+  changeState,
+  type ExecutionSelf,
+  makeJournalKeyTest,
+  MAX_AWAITED_KEYS,
+  RUNNING,
+  StoredEntries
+} from "./turns.ts"
 import { annotateWith, warn } from "./warn.ts"
 
 /** How long a new process waits for its first message before it stores its empty state. */
@@ -127,17 +134,17 @@ export class RunningExecution {
     if (outcome.reason !== "") yield* this.#warn(outcome, pass)
     const { branches, parked } = pass
     // For a parked pass, only the first awaited keys are collected, since any new journal entry continues such a pass.
-    // One key more than `MAX_MISSED` shows that the list is incomplete.
+    // One key more than `MAX_AWAITED_KEYS` shows that the list is incomplete.
     const awaitedResultKeys = parked === undefined
       ? pass.missedResults.keys()
-      : Iterable.take(branches.awaitedKeys, MAX_MISSED + 1)
+      : Iterable.take(branches.awaitedKeys, MAX_AWAITED_KEYS + 1)
     const missingResultKeys = outcome.status === "Suspended" ? [...awaitedResultKeys] : []
-    const finish = Effect.flatMap(keysInTurn(self), (hasJournalKey) => {
+    const finish = Effect.flatMap(makeJournalKeyTest(self), (hasJournalKey) => {
       const state = Ref.getUnsafe(self.state)
       const hasResult = parked === undefined
         ? missingResultKeys.some(hasJournalKey)
         : Log.length(state.journal) > parked.entries
-      const mustRunAgain = state.pokes !== pass.initialPokes || hasResult
+      const mustRunAgain = state.pokes !== pass.initialPokeCount || hasResult
       return mustRunAgain && !hasEnded(outcome.status) ? Effect.void : this.#storeOutcome(outcome, missingResultKeys)
     })
     yield* self.held.changed.close
@@ -166,14 +173,16 @@ export class RunningExecution {
     const clearedFields = hasEnded(outcome.status) ? { clocks: [], span: null } : {}
     const storeOutcome = changeState(this.#self, {
       ...outcome,
-      missed: missingResultKeys.slice(0, MAX_MISSED),
+      missed: missingResultKeys.slice(0, MAX_AWAITED_KEYS),
       review: "no",
       ...clearedFields
     })
     // A timer makes the execution check its awaited results periodically in two cases. If it waits for a child, the
     // child may be deleted while the parent sleeps. If it waits for more results than its state lists, a node of an
     // earlier release would wake it only for the listed results.
-    if (missingResultKeys.length <= MAX_MISSED && !missingResultKeys.some((key) => stepOf(key).kind === "child")) {
+    if (
+      missingResultKeys.length <= MAX_AWAITED_KEYS && !missingResultKeys.some((key) => stepOf(key).kind === "child")
+    ) {
       return storeOutcome
     }
     return Effect.flatMap(Effect.andThen(storeOutcome, Clock.currentTimeMillis), (nowMs) => {

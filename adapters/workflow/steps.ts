@@ -4,10 +4,9 @@
  */
 import { Cause, Clock, Context, Duration, Effect, Exit, Option, Schema, type Semaphore } from "effect"
 import { type Activity, type DurableClock, type DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow"
-import { clockMarkOf, MAX_STATE_CLOCKS } from "./clocks.ts"
+import { clockStartEntryOf, MAX_STATE_CLOCKS } from "./clocks.ts"
 import {
   activityKey,
-  begunKey,
   CLOCK_PREFIX,
   deferredKey,
   describeKey,
@@ -15,7 +14,8 @@ import {
   JOURNAL_FULL,
   RACE_PREFIX,
   RETRY_PREFIX,
-  stepOf
+  stepOf,
+  stepStartKey
 } from "./entries.ts"
 import { defectsOf, nameError, stackLocationOf } from "./failures.ts"
 import type { BranchFiber } from "./fibers.ts"
@@ -56,14 +56,14 @@ const inPass = <A, R>(
  * Runs a workflow step, and then records that the calling branch has received the step's result, so that the branch can
  * be interrupted again (see `owedResults.ts`). `step` must include Effect's decoding of the result.
  */
-export const settlingOwedResult = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
-  Effect.flatMap(currentPass, (pass) => pass?.branches.owedResults.settleAfter(step) ?? step)
+export const markingResultReceived = <A, R>(step: Effect.Effect<A, never, R>): Effect.Effect<A, never, R> =>
+  Effect.flatMap(currentPass, (pass) => pass?.branches.owedResults.markReceivedAfter(step) ?? step)
 
 /**
  * Runs a workflow step that may wait for a result. First remembers the finalizer in which Effect has just wrapped the
  * step, so that this finalizer isn't mistaken for one of the user's.
  */
-export const enteringStep = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+export const notingStepFinalizer = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.withFiber((fiber) => {
     const pass = fiber.getRef(CurrentPass)
     if (pass instanceof Pass) pass.branches.fibers.finalizers.enterStep(fiber)
@@ -194,7 +194,7 @@ const runActivity = (
       return yield* Effect.interrupt
     }
     if (result.exit._tag === "Success") {
-      pass.branches.owedResults.owe(caller)
+      pass.branches.owedResults.markOwed(caller)
     }
     const text = yield* pass.journal.record(
       key,
@@ -212,7 +212,7 @@ const beginActivity = Effect.fnUntraced(function* (pass: Pass, call: ActivityCal
   // Before the activity starts, no interruption may be pending, and this instance must have just confirmed that it
   // still owns the execution. Either condition can lapse during the wait for the other, so the loop repeats both waits.
   do {
-    yield* owedResults.untilDelivered
+    yield* owedResults.untilInterruptsDelivered
     yield* journal.confirm
   } while (owedResults.isPostponing)
   const isClock = call.activity.name.startsWith(CLOCK_PREFIX)
@@ -247,7 +247,7 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
       const caller = yield* Effect.fiber
       const isCompensation = pass.isCompensating && !(yield* IsInActivity)
       if (journal.get(key) !== undefined) {
-        if (isSuccess(journal.get(key))) branches.owedResults.owe(caller)
+        if (isSuccess(journal.get(key))) branches.owedResults.markOwed(caller)
         const { exitSchemaPartial } = activity as unknown as Activity.Activity
         yield* pass.awaitResult(key)
         const exit = yield* readValidatedExit(pass, key, activityExits, exitSchemaPartial)
@@ -279,7 +279,7 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
       // In a replay, the result of a race's winning activity comes from the race's deferred. The branch must not be
       // interrupted before it has received that result, just as for an activity.
       if (deferred.name.startsWith(RACE_PREFIX) && isSuccess(pass.journal.get(key))) {
-        pass.branches.owedResults.owe(yield* Effect.fiber)
+        pass.branches.owedResults.markOwed(yield* Effect.fiber)
       }
       if (!isAwaited || !(yield* pass.awaitResult(key))) return Option.none()
       const exit = yield* readValidatedExit(
@@ -295,16 +295,16 @@ export const deferredResult: WorkflowEngine.Encoded["deferredResult"] = (deferre
 
 export const scheduleClock = ({ deferred, duration }: DurableClock.DurableClock): Effect.Effect<void> =>
   inPass(
-    begunKey(deferredKey(deferred.name)),
+    stepStartKey(deferredKey(deferred.name)),
     Effect.fnUntraced(function* ({ branches, journal, self }) {
       const key = deferredKey(deferred.name)
       const { clocks } = journal.state
       if (journal.get(key) !== undefined || clocks.some((clock) => clock.key === key) || !Duration.isFinite(duration)) {
         return
       }
-      if (journal.get(begunKey(key)) === undefined) {
+      if (journal.get(stepStartKey(key)) === undefined) {
         const atMs = Math.ceil((yield* Clock.currentTimeMillis) + Duration.toMillis(duration))
-        yield* holdingSuspension(branches.step(journal.record(...clockMarkOf({ key, atMs }))))
+        yield* holdingSuspension(branches.step(journal.record(...clockStartEntryOf({ key, atMs }))))
       } else if (clocks.length < MAX_STATE_CLOCKS) {
         // The clock is in the journal but not in the state, although the state has room. A node of an earlier release
         // causes this when it fires a clock without loading the next one. Appending no entries refills the state's

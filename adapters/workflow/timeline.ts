@@ -1,12 +1,12 @@
 /** Builds a timeline from a journal, with one row for each step and all its attempts. */
 import {
-  begunStepKeyOf,
   decodeEntry,
   hasFailed,
   isMark,
   type JournalEntry,
   PAYLOAD_KEY,
   RETRY_PREFIX,
+  startedStepKeyOf,
   stepOf
 } from "./entries.ts"
 import { type ExecutionState, hasEnded } from "./execution.ts"
@@ -69,7 +69,7 @@ const attemptsOf = ({ entries, pending, running, state }: TimelineSource): Itera
   for (const entry of entries) {
     const { atMs, key, startMs = atMs } = entry
     previousMs ||= atMs
-    const begunStepKey = begunStepKeyOf(key)
+    const begunStepKey = startedStepKeyOf(key)
     if (begunStepKey !== undefined) noteAttempt(begunStepKey, "abandoned", { ...entry, startMs })
     else if (key !== PAYLOAD_KEY && !isMark(key)) noteAttempt(key, outcomeOfEntry(entry), entry, entry)
     previousMs = atMs

@@ -5,17 +5,17 @@
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"
 import {
-  begunKey,
   decodeEntry,
   encodeEntry,
   type EntryNotes,
   isMark,
   isReceived,
   MAX_ENTRIES,
-  MAX_JOURNAL_SIZE
+  MAX_JOURNAL_SIZE,
+  stepStartKey
 } from "./entries.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
-import { clockMarkOf, ClockQueue, type Clocks, clocksIn, MAX_STATE_CLOCKS, sortClocks } from "./clocks.ts"
+import { ClockQueue, type Clocks, clocksIn, clockStartEntryOf, MAX_STATE_CLOCKS, sortClocks } from "./clocks.ts"
 import { VOID_EXIT } from "./values.ts"
 
 /** The entries of a journal that are known to be stored, by key. */
@@ -116,7 +116,7 @@ export const hasRoom = ({ journal, marks = 0, size }: ExecutionState): boolean =
  * The maximum number of awaited results that the state of a suspended execution lists in `missed`. An execution that
  * waits for at least this many results is woken by any new journal entry.
  */
-export const MAX_MISSED = 16
+export const MAX_AWAITED_KEYS = 16
 
 /**
  * Determines which durable clocks the execution's state holds once the entries `added` are appended to the journal.
@@ -135,11 +135,11 @@ const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: N
   // A clock that no longer fits into the state gets a journal entry if it has none, or the clock would be lost. An
   // earlier release stored its clocks only in the state.
   const clocksWithoutEntry = laterClocks.slice(MAX_STATE_CLOCKS).filter((clock) =>
-    !journal.has(begunKey(clock.key)) && clocks.includes(clock)
+    !journal.has(stepStartKey(clock.key)) && clocks.includes(clock)
   )
   const precedingEntries: NewEntries = [
     ...allClocks.filter(isDue).map(({ key }) => [key, VOID_EXIT] as const),
-    ...clocksWithoutEntry.map(clockMarkOf)
+    ...clocksWithoutEntry.map(clockStartEntryOf)
   ]
   return { clocks: laterClocks.slice(0, MAX_STATE_CLOCKS), first: precedingEntries }
 })
@@ -162,7 +162,8 @@ export const append = Effect.fnUntraced(function* (
   const texts = [...precedingEntries, ...added]
   const entries = texts.map(([key, text, notes]) => encodeEntry({ ...notes, key, atMs, text }))
   yield* Entries.append(self, entries)
-  const isWoken = status === "Suspended" && texts.some(([key]) => missed.length >= MAX_MISSED || missed.includes(key))
+  const isWoken = status === "Suspended" &&
+    texts.some(([key]) => missed.length >= MAX_AWAITED_KEYS || missed.includes(key))
   yield* changeState(self, {
     clocks,
     ...hasClocks ? { marks: marks + texts.filter(([key]) => isMark(key)).length } : {},
@@ -196,7 +197,7 @@ const clocksInTurn = Effect.fnUntraced(function* (self: ExecutionSelf, nowMs: nu
  * Returns a function that tests whether the journal has a key. The test also covers the entries that were appended
  * after the execution's main loop last read the journal.
  */
-export const keysInTurn = (
+export const makeJournalKeyTest = (
   self: ExecutionSelf
 ): Effect.Effect<(key: string) => boolean, SwormError.SnapshotStoreError> =>
   Effect.suspend(() => {

@@ -88,7 +88,7 @@ export const copyStore = (options: CopyOptions): Effect.Effect<CopyResult, Snaps
       wasComplete: target.isComplete
     }
     if (!target.isComplete) yield* target.analyze
-    yield* source.unchanged
+    yield* source.failIfChanged
     if (!target.isComplete) yield* target.finish
     return result
   }))
@@ -105,7 +105,7 @@ const forEachBatch = Effect.fnUntraced(function* (
   let after: CopiedRow | undefined
   do {
     const batch = yield* from.batch(after)
-    yield* source.unchanged
+    yield* source.failIfChanged
     yield* use(batch, after)
     rows += batch.length
     if (batch.length > 0) yield* onProgress({ step, table: to.name, rows, total })

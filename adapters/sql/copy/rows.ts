@@ -129,7 +129,7 @@ const countFittingRows = (sizes: ReadonlyArray<number>): number => {
 }
 
 /** Reads the table `about`, which holds the store's id and the version of its tables as key-value pairs. */
-export const aboutOf = (
+export const readAboutTable = (
   database: Database,
   { about }: Tables
 ): Effect.Effect<ReadonlyMap<string, string>, SnapshotStoreError> =>

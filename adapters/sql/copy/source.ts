@@ -5,7 +5,7 @@ import { SnapshotStoreError } from "../../../src/SwormError.ts"
 import type { Database } from "../database.ts"
 import { openExisting } from "../sqlite.ts"
 import { tablesOf } from "../tables.ts"
-import { aboutOf, layouts, StoreTable } from "./rows.ts"
+import { layouts, readAboutTable, StoreTable } from "./rows.ts"
 
 /** How long each statement may take: counting millions of rows takes minutes. */
 const STEP_MS_MAX = 60 * 60 * 1000
@@ -15,7 +15,7 @@ export interface CopySource {
   readonly about: ReadonlyMap<string, string>
   readonly tables: ReadonlyArray<StoreTable>
   /** Fails if another program has written to the file since it was opened. */
-  readonly unchanged: Effect.Effect<void, SnapshotStoreError>
+  readonly failIfChanged: Effect.Effect<void, SnapshotStoreError>
 }
 
 const failWith = (detail: string): Effect.Effect<never, SnapshotStoreError> =>
@@ -40,7 +40,7 @@ export const openSource = Effect.fnUntraced(function* (
   const initialVersion = yield* readDataVersion
   yield* checkTables(database, file, prefix)
   const tables = tablesOf(prefix)
-  const about = yield* aboutOf(database, tables)
+  const about = yield* readAboutTable(database, tables)
   if (!about.has("id")) {
     return yield* failWith(`the store in ${file} has no id: it is damaged, put a backup in its place`)
   }
@@ -48,7 +48,7 @@ export const openSource = Effect.fnUntraced(function* (
   return {
     about,
     tables: layouts.map((layout) => new StoreTable(database, tables, layout)),
-    unchanged: Effect.flatMap(
+    failIfChanged: Effect.flatMap(
       readDataVersion,
       (currentVersion) => currentVersion === initialVersion ? Effect.void : failWith(changedMessage)
     )

@@ -10,7 +10,7 @@ import { Effect } from "effect"
 import { SnapshotStoreError } from "../../../src/SwormError.ts"
 import type { Database, Statement } from "../database.ts"
 import { INCOMPLETE, prepareTables, type Tables } from "../tables.ts"
-import { aboutOf, type ColumnKind, type CopiedRow, layouts, StoreTable } from "./rows.ts"
+import { type ColumnKind, type CopiedRow, layouts, readAboutTable, StoreTable } from "./rows.ts"
 
 /** The value of the key `copy` in the metadata table `about` once the copy is complete. */
 const COMPLETE = "complete"
@@ -71,7 +71,7 @@ export class CopyTarget {
         params: [tables.about]
       })
       if (tableCheck!["missing"] === true) yield* prepareTables(database, tables)
-      const about = yield* aboutOf(database, tables)
+      const about = yield* readAboutTable(database, tables)
       if (!(Number(source.get("neededVersion")) <= Number(about.get("version")))) {
         const detail = "a later release of Sworm has written the file: copy it with that one"
         return yield* new SnapshotStoreError({ detail })
