@@ -5,6 +5,7 @@
 import { Effect, Scope } from "effect"
 import { forkInScope } from "./forkInScope.ts"
 
+/** A scheduled callback that `Alarms` calls (rings) when it is due. */
 export interface Alarm {
   /** When the alarm is due, by the clock of its `Alarms`. The time must not change while the alarm is set. */
   atMs: number
@@ -12,6 +13,7 @@ export interface Alarm {
   ring(alarm: this, nowMs: number): void
 }
 
+/** Runs a function after a delay in ms, like `setTimeout`. */
 export type After = (millis: number, run: () => void) => void
 
 /** Maximum delay of the runtime timer, so that a change of the clock is noticed. */
@@ -21,28 +23,29 @@ const MAX_DELAY_MS = 60_000
  */
 const COMPACTION_THRESHOLD = 64
 
+/** Schedules many timeouts (alarms) with a single timer of the runtime. */
 export class Alarms {
   readonly #nowMs: () => number
   readonly #maxDelayMs: number
-  #after: After
+  #setTimer: After
   #heap: Array<Alarm> = []
   #cancelledCount = 0
   /** When the runtime timer fires, or `Infinity` if no timer is running. */
-  #timerMs = Infinity
+  #timerDueMs = Infinity
 
   constructor(nowMs: () => number, after: After, maxDelayMs: number = MAX_DELAY_MS) {
     this.#maxDelayMs = maxDelayMs
     this.#nowMs = nowMs
-    this.#after = after
+    this.#setTimer = after
   }
 
   /** Calls `ring` after a delay, unless the alarm is cancelled. A caller that has just read the clock passes `now`. */
   in(millis: number, ring: () => void, now: number = this.#nowMs()): Alarm {
-    // The object is spread, because V8 would allocate a plain literal in its old generation, where the callback would
-    // keep each finished call alive until a full collection.
-    const alarm: Alarm = { ...UNSET, atMs: now + millis, ring }
+    // The alarm is built with a spread, because V8 would allocate a simple object literal in its old generation, where
+    // the callback would keep each finished call alive until a full garbage collection.
+    const alarm: Alarm = { ...ALARM_TEMPLATE, atMs: now + millis, ring }
     push(this.#heap, alarm)
-    if (alarm.atMs < this.#timerMs) this.#startTimer(now)
+    if (alarm.atMs < this.#timerDueMs) this.#startTimer(now)
     return alarm
   }
 
@@ -51,11 +54,12 @@ export class Alarms {
     alarm.isCancelled = false
     push(this.#heap, alarm)
     const now = this.#nowMs()
-    // After the clock was set forward, the runtime timer may be overdue.
-    if (alarm.atMs < this.#timerMs || this.#timerMs < now) this.#startTimer(now)
+    // The runtime timer is restarted if this alarm is earlier, or if the timer is overdue because the clock was set
+    // forward.
+    if (alarm.atMs < this.#timerDueMs || this.#timerDueMs < now) this.#startTimer(now)
   }
 
-  /** Cancels an alarm. Has no effect if it has rung. */
+  /** Cancels an alarm. Has no effect if the alarm's callback has already been called. */
   cancel(alarm: Alarm): void {
     if (alarm.isCancelled) return
     alarm.isCancelled = true
@@ -83,26 +87,29 @@ export class Alarms {
     return this.#heap.length
   }
 
-  /** Replaces the timer function after it has stopped working, so that the remaining callers still time out. */
+  /**
+   * Replaces the function that sets runtime timers after that function has stopped working, so that the remaining
+   * alarms still fire.
+   */
   replaceTimer(after: After): void {
-    this.#after = after
-    this.#timerMs = Infinity
+    this.#setTimer = after
+    this.#timerDueMs = Infinity
     this.#startTimer(this.#nowMs())
   }
 
   #startTimer(now: number): void {
     const { nextMs } = this
     if (nextMs === Infinity) return
-    const endMs = this.#timerMs = Math.max(now, Math.min(nextMs, now + this.#maxDelayMs))
-    this.#after(Math.ceil(endMs - now), () => this.#onTimer(endMs))
+    const endMs = this.#timerDueMs = Math.max(now, Math.min(nextMs, now + this.#maxDelayMs))
+    this.#setTimer(Math.ceil(endMs - now), () => this.#onTimer(endMs))
   }
 
   #onTimer(endMs: number): void {
-    if (endMs === this.#timerMs) this.#timerMs = Infinity
+    if (endMs === this.#timerDueMs) this.#timerDueMs = Infinity
     this.ringDue()
   }
 
-  /** Rings the alarms that are due, without waiting for the runtime timer. */
+  /** Calls the callbacks of the alarms that are due, without waiting for the runtime timer. */
   ringDue(): void {
     const now = this.#nowMs()
     while (this.nextMs <= now) {
@@ -110,12 +117,12 @@ export class Alarms {
       alarm.isCancelled = true
       alarm.ring(alarm, now)
     }
-    if (this.nextMs < this.#timerMs) this.#startTimer(now)
+    if (this.nextMs < this.#timerDueMs) this.#startTimer(now)
   }
 }
 
 const noop = (): void => {}
-const UNSET: Alarm = { atMs: Infinity, isCancelled: false, ring: noop }
+const ALARM_TEMPLATE: Alarm = { atMs: Infinity, isCancelled: false, ring: noop }
 
 const push = (heap: Array<Alarm>, alarm: Alarm): void => {
   let at = heap.push(alarm) - 1
@@ -149,16 +156,16 @@ const pop = (heap: Array<Alarm>): Alarm | undefined => {
 export const later = (millis: number, run: () => void): Effect.Effect<void> =>
   Effect.andThen(Effect.sleep(millis), Effect.sync(run))
 
-/** An `After` that runs functions in fibers of the current scope. */
+/** Creates a `setTimeout`-like function that runs its callbacks in fibers of the current scope. */
 export const afterInScope: Effect.Effect<After, never, Scope.Scope> = Effect.map(
   forkInScope,
   (fork) => (millis, run) => fork(later(millis, run))
 )
 
 /**
- * An `After` for time limits. A scope closes its latest fibers first, so it would stop an ordinary timer, and then wait
- * forever for the uninterruptible fiber that set the timer. These timers run until everything that is added to the
- * scope later has closed.
+ * Creates a `setTimeout`-like function for time limits. A scope closes its latest fibers first, so it would stop an
+ * ordinary timer, and then wait forever for the uninterruptible fiber that set the timer. These timers run until
+ * everything that is added to the scope later has closed.
  */
 export const afterForDeadlines: Effect.Effect<After, never, Scope.Scope> = Effect.gen(function* () {
   return yield* Scope.provide(afterInScope, yield* Scope.fork(yield* Effect.scope))

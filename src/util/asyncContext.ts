@@ -4,7 +4,7 @@
  */
 import { type Context, Effect, Fiber } from "effect"
 
-/** Runs a function in a captured context. */
+/** Runs a function in a captured context of `AsyncLocalStorage`. */
 export type EnterContext = <A>(run: () => A) => A
 
 interface ProcessWithBuiltins {
@@ -12,7 +12,9 @@ interface ProcessWithBuiltins {
   readonly getBuiltinModule?: (id: string) => { AsyncResource: new (type: string) => { runInAsyncScope: EnterContext } }
 }
 
-/** Captures the present context; has no effect on a runtime without `process.getBuiltinModule`. */
+/**
+ * Captures the current context of `AsyncLocalStorage`. Has no effect on a runtime without `process.getBuiltinModule`.
+ */
 export const captureContext = (): EnterContext => {
   const { process } = globalThis as { readonly process?: ProcessWithBuiltins }
   const AsyncResource = process?.getBuiltinModule?.("node:async_hooks")?.AsyncResource
@@ -24,7 +26,7 @@ export const captureContext = (): EnterContext => {
     : (run) => capturedResource.runInAsyncScope(run)
 }
 
-/** Runs an effect in a captured context, which requires a new fiber. */
+/** Runs an effect in a captured context of `AsyncLocalStorage`, which requires a new fiber. */
 export const inContext = <A, E>(enter: EnterContext, effect: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.contextWith((services: Context.Context<never>) =>
     Effect.acquireUseRelease(

@@ -2,14 +2,14 @@ import { Effect, Exit, FiberSet, Latch } from "effect"
 import { attempted, isOver } from "./done.ts"
 import { onScheduler } from "./scheduler.ts"
 
-/** This many items begin before other fibers get a turn. */
+/** The effects of this many items are started before the loop yields to other fibers. */
 const BATCH_SIZE = 250
-/** No further items begin while this many are in progress. */
+/** No further effects are started while this many are in progress. */
 const MAX_RUNNING = 1000
 
 /**
- * Begins an effect for each item, in order, and returns their exits in the same order. Synchronous results need no
- * fiber; the other effects run concurrently. Other fibers get their turn in between, however long the list is.
+ * Starts an effect for each item, in order, and returns their exits in the same order. Synchronous results need no
+ * fiber, and the other effects run concurrently. The loop yields to other fibers regularly, however long the list is.
  */
 export const beginEach = <T, A, E>(
   items: ReadonlyArray<T>,
@@ -19,13 +19,13 @@ export const beginEach = <T, A, E>(
     const exits = new Array<Exit.Exit<A, E>>(items.length)
     const fibers = yield* FiberSet.make<void>()
     const fork = yield* FiberSet.runtime(fibers)()
-    const hasRoom = Latch.makeUnsafe(true)
+    const capacityLatch = Latch.makeUnsafe(true)
     let runningCount = 0
-    const forkRest = (startedEffect: Effect.Effect<A, E>, at: number): void => {
-      if (++runningCount >= MAX_RUNNING) hasRoom.closeUnsafe()
+    const forkStartedEffect = (startedEffect: Effect.Effect<A, E>, at: number): void => {
+      if (++runningCount >= MAX_RUNNING) capacityLatch.closeUnsafe()
       fork(Effect.map(Effect.exit(startedEffect), (exit) => {
         exits[at] = exit
-        if (--runningCount < MAX_RUNNING) hasRoom.openUnsafe()
+        if (--runningCount < MAX_RUNNING) capacityLatch.openUnsafe()
       }))
     }
     for (let next = 0; next < items.length;) {
@@ -35,9 +35,9 @@ export const beginEach = <T, A, E>(
         if (isOver(startedEffect)) exits[at] = startedEffect
         // The effect is forked immediately, because an effect that has begun must run even if this fiber is
         // interrupted.
-        else forkRest(startedEffect, at)
+        else forkStartedEffect(startedEffect, at)
       }
-      if (next < items.length) yield* Effect.andThen(Effect.yieldNow, hasRoom.await)
+      if (next < items.length) yield* Effect.andThen(Effect.yieldNow, capacityLatch.await)
     }
     yield* FiberSet.awaitEmpty(fibers)
     return exits

@@ -14,9 +14,10 @@ export type SetTimeout = (run: () => void, ms: number) => void
 export const realDelay: SetTimeout = (run, ms) =>
   void (setTimeout(run, ms) as { readonly unref?: () => void }).unref?.()
 
+/** Measures how long the event loop is blocked while at least one measurement is in progress. */
 export class BlockedTime {
   readonly #nowMs: () => number
-  readonly #delay: SetTimeout | undefined
+  readonly #setTimeout: SetTimeout | undefined
   /** The number of measurements that are under way. */
   measurements = 0
   /** The time at which the timer should fire, or `undefined` while no timer is set. */
@@ -26,10 +27,13 @@ export class BlockedTime {
   /** Without `delay` nothing counts as blocked, as in virtual time, where computing takes no time. */
   constructor(nowMs: () => number, delay: SetTimeout | undefined) {
     this.#nowMs = nowMs
-    this.#delay = delay
+    this.#setTimeout = delay
   }
 
-  /** The blocked time so far, including the current block. It never falls, and grows only during measurements. */
+  /**
+   * Returns the total time for which the event loop was blocked, including the current block. The total never falls,
+   * and grows only during measurements.
+   */
   totalMs(nowMs: number = this.#nowMs()): number {
     const lateMs = this.#dueMs === undefined ? 0 : nowMs - this.#dueMs
     return this.#pastBlockedMs + (lateMs > TOLERANCE_MS ? lateMs : 0)
@@ -40,7 +44,7 @@ export class BlockedTime {
    */
   begin(): number {
     this.measurements++
-    if (this.#dueMs === undefined) this.#arm()
+    if (this.#dueMs === undefined) this.#startProbeTimer()
     return this.totalMs()
   }
 
@@ -50,15 +54,15 @@ export class BlockedTime {
     return this.totalMs() - blockedAtBeginMs
   }
 
-  #arm(): void {
-    if (this.#delay === undefined) return
+  #startProbeTimer(): void {
+    if (this.#setTimeout === undefined) return
     this.#dueMs = this.#nowMs() + PROBE_EVERY_MS
-    this.#delay(this.#onTimer, PROBE_EVERY_MS)
+    this.#setTimeout(this.#onTimer, PROBE_EVERY_MS)
   }
 
   readonly #onTimer = (): void => {
     this.#pastBlockedMs = this.totalMs()
     this.#dueMs = undefined
-    if (this.measurements > 0) this.#arm()
+    if (this.measurements > 0) this.#startProbeTimer()
   }
 }

@@ -4,10 +4,10 @@
  */
 import { Clock, Context } from "effect"
 
-/** The time of Effect's clock at which `performance.now` began. */
+/** The reading of Effect's monotonic clock at the moment when `performance.now()` was 0. */
 let originMs: number | undefined
 
-const isReal = (clock: Clock.Clock): boolean => clock === Context.get(Context.empty(), Clock.Clock)
+const isRuntimeClock = (clock: Clock.Clock): boolean => clock === Context.get(Context.empty(), Clock.Clock)
 
 /**
  * Returns a monotonic clock in fractional ms. The runtime's clock is read directly, since Effect allocates a `bigint`
@@ -15,7 +15,7 @@ const isReal = (clock: Clock.Clock): boolean => clock === Context.get(Context.em
  */
 export const exactMs = (clock: Clock.Clock): () => number => {
   const read = (): number => Number(clock.monotonicTimeNanosUnsafe()) / 1_000_000
-  if (!isReal(clock)) return read
+  if (!isRuntimeClock(clock)) return read
   const offsetMs = originMs ??= read() - performance.now()
   // The global `performance` is a getter on Node, so it is read only once.
   const source = performance
@@ -25,7 +25,7 @@ export const exactMs = (clock: Clock.Clock): () => number => {
 /** Returns the same clock as `exactMs`, rounded down to whole ms. */
 export const steadyMs = (clock: Clock.Clock): () => number => {
   const read = exactMs(clock)
-  return isReal(clock) ? () => Math.floor(read()) : () => Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)
+  return isRuntimeClock(clock) ? () => Math.floor(read()) : () => Number(clock.monotonicTimeNanosUnsafe() / 1_000_000n)
 }
 
 /** Returns the wall clock, in ms since 1970. */

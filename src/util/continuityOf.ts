@@ -5,11 +5,14 @@
 import type { Effect } from "effect"
 
 export interface TokenHolder {
-  /** The lineage of the process's state, or `undefined` while the process has no claim. */
+  /**
+   * Identifies the lineage of the process's state, which changes when the process starts again from its args. The value
+   * is `undefined` while the process has no registry entry.
+   */
   readonly continuity: number | undefined
   /**
-   * Raises the epoch above that of a stored token, unless another instance exists. Returns whether the epoch is then
-   * higher than the token's.
+   * Raises the process's epoch above the epoch of a stored fencing token, unless another instance exists. Returns
+   * whether the process's epoch is then higher than the token's.
    */
   overtake?(stored: { readonly epoch: number; readonly node: string; readonly boot: number }): Effect.Effect<boolean>
 }
@@ -41,5 +44,5 @@ export const withContinuityOf = <Token extends object>(process: TokenHolder, tok
 
 export const continuityOf = (token: object): number | undefined => TokenOfProcess.processOf(token)?.continuity
 
-/** Returns the process of a token, or `undefined` for a token that was copied or made by hand. */
+/** Returns the process that a fencing token belongs to, or `undefined` for a token that was copied or made by hand. */
 export const holderOf = (token: object): TokenHolder | undefined => TokenOfProcess.processOf(token)

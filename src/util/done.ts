@@ -1,4 +1,7 @@
-/** Effects that are exits already. They need no fiber, and Effect's `*Eager` functions continue them synchronously. */
+/**
+ * Helpers for effects that are already an `Exit`. Such effects need no fiber, and Effect's `*Eager` functions continue
+ * them synchronously.
+ */
 import { Effect, Exit } from "effect"
 import { isExit } from "./effectInternals.ts"
 

@@ -40,10 +40,13 @@ const isReadable = (variable: string): boolean => isGranted({ name: "env", varia
 export const hasAllPermissions = (): boolean =>
   ["read", "write", "net", "env", "sys", "run", "ffi"].every((name) => isGranted({ name }))
 
-/** Whether a variable has a value; true if this program may not read it. */
+/** Whether an environment variable has a value. The result is also `true` if this program may not read the variable. */
 export const mayBeSet = (name: string): boolean => !isReadable(name) || (process?.env[name] ?? "") !== ""
 
-/** Reads a variable that replaces an omitted option: `sworm run` sets these variables for each of its nodes. */
+/**
+ * Reads an environment variable that stands in for an omitted option. `sworm run` sets these variables for each of its
+ * nodes.
+ */
 export const variable = (
   name: "SWORM_LISTEN" | "SWORM_PEERS" | "SWORM_RUN_PEERS" | "SWORM_RUN_PID" | "SWORM_SHOWN_AT" | "SWORM_STRICT"
 ): string | undefined => {

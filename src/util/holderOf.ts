@@ -7,7 +7,8 @@ import type { ProcessRef, RegisterError, Unavailable } from "../SwormError.ts"
 const holders = new WeakMap<RegisterError, ProcessRef>()
 
 /**
- * Attaches the name's holder to the error of a registration that can't tell whether it has started that holder itself.
+ * Attaches the process that holds a name to the error of a registration, if the registration can't tell whether it has
+ * started that process itself.
  */
 export const withHolder = (error: Unavailable, holder: ProcessRef): Unavailable => {
   holders.set(error, holder)

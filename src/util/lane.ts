@@ -1,7 +1,7 @@
 /** A FIFO queue of work that waits for the processor; see `pacer.ts`. */
 import { Backlog, type Deadline } from "./backlog.ts"
 
-/** Limit of the calls that wait. */
+/** The most jobs that may wait in one queue. Beyond this limit, new calls are rejected. */
 const MAX_WAITING = 100_000
 
 export interface Job {
@@ -13,14 +13,15 @@ export interface Job {
   readonly call?: (Deadline & { refuse(reason: string): void }) | undefined
 }
 
+/** A FIFO queue (a lane) of jobs that wait for the processor. The `Pacer` gives each lane time slices. */
 export class WorkLane {
   readonly #nowMs: () => number
   readonly #onAdded: () => void
   #jobs: Array<Job> = []
   /** Index of the first job that has not run. */
-  #first = 0
+  #nextJobIndex = 0
   #backlog = new Backlog(0)
-  /** When the lane's last time slice ended, or when its first job arrived. */
+  /** When this queue's last time slice ended, or when a job arrived in the empty queue. */
   idleSinceMs = 0
 
   constructor(nowMs: () => number, onAdded: () => void) {
@@ -29,7 +30,7 @@ export class WorkLane {
   }
 
   get size(): number {
-    return this.#jobs.length - this.#first
+    return this.#jobs.length - this.#nextJobIndex
   }
 
   add(job: Job): void {
@@ -47,7 +48,7 @@ export class WorkLane {
     return isTooLong ? this.#describeQueue() : undefined
   }
 
-  /** Whether the lane has recently rejected calls with a similar timeout. */
+  /** Whether this queue has recently rejected calls with a similar timeout. */
   isOverloaded(timeoutMs: number): boolean {
     return this.#backlog.isOverloaded(timeoutMs, this.#nowMs())
   }
@@ -60,23 +61,23 @@ export class WorkLane {
   runJobs(mayContinue: () => boolean): void {
     let servedCount = 0
     while (this.size > 0 && mayContinue()) {
-      const job = this.#jobs[this.#first++]!
+      const job = this.#jobs[this.#nextJobIndex++]!
       this.#backlog.recordBegin(job.kind, this.#nowMs)
       if (job.run() !== false) servedCount++
     }
     this.idleSinceMs = this.#nowMs()
     // Jobs that have run are removed in batches.
-    if (this.#first >= this.size) this.#replaceJobs(this.#jobs.slice(this.#first))
+    if (this.#nextJobIndex >= this.size) this.#replaceJobs(this.#jobs.slice(this.#nextJobIndex))
     if (this.#backlog.recordServed(servedCount, this.size, this.idleSinceMs)) this.#rejectLateCalls()
   }
 
   #replaceJobs(jobs: Array<Job>): void {
     this.#jobs = jobs
-    this.#first = 0
+    this.#nextJobIndex = 0
   }
 
   #rejectLateCalls(): void {
-    const jobs = this.#jobs.slice(this.#first)
+    const jobs = this.#jobs.slice(this.#nextJobIndex)
     const lateJobs = this.#backlog.findLate(jobs, ({ call }) => call, ({ kind }) => kind, this.idleSinceMs)
     if (lateJobs.size === 0) return
     const reason = this.#describeQueue()

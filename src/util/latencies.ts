@@ -3,9 +3,9 @@
  * limit, from 1 µs to 95 s, so a percentile is wrong by 19 % at most.
  */
 const BUCKETS = 54
-const FIRST_MS = 0.001
+const FIRST_BUCKET_MS = 0.001
 
-/** The number of calls in each bucket. */
+/** A histogram of latencies: the number of calls in each bucket. */
 export type Latencies = Float64Array
 
 /** The non-empty buckets, as a flat list of pairs: the bucket's index, and its number of calls. */
@@ -14,7 +14,7 @@ export type SparseLatencies = ReadonlyArray<number>
 export const makeLatencies = (): Latencies => new Float64Array(BUCKETS)
 
 export const addLatency = (latencies: Latencies, ms: number, calls: number): void => {
-  const bucket = ms <= FIRST_MS ? 0 : Math.min(BUCKETS - 1, Math.ceil(2 * Math.log2(ms / FIRST_MS)))
+  const bucket = ms <= FIRST_BUCKET_MS ? 0 : Math.min(BUCKETS - 1, Math.ceil(2 * Math.log2(ms / FIRST_BUCKET_MS)))
   latencies[bucket]! += calls
 }
 
@@ -38,9 +38,9 @@ export const addSparse = (latencies: Latencies, pairs: SparseLatencies): void =>
 export const percentile = (latencies: Latencies, fraction: number): number | undefined => {
   const calls = latencies.reduce((sum, bucketCalls) => sum + bucketCalls, 0)
   if (calls === 0) return undefined
-  let below = 0
+  let cumulativeCalls = 0
   let bucket = 0
-  while (bucket < BUCKETS - 1 && (below += latencies[bucket]!) < fraction * calls) bucket++
+  while (bucket < BUCKETS - 1 && (cumulativeCalls += latencies[bucket]!) < fraction * calls) bucket++
   // The result is the geometric middle of the bucket.
-  return FIRST_MS * 2 ** (bucket / 2 - 0.25)
+  return FIRST_BUCKET_MS * 2 ** (bucket / 2 - 0.25)
 }

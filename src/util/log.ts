@@ -1,6 +1,6 @@
 /**
- * Logging that can't fail: a logger may throw (a full disk, a user's own logger), and that must not end its caller.
- * Names and errors are escaped, so that each call writes one line, followed at most by a stack trace.
+ * Logging that can't fail: a logger may throw (a full disk, a user's own logger), and that must not fail the code that
+ * logs. Names and errors are escaped, so that each call writes one line, followed at most by a stack trace.
  */
 import { Cause, Effect, type Scope } from "effect"
 import { asLine } from "../protocol/wire/text.ts"
@@ -19,8 +19,8 @@ const warnings: Array<Warning> = []
 export const lastWarnings = (): ReadonlyArray<Warning> => warnings
 
 /**
- * Returns the error itself if it is harmless, and otherwise a copy in which only the frames of the stack begin new
- * lines.
+ * Escapes an error for the log. Returns the error itself if nothing needs escaping, and otherwise a copy in which only
+ * the frames of the stack begin new lines.
  */
 const escapeError = (error: Error): Error => {
   const { message, name, stack = "" } = error
@@ -33,8 +33,8 @@ const escapeError = (error: Error): Error => {
 }
 
 /**
- * Loggers print the messages of errors verbatim, and a message may quote a user's input. A harmless cause stays as it
- * is.
+ * Escapes the errors of a cause, because loggers print their messages verbatim, and a message may quote a user's input.
+ * A cause in which nothing needs escaping is returned as it is.
  */
 const escapeCause = (cause: Cause.Cause<unknown>): Cause.Cause<unknown> => {
   const errors = Cause.prettyErrors(cause)
@@ -61,7 +61,7 @@ export const warn = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<
     return logWarning(text, cause)
   })
 
-/** The process that a line is about, and the node that logs the line. */
+/** The process that a log line is about, and the node that logs the line. */
 export interface LogSubject {
   readonly sworm: string
   readonly name: string
@@ -96,7 +96,10 @@ export const currentNotices = (): ReadonlyArray<
 export const noticeWhile = (notice: Notice): Effect.Effect<void, never, Scope.Scope> =>
   Effect.acquireRelease(Effect.sync(() => void notices.add(notice)), () => Effect.sync(() => notices.delete(notice)))
 
-/** Logs an internal error that the program survives. In tests it fails the run, even if a caller catches the error. */
+/**
+ * Logs an internal error that the program survives. In tests (with `SWORM_STRICT`), the error is thrown and fails the
+ * test, even if a caller catches it.
+ */
 export const fault = (text: string): Effect.Effect<void> => {
   if (variable("SWORM_STRICT") === undefined) return warn(text)
   const error = new Error(text)
@@ -115,12 +118,12 @@ export const debug = (text: string): Effect.Effect<void> =>
 const WARN_EVERY_MS = 10_000
 
 /**
- * The most kinds whose lines are counted separately, since other nodes may choose the kinds. Further kinds share one
- * counter.
+ * The most kinds of warnings whose suppressed lines are counted separately, since other nodes may choose the kinds.
+ * Further kinds share one counter.
  */
 const MAX_SUPPRESSED_KINDS = 1000
 
-/** The number of suppressed lines of one kind, and the last of those lines. */
+/** The number of log lines of one kind that the rate limit has suppressed, and the last of those lines. */
 interface SuppressedLines {
   count: number
   text: string
@@ -133,9 +136,9 @@ export const withSuppressedCount = (text: string, count: number): string =>
   count === 0 ? text : `${text} (and ${count} more like this, not logged)`
 
 /**
- * Creates a rate-limited `warn`: at most one warning of each kind in `everyMs`. When that time is over, the last line
- * that was suppressed is logged with the number of the others. `fork` runs an effect until its owner ends, which also
- * logs that line. `logNow` writes the lines that are not suppressed.
+ * Creates a rate-limited `warn`, which logs at most one warning of each kind in `everyMs`. When that time is over, the
+ * last suppressed line is logged with the number of the others. `fork` runs the effect that waits for that time, and
+ * interrupting the effect logs the line early. `logNow` writes the lines that are not suppressed.
  */
 export const rareWarnings = (
   nowMs: () => number,

@@ -8,7 +8,7 @@ import { Effect } from "effect"
 export const repeatWhile = (isDue: () => boolean, round: () => Effect.Effect<unknown>): Effect.Effect<void> =>
   Effect.whileLoop({ while: isDue, body: round, step: () => {} })
 
-/** Starts a loop, unless it runs already. */
+/** Starts a polling loop with the given `fork`, unless the loop is already running. */
 export type StartPolling = (fork: (loop: Effect.Effect<void>) => void) => void
 
 /** A loop that pauses for `everyMs` before each `poll`, and ends when it has no work left. */

@@ -1,8 +1,8 @@
 /** `CallError` and the web client's `Unreachable` promise with `mayHaveRun: false` that no handler has begun a call. */
 
 /**
- * The key of the method by which such an error creates its counterpart with `mayHaveRun: true`. All copies of Sworm
- * share it.
+ * The key of the method by which an error with `mayHaveRun: false` creates its counterpart with `mayHaveRun: true`. All
+ * copies of Sworm in a program share this symbol.
  */
 export const withMayHaveRun: unique symbol = /* @__PURE__ */ Symbol.for("sworm/withMayHaveRun")
 

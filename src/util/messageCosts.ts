@@ -8,28 +8,29 @@ interface Cost {
   count: number
 }
 
-/** The weight that older measurements keep at each estimate. */
+/** Each call of `estimate` multiplies the older measurements by this factor, so that recent messages count more. */
 const DECAY = 7 / 8
-/** The number of kinds is limited, because other nodes choose them. */
+/** The most kinds of messages whose costs are measured. The number is limited because other nodes choose the kinds. */
 const MAX_KINDS = 256
 
+/** Measures the relative cost of each kind of message in one queue. */
 export class MessageCosts {
   readonly #costByKind = new Map<unknown, Cost>()
   #currentCost: Cost | undefined
-  #sinceMs = 0
+  #currentBeganMs = 0
   #meanMs = 0
 
   /** Records that a message begins. The cost of a message is the time until the next message begins. */
   recordBegin(kind: unknown, nowMs: number): void {
     if (this.#currentCost !== undefined) {
-      this.#currentCost.ms += nowMs - this.#sinceMs
+      this.#currentCost.ms += nowMs - this.#currentBeganMs
       this.#currentCost.count++
     }
     if (!this.#costByKind.has(kind) && this.#costByKind.size < MAX_KINDS) {
       this.#costByKind.set(kind, { ms: 0, count: 0 })
     }
     this.#currentCost = this.#costByKind.get(kind)
-    this.#sinceMs = nowMs
+    this.#currentBeganMs = nowMs
   }
 
   estimate(): void {
@@ -42,8 +43,8 @@ export class MessageCosts {
   }
 
   /**
-   * Returns the cost of a kind, as a multiple of the mean cost of recent messages. A kind counts as free until it has
-   * been measured.
+   * Returns the cost of a kind of message, as a multiple of the mean cost of recent messages. A kind counts as free
+   * until it has been measured.
    */
   weightOf(kind: unknown): number {
     if (this.#meanMs === 0) return 1

@@ -14,25 +14,25 @@ const MAX_MISTAKES = 100
 
 const mistakes = new Set<string>()
 const unloggedMistakes: Array<string> = []
-/** For each open node, a function that runs an effect with its logger. */
+/** For each running node of this program, a function that runs an effect with that node's logger. */
 const nodeRunners = new Set<(effect: Effect.Effect<void>) => unknown>()
 
 export const currentMistakes = (): ReadonlyArray<string> => [...mistakes]
 
-/** Logs the mistakes that have waited for a logger. */
+/** Logs the mistakes in the program's setup that were found before there was a logger. */
 export const logMistakes: Effect.Effect<void> = Effect.suspend(() =>
   Effect.forEach(unloggedMistakes.splice(0), (text) => logWarning(text), { discard: true })
 )
 
-/** Records a mistake, and returns whether it is new. */
-const remember = (text: string): boolean => {
+/** Records a mistake in the program's setup, and returns whether the mistake is new. */
+const recordMistake = (text: string): boolean => {
   if (mistakes.has(text) || mistakes.size >= MAX_MISTAKES) return false
   mistakes.add(text)
   return true
 }
 
 export const reportMistake = (text: string): void => {
-  if (!remember(text)) return
+  if (!recordMistake(text)) return
   unloggedMistakes.push(text)
   Array.from(nodeRunners).at(-1)?.(logMistakes)
 }
@@ -40,7 +40,7 @@ export const reportMistake = (text: string): void => {
 /** Like `reportMistake`, for a node that has a logger. */
 export const warnOfMistake = (text: string): Effect.Effect<void> =>
   Effect.suspend(() => {
-    remember(text)
+    recordMistake(text)
     return logWarning(text)
   })
 
@@ -51,17 +51,17 @@ export const reportOptions = <Options>(owner: string, shape: OptionShape, option
 }
 
 /**
- * Returns the error that rejects the mistakes, if there are any. It is used instead of a warning where no released
- * program can have such mistakes.
+ * Returns an `InvalidInput` error that lists the mistakes in some options, if there are any. Callers fail with the
+ * error instead of warning if no program for an earlier release can have such mistakes.
  */
 export const errorForMistakes = (foundMistakes: ReadonlyArray<string>): InvalidInput | undefined =>
   foundMistakes.length === 0 ? undefined : new InvalidInput({ what: "options", detail: foundMistakes.join("; ") })
 
-/** Logs mistakes until the scope of a node closes. */
+/** Logs mistakes in the program's setup with this node's logger, until the node's scope closes. */
 export const watchMistakes: Effect.Effect<void, never, Scope.Scope> = /* @__PURE__ */ Effect.gen(function* () {
   const context = yield* Effect.context<never>()
-  // A simulated node may never close. Registering it would keep its whole simulation in memory, and would divert later
-  // mistakes from the real log.
+  // A simulated node only logs the pending mistakes, and is not added to `nodeRunners`. Such a node may never close, so
+  // its entry would keep the whole simulation in memory, and would divert later mistakes from the real log.
   if (!isInRealTime(context) && !isTestClock(yield* Clock.Clock)) return yield* logMistakes
   const run = Effect.runForkWith(context)
   nodeRunners.add(run)

@@ -7,9 +7,9 @@ import { Duration, Effect, Option } from "effect"
 import { InvalidInput } from "../SwormError.ts"
 import { logMistakes, warnOfMistake } from "./mistakes.ts"
 
-/** Accepted values of an option. */
+/** The rule that says which values a numeric option accepts. */
 export interface Rule {
-  /** Description for error messages. */
+  /** Describes the accepted values, for error messages. */
   readonly allowed: string
   readonly unit: "" | " ms"
   readonly accepts: (value: number) => boolean
@@ -18,7 +18,7 @@ export interface Rule {
    * invalid value gives a warning, and the default applies.
    */
   readonly isFatal: (value: number) => boolean
-  /** Accepted words, such as `"existing"`. */
+  /** The strings that the option accepts besides numbers, such as `"existing"`. */
   readonly words?: ReadonlyArray<unknown>
   /** Describes, for the warning, what replaces an invalid value. By default that is the option's default. */
   readonly fallbackText?: string

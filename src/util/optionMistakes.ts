@@ -9,7 +9,7 @@ export type OptionShape = {
 }
 
 /** The Levenshtein distance. */
-const distance = (a: string, b: string): number => {
+const editDistance = (a: string, b: string): number => {
   let row = Array.from({ length: b.length + 1 }, (_, at) => at)
   for (const letter of a) {
     let left = 0
@@ -21,7 +21,7 @@ const distance = (a: string, b: string): number => {
 }
 
 const adviceFor = (name: string, knownNames: ReadonlyArray<string>): string => {
-  const distances = knownNames.map((other) => distance(name.toLowerCase(), other.toLowerCase()))
+  const distances = knownNames.map((other) => editDistance(name.toLowerCase(), other.toLowerCase()))
   const minDistance = Math.min(...distances)
   return minDistance <= name.length / 2
     ? `Did you mean ${knownNames[distances.indexOf(minDistance)]}?`
@@ -54,7 +54,7 @@ export const mistakesIn = (
   })
 }
 
-/** Picks the options that a shape lists, for a function that passes some of its own options on. */
+/** Picks the options whose names `shape` lists, for a function that passes some of its own options on. */
 export const pickKnownOptions = <Options extends object>(shape: OptionShape, options: Options): Options =>
   Object.fromEntries(
     Object.keys(shape).flatMap((name) => name in options ? [[name, options[name as keyof Options]]] : [])

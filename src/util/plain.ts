@@ -1,7 +1,7 @@
 /**
- * A plain effect is a request that a callback responds to, followed by steps that process the response. `start` runs a
- * plain effect without a fiber. A step may return any other kind of effect, for example in a rare case, and the rest
- * then runs in a fiber.
+ * Effects that can run without a fiber. Such a "plain" effect is a request that a callback responds to, followed by
+ * steps that process the response. `start` runs a plain effect without a fiber. A step may return any other kind of
+ * effect, for example in a rare case, and the rest then runs in a fiber.
  *
  * A request or a step is a method, given with its object and one argument. A closure in its place would allocate three
  * times as much, and each stored call passes a dozen steps. V8 allocates the variables of a closure whenever the
@@ -28,7 +28,7 @@ export interface Requester<A, E> {
 type UntypedEffect = Effect.Effect<unknown, unknown>
 /** A method whose types the functions of this module have checked. */
 type AnyMethod<Result> = (this: unknown, first: unknown, argument: unknown) => Result
-/** Either `andThen` or `orElse`. */
+/** The function that applies a continuation to an effect: either `andThen` or `orElse`. */
 type Operator = (
   self: UntypedEffect,
   owner: unknown,
@@ -36,14 +36,18 @@ type Operator = (
   argument: unknown
 ) => UntypedEffect
 
-/** The part that requests and steps have in common. */
-interface PlainEffect {
+/**
+ * An effect that can run without a fiber: a request that a callback responds to, followed by any number of
+ * continuations.
+ */
+interface FiberlessEffect {
   begin(requester: Requester<unknown, unknown>): Interruptible | undefined
-  /** Applies the steps to the response. */
+  /** Applies the effect's continuations to the response of its request. */
   finish(response: UntypedEffect): UntypedEffect
 }
 
-class PlainRequest implements PlainEffect {
+/** An effect that calls a method, which delivers its result to a callback. */
+class FiberlessRequest implements FiberlessEffect {
   readonly #owner: unknown
   readonly #method: AnyMethod<Interruptible | undefined>
   readonly #argument: unknown
@@ -63,15 +67,16 @@ class PlainRequest implements PlainEffect {
   }
 }
 
-class PlainStep implements PlainEffect {
-  readonly #previous: PlainEffect
+/** An effect that runs `previous`, and then passes the outcome to a method through `andThen` or `orElse`. */
+class FiberlessContinuation implements FiberlessEffect {
+  readonly #previous: FiberlessEffect
   readonly #operator: Operator
   readonly #owner: unknown
   readonly #method: AnyMethod<UntypedEffect>
   readonly #argument: unknown
 
   constructor(
-    previous: PlainEffect,
+    previous: FiberlessEffect,
     operator: Operator,
     owner: unknown,
     method: AnyMethod<UntypedEffect>,
@@ -93,20 +98,23 @@ class PlainStep implements PlainEffect {
   }
 }
 
-/** One run of a plain effect without a fiber. */
-class PlainRun implements Requester<unknown, unknown>, Interruptible {
+/** One execution of a `FiberlessEffect`, which receives the response and can be interrupted. */
+class FiberlessExecution implements Requester<unknown, unknown>, Interruptible {
   readonly context: Context.Context<never>
-  readonly #effect: PlainEffect
+  readonly #effect: FiberlessEffect
   readonly #owner: unknown
   readonly #onExit: AnyMethod<void>
   readonly #argument: unknown
   #state: "waiting" | "answered" | "interrupted" = "waiting"
-  /** The work to interrupt: the request while it waits, and afterwards whatever its steps still have to do. */
-  #work: Interruptible | undefined
+  /**
+   * What an interruption has to stop: the request while it awaits its response, and afterwards whatever the
+   * continuations still have to do.
+   */
+  #workToInterrupt: Interruptible | undefined
 
   constructor(
     context: Context.Context<never>,
-    effect: PlainEffect,
+    effect: FiberlessEffect,
     owner: unknown,
     onExit: AnyMethod<void>,
     argument: unknown
@@ -120,58 +128,59 @@ class PlainRun implements Requester<unknown, unknown>, Interruptible {
 
   begin(): Interruptible | undefined {
     const request = this.#effect.begin(this)
-    if (this.#state !== "waiting") return this.#work
-    this.#work = request
+    if (this.#state !== "waiting") return this.#workToInterrupt
+    this.#workToInterrupt = request
     return this
   }
 
   answer(response: UntypedEffect): void {
     if (this.#state !== "waiting") return
     this.#state = "answered"
-    this.#work = undefined
+    this.#workToInterrupt = undefined
     let rest: UntypedEffect
     try {
       rest = this.#effect.finish(response)
     } catch (defect) {
       rest = Exit.die(defect)
     }
-    // A step may have interrupted its own effect.
+    // If a continuation has interrupted this very execution, its result is replaced by the interruption.
     if (this.#state !== "answered") rest = Exit.interrupt()
-    this.#work = start(this.context, rest, this.#owner, this.#onExit, this.#argument)
+    this.#workToInterrupt = start(this.context, rest, this.#owner, this.#onExit, this.#argument)
   }
 
   interrupt(): Effect.Effect<void> {
-    const [isWaiting, work] = [this.#state === "waiting", interrupt(this.#work)]
+    const [isWaiting, work] = [this.#state === "waiting", interrupt(this.#workToInterrupt)]
     this.#state = "interrupted"
     if (!isWaiting) return work
-    this.#work = undefined
-    const end = (): void => this.#onExit.call(this.#owner, Exit.interrupt(), this.#argument)
-    return Effect.uninterruptible(Effect.map(work, end))
+    this.#workToInterrupt = undefined
+    const reportInterruption = (): void => this.#onExit.call(this.#owner, Exit.interrupt(), this.#argument)
+    return Effect.uninterruptible(Effect.map(work, reportInterruption))
   }
 }
 
-const runInFiber = (plain: PlainEffect): UntypedEffect => {
+const runInFiber = (fiberlessEffect: FiberlessEffect): UntypedEffect => {
   const pendingResponse = Effect.withFiber(({ context }) =>
     Effect.callback<UntypedEffect>((resume) => {
-      const request = plain.begin({ context, answer: (response) => resume(Effect.succeed(response)) })
+      const request = fiberlessEffect.begin({ context, answer: (response) => resume(Effect.succeed(response)) })
       return request && interrupt(request)
     })
   )
-  return Effect.flatMap(pendingResponse, (response) => plain.finish(response))
+  return Effect.flatMap(pendingResponse, (response) => fiberlessEffect.finish(response))
 }
 
-// The classes don't extend `Effectable.Class`, because its constructor is slow.
-const asEffect = Effectable.Prototype<UntypedEffect>({
+// The classes above become effects through this prototype. They don't extend `Effectable.Class`, because its
+// constructor is slow.
+const effectPrototype = Effectable.Prototype<UntypedEffect>({
   label: "Plain",
   evaluate() {
-    return runInFiber(this as unknown as PlainEffect)
+    return runInFiber(this as unknown as FiberlessEffect)
   }
 })
-Object.setPrototypeOf(PlainRequest.prototype, asEffect)
-Object.setPrototypeOf(PlainStep.prototype, asEffect)
+Object.setPrototypeOf(FiberlessRequest.prototype, effectPrototype)
+Object.setPrototypeOf(FiberlessContinuation.prototype, effectPrototype)
 
-const isPlain = (effect: unknown): effect is PlainEffect =>
-  effect instanceof PlainStep || effect instanceof PlainRequest
+const isFiberless = (effect: unknown): effect is FiberlessEffect =>
+  effect instanceof FiberlessContinuation || effect instanceof FiberlessRequest
 
 /**
  * Returns an effect that calls `begin` each time it runs. `begin` must not throw, and returns `undefined` if it has
@@ -181,32 +190,38 @@ export const request = <Owner, Argument, A, E>(
   owner: Owner,
   begin: (this: Owner, requester: Requester<A, E>, argument: Argument) => Interruptible | undefined,
   argument: Argument
-): Effect.Effect<A, E> => new PlainRequest(owner, begin as AnyMethod<never>, argument) as unknown as Effect.Effect<A, E>
+): Effect.Effect<A, E> =>
+  new FiberlessRequest(owner, begin as AnyMethod<never>, argument) as unknown as Effect.Effect<A, E>
 
-/** Like `Effect.flatMapEager`, but a plain effect stays plain. */
+/** Like `Effect.flatMapEager`, but if `self` can run without a fiber, so can the result. */
 export const andThen = <A, E, Owner, Argument, B>(
   self: Effect.Effect<A, E>,
   owner: Owner,
   next: (this: Owner, value: A, argument: Argument) => Effect.Effect<B, E>,
   argument: Argument
 ): Effect.Effect<B, E> => {
-  if (isPlain(self)) return new PlainStep(self, andThen, owner, next as AnyMethod<never>, argument) as never
+  if (isFiberless(self)) {
+    return new FiberlessContinuation(self, andThen, owner, next as AnyMethod<never>, argument) as never
+  }
   return isDone(self) ? next.call(owner, self.value, argument) : Effect.flatMap(self, bindMethod(owner, next, argument))
 }
 
-/** Like `Effect.catchCause`, but a plain effect stays plain. */
+/** Like `Effect.catchCause`, but if `self` can run without a fiber, so can the result. */
 export const orElse = <A, E, Owner, Argument, E2>(
   self: Effect.Effect<A, E>,
   owner: Owner,
   recover: (this: Owner, cause: Cause.Cause<E>, argument: Argument) => Effect.Effect<A, E2>,
   argument: Argument
 ): Effect.Effect<A, E2> => {
-  if (isPlain(self)) return new PlainStep(self, orElse, owner, recover as AnyMethod<never>, argument) as never
+  if (isFiberless(self)) {
+    return new FiberlessContinuation(self, orElse, owner, recover as AnyMethod<never>, argument) as never
+  }
   return isDone(self) ? self as Exit.Exit<A, never> : Effect.catchCause(self, bindMethod(owner, recover, argument))
 }
 
 /**
- * Runs an effect, and returns `undefined` if it has already ended. `onExit` is called once, also after an interruption.
+ * Runs an effect, without a fiber if possible. Returns a handle that interrupts the effect, or `undefined` if the
+ * effect has already finished. `onExit` is called once, also after an interruption.
  */
 export const start = <A, E, Owner, Argument>(
   context: Context.Context<never>,
@@ -215,7 +230,9 @@ export const start = <A, E, Owner, Argument>(
   onExit: (this: Owner, exit: Exit.Exit<A, E>, argument: Argument) => void,
   argument: Argument
 ): Interruptible | undefined => {
-  if (isPlain(effect)) return new PlainRun(context, effect, owner, onExit as AnyMethod<void>, argument).begin()
+  if (isFiberless(effect)) {
+    return new FiberlessExecution(context, effect, owner, onExit as AnyMethod<void>, argument).begin()
+  }
   if (isOver(effect)) return void onExit.call(owner, effect, argument)
   return fork(context, effect, bindMethod(owner, onExit, argument))
 }

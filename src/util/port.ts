@@ -1,6 +1,6 @@
 /**
- * A late-bound reference to a part that is built after its user, because the part needs that user. The part is usually
- * a listener of a lower module.
+ * A late-bound reference to a component of a node that is built after the code that uses it, because the component
+ * itself needs that code. The component is usually a listener of a lower module.
  */
 export class Port<Part> {
   #part: Part | undefined
@@ -9,12 +9,15 @@ export class Port<Part> {
     this.#part = part
   }
 
-  /** The part, or `undefined` while the node is being built. Frames of other nodes may arrive that early. */
+  /**
+   * The referenced component, or `undefined` while the node is being built. Frames of other nodes may arrive that
+   * early.
+   */
   get connected(): Part | undefined {
     return this.#part
   }
 
-  /** The part, for code that can't go on without it. */
+  /** The referenced component, for code that can't continue without it. Throws while the node is being built. */
   get part(): Part {
     if (this.#part === undefined) throw new Error("This node is still being built")
     return this.#part

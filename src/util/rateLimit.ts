@@ -4,10 +4,11 @@ import { OrderedMap } from "../protocol/table/orderedMap.ts"
 /** Maximum number of remembered kinds: other nodes may choose the kinds, by their names or addresses. */
 const MAX_KINDS = 1000
 
+/** Allows each kind of action at most once in `everyMs`. */
 export class RateLimit {
   readonly #everyMs: number
   readonly #nowMs: () => number
-  /** When each kind was last done, oldest first. */
+  /** When each kind of action was last done, oldest first. */
   readonly #lastDoneMsByKind = new OrderedMap<string, number>(MAX_KINDS)
 
   constructor(everyMs: number, nowMs: () => number) {
@@ -23,7 +24,7 @@ export class RateLimit {
     return Math.max(0, (this.#lastDoneMsByKind.get(kind) ?? -Infinity) + this.#everyMs - this.#nowMs())
   }
 
-  /** Returns whether a kind is due, and counts it as done now if it is. */
+  /** Returns whether this kind of action is allowed now. If so, the action is recorded as done. */
   take(kind: string): boolean {
     if (!this.isDue(kind)) return false
     this.#lastDoneMsByKind.set(kind, this.#nowMs())

@@ -8,6 +8,7 @@ import { OrderedMap } from "../protocol/table/orderedMap.ts"
 const MAX_AGE_MS = 1000
 const MAX_ENTRIES = 4096
 
+/** A short-lived cache of read results by process name, from which each result can be taken once. */
 export class ReadAhead<A> {
   readonly #nowMs: () => number
   readonly #maxAgeMs: number

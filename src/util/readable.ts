@@ -29,8 +29,8 @@ export const TaggedError = <Self>() =>
   class Readable extends BaseError {
     constructor(...args: ReadonlyArray<unknown>) {
       super(...args)
-      defineLazyProperty(this, "stack", stackOf(this))
-      if (Object.hasOwn(this, "name")) defineLazyProperty(this, "name", nameOf(this))
+      defineLazyProperty(this, "stack", stackGetterOf(this))
+      if (Object.hasOwn(this, "name")) defineLazyProperty(this, "name", nameGetterOf(this))
     }
 
     override toString(): string {
@@ -56,7 +56,7 @@ const defineLazyProperty = (error: ErrorWithTag, key: "name" | "stack", get: () 
  * Returns a getter for the stack, headed by the error's own text. The stack is formatted only when it is read, because
  * formatting takes far longer than creating the error.
  */
-const stackOf = (error: ErrorWithTag): () => unknown => {
+const stackGetterOf = (error: ErrorWithTag): () => unknown => {
   const descriptor = Object.getOwnPropertyDescriptor(error, "stack")
   return () => {
     const stack: unknown = descriptor?.get === undefined ? descriptor?.value : descriptor.get.call(error)
@@ -70,14 +70,14 @@ const stackOf = (error: ErrorWithTag): () => unknown => {
  * Returns a getter for `name`. The getter returns the process's name, except to Effect's printer, which heads every
  * failure with its `name` and therefore gets the error's tag.
  */
-const nameOf = (error: ErrorWithTag): () => string => {
+const nameGetterOf = (error: ErrorWithTag): () => string => {
   const { _tag, name } = error
   return () => isPrinting() ? _tag : name
 }
 
 /**
- * Whether Effect's printer is reading the name. The printer limits stack traces to one frame while it prints, so the
- * stack is examined only then. Three frames cover this function, the getter and the printer.
+ * Whether Effect's error printer is the code that reads an error's `name`. The printer limits stack traces to one frame
+ * while it prints, so the stack is examined only then. Three frames cover this function, the getter and the printer.
  */
 const isPrinting = (): boolean => {
   const errorClass = Error as { stackTraceLimit?: number }

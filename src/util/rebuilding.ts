@@ -3,8 +3,8 @@ import { Effect } from "effect"
 import { warn } from "./log.ts"
 
 /**
- * The number of builds at which the warning is logged. Two builds are normal in a program that retries or has two
- * clusters.
+ * A warning is logged when a program has built the same layer this many times. Two builds are normal in a program that
+ * retries or has two clusters.
  */
 const WARN_AT_BUILDS = 3
 

@@ -8,7 +8,10 @@
  */
 import { Clock, Context, Effect, Scheduler } from "effect"
 
-/** Longest time of consecutive turns without a pause. A pause takes a ms or two. */
+/**
+ * The longest time for which tasks run in consecutive iterations of the event loop without a pause for I/O. A pause
+ * takes a ms or two.
+ */
 export const MAX_BUSY_MS = 20
 
 /** The parts of a runtime's event loop that `TaskQueue` uses. */
@@ -23,7 +26,7 @@ export interface EventLoop {
 export class TaskQueue {
   readonly #loop: EventLoop
   readonly #tasks = new Set<() => void>()
-  /** Start of the consecutive turns; `undefined` while no turn is pending. */
+  /** When the current sequence of busy event loop iterations began, or `undefined` while no iteration is scheduled. */
   #busySinceMs: number | undefined
 
   constructor(loop: EventLoop) {
@@ -35,26 +38,26 @@ export class TaskQueue {
     this.#tasks.add(task)
     if (this.#busySinceMs === undefined) {
       this.#busySinceMs = this.#loop.nowMs()
-      this.#loop.setImmediate(this.#turn)
+      this.#loop.setImmediate(this.#onImmediate)
     }
     return () => void this.#tasks.delete(task)
   }
 
-  readonly #turn = (): void => {
+  readonly #onImmediate = (): void => {
     if (this.#tasks.size === 0) this.#busySinceMs = undefined
     else if (this.#loop.nowMs() - this.#busySinceMs! < MAX_BUSY_MS) this.#runTasks()
-    else this.#loop.afterPoll(this.#resume)
+    else this.#loop.afterPoll(this.#resumeAfterPoll)
   }
 
-  readonly #resume = (): void => {
+  readonly #resumeAfterPoll = (): void => {
     this.#busySinceMs = this.#loop.nowMs()
     this.#runTasks()
   }
 
   #runTasks(): void {
-    // Only an empty turn ends the busy period, because tasks may continue in microtasks, and schedule the next tasks
-    // from there.
-    this.#loop.setImmediate(this.#turn)
+    // The next iteration is always scheduled, so only an iteration without tasks ends the busy period. Tasks may
+    // continue in microtasks, and schedule the next tasks from there.
+    this.#loop.setImmediate(this.#onImmediate)
     for (const task of [...this.#tasks]) if (this.#tasks.delete(task)) task()
   }
 }
@@ -71,8 +74,8 @@ const isDefault = <A>(context: Context.Context<never>, reference: Context.Refere
 export const isInRealTime = (context: Context.Context<never>): boolean => isDefault(context, Clock.Clock)
 
 /**
- * The scheduler that replaces Effect's, on Deno. A scheduler or a clock of the program's own is respected: tests in
- * virtual time must not depend on real time.
+ * Returns the scheduler that replaces Effect's scheduler on Deno. The result is `undefined` on other runtimes, and if
+ * the program has its own scheduler or clock, because tests in virtual time must not depend on real time.
  */
 const schedulerFor = (context: Context.Context<never>): Scheduler.Scheduler | undefined => {
   // Early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there.

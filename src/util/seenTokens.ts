@@ -1,20 +1,24 @@
-/** The token with which a process has last read or written each of its fenced values. */
+/** Remembers the fencing token with which a process has last read or written each of its keys in a fenced store. */
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
 /** Limit of keys that are remembered for a process. */
 const MAX_KEYS = 100
 
+/** The fencing tokens that one process has last seen, for a limited number of keys. */
 export class SeenTokens<Token> {
   readonly #tokens = new OrderedMap<string, Token>(MAX_KEYS)
-  #isComplete = true
+  #hasAllKeys = true
 
   note(key: string, token: Token): void {
     const isFull = this.#tokens.size === MAX_KEYS
-    if (this.#tokens.set(key, token) && isFull) this.#isComplete = false
+    if (this.#tokens.set(key, token) && isFull) this.#hasAllKeys = false
   }
 
-  /** Whether the process has never used the key, or has last seen it with a token that passes the test. */
+  /**
+   * Whether the process has never used the key in the fenced store, or has last seen the key with a fencing token that
+   * passes `test`.
+   */
   isCurrent(key: string, test: (token: Token) => boolean): boolean {
-    return this.#tokens.has(key) ? test(this.#tokens.get(key)!) : this.#isComplete
+    return this.#tokens.has(key) ? test(this.#tokens.get(key)!) : this.#hasAllKeys
   }
 }

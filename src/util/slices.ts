@@ -2,7 +2,7 @@
 import { Effect, FiberSet } from "effect"
 import { onScheduler } from "./scheduler.ts"
 
-/** The number of items that are visited without a break, which takes about a ms. */
+/** The number of items that are visited before the loop yields to other fibers, which takes about a ms. */
 export const SLICE_SIZE = 500
 
 /** Returns a function that visits the next slice of the items, and returns whether more may follow. */
@@ -22,14 +22,17 @@ const slicesOf = <A>(items: Iterable<A>, visit: (item: A) => void): () => boolea
 export const withBreaks = (runSlice: () => boolean): Effect.Effect<unknown> =>
   onScheduler(Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(runSlice)), { until: (hasMore) => !hasMore }))
 
-/** Calls `visit` for each item, with a break after each slice. The items may change meanwhile. */
+/**
+ * Calls `visit` for each item, and yields to other fibers after every `SLICE_SIZE` items. The items may change
+ * meanwhile.
+ */
 export const inSlices = <A>(items: Iterable<A>, visit: (item: A) => void): Effect.Effect<void> =>
   Effect.suspend(() => {
     const runSlice = slicesOf(items, visit)
     return runSlice() ? Effect.asVoid(withBreaks(runSlice)) : Effect.void
   })
 
-/** Like `map` of an array, with a break after each slice. */
+/** Like `Array.prototype.map`, but yields to other fibers after every `SLICE_SIZE` items. */
 export const mapInSlices = <A, B>(items: ReadonlyArray<A>, make: (item: A) => B): Effect.Effect<Array<B>> =>
   Effect.suspend(() => {
     const results: Array<B> = []
@@ -58,8 +61,8 @@ export const forkInSlices = <A>(
   }))
 
 /**
- * Returns a function that visits all items, and that is meant to be called after each change that affects them. The
- * first slice is visited immediately, and the rest in the background.
+ * Returns a function that visits all items, and that is meant to be called whenever something happens that affects the
+ * items. The first `SLICE_SIZE` items are visited immediately, and the rest in the background.
  */
 export const makeRescan = <A>(
   items: () => Iterable<A>,
@@ -67,7 +70,7 @@ export const makeRescan = <A>(
   fork: (effect: Effect.Effect<unknown>) => void
 ): () => void => {
   let isRunning = false
-  /** Whether another change has happened during the current pass, so that all items need another visit. */
+  /** Whether the function was called again during the current pass, so that all items need another visit. */
   let isOutdated = false
   return () => {
     isOutdated = isRunning

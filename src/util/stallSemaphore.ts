@@ -12,6 +12,7 @@ export interface StallSemaphoreParts {
 
 type Release = () => void
 
+/** A semaphore that frees all its permits if no permit is released for `stallMs`. */
 export class StallSemaphore {
   readonly #permits: number
   readonly #stallMs: number
@@ -48,8 +49,8 @@ export class StallSemaphore {
       this.#lastProgressMs = this.#parts.nowMs()
       if (this.#isAdmissionScheduled || this.#waiters.size === 0) return
       this.#isAdmissionScheduled = true
-      // Admission waits for a yield, because permits are mostly released together, and the next waiters can then batch
-      // their requests.
+      // The waiting fibers are admitted only after a yield, because permits are mostly released together, and the next
+      // fibers can then batch their requests.
       this.#parts.fork(Effect.map(Effect.yieldNow, () => this.#admitWaiters(this.#permits - this.#heldPermits.size)))
     }
     this.#heldPermits.add(release)
@@ -66,7 +67,8 @@ export class StallSemaphore {
   }
 
   /**
-   * Frees all permits after a stall. When the node shuts down, all waiters are admitted, and then fail by themselves.
+   * An effect that frees all permits whenever no permit was taken or released for `stallMs`. When the node shuts down,
+   * the effect admits all waiting fibers, which then fail by themselves.
    */
   readonly #watchForStalls = Effect.onInterrupt(
     Effect.whileLoop({

@@ -4,51 +4,60 @@
  * times the interval between responses.
  *
  * A store is not overloaded if it is unavailable, or if it is equally slow at any load, because rejections would help
- * nobody. So the estimate exists only while slow responses arrive, and the quickest of them counts as the latency
+ * nobody. So the estimated wait exists only while slow responses arrive, and the quickest of them counts as the latency
  * without a queue. As in `Backlog`, a call that would be late proves an overload, during which the queue is kept short.
  *
- * A few slow responses among many quick responses inflate that estimate, and each rejection prolongs the overload. So
- * the estimate counts only while measurements confirm it: most reads or most writes of one store must have waited. Two
- * slow batches can win that vote, so the estimate is also discarded when the queue drains, and the overload ends when
- * the store keeps up without rejections.
+ * A few slow responses among many quick responses inflate the estimated wait, and each rejection prolongs the overload.
+ * So the estimate counts only while measurements confirm it: most reads or most writes of one store must have waited.
+ * Two slow batches can win that vote, so the estimate is also discarded when the queue drains, and the overload ends
+ * when the store keeps up without rejections.
  */
 
-/** The two stores that share the queue. */
+/** The two stores whose requests are counted as one queue: the snapshot store and the name store. */
 export type StoreName = "snapshots" | "names"
 
 /** A response that is quicker than this has not waited in a queue. */
 const SLOW_MS = 100
-/** The time in which the weight of a response falls to 1/e. */
+/**
+ * Older responses of the store count less in the estimates. This is the time in which a response's weight falls to 1/e.
+ */
 const DECAY_MS = 2000
-/** This many open requests don't count towards the wait, so that other nodes can't take the store's whole capacity. */
+/**
+ * This many of a node's open requests to the store don't count towards the estimated wait, so that other nodes can't
+ * take the store's whole capacity.
+ */
 const SPARE_REQUESTS = 2
 /**
- * A call must lose this share of its timeout in the queue to prove an overload: a store that batches speeds up in a
- * burst.
+ * The store counts as overloaded only if a call would lose this fraction of its timeout in the store's queue, because a
+ * store that batches requests speeds up in a burst.
  */
-const PROOF_SHARE = 1 / 4
+const OVERLOAD_PROOF_FRACTION = 1 / 4
 /** During an overload, a call may wait for this fraction of its timeout, summed over all its requests. */
-const CALL_SHARE = 1 / 3
+const MAX_WAIT_FRACTION = 1 / 3
 /**
- * The queue is kept this short during an overload: wakes, failovers and leases need responses within a second or two.
+ * During an overload, calls are rejected so that the wait for the store stays this short. Wakes, failovers and leases
+ * need responses within a second or two.
  */
-const TARGET_MS = 500
-/** An overload ends at most this long after its last sign. */
-const LINGER_MS = 20_000
+const TARGET_WAIT_MS = 500
+/** The store stops counting as overloaded at most this long after the last sign of an overload. */
+const MAX_OVERLOAD_LINGER_MS = 20_000
 
-/** About the number of requests that a wake or a registration makes in a row, with the commit of the first call. */
-const START_REQUESTS = 8
+/**
+ * The approximate number of consecutive store requests that waking or registering a process takes, including the commit
+ * of the first call.
+ */
+const REQUESTS_PER_START = 8
 
 export const STORE_OVERLOADED =
   "the store is overloaded. Give the database or its link more capacity, or store less with each call"
 
 /**
- * The largest lead that either side of a vote can have, so that a few responses can reverse the verdict at any rate of
- * requests.
+ * The limit of `QueueVote`'s count of delayed responses minus prompt responses, in either direction. With the limit, a
+ * few responses can reverse the result at any rate of requests.
  */
 const MAX_LEAD = 10
 
-/** A majority vote of the recent responses of one kind, on whether they have waited in a queue. */
+/** Decides by majority whether the store's recent responses to one kind of request have waited in a queue. */
 class QueueVote {
   /** The number of responses that have waited, minus the number that have not. The difference decays over time. */
   #voteLead = 0
@@ -56,7 +65,10 @@ class QueueVote {
   #votedMs = 0
   #validUntilMs = 0
 
-  /** `latencyMs` is an upper bound of the time that a response takes without a queue. */
+  /**
+   * Counts a response that took `tookMs`. `latencyMs` is an upper bound of the time that a response takes without a
+   * queue.
+   */
   add(tookMs: number, latencyMs: number, nowMs: number): void {
     this.#quickestMs = Math.min(this.#quickestMs, tookMs, latencyMs)
     const vote = tookMs >= this.#quickestMs + SLOW_MS ? 1 : -1
@@ -72,46 +84,53 @@ class QueueVote {
 }
 
 /**
- * Each kind has its own vote: reads may bypass a queue of writes, and one store may be slower than the other at any
- * load.
+ * The kinds of store requests, for each of which queueing is detected separately. Reads may bypass a queue of writes,
+ * and one store may be slower than the other at any load.
  */
 export type StoreRequestKind = `${StoreName} ${"read" | "write"}`
 
+/** Estimates how long requests wait for the store, and decides which calls to reject while the store is overloaded. */
 export class StoreQueue {
   /** The number of requests that await a response. */
   openRequests = 0
   /**
-   * The number of wakes and registrations under way. Most of their requests are yet to come, or are made by other
-   * nodes.
+   * The number of processes that are being woken or registered. Most of their store requests are yet to come, or are
+   * made by other nodes.
    */
   startsInProgress = 0
-  /** When a call was last rejected, or a request was late because of the queue. */
+  /**
+   * When a call was last rejected because the store was overloaded, or a request was late because of the store's queue.
+   */
   overloadedMs: number = -Infinity
   /**
-   * How long the last wake took. Most of that time passes in queues that `openRequests` doesn't count, such as that of
-   * a strict backend.
+   * How long it took to wake the last process. Most of that time passes in queues that `openRequests` doesn't count,
+   * such as that of a strict backend.
    */
-  #wakeMs = 0
+  #lastWakeMs = 0
   /**
-   * The most starts that were under way at the end of a wake. A burst, or a fixed number of callers, doesn't exceed it.
+   * The highest value of `startsInProgress` when a process finished waking. A burst, or a fixed number of callers,
+   * doesn't exceed this peak.
    */
   #peakStarts = 0
   readonly #nowMs: () => number
   readonly #onRejected: () => void
   /**
-   * Decaying sums over the slow responses: of the intervals between them, of their durations, and of the squared
-   * durations.
+   * The next three fields are decaying sums over the store's slow responses: of the intervals between them, of their
+   * durations, and of the squared durations.
    */
-  #spanMs = 0
-  #sumMs = 0
+  #intervalSumMs = 0
+  #durationSumMs = 0
   #sumOfSquares = 0
   #latencyMs = 0
   #lastSlowResponseMs = 0
   /** The number of requests that were open at the last slow response, and are still open. */
-  #requestsBehind = 0
-  /** The votes since the first slow response. */
+  #requestsStillOpen = 0
+  /** For each kind of request, whether most responses since the first slow response have waited in a queue. */
   readonly #votes = new Map<StoreRequestKind, QueueVote>()
-  /** The overload applies to timeouts up to about this length. */
+  /**
+   * The timeout of the call that has started the current overload. The overload applies only to timeouts up to about
+   * this length.
+   */
   #missedTimeoutMs = 0
   #overloadedUntilMs = 0
 
@@ -121,29 +140,33 @@ export class StoreQueue {
   }
 
   recordResponse(tookMs: number, nowMs: number, kind: StoreRequestKind): void {
-    if (tookMs >= SLOW_MS) this.#measure(tookMs, nowMs)
-    else if (nowMs - tookMs <= this.#lastSlowResponseMs) this.#requestsBehind--
-    if (this.#sumMs > 0) this.#voteOf(kind).add(tookMs, this.#latencyMs, nowMs)
-    if (nowMs < this.#overloadedUntilMs && this.#keepsUp(nowMs - tookMs, nowMs)) this.#overloadedUntilMs = 0
-    // Past responses, and the time until the next slow response, say nothing about the pace of a later queue.
-    if (this.#hasDrained(nowMs)) this.#sumMs = 0
-  }
-
-  /** Whether the store has taken all calls for some time before a request was sent, and has built up no queue. */
-  #keepsUp(sentMs: number, nowMs: number): boolean {
-    return sentMs - this.overloadedMs > DECAY_MS && !this.#showsQueue(nowMs)
+    if (tookMs >= SLOW_MS) this.#recordSlowResponse(tookMs, nowMs)
+    else if (nowMs - tookMs <= this.#lastSlowResponseMs) this.#requestsStillOpen--
+    if (this.#durationSumMs > 0) this.#voteOf(kind).add(tookMs, this.#latencyMs, nowMs)
+    if (nowMs < this.#overloadedUntilMs && this.#isKeepingUp(nowMs - tookMs, nowMs)) this.#overloadedUntilMs = 0
+    // The measurements are discarded once the queue has drained, because past responses, and the time until the next
+    // slow response, say nothing about the pace of a later queue.
+    if (this.#hasDrained(nowMs)) this.#durationSumMs = 0
   }
 
   /**
-   * Whether the queue has drained. The test is stricter during an overload, because rejections may have emptied the
-   * queue, and `openRequests` misses most requests of starts.
+   * Whether the store keeps up with the load: no call was rejected for some time before the request at `sentMs`, and
+   * the responses show no queue.
    */
-  #hasDrained(nowMs: number): boolean {
-    if (this.#requestsBehind > 0) return false
-    return nowMs >= this.#overloadedUntilMs || (this.startsInProgress === 0 && !this.#showsQueue(nowMs))
+  #isKeepingUp(sentMs: number, nowMs: number): boolean {
+    return sentMs - this.overloadedMs > DECAY_MS && !this.#hasDetectedQueue(nowMs)
   }
 
-  #showsQueue(nowMs: number): boolean {
+  /**
+   * Whether the store's queue has drained. The test is stricter during an overload, because rejections may have emptied
+   * the queue, and `openRequests` misses most requests of starting processes.
+   */
+  #hasDrained(nowMs: number): boolean {
+    if (this.#requestsStillOpen > 0) return false
+    return nowMs >= this.#overloadedUntilMs || (this.startsInProgress === 0 && !this.#hasDetectedQueue(nowMs))
+  }
+
+  #hasDetectedQueue(nowMs: number): boolean {
     return [...this.#votes.values()].some((vote) => vote.showsQueue(nowMs))
   }
 
@@ -152,42 +175,43 @@ export class StoreQueue {
     return this.#votes.get(kind)!
   }
 
-  /** Records the duration of a wake. It must be called while the wake is still counted in `startsInProgress`. */
+  /** Records how long it took to wake a process. The process must still be counted in `startsInProgress`. */
   recordWake(tookMs: number): void {
     const isLast = this.startsInProgress === 1
-    this.#wakeMs = isLast ? 0 : tookMs
+    this.#lastWakeMs = isLast ? 0 : tookMs
     this.#peakStarts = isLast ? 0 : Math.max(this.#peakStarts, this.startsInProgress)
   }
 
-  #measure(tookMs: number, nowMs: number): void {
+  #recordSlowResponse(tookMs: number, nowMs: number): void {
     const isFirst = !this.isSlow
     if (isFirst) {
-      this.#wakeMs = 0
+      this.#lastWakeMs = 0
       this.#votes.clear()
     }
     const intervalMs = isFirst ? 0 : nowMs - this.#lastSlowResponseMs
     const decay = isFirst ? 0 : Math.exp(-intervalMs / DECAY_MS)
-    // The store may have been idle before this request began.
-    this.#spanMs = this.#spanMs * decay + Math.min(intervalMs, tookMs)
-    this.#sumMs = this.#sumMs * decay + tookMs
+    // The interval counts only up to this request's duration, because the store may have been idle before the request
+    // began.
+    this.#intervalSumMs = this.#intervalSumMs * decay + Math.min(intervalMs, tookMs)
+    this.#durationSumMs = this.#durationSumMs * decay + tookMs
     this.#sumOfSquares = this.#sumOfSquares * decay + tookMs ** 2
     this.#latencyMs = isFirst ? tookMs : Math.min(this.#latencyMs, tookMs)
     this.#lastSlowResponseMs = nowMs
-    this.#requestsBehind = this.openRequests
+    this.#requestsStillOpen = this.openRequests
   }
 
   /** Whether slow responses keep arriving. While the store is quick, the getter doesn't read the clock. */
   get isSlow(): boolean {
-    if (this.#sumMs > 0 && this.#nowMs() - this.#lastSlowResponseMs > DECAY_MS + 2 * this.#meanResponseMs) {
-      this.#sumMs = 0
+    if (this.#durationSumMs > 0 && this.#nowMs() - this.#lastSlowResponseMs > DECAY_MS + 2 * this.#meanResponseMs) {
+      this.#durationSumMs = 0
     }
-    return this.#sumMs > 0
+    return this.#durationSumMs > 0
   }
 
   /** Whether the store responds, but requests spend most of their time behind other requests. */
   get isLong(): boolean {
     return this.isSlow && this.openRequests > SPARE_REQUESTS &&
-      Math.max(this.#meanResponseMs, this.openRequests * this.#paceMs) > 2 * this.#latencyMs
+      Math.max(this.#meanResponseMs, this.openRequests * this.#meanIntervalMs) > 2 * this.#latencyMs
   }
 
   /** Whether calls were rejected recently. Background work for which nobody waits is then postponed. */
@@ -200,17 +224,20 @@ export class StoreQueue {
    * writes.
    */
   get #meanResponseMs(): number {
-    return this.#sumOfSquares / this.#sumMs
+    return this.#sumOfSquares / this.#durationSumMs
   }
 
   /** The mean interval between responses. */
-  get #paceMs(): number {
-    return this.#meanResponseMs * this.#spanMs / this.#sumMs
+  get #meanIntervalMs(): number {
+    return this.#meanResponseMs * this.#intervalSumMs / this.#durationSumMs
   }
 
-  /** Returns the reason to reject a wake or a registration, or `undefined` if it is admitted. */
+  /**
+   * Returns the reason to reject waking or registering a process because the store is overloaded, or `undefined` if the
+   * work is admitted.
+   */
   whyStartRejected(timeoutMs: number): string | undefined {
-    return this.whyRejected(timeoutMs, START_REQUESTS, false, this.startsInProgress)
+    return this.whyRejected(timeoutMs, REQUESTS_PER_START, false, this.startsInProgress)
   }
 
   /**
@@ -223,23 +250,25 @@ export class StoreQueue {
     const limitMs = timeoutMs / requestCount
     const isOverloaded = nowMs < this.#overloadedUntilMs && timeoutMs <= 2 * this.#missedTimeoutMs
     const areWakesQueued = upcomingRequests > this.#peakStarts &&
-      this.#wakeMs > Math.max(limitMs / 2, START_REQUESTS * this.#latencyMs)
-    if (!areWakesQueued && !this.#showsQueue(nowMs)) return undefined
+      this.#lastWakeMs > Math.max(limitMs / 2, REQUESTS_PER_START * this.#latencyMs)
+    if (!areWakesQueued && !this.#hasDetectedQueue(nowMs)) return undefined
     const size = this.openRequests + (isOverloaded || areWakesQueued ? upcomingRequests : 0)
-    const waitMs = (size - SPARE_REQUESTS) * this.#paceMs
-    const latencyMs = Math.min(this.#latencyMs, CALL_SHARE * limitMs)
-    const isLate = waitMs - latencyMs > CALL_SHARE * (limitMs - latencyMs)
+    const waitMs = (size - SPARE_REQUESTS) * this.#meanIntervalMs
+    const latencyMs = Math.min(this.#latencyMs, MAX_WAIT_FRACTION * limitMs)
+    const isLate = waitMs - latencyMs > MAX_WAIT_FRACTION * (limitMs - latencyMs)
     if (!isOverloaded) {
-      // The queue may consist of the reads of a paced wake, as for a multicall, and a commit doesn't wait for those
-      // reads.
+      // A call that has already begun is admitted, and never starts an overload. The queue may consist of the reads
+      // with which many processes are woken gradually, as for a multicall, and a commit doesn't wait for those reads.
       if (hasBegun) return undefined
-      const isQueued = areWakesQueued || this.#meanResponseMs - latencyMs > Math.max(TARGET_MS, PROOF_SHARE * limitMs)
+      const isQueued = areWakesQueued ||
+        this.#meanResponseMs - latencyMs > Math.max(TARGET_WAIT_MS, OVERLOAD_PROOF_FRACTION * limitMs)
       if (waitMs <= limitMs || !isQueued) return undefined
       this.#missedTimeoutMs = timeoutMs
-    } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_MS)) return undefined
-    // Rejections that neither shorten the queue nor save a call from being late must not prolong the overload.
-    if (isLate || this.#meanResponseMs - latencyMs < 2 * TARGET_MS) {
-      this.#overloadedUntilMs = nowMs + Math.min(LINGER_MS, this.#missedTimeoutMs)
+    } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_WAIT_MS)) return undefined
+    // The overload is prolonged only if this call would have been late, or if rejections keep the queue short. Other
+    // rejections help nobody.
+    if (isLate || this.#meanResponseMs - latencyMs < 2 * TARGET_WAIT_MS) {
+      this.#overloadedUntilMs = nowMs + Math.min(MAX_OVERLOAD_LINGER_MS, this.#missedTimeoutMs)
     }
     this.overloadedMs = nowMs
     this.#onRejected()

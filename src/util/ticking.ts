@@ -10,15 +10,18 @@ export interface Ticking {
   /** Whether ticks have nothing to do until `wake` is called. */
   readonly isIdle: () => boolean
   /**
-   * Returns the interval of ticks while idle, for cleanup and timeouts. `idleMs` is the time since the last work. By
-   * default, there are no ticks while idle.
+   * Returns the interval of ticks while there is no work, for cleanup and timeouts. `idleMs` is the time since the last
+   * work. By default, there are no ticks while there is no work.
    */
   readonly restMs?: (idleMs: number) => number
-  /** Is called after each idle period, so that the next tick doesn't mistake that period for a stall. */
+  /** This callback runs after each idle period, so that the next tick doesn't mistake that period for a stall. */
   readonly onResume?: () => void
 }
 
-/** Ticks continue for this long after the last work, for cleanup, and so that short pauses do not change the rhythm. */
+/**
+ * Periodic ticks continue for this long after the last work, for cleanup, and so that short pauses don't shift the
+ * times of the ticks.
+ */
 const IDLE_AFTER_MS = 10_000
 
 /** The interval for dropping old data: ten minutes, and up to a day when there has been no work for long. */
@@ -26,22 +29,25 @@ export const cleanupIntervalMs = (idleMs: number): number =>
   Math.min(24 * 60 * 60_000, Math.max(10 * 60_000, idleMs / 4))
 
 /**
- * A handle that can wake periodic work before the work is started. It serves parts that get work before they are
- * connected.
+ * A handle through which code can resume paused periodic work, even before that work is started. The handle serves
+ * components that get work before they are connected.
  */
 export class Ticker {
   #wake = (): void => {}
 
-  /** Resumes the ticks. Costs nothing while they run. */
+  /** Resumes the periodic ticks if they are paused. The call costs nothing while the ticks are running. */
   readonly wake = (): void => this.#wake()
 
-  /** Ticks until its scope closes. */
+  /** Runs the periodic work until the scope closes, and connects `wake` to that work. */
   drive(work: Ticking): Effect.Effect<void, never, Scope.Scope> {
     return Effect.map(ticking(work), (wake) => void (this.#wake = wake))
   }
 }
 
-/** Ticks until the scope closes. Returns `wake`, as in `Ticker`. */
+/**
+ * Calls `tick` periodically until the scope closes, and pauses while there is no work. Returns a function that resumes
+ * the ticks.
+ */
 export const ticking = (
   { everyMs, isIdle, onResume = () => {}, restMs = () => Infinity, startsNow = false, tick }: Ticking
 ): Effect.Effect<() => void, never, Scope.Scope> =>
@@ -50,31 +56,33 @@ export const ticking = (
     const wakeLatch = Latch.makeUnsafe(false)
     let tickedAtMs = nowMs()
     let busyAtMs = tickedAtMs
-    let isResting = false
+    let isPaused = false
     const resume = (): void => {
-      if (!isResting) return
-      isResting = false
+      if (!isPaused) return
+      isPaused = false
       onResume()
     }
     const wake = (): void => {
-      if (!isResting) return
+      if (!isPaused) return
       resume()
       busyAtMs = nowMs()
       wakeLatch.openUnsafe()
     }
     /** Sleeps until the next regular tick, so that an idle period doesn't shift the later ticks. */
     const untilNextTick = Effect.suspend(() => Effect.sleep(everyMs - (nowMs() - tickedAtMs) % everyMs))
-    const rest = Effect.suspend(() => {
-      isResting = true
+    const sleepWhileIdle = Effect.suspend(() => {
+      isPaused = true
       wakeLatch.closeUnsafe()
       const limitMs = restMs(nowMs() - busyAtMs)
-      const endOfRest = limitMs === Infinity ? wakeLatch.await : Effect.raceFirst(
+      const endOfIdlePeriod = limitMs === Infinity ? wakeLatch.await : Effect.raceFirst(
         wakeLatch.await,
         Effect.sleep(Math.max(0, limitMs - everyMs))
       )
-      return Effect.andThen(endOfRest, untilNextTick)
+      return Effect.andThen(endOfIdlePeriod, untilNextTick)
     })
-    const pause = Effect.suspend(() => nowMs() - busyAtMs < IDLE_AFTER_MS ? Effect.sleep(everyMs) : rest)
+    const awaitNextTick = Effect.suspend(() =>
+      nowMs() - busyAtMs < IDLE_AFTER_MS ? Effect.sleep(everyMs) : sleepWhileIdle
+    )
     const runTick = Effect.sync(() => {
       resume()
       tick()
@@ -82,7 +90,7 @@ export const ticking = (
       if (!isIdle()) busyAtMs = tickedAtMs
     })
     yield* Effect.forkScoped(
-      Effect.forever(startsNow ? Effect.andThen(runTick, pause) : Effect.andThen(pause, runTick))
+      Effect.forever(startsNow ? Effect.andThen(runTick, awaitNextTick) : Effect.andThen(awaitNextTick, runTick))
     )
     return wake
   })

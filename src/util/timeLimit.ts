@@ -45,7 +45,7 @@ export const within = <A, E, L>(
     return () => alarms.cancel(alarm)
   })
 
-/** Keeps alarms running after the scope of their timer has closed. */
+/** Keeps timeouts (`Alarms`) firing after the scope that ran their timer has closed. */
 export const keepAlarmsRunning = (alarms: Alarms): Effect.Effect<void> =>
   Effect.map(
     Effect.context<never>(),
@@ -53,7 +53,8 @@ export const keepAlarmsRunning = (alarms: Alarms): Effect.Effect<void> =>
   )
 
 /**
- * Lets an effect continue for up to `graceMs` after an interruption. The interruption waits for the effect meanwhile.
+ * Lets an effect continue for up to `graceMs` after its fiber is interrupted. The fiber that interrupts it waits for
+ * the effect meanwhile.
  */
 export const withGrace = <A, E>(effect: Effect.Effect<A, E>, graceMs: number): Effect.Effect<A, E> =>
   Effect.acquireUseRelease(

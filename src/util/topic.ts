@@ -2,23 +2,25 @@
 import { Effect, PubSub, Stream } from "effect"
 import { publish } from "./publish.ts"
 
-/** A slow subscriber misses the oldest events, and never delays the publisher. */
+/**
+ * Broadcasts events to the readers of `stream`. A slow reader misses the oldest events, and never delays the publisher.
+ */
 export class Topic<A> {
   /**
-   * The first subscriber creates the hub, because a hub allocates its whole capacity and most topics have no
+   * The first subscriber creates the `PubSub`, because a `PubSub` allocates its whole capacity and most topics have no
    * subscriber.
    */
-  #hub: PubSub.PubSub<A> | undefined
-  #subscribers = 0
+  #pubSub: PubSub.PubSub<A> | undefined
+  #subscriberCount = 0
   readonly stream: Stream.Stream<A>
 
   constructor(capacity: number) {
     const subscription = Effect.acquireRelease(
       Effect.sync(() => {
-        this.#subscribers++
-        return this.#hub ??= Effect.runSync(PubSub.sliding<A>(capacity))
+        this.#subscriberCount++
+        return this.#pubSub ??= Effect.runSync(PubSub.sliding<A>(capacity))
       }),
-      () => Effect.sync(() => void this.#subscribers--)
+      () => Effect.sync(() => void this.#subscriberCount--)
     )
     this.stream = Stream.unwrap(Effect.map(subscription, (hub) => Stream.fromPubSub(hub)))
   }
@@ -29,10 +31,10 @@ export class Topic<A> {
 
   /** Whether anybody listens. If not, an event need not even be created. */
   get hasSubscribers(): boolean {
-    return this.#subscribers > 0
+    return this.#subscriberCount > 0
   }
 
   publish(event: A): void {
-    if (this.#subscribers > 0) publish(this.#hub!, event)
+    if (this.#subscriberCount > 0) publish(this.#pubSub!, event)
   }
 }

@@ -24,7 +24,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-earlier-survives",
     what: "after a split, the earlier of two adoptions may keep the name",
     rule: "R7",
-    edits: edit("src/protocol/rules/decide.ts", "ownClaim.continuity > top.claim.continuity", "false"),
+    edits: edit("src/protocol/rules/decide.ts", "ownClaim.continuity > topClaim.claim.continuity", "false"),
     test: ["test/engine/registry/replacing.long.test.ts", "both sides of a split"]
   },
   {

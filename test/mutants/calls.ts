@@ -10,7 +10,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "calls-repeated",
     what: "a repeated call is executed again",
     rule: "H21",
-    edits: edit(calls, "    if (known !== undefined) return known\n", ""),
+    edits: edit(calls, "    if (existingCall !== undefined) return existingCall\n", ""),
     seeds: [3],
     test: ["test/protocol/calls.test.ts", "[H21]"]
   },
@@ -28,7 +28,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "floor-not-minded",
     what: "a late copy of a call that its caller has settled is executed again",
     rule: "H21",
-    edits: edit(calls, `    if (isSettled(record, process, seq)) return { _tag: "Settled" }\n`, ""),
+    edits: edit(calls, '    if (isCallerDoneWith(record, process, seq)) return { _tag: "Settled" }\n', ""),
     seeds: [141],
     test: ["test/protocol/calls.test.ts", "[H21]"]
   },
@@ -36,7 +36,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "answers-forgotten",
     what: "answers are forgotten at the deadline of their calls, whose late copies are executed again",
     rule: "H21",
-    edits: edit(calls, "isExpired = deadlineMs + LATE_MS", "isExpired = deadlineMs"),
+    edits: edit(calls, "isExpired = deadlineMs + MAX_DUPLICATE_DELAY_MS", "isExpired = deadlineMs"),
     test: [
       "test/protocol/calls.test.ts",
       "[H21] remembers an answer until a minute after the call's deadline, because copies of the call may be that late"
@@ -111,7 +111,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "refusal-forgotten",
     what: "a late copy of a refused call is executed",
     rule: "H21",
-    edits: edit(calls, "    if (this.#isRejected(caller, seq)) return REJECTED\n", ""),
+    edits: edit(calls, "    if (this.#isRejected(caller, seq)) return REJECTED_CALL_RECORD\n", ""),
     test: ["test/protocol/calls.test.ts", "[H21] answers a refused call with the same refusal whenever it comes again"]
   },
   {
@@ -163,7 +163,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "open-call-settled",
     what: "the watermark of a name settles calls that are still open",
     rule: "H21",
-    edits: edit("src/protocol/rules/openCalls.ts", " && !open.includes(seq)", ""),
+    edits: edit("src/protocol/rules/openCalls.ts", " && !openCalls.includes(seq)", ""),
     test: ["test/protocol/openCalls.test.ts", "no open call is dropped"]
   },
   {

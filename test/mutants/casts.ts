@@ -16,8 +16,8 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       casts,
-      "    return isExpected({ last, series }, head) ||",
-      "    return last >= 0 || isExpected({ last, series }, head) ||"
+      "    return isExpected({ last, series }, firstWaiting) ||",
+      "    return last >= 0 || isExpected({ last, series }, firstWaiting) ||"
     ),
     test: [tests, "[H22] the second cast reaches the new node before the forwarded first one, and waits for it"]
   },
@@ -36,7 +36,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
     id: "cast-waits-for-ever",
     what: "later casts wait for a lost one for ever",
     rule: "H22",
-    edits: edit(casts, "  return since + GAP_MS", "  return since + GAP_MS * Infinity"),
+    edits: edit(casts, "  return earliestSinceMs + GAP_MS", "  return earliestSinceMs + GAP_MS * Infinity"),
     test: [tests, "[H22] wait half a second for a lost one, which is counted"]
   },
   {
@@ -126,8 +126,8 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       casts,
-      "this.#isComplete ? 0 : Math.min(first, number) - 1",
-      "this.#isComplete ? 0 : 0 * Math.min(first, number)"
+      "this.#hasCompleteHistory ? 0 : Math.min(first, number) - 1",
+      "this.#hasCompleteHistory ? 0 : 0 * Math.min(first, number)"
     ),
     test: [tests, "[H22] to a process that was lost with its node don't wait for earlier ones"]
   }

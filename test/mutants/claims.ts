@@ -64,8 +64,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         claims,
-        "if (includesAll(tombed, held.claim.registrations))",
-        "if (held.claim.epoch <= endedEpoch)"
+        "if (includesAll(tombed, heldClaim.claim.registrations))",
+        "if (heldClaim.claim.epoch <= endedEpoch)"
       ),
       ...edit(
         decide,
@@ -105,7 +105,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R4, H6",
     edits: edit(
       decide,
-      "view.claims.find((held) => serves(held) && !isGone(held.section))",
+      "view.claims.find((held) => isServing(held) && !isGone(held.section))",
       "view.claims.find(() => false)"
     ),
     seeds: [1],
@@ -157,7 +157,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "lift-dropped",
     what: "a claim doesn't raise its epoch above all ended ones",
     rule: "R5, H17",
-    edits: edit(decide, "if (hasTiedEpoch || view.endedEpoch >= top.claim.epoch)", "if (hasTiedEpoch)"),
+    edits: edit(decide, "if (hasTiedEpoch || view.endedEpoch >= topClaim.claim.epoch)", "if (hasTiedEpoch)"),
     seeds: [66],
     test: ["test/protocol/claims.test.ts", "[H17]"]
   },
@@ -167,8 +167,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R5, H8",
     edits: edit(
       decide,
-      "if (hasTiedEpoch || view.endedEpoch >= top.claim.epoch)",
-      "if (view.endedEpoch >= top.claim.epoch)"
+      "if (hasTiedEpoch || view.endedEpoch >= topClaim.claim.epoch)",
+      "if (view.endedEpoch >= topClaim.claim.epoch)"
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -178,8 +178,8 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     rule: "R5, H16",
     edits: edit(
       decide,
-      "hasMoreRegistrations ? registrationsOf([top, ...deadClaims]) : top.claim.registrations",
-      "top.claim.registrations"
+      "hasMoreRegistrations ? registrationsOf([topClaim, ...deadClaims]) : topClaim.claim.registrations",
+      "topClaim.claim.registrations"
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -219,7 +219,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "not-declined",
     what: "a node without a copy doesn't decline a name that was released to it, and all others wait",
     rule: "R8",
-    edits: edit(decide, `top.claim.mode === "released" && top.claim.successor === self\n`, "false\n"),
+    edits: edit(decide, 'topClaim.claim.mode === "released" && topClaim.claim.successor === self\n', "false\n"),
     test: [
       "test/protocol/claims.test.ts",
       "[R8] released to me, but I have no copy: otherwise I say so, since all others wait for me"

@@ -37,7 +37,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     id: "own-commit-unknown",
     what: "a copy takes its commit for another's if the answer was lost",
     rule: "commits: 4",
-    edits: edit("src/model/rows/rowCursor.ts", "this.#writer === undefined ? origin", "true ? origin"),
+    edits: edit("src/model/rows/rowCursor.ts", "this.#writerId === undefined ? origin", "true ? origin"),
     test: [rules, "whose answer is lost"]
   },
   {

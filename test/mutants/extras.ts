@@ -54,7 +54,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "links",
     edits: edit(
       "src/protocol/rules/claimExtras.ts",
-      "return { ...link, failed: before.failed, answered }",
+      "return { ...link, failed: previousLink.failed, answered }",
       "return { ...link, failed: link.answered, answered }"
     ),
     seeds: [8],

@@ -106,8 +106,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit(
         "src/protocol/rules/decide.ts",
-        'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
-        'if (top.claim.mode === "prepared" && !servesElsewhere) return undefined'
+        'if (topClaim.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
+        'if (topClaim.claim.mode === "prepared" && !servesElsewhere) return undefined'
       )
     ],
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
@@ -118,8 +118,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
-      'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: ownClaim.epoch }'
+      'if (topClaim.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
+      'if (topClaim.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: ownClaim.epoch }'
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -129,8 +129,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      'if (top.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
-      'if (top.claim.mode === "prepared" && !servesElsewhere) return undefined'
+      'if (topClaim.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }',
+      'if (topClaim.claim.mode === "prepared" && !servesElsewhere) return undefined'
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -163,7 +163,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/protocol/rules/decide.ts",
       `if (running === "frozen") return { _tag: "Resume", epoch }`,
-      `if (running === "frozen") return { _tag: "Resume", epoch: top.claim.epoch }`
+      'if (running === "frozen") return { _tag: "Resume", epoch: topClaim.claim.epoch }'
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -240,7 +240,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H18",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      '    if (top.claim.merged.includes(claimId(ownClaim.epoch, self))) return { _tag: "Close" }\n',
+      '    if (topClaim.claim.merged.includes(claimId(ownClaim.epoch, self))) return { _tag: "Close" }\n',
       ""
     ),
     seeds: [1],
@@ -255,8 +255,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R7, H18",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (top.claim.merged.includes(claimId(ownClaim.epoch, self)))",
-      "if (serves(top) || top.claim.merged.includes(claimId(ownClaim.epoch, self)))"
+      "if (topClaim.claim.merged.includes(claimId(ownClaim.epoch, self)))",
+      "if (isServing(topClaim) || topClaim.claim.merged.includes(claimId(ownClaim.epoch, self)))"
     ),
     test: [
       "test/engine/supervisor/split.test.ts",

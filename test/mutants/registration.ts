@@ -135,8 +135,8 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     rule: "R2, H2, H4",
     edits: edit(
       "src/protocol/rules/transitions.ts",
-      "return { claim: undefined, tombstone: { registrations: addEnds(tombstone, event.registrations), epoch, reason } }",
-      "return { claim: undefined, tombstone: epoch < 0 ? { registrations: [], epoch, reason } : tombstone }"
+      "tombstone: { registrations: addEndedRegistrations(tombstone, event.registrations), epoch, reason }",
+      "tombstone: epoch < 0 ? { registrations: [], epoch, reason } : tombstone"
     ),
     seeds: [1],
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H2]"]

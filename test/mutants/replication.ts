@@ -11,8 +11,8 @@ const collection = "src/protocol/rules/garbage.ts"
 const inOthers = (before: string, after: string): Mutant["edits"] => [
   ...edit(
     replica,
-    "this.#sections.set(own, new Section(0, this.#seed))",
-    "this.#sections.set(own, Object.assign(new Section(0, this.#seed), { isOwn: true }))"
+    "this.#sections.set(own, new Section(0, this.#hashSeed))",
+    "this.#sections.set(own, Object.assign(new Section(0, this.#hashSeed), { isOwn: true }))"
   ),
   ...edit(deltas, before, after)
 ]
@@ -182,7 +182,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R9",
     edits: edit(
       replica,
-      'if (delta.section === this.own || this.#buriedVersions.has(delta.section)) return "all"',
+      'if (delta.section === this.own || this.#droppedVersions.has(delta.section)) return "all"',
       `if (delta.section === this.own) return "all"`
     ),
     test: ["test/protocol/garbage.test.ts", "[R9]"]
@@ -259,7 +259,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      `    if (top.claim.mode === "released" && top.claim.successor === self) {\n      return { _tag: "Renew"`,
+      '    if (topClaim.claim.mode === "released" && topClaim.claim.successor === self) {\n      return { _tag: "Renew"',
       `    if (false as boolean) {\n      return { _tag: "Renew"`
     ),
     test: [
@@ -273,7 +273,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R8",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (survivor.section !== self) return decline",
+      "if (survivor.section !== self) return declineDecision",
       "if (survivor.section !== self) return undefined"
     ),
     test: ["test/protocol/withdrawnCopies.test.ts", "says so, also while another copy waits for it"]

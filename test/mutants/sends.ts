@@ -248,7 +248,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-mark-overwritten",
     what: "a new holder removes the mark before it has stored its state",
     rule: "sends: marks",
-    edits: edit(names, "preservesMark === true && wasMarked ?", "false ?"),
+    edits: edit(names, "preservesMark === true && hadSends ?", "false ?"),
     test: ["test/protocol/durableNames.test.ts", "keeps it until the next holder"]
   },
   {
@@ -276,7 +276,11 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-mark-unseen",
     what: "nodes of earlier releases can start a process with sends",
     rule: "sends: marks",
-    edits: edit("src/protocol/wire/entries.ts", "encodeSpec(markedSpec(claim.spec, claim))", "encodeSpec(claim.spec)"),
+    edits: edit(
+      "src/protocol/wire/entries.ts",
+      "encodeSpec(specWithSendsFlag(claim.spec, claim))",
+      "encodeSpec(claim.spec)"
+    ),
     test: ["test/protocol/sendsWire.test.ts", "earlier releases don't host"]
   },
   {

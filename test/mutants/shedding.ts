@@ -59,7 +59,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "drained-queue-sheds",
     what: "the time between two slow commits counts as the pace of the store",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "if (this.#requestsBehind > 0) return", "if (true) return"),
+    edits: edit("src/util/storeQueue.ts", "if (this.#requestsStillOpen > 0) return", "if (true) return"),
     test: ["test/engine/load/storeQueue.test.ts", "two slow commits"]
   },
   {
@@ -75,7 +75,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     rule: "pacing",
     edits: edit(
       "src/util/storeQueue.ts",
-      "this.startsInProgress === 0 && !this.#showsQueue(nowMs)",
+      "this.startsInProgress === 0 && !this.#hasDetectedQueue(nowMs)",
       "this.startsInProgress === 0"
     ),
     test: ["test/engine/load/storeQueue.test.ts", "times its capacity"]
@@ -105,7 +105,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     id: "jitter-sheds",
     what: "the jitter of a distant store proves an overload",
     rule: "pacing",
-    edits: edit("src/util/storeQueue.ts", "Math.max(TARGET_MS,", "Math.max(0,"),
+    edits: edit("src/util/storeQueue.ts", "Math.max(TARGET_WAIT_MS,", "Math.max(0,"),
     test: ["test/engine/load/storeQueue.test.ts", "jitter"]
   },
   {

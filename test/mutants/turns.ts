@@ -335,7 +335,11 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "ticks-missed-asleep",
     what: "a name that a repeated timer wakes gets no message",
     rule: "rule 4",
-    edits: edit("src/protocol/rules/timers.ts", "return tickMs <= wallMs ? [asFired(timer, tickMs)] : []", "return []"),
+    edits: edit(
+      "src/protocol/rules/timers.ts",
+      "return tickMs <= wallMs ? [asOverdueTimer(timer, tickMs)] : []",
+      "return []"
+    ),
     test: [timers, "gets one message for each period"]
   },
   {

@@ -8,8 +8,9 @@ import type { HostedReceiver, HostedType, PlainCodec } from "./hosted.ts"
 import type { SelfInternals } from "./ownCode.ts"
 
 /**
- * The state of one scan, which all pages that are reached through `next` share. It records who has read the previous
- * page, and from which generation of the collection.
+ * The state of one scan through a collection, which all pages that are reached through `next` share. The state records
+ * who has read the previous page, and the collection's generation at that time, which changes when the collection is
+ * cleared.
  */
 export interface EntryScan {
   last?: { readonly reader: object | undefined; readonly generation: string }
@@ -30,7 +31,7 @@ export interface EntryAccess {
   write(collection: string, key?: string, value?: Uint8Array): Effect.Effect<void>
   /** The collections of the process's type. */
   readonly declared: ReadonlyMap<string, DeclaredCollection>
-  /** Identifies the process. */
+  /** An object whose identity stands for the process, for use as a key in maps. */
   readonly owner: object
   /** Decodes the entries of a read. Fails as soon as the node lacks the memory for the remaining entries. */
   decode<A, B>(

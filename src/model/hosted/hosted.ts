@@ -27,6 +27,7 @@ export interface PlainCodec extends PlainConversion {
   readonly schema: SchemaAST.AST
 }
 
+/** The engine's description of one kind of message of a process type, with its codecs and flags. */
 export interface Message {
   /** The name of the process type that declares this message. */
   readonly type: string
@@ -57,7 +58,10 @@ export interface Message {
   readonly rpc?: Rpc.AnyWithProps | undefined
   /** Set for the internal message that subscribes to a view of the state. */
   readonly view?: Process.StateView | undefined
-  /** The number of further local messages that this node checks for a faithful round trip through their schema. */
+  /**
+   * The number of further messages to local processes for which this node still checks that the values survive encoding
+   * and decoding by their schemas.
+   */
   unchecked?: number
   /**
    * These fields sample call times: one call in `timedEvery` is timed. `untimed` counts down from `untimedFrom` to the
@@ -68,6 +72,7 @@ export interface Message {
   timedEvery?: number
 }
 
+/** The engine's description of a process type, with its codecs, options and implementation. */
 export interface HostedType {
   readonly name: string
   readonly args: PlainCodec

@@ -2,7 +2,10 @@
 import type { Effect } from "effect"
 import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
 
-/** The items in the snapshot store that hold the parts of logs. */
+/**
+ * Access to the stored parts of a process's logs. A part is a batch of entries under a key of its own in the snapshot
+ * store.
+ */
 export interface LogParts {
   readonly get: (key: string) => Effect.Effect<Uint8Array | undefined, SnapshotStoreError>
   /** Reads several parts with few requests. Returns an empty map if the store has no transactions. */
@@ -17,7 +20,10 @@ export interface LogParts {
  * with a turn, and is dropped when the process restarts, moves, or continues with the data of another instance.
  */
 export interface Memo<A> {
-  /** In a turn, returns the working value. Other code gets the value of the last stored turn. */
+  /**
+   * In a turn, returns the value that includes the turn's uncommitted changes. Outside a turn, returns the value of the
+   * last stored turn.
+   */
   get(): A | undefined
   /** Replaces the value, which must be immutable. Outside a turn, it does nothing and returns `false`. */
   set(value: A): boolean
@@ -28,7 +34,9 @@ export interface Memo<A> {
 export interface SelfInternals {
   /** The stored parts of logs, or `undefined` if the node has no snapshot store. */
   readonly logParts: LogParts | undefined
-  /** The keys of the log parts that are already stored, but whose entries are still in the state. */
+  /**
+   * The keys of the log parts (batches of entries) that are already stored, but whose entries are still in the state.
+   */
   readonly storedParts: ReadonlyArray<string> | undefined
   memo(): Memo<unknown>
   commit<A, E, R>(change: Effect.Effect<A, E, R>, timeoutMs: number): Effect.Effect<A, E | CallError, R>

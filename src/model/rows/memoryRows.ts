@@ -11,6 +11,7 @@ interface MemoryRow {
   readonly copy?: string | undefined
 }
 
+/** The rows of the in-memory snapshot store, by sworm and name, with transactions. */
 export class MemoryRows {
   readonly #sworms = new Map<string, { readonly rows: Map<string, MemoryRow>; readonly names: SortedKeys }>()
 

@@ -2,13 +2,17 @@
  * Caches the pages and entries of collections that the processes of a node have recently read or written.
  *
  * The cache is never stale. A page is cached under the id of the commit at which it was read. A single entry is cached
- * under a series of consecutive commits of one instance, and each of those commits updates the cached entry.
+ * under a series number, which stands for consecutive commits of one instance, and each of those commits updates the
+ * cached entry.
  */
 import type { RowHead } from "../../protocol/rules/rows.ts"
 import { bytesIn, isFullPage } from "./pages.ts"
 import type { FoundItems, ItemQuery, ItemWrite, RangeEntry } from "./transactions.ts"
 
-/** The cache has a newer and an older generation, each with at most this size. */
+/**
+ * The cache consists of a map of newer pages and a map of older pages, each with at most this size. When the newer map
+ * is full, it replaces the older map.
+ */
 const MAX_BYTES = 2 * 1024 * 1024
 
 /** Estimates the bytes that an entry or a page takes in memory, excluding its values. */
@@ -17,13 +21,15 @@ const overheadOf = (key: string): number => 250 + key.length
 const pageKeyOf = (commit: string, { from, isReversed, limit, to }: Extract<ItemQuery, { from: string }>): string =>
   `${commit} ${limit} ${isReversed === true} ${from.length} ${from}${to}`
 
+/** A node's cache of the collection entries that its processes have recently read or written. */
 export class PageCache {
   #newerPages = new Map<string, ReadonlyArray<RangeEntry>>()
   #olderPages = new Map<string, ReadonlyArray<RangeEntry>>()
   #bytes = 0
   /**
-   * The series number of each instance, by the instance's latest head. A head that was read from the store starts a new
-   * series.
+   * The number under which each instance's entries are cached, by the header of the instance's latest stored row. The
+   * number stays the same across the instance's own commits, and a header that was read from the store gets a new
+   * number.
    */
   readonly #series = new WeakMap<RowHead, number>()
   #lastSeries = 0
@@ -37,7 +43,10 @@ export class PageCache {
     return pages.every((page) => page !== undefined) ? { id: head.id, items: pages.flat() } : undefined
   }
 
-  /** Caches the result of a query. `head` is the instance's head at the time when the result arrives. */
+  /**
+   * Caches the result of a query. `head` is the header of the instance's latest stored row at the time when the result
+   * arrives.
+   */
   put(head: RowHead | undefined, query: ItemQuery, { id, items }: FoundItems): void {
     if (id === undefined || id !== head?.id || isFullPage(items)) return
     if (!("keys" in query)) return this.#set(pageKeyOf(id, query), items)
@@ -45,7 +54,10 @@ export class PageCache {
     this.advance(head, head, query.keys.map((key) => [key, values.get(key)]))
   }
 
-  /** Records that a commit has replaced the head `before`, and caches the entries that the commit has written. */
+  /**
+   * Records that a commit has replaced the row header `before` by `after`, and caches the collection entries that the
+   * commit has written.
+   */
   advance(before: RowHead, after: RowHead, entries: ReadonlyArray<ItemWrite>): void {
     const series = this.#series.get(before) ?? ++this.#lastSeries
     this.#series.delete(before)

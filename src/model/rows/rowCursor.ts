@@ -1,6 +1,6 @@
 /**
- * Tracks the position of one instance of a process in the history of its row: what the instance has read or written,
- * and what it still has to write.
+ * Tracks what one instance of a process has read from or written to the process's row in the snapshot store, and what
+ * the instance still has to write.
  */
 import type { PartsOfLog } from "../../protocol/rules/logs.ts"
 import {
@@ -16,28 +16,33 @@ import {
 import { type Generations, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import type { HolderState } from "../../protocol/rules/snapshots.ts"
 
-/** The facts about the stored row that the next commit needs. */
+/** The facts about a process's row in the snapshot store that the next commit needs. */
 export interface RowBase {
   readonly over: Precondition
   readonly head: RowHead
   readonly continuity: number
   /**
-   * The encoded image, if the row was read from the store. The row's writer may commit the same image again, for
-   * example when its replicas change.
+   * The process's encoded data, if the row was read from the store. The row's writer may commit the same data again,
+   * for example when its replicas change.
    */
   readonly state?: Uint8Array | undefined
-  /** The snapshot of a row that was read, if the row's holder acknowledges changes only after a conditional write. */
+  /**
+   * Identifies the snapshot in a row that was read from the store. The field is set only if the row's writer
+   * acknowledges changes only after a conditional write.
+   */
   readonly snapshot?: HolderState | undefined
-  /** The keys of the blocks of stored responses to which the row refers. */
+  /** The keys of the blocks of remembered responses (for idempotency keys) that are stored beside the row. */
   readonly blocks: ReadonlyArray<string>
   readonly logs: ReadonlyArray<PartsOfLog>
-  /** The keys of the log parts that are already stored, but whose entries are still in the state. */
+  /**
+   * The keys of the log parts (batches of entries) that are already stored, but whose entries are still in the state.
+   */
   readonly parts: ReadonlyArray<string>
   /** The key of the task that this instance has queued to expire its stored responses. */
   readonly expiry?: string | undefined
 }
 
-/** The part of a cursor that is sent with the image when a process moves. */
+/** The part of a `RowCursor` that is sent to the target node, with the process's data, when the process moves. */
 export interface MovedCursor {
   readonly included: ReadonlyArray<CommitRange> | undefined
   readonly orders: ReadonlyArray<Order>
@@ -46,20 +51,30 @@ export interface MovedCursor {
   readonly version?: number | undefined
 }
 
-const EMPTY: ReadonlyArray<never> = []
-/** An image may move through many instances without a commit. A move carries the commit ranges of at most this many. */
+const EMPTY_LIST: ReadonlyArray<never> = []
+/**
+ * A process may move through many instances without a commit. A move carries the ranges of commit ids of at most this
+ * many instances.
+ */
 const MAX_RANGES = 16
 
+/** What one instance knows about its process's row in the snapshot store, and which commits its data includes. */
 export class RowCursor {
-  /** The row that the next commit replaces, or `undefined` if the next commit has to read the row first. */
+  /**
+   * The stored row that the next commit replaces, or `undefined` if the next commit has to read the row from the
+   * snapshot store first.
+   */
   base: RowBase | undefined
-  /** The changes of metadata, groups, aliases and lease that the claim already has, and that the row may still lack. */
-  orders: ReadonlyArray<Order> = EMPTY
-  /** Set while `reset` waits for its commit, which overwrites any stored image. */
+  /**
+   * The changes of metadata, groups, aliases and lease that the process's registry entry already has, and that its row
+   * in the snapshot store may still lack.
+   */
+  orders: ReadonlyArray<Order> = EMPTY_LIST
+  /** This flag is set while `reset` waits for its commit, which overwrites any stored state. */
   isReset = false
   /**
    * Whether the state was freshly built from the args and is not committed yet. The first commit of such a state drops
-   * the logs and collections of the row.
+   * the process's stored logs and collections.
    */
   isAnew = false
   /**
@@ -69,61 +84,73 @@ export class RowCursor {
   mayHaveEnded = false
   #collections: Generations | undefined
   /**
-   * The time when this instance last loaded another instance's change from the row. That change may have renewed the
-   * lease.
+   * The time when this instance last loaded another instance's change from the snapshot store. That change may have
+   * renewed the name's lease.
    */
   otherChangedMs = -Infinity
-  /** The fence to write after the next rejected commit, if an outdated instance has won the last race. Otherwise 0. */
+  /**
+   * The version at which this instance fences the stored row after its next rejected commit, to lock out an outdated
+   * instance that has won the last race to commit. Otherwise the value is 0.
+   */
   fence = 0
-  /** The due time of the earliest timer, as this instance last wrote it to the name's record. */
+  /** The due time of the earliest timer, as this instance last wrote it to the name's record in the name store. */
   recordedTimerMs = Infinity
   /** The time that the store took for this instance's last commit. */
   storeMs = 0
   #version = 0
-  #writer: string | undefined
+  #writerId: string | undefined
   #lastSeq = 0
-  /** The id of this instance's last commit, or `undefined` if `voidCommits` has disowned that commit. */
+  /** The id of this instance's last commit, or `undefined` if `voidCommits` has marked that commit as outdated. */
   #lastId: string | undefined
   #responseCount = 0
   /** The sequence number of this instance's first commit after the last call of `voidCommits`. */
   #firstSeq = 1
-  /** The commits from which the image descends, as ranges or as one commit id. `undefined` if the origin is unknown. */
-  #origin: ReadonlyArray<CommitRange> | string | undefined
+  /**
+   * The commits from which the instance's in-memory data descends, as ranges or as one commit id. The value is
+   * `undefined` if they are unknown.
+   */
+  #originCommits: ReadonlyArray<CommitRange> | string | undefined
   #hasMovedHere = false
-  #hasDetails = false
+  #hasStoredDetails = false
 
   /**
-   * The generations of the stored collections. `undefined` if the process has moved here from a node of an earlier
-   * release, and has not read its row yet.
+   * The generation of each stored collection, which is the id that prefixes its keys. The value is `undefined` if the
+   * process has moved here from a node of an earlier release, and has not read its stored row yet.
    */
   get collections(): Generations | undefined {
     return this.isAnew ? NO_GENERATIONS : this.#collections
   }
 
-  /** The version of the latest row that the image is known to include, or 0 if there is no such row. */
+  /**
+   * The version of the latest stored row that the instance's data is known to include, or 0 if there is no such row.
+   */
   get version(): number {
     return this.#version
   }
 
-  /** Whether the process has moved to this node, and has neither read nor written its row since. */
+  /**
+   * Whether the process has moved to this node, and has neither read nor written its row in the snapshot store since.
+   */
   get hasMovedHere(): boolean {
     return this.#hasMovedHere
   }
 
-  /** Whether the row from which the image descends is known. */
+  /** Whether this instance knows from which stored commit its in-memory data descends. */
   get hasOrigin(): boolean {
-    return this.#origin !== undefined
+    return this.#originCommits !== undefined
   }
 
-  /** Whether the metadata, groups and aliases of the process come from a row. */
+  /** Whether the metadata, groups and aliases of the process come from its row in the snapshot store. */
   get hasDetails(): boolean {
-    return this.#hasDetails
+    return this.#hasStoredDetails
   }
 
-  /** The commits that the image includes. Commits whose responses were lost count as included. */
+  /** The commits that the instance's in-memory data includes. Commits whose responses were lost count as included. */
   get included(): ReadonlyArray<CommitRange> {
-    const origin = typeof this.#origin === "string" ? [commitOf({ id: this.#origin })] : this.#origin ?? EMPTY
-    return this.#writer === undefined ? origin : [...origin, [this.#writer, this.#firstSeq, this.#lastSeq]]
+    const origin = typeof this.#originCommits === "string"
+      ? [commitOf({ id: this.#originCommits })]
+      : this.#originCommits ?? EMPTY_LIST
+    return this.#writerId === undefined ? origin : [...origin, [this.#writerId, this.#firstSeq, this.#lastSeq]]
   }
 
   includes(head: RowHead): boolean {
@@ -131,7 +158,7 @@ export class RowCursor {
   }
 
   isWriterOf({ head }: { readonly head: RowHead }): boolean {
-    return commitOf(head)[0] === this.#writer
+    return commitOf(head)[0] === this.#writerId
   }
 
   /** Whether a commit has had no response, so that the store may still apply it. */
@@ -145,37 +172,40 @@ export class RowCursor {
 
   /** Returns the id of a new commit. `ids` generates strings that are unique in the cluster. */
   nextId(ids: { newId(): string }): string {
-    return this.#lastId = commitId(this.#writer ??= ids.newId(), ++this.#lastSeq)
+    return this.#lastId = commitId(this.#writerId ??= ids.newId(), ++this.#lastSeq)
   }
 
-  /** Records that the image includes a row that this instance has read or written. */
+  /** Records that the instance's data includes a stored row that this instance has read or written. */
   advance(base: RowBase): void {
     this.base = base
     this.#version = base.head.version
-    // An empty id means that the row is missing. The known collections then stay, because the row will be written
-    // again.
+    // The known collections are kept if the store has no row, which an empty commit id shows, because the row will be
+    // written again.
     if (base.head.id !== "" || this.#collections === undefined) this.#collections = base.head.collections
-    this.#origin = base.head.id === "" ? EMPTY : base.head.id
+    this.#originCommits = base.head.id === "" ? EMPTY_LIST : base.head.id
     this.#hasMovedHere = false
-    this.#hasDetails = base.head.details !== undefined
+    this.#hasStoredDetails = base.head.details !== undefined
   }
 
   /**
-   * Disowns all earlier commits after the image has been replaced, because commits still in flight contain the old
-   * image.
+   * Marks all earlier commits of this instance as outdated after its in-memory data was replaced, because commits that
+   * are still in flight contain the old data.
    */
   voidCommits(): void {
     this.#firstSeq = this.#lastSeq + 1
     this.#lastId = undefined
   }
 
-  /** Treats every commit as that of another instance, so that this instance loads its image from the row. */
+  /** Treats every commit as that of another instance, so that this instance loads its data from the snapshot store. */
   disown(): void {
     this.voidCommits()
-    this.#origin = EMPTY
+    this.#originCommits = EMPTY_LIST
   }
 
-  /** Adds the pending orders of an instance that has lost a conflict, and returns all pending orders. */
+  /**
+   * Adds the unstored changes of metadata, groups, aliases and lease from an instance that has lost a conflict, and
+   * returns all such unstored changes.
+   */
   inherit(loserOrders: ReadonlyArray<Order>): ReadonlyArray<Order> {
     return this.orders = this.orders.reduce(withOrder, loserOrders)
   }
@@ -194,13 +224,16 @@ export class RowCursor {
     }
   }
 
-  /** Restores the cursor on the target node of a move. Nodes of earlier releases send no cursor. */
+  /**
+   * Restores what the source node knew about the stored row, on the target node of a move. Nodes of earlier releases
+   * send nothing.
+   */
   arrive(moved: MovedCursor | undefined): void {
     this.#hasMovedHere = true
-    this.#origin = moved?.included
+    this.#originCommits = moved?.included
     this.#collections = moved?.collections
     this.#version = moved?.version ?? 0
     this.isAnew ||= moved?.isAnew === true
-    this.orders = moved?.orders ?? EMPTY
+    this.orders = moved?.orders ?? EMPTY_LIST
   }
 }

@@ -20,8 +20,9 @@ interface KeyPage {
   readonly limit: number
 }
 
+/** A set of strings that is sorted by their UTF-8 bytes. */
 export class SortedKeys {
-  /** Invariant: no leaf is empty. */
+  /** The keys, in sorted arrays of at most `MAX_LEAF_KEYS` keys. Invariant: no array is empty. */
   readonly #leaves: Array<Array<string>> = []
 
   /** Returns the position of the first key that is at least `key`. `undefined` sorts after all keys. */

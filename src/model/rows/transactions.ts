@@ -8,27 +8,34 @@ import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 
 /**
- * The sworm id under which items are stored. An item is a record in the snapshot store that belongs to a row, such as a
- * block of older responses or a part of a log.
+ * The sworm id under which items are stored. An item is an additional value in the snapshot store that belongs to a
+ * process, such as a block of older responses or a part of a log.
  */
 export const ITEMS = ""
 
-/** A write of one item. The value `undefined` removes the item. */
+/**
+ * A write of one value that is stored beside a process's row, such as a collection entry. The value `undefined` removes
+ * the key.
+ */
 export type ItemWrite = readonly [key: string, value: Uint8Array | undefined]
 
+/** One atomic write to the snapshot store: a process's row, and the values (items) that are stored beside it. */
 export interface RowCommit {
   readonly sworm: string
   readonly name: string
   readonly version: number
   readonly id: string
-  /** The commit id of the row to replace. If the id is missing, only the condition of `FencedSnapshots.put` applies. */
+  /**
+   * The commit id that the stored row must have for this commit to replace it. If the id is missing, only the condition
+   * of `FencedSnapshots.put` applies.
+   */
   readonly over: string | undefined
   readonly data: Uint8Array
-  /** Invariant: each key occurs only once. */
+  /** The values to write or remove beside the row. Invariant: each key occurs only once. */
   readonly items: ReadonlyArray<ItemWrite>
   /**
-   * The new record of the name. The stored record must have the preceding revision, or be missing if this is revision
-   * 1.
+   * The name's new record for the name store. The stored record must have the preceding revision, or be missing if this
+   * is revision 1.
    */
   readonly record?: WrittenName | undefined
 }
@@ -44,30 +51,36 @@ export interface RowRange {
 
 export type RangeEntry = readonly [name: string, data: Uint8Array]
 
-/** Selects items by a range, or by at most 1,024 keys. */
+/** Selects values that are stored beside a process's row (items) by a range of keys, or by at most 1,024 keys. */
 export type ItemQuery = Omit<RowRange, "sworm"> | { readonly keys: ReadonlyArray<string> }
 
 export interface FoundItems {
-  /** The id of the row's latest commit at the moment when the items were read. */
+  /** The id of the process's latest commit at the moment when `items` were read. */
   readonly id: string | undefined
   readonly items: ReadonlyArray<RangeEntry>
 }
 
 export interface StoredParts {
   readonly own: StoredName | undefined
-  /** The record that has the name as an alias. */
+  /** The record in the name store of the process that has the name as an alias. */
   readonly aliased: StoredName | undefined
-  /** The row, as `get` would return it. A store may omit the row, for example if the row is large. */
+  /**
+   * The process's row in the snapshot store, as `get` would return it. A store may omit the row, for example if the row
+   * is large.
+   */
   readonly row?: { readonly data: Uint8Array | undefined } | undefined
 }
 
-/** Reads, with a single request, the records and the row that the start of a process needs. */
+/**
+ * Reads, with a single request, what the start of a process needs: the name's records in the name store, and the
+ * process's row in the snapshot store.
+ */
 export type LookUp = (sworm: string, name: string, withRow: boolean) => Effect.Effect<StoredParts, SnapshotStoreError>
 
 export interface Transactions {
-  /** The name store whose records a commit can write atomically with the row. */
+  /** The name store whose records a commit can write atomically with a process's row in the snapshot store. */
   readonly names: NameStore | undefined
-  /** Present only if `names` is set. */
+  /** Reads a name's records and its stored row with one request. The function is present only if `names` is set. */
   readonly lookUp?: LookUp | undefined
   /** Writes the whole commit, or writes nothing and returns `false`. A retry is harmless, however late it arrives. */
   readonly commit: (commit: RowCommit) => Effect.Effect<boolean, SnapshotStoreError>
@@ -76,7 +89,7 @@ export interface Transactions {
   readonly items: (sworm: string, name: string, query: ItemQuery) => Effect.Effect<FoundItems, SnapshotStoreError>
   /** Removes a range, and returns the greatest removed name, or `undefined` if the range was empty. */
   readonly removeRange: (range: RowRange) => Effect.Effect<string | undefined, SnapshotStoreError>
-  /** Removes a row if `id` is still its latest commit. */
+  /** Removes a process's row from the snapshot store if `id` is still the row's latest commit. */
   readonly removeRow: (sworm: string, name: string, id: string) => Effect.Effect<void, SnapshotStoreError>
 }
 

@@ -6,9 +6,9 @@ import type { AST } from "effect/SchemaAST"
 export const withChanges = <A extends AST>(node: A, changes: Partial<A>): AST =>
   Object.entries(changes).every(([key, value]) => node[key as keyof A] === value)
     ? node
-    : construct({ ...node, ...changes })
+    : constructNode({ ...node, ...changes })
 
-const construct = (parts: AST): AST => {
+const constructNode = (parts: AST): AST => {
   const common = [parts.annotations, parts.checks, parts.encoding, parts.context] as const
   switch (parts._tag) {
     case "Union":

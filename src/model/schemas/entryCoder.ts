@@ -38,8 +38,8 @@ const formatKey = (key: unknown): string => typeof key === "string" ? JSON.strin
 export class EntryCoder {
   readonly #collection: DeclaredCollection
   /**
-   * The codec with which each process writes. After a process has read a later schema version, it writes that version
-   * under all keys, because it may copy a value from one key to another.
+   * The codec with which each process writes its entries. After a process has read an entry of a later schema version,
+   * the process writes that version under all keys, because it may copy a value from one key to another.
    */
   readonly #codecsByOwner = new WeakMap<object, PlainCodec>()
 

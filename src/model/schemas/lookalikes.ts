@@ -12,9 +12,9 @@ import { preservesValuesOf } from "./unionMembers.ts"
 import { isStrictVariant } from "./plainSchema.ts"
 import { commonSamples, decodeWith, type SampleBudget } from "./samples.ts"
 
-/** The maximum number of unions that one warning lists. */
+/** The maximum number of ambiguous unions that one warning lists. */
 const MAX_REPORTED = 5
-/** The maximum number of schema nodes that are sampled. */
+/** The maximum number of a schema's AST nodes for which sample values are generated. */
 const MAX_SAMPLED_NODES = 1000
 
 /** Logs a warning about the ambiguous unions of a process type. Each node that hosts or calls the type logs it. */
@@ -69,14 +69,14 @@ export const lookalikes = (schema: AST): ReadonlyArray<string> => {
 
 const fieldPath = (path: string, name: string): string => path === "" ? name : `${path}.${name}`
 
-/** Returns one example for each member whose values another member accepts. */
+/** Returns one example for each member of a union whose encoded values another member accepts. */
 const examplesOf = (union: SchemaAST.Union, budget: SampleBudget): ReadonlyArray<string> => {
   const members = membersOf(union)
   return members.flatMap((member, index) => {
     if (isStrictVariant(member)) return []
     const earlierMembers = members.slice(0, index).filter((first) => !preservesValuesOf(first, member))
-    const rivals = earlierMembers.length === 0 ? [] : [...earlierMembers, member]
-    const samples = rivals.flatMap((first) => commonSamples(first, member, budget))
+    const competingMembers = earlierMembers.length === 0 ? [] : [...earlierMembers, member]
+    const samples = competingMembers.flatMap((first) => commonSamples(first, member, budget))
     for (const sample of samples) {
       const example = describeRoundTrip(union, decodeWith(member, sample))
       if (example !== undefined) return [example]

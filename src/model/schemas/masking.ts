@@ -26,18 +26,18 @@ import {
 } from "./taggedJson.ts"
 import { REDACTED_SCHEMA_ID } from "../../util/effectInternals.ts"
 
-const REDACTED = "~redacted"
-const LOG = "~log"
+const REDACTED_KEY = "~redacted"
+const LOG_KEY = "~log"
 
 /** The annotation of a schema whose values may have secrets in unknown places. */
-const HIDDEN = "sworm/hidden"
+const HIDDEN_ANNOTATION = "sworm/hidden"
 /** The annotation of a log whose entries may contain secrets. Its value is a function that masks one entry. */
-const MASK_ENTRY = "sworm/maskEntry"
+const MASK_ENTRY_ANNOTATION = "sworm/maskEntry"
 
 export interface MaskedValue {
   /**
-   * The value as tagged JSON in the latest version. `{ "~redacted": n }` stands for `hidden[n]`, and `{ "~log": length
-   * }` for a log.
+   * The value in its latest schema version, as JSON in the form of `toTaggedJson`. `{ "~redacted": n }` stands for the
+   * secret `hidden[n]`, and `{ "~log": length }` for a log.
    */
   readonly shown: unknown
   readonly hidden: ReadonlyArray<{ readonly path: JsonPath; readonly value: unknown }>
@@ -49,7 +49,7 @@ export interface MaskedValue {
 const isStruct = (value: unknown): value is JsonFields => isObject(value) && !Array.isArray(value)
 
 /** Whether any object that is reachable from `root` satisfies `isFound`. */
-const reaches = (
+const reachesAny = (
   root: unknown,
   isFound: (value: JsonFields) => boolean,
   extraChildren: (value: JsonFields) => Iterable<unknown>
@@ -66,21 +66,24 @@ const reaches = (
 }
 
 const hasSecret = (value: unknown): boolean =>
-  reaches(value, Redacted.isRedacted, (item) => item instanceof Map || item instanceof Set ? item : [])
+  reachesAny(value, Redacted.isRedacted, (item) => item instanceof Map || item instanceof Set ? item : [])
 
 const suspendedSchemas = (item: unknown): ReadonlyArray<unknown> =>
   SchemaAST.isAST(item) && item._tag === "Suspend" ? [item.thunk()] : []
 
 const mayHaveSecret = (schema: SchemaAST.AST): boolean =>
-  reaches(schema, (node) => node["id"] === REDACTED_SCHEMA_ID || HIDDEN in node, suspendedSchemas)
+  reachesAny(schema, (node) => node["id"] === REDACTED_SCHEMA_ID || HIDDEN_ANNOTATION in node, suspendedSchemas)
 
-/** A user's transformation may put a secret anywhere. The transformations of classes and containers move nothing. */
+/**
+ * Whether a schema node has a user's transformation, which may put a secret anywhere in the encoded value. The
+ * transformations of classes and containers move nothing.
+ */
 const mayMoveSecret = (node: unknown): boolean =>
   SchemaAST.isAST(node) && node.encoding !== undefined &&
   (node._tag !== "Declaration" || node.typeParameters.length === 0) && mayHaveSecret(node)
 
-const isOpaque = Function.memoize((schema: SchemaAST.AST): boolean =>
-  reaches(schema, (node) => HIDDEN in node || mayMoveSecret(node), suspendedSchemas)
+const mayHaveUntraceableSecret = Function.memoize((schema: SchemaAST.AST): boolean =>
+  reachesAny(schema, (node) => HIDDEN_ANNOTATION in node || mayMoveSecret(node), suspendedSchemas)
 )
 
 const isPlainStruct = (schema: SchemaAST.AST | undefined): schema is SchemaAST.Objects =>
@@ -93,7 +96,7 @@ const latestOf = (codec: PlainCodec): PlainCodec => codec.versions?.all.at(-1) ?
 
 export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
   const hidden: Array<MaskedValue["hidden"][number]> = []
-  const hide = (value: unknown, path: JsonPath): unknown => ({ [REDACTED]: hidden.push({ path, value }) - 1 })
+  const hide = (value: unknown, path: JsonPath): unknown => ({ [REDACTED_KEY]: hidden.push({ path, value }) - 1 })
 
   const maskSecrets = (encoded: unknown, decoded: unknown, path: JsonPath): unknown => {
     if (!hasSecret(decoded)) return toTaggedJson(encoded)
@@ -112,7 +115,7 @@ export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
     schema: SchemaAST.AST | undefined,
     path: JsonPath
   ): unknown => {
-    if (schema === undefined || !isOpaque(schema)) return maskSecrets(encoded, decoded, path)
+    if (schema === undefined || !mayHaveUntraceableSecret(schema)) return maskSecrets(encoded, decoded, path)
     return isPlainStruct(schema) && isStruct(encoded) && isStruct(decoded)
       ? mapParts(
         encoded,
@@ -148,7 +151,9 @@ export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
   const logs = Object.entries(isStruct(wholeValue) ? wholeValue : {}).filter((field): field is [string, LogValue] =>
     isLog(field[1])
   )
-  const lengths = Object.fromEntries(logs.map(([field, { sealed, tail }]) => [field, { [LOG]: sealed + tail.length }]))
+  const lengths = Object.fromEntries(
+    logs.map(([field, { sealed, tail }]) => [field, { [LOG_KEY]: sealed + tail.length }])
+  )
   return {
     shown: logs.length === 0 || hidden[0]?.path.length === 0 ? masked : { ...masked as JsonFields, ...lengths },
     hidden,
@@ -160,8 +165,8 @@ export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
 /** Returns the function that masks an entry of the log in the given field. */
 export const entryMaskOf = (codec: PlainCodec, field: string): (entry: string) => string => {
   const { schema } = latestOf(codec)
-  const maskEntry = isPlainStruct(schema) ? fieldOf(schema, field)?.annotations?.[MASK_ENTRY] : undefined
-  return (entry) => typeof maskEntry === "function" ? maskEntry(entry, `{"${REDACTED}":0}`) : entry
+  const maskEntry = isPlainStruct(schema) ? fieldOf(schema, field)?.annotations?.[MASK_ENTRY_ANNOTATION] : undefined
+  return (entry) => typeof maskEntry === "function" ? maskEntry(entry, `{"${REDACTED_KEY}":0}`) : entry
 }
 
 /** Maps all array indexes to 0, because an operator may reorder the elements of an array. */
@@ -169,22 +174,25 @@ const normalizeKey = (key: string | number): string | number => typeof key === "
 
 const normalizePath = (path: JsonPath): string => JSON.stringify(path.map(normalizeKey))
 
-/** The word for what happens to an operator's input: a state is stored, and a payload is encoded. */
-type Use = "stored" | "encoded"
+/**
+ * The word that error messages use for what happens to an operator's input: a state is stored, and a payload is
+ * encoded.
+ */
+type InputUse = "stored" | "encoded"
 
-const isPlaceholder = (value: unknown): boolean => isObject(value) && (REDACTED in value || LOG in value)
+const isPlaceholder = (value: unknown): boolean => isObject(value) && (REDACTED_KEY in value || LOG_KEY in value)
 
-/** A field of the operator's input that is missing after the round trip. */
+/** A field of the operator's input that is missing after the input was decoded and encoded again. */
 interface DroppedField {
   readonly path: JsonPath
   readonly isDeclared: boolean
 }
 
 /**
- * Finds a field of `given` that `reencoded` lacks. A declared field that was `null` doesn't count, because schemas such
+ * Finds a field of `input` that `reencoded` lacks. A declared field that was `null` doesn't count, because schemas such
  * as `OptionFromOptionalNullOr` omit it.
  */
-const droppedField = (
+const findDroppedField = (
   input: unknown,
   reencoded: unknown,
   types: ReadonlyArray<SchemaAST.AST>
@@ -196,7 +204,7 @@ const droppedField = (
     const declared = typesAt(types, input, unescapeKey(key))
     const isDeclared = declared.length > 0
     if (!isPreserved && !(isDeclared && part === null)) return { path: [key], isDeclared }
-    const dropped = droppedField(part, reencoded[key], declared)
+    const dropped = findDroppedField(part, reencoded[key], declared)
     if (dropped !== undefined) return { ...dropped, path: [key, ...dropped.path] }
   }
   return undefined
@@ -216,15 +224,15 @@ const normalizeDate = (value: unknown): unknown => {
  * The strings and numbers of a JSON value, by field. All elements of an array count as one field, because a `HashMap`
  * may reorder its entries.
  */
-interface Leaves {
+interface LeafValues {
   readonly values: Set<string>
-  readonly fields: Map<string | number, Leaves>
+  readonly fields: Map<string | number, LeafValues>
 }
 
 const leafOf = (value: unknown): string | undefined =>
   typeof value === "string" || typeof value === "number" ? `${normalizeDate(value)}` : undefined
 
-/** Returns the fields or elements of a value. Placeholders and logs count as empty. */
+/** Returns the fields or elements of a value. Logs, and the placeholders for secrets and logs, count as empty. */
 const partsOf = (value: unknown): ReadonlyArray<readonly [string | number, unknown]> =>
   Array.isArray(value)
     ? [...value.entries()]
@@ -232,9 +240,9 @@ const partsOf = (value: unknown): ReadonlyArray<readonly [string | number, unkno
     ? Object.entries(value)
     : []
 
-const noLeaves = (): Leaves => ({ values: new Set(), fields: new Map() })
+const noLeaves = (): LeafValues => ({ values: new Set(), fields: new Map() })
 
-const leavesOf = (value: unknown, leaves: Leaves = noLeaves()): Leaves => {
+const leavesOf = (value: unknown, leaves: LeafValues = noLeaves()): LeafValues => {
   const leaf = leafOf(value)
   if (leaf !== undefined) leaves.values.add(leaf)
   for (const [key, part] of partsOf(value)) leavesOf(part, getOrInsert(leaves.fields, normalizeKey(key), noLeaves))
@@ -245,9 +253,9 @@ const leavesOf = (value: unknown, leaves: Leaves = noLeaves()): Leaves => {
  * Finds the first string or number in `value` that `knownLeaves` lacks. With `only`, the search is limited to the field
  * at that path.
  */
-const unknownLeaf = (
+const findUnknownLeaf = (
   value: unknown,
-  knownLeaves: Leaves | undefined,
+  knownLeaves: LeafValues | undefined,
   only?: JsonPath,
   depth = 0
 ): { readonly path: JsonPath; readonly value: unknown } | undefined => {
@@ -255,7 +263,7 @@ const unknownLeaf = (
   if (leaf !== undefined) return knownLeaves?.values.has(leaf) === true ? undefined : { path: [], value }
   for (const [key, part] of partsOf(value)) {
     if (only !== undefined && normalizeKey(key) !== normalizeKey(only[depth]!)) continue
-    const found = unknownLeaf(part, knownLeaves?.fields.get(normalizeKey(key)), only, depth + 1)
+    const found = findUnknownLeaf(part, knownLeaves?.fields.get(normalizeKey(key)), only, depth + 1)
     if (found !== undefined) return { ...found, path: [key, ...found.path] }
   }
   return undefined
@@ -265,23 +273,31 @@ const unknownLeaf = (
  * Describes a value that decoding has changed, for example because `Date` has guessed a format. The description quotes
  * only from `shown`, which contains no secrets.
  */
-const rewrittenValue = (input: unknown, reencoded: unknown, shown: unknown, use: Use): string | undefined => {
-  const lostLeaf = unknownLeaf(input, leavesOf(reencoded))
+const describeRewrittenValue = (
+  input: unknown,
+  reencoded: unknown,
+  shown: unknown,
+  use: InputUse
+): string | undefined => {
+  const lostLeaf = findUnknownLeaf(input, leavesOf(reencoded))
   if (lostLeaf === undefined) return undefined
-  const result = JSON.stringify(unknownLeaf(shown, leavesOf(input), lostLeaf.path)?.value) ?? "another one"
+  const result = JSON.stringify(findUnknownLeaf(shown, leavesOf(input), lostLeaf.path)?.value) ?? "another one"
   return `a value would be ${use} as ${result}: write what you mean in the ${use} form${showPath(lostLeaf.path)}`
 }
 
-/** Returns what a round trip through the schema has dropped or changed. All three values are tagged JSON. */
+/**
+ * Describes what decoding and encoding an operator's input has dropped or changed. `input`, `reencoded` and `shown` are
+ * JSON in the form of `toTaggedJson`.
+ */
 const whyAltered = (
   { schema }: PlainCodec,
   input: unknown,
   reencoded: unknown,
   shown: unknown,
-  use: Use
+  use: InputUse
 ): string | undefined => {
-  const dropped = droppedField(input, reencoded, [SchemaAST.toEncoded(schema)])
-  if (dropped === undefined) return rewrittenValue(input, reencoded, shown, use)
+  const dropped = findDroppedField(input, reencoded, [SchemaAST.toEncoded(schema)])
+  if (dropped === undefined) return describeRewrittenValue(input, reencoded, shown, use)
   const reason = dropped.isDeclared ? `this field would not be ${use}: leave it out` : "the schema has no such field"
   return reason + showPath(dropped.path)
 }
@@ -304,8 +320,8 @@ export const whyPayloadIsAltered = (codec: PlainCodec, input: unknown, decoded: 
 }
 
 /**
- * Returns the data to store for a corrected value. Secrets, logs and undeclared fields are taken from the stored
- * `data`.
+ * Returns the data to store for a value that an operator has corrected. Secrets, logs and undeclared fields are taken
+ * from the stored `data`.
  */
 export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Result.Result<unknown, string> => {
   const { hidden, logs, unreadable } = mask(codec, data)
@@ -313,7 +329,7 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   const restoreSecrets = (value: unknown, path: JsonPath): unknown => {
     if (!isObject(value)) return value
     const restoreParts = () => mapParts(value, (item, key) => restoreSecrets(item, [...path, key]), unescapeKey)
-    const part = typeof value[REDACTED] === "number" ? hidden[value[REDACTED]] : undefined
+    const part = typeof value[REDACTED_KEY] === "number" ? hidden[value[REDACTED_KEY]] : undefined
     if (part === undefined) return Option.getOrElse(parseTagged(value), restoreParts)
     restoredSecrets.push([path, part.path])
     return part.value
@@ -334,7 +350,8 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   const remasked = mask(codec, encoded.value)
   const isHidden = (path: JsonPath): boolean =>
     remasked.hidden.some((item) => item.path.every((key, index) => index >= path.length || key === path[index]))
-  // A secret must stay hidden, but another member of a union may have an unredacted field at the same path.
+  // The correction is rejected if a restored secret would become visible, which happens if another member of a union
+  // has an unredacted field at the same path.
   const exposedSecret = unreadable === undefined ? restoredSecrets.find(([newPath]) => !isHidden(newPath)) : undefined
   if (exposedSecret !== undefined) return failAsMoved(exposedSecret[0])
   const [version, value] = untagVersion(encoded.value)

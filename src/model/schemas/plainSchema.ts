@@ -12,18 +12,18 @@ import { withChanges } from "./changed.ts"
 import { OMIT_UNDEFINED, preservesValuesOf } from "./unionMembers.ts"
 
 export const plainSchema = <S extends Schema.Constraint>(schema: S): Schema.toCodecJson<S> =>
-  Schema.make(arrange(Schema.toCodecJson(schema).ast))
+  Schema.make(reorderUnions(Schema.toCodecJson(schema).ast))
 
 /** Reorders the unions of a schema as `plainSchema` does, so that constructors pick the same member as the codec. */
 export const orderedSchema = <S extends Schema.Top>(schema: S): S => {
-  const ast = arrange(schema.ast)
+  const ast = reorderUnions(schema.ast)
   return ast === schema.ast ? schema : Schema.make<S>(ast)
 }
 
 /** Reorders all unions of a schema. The function is memoized, because a recursive schema refers to itself. */
-const arrange = Function.memoize((ast: AST): AST => {
+const reorderUnions = Function.memoize((ast: AST): AST => {
   const encoding = ast.encoding && mapOrReuse(ast.encoding, (link) => {
-    const to = arrange(link.to)
+    const to = reorderUnions(link.to)
     return to === link.to ? link : new SchemaAST.Link(to, link.transformation)
   })
   switch (ast._tag) {
@@ -31,34 +31,38 @@ const arrange = Function.memoize((ast: AST): AST => {
       const types = SchemaAST.isOptional(ast) && ast.types.some(acceptsNull)
         ? mapOrReuse(ast.types, omitUndefined)
         : ast.types
-      return withChanges(ast, { encoding, types: mapOrReuse(arrangeMembers(types), arrange) })
+      return withChanges(ast, { encoding, types: mapOrReuse(reorderMembers(types), reorderUnions) })
     }
     case "Objects":
       return withChanges(ast, {
         encoding,
-        propertySignatures: mapOrReuse(ast.propertySignatures, arrangeField),
-        indexSignatures: mapOrReuse(ast.indexSignatures, arrangeIndex)
+        propertySignatures: mapOrReuse(ast.propertySignatures, reorderInField),
+        indexSignatures: mapOrReuse(ast.indexSignatures, reorderInIndexSignature)
       })
     case "Arrays":
       return withChanges(ast, {
         encoding,
-        elements: mapOrReuse(ast.elements, arrange),
-        rest: mapOrReuse(ast.rest, arrange)
+        elements: mapOrReuse(ast.elements, reorderUnions),
+        rest: mapOrReuse(ast.rest, reorderUnions)
       })
     case "Declaration":
-      return withChanges(ast, { encoding, typeParameters: mapOrReuse(ast.typeParameters, arrange) })
+      return withChanges(ast, { encoding, typeParameters: mapOrReuse(ast.typeParameters, reorderUnions) })
     case "Suspend":
-      return withChanges(ast, { encoding, thunk: () => arrange(ast.thunk()) })
+      return withChanges(ast, { encoding, thunk: () => reorderUnions(ast.thunk()) })
     default:
       return withChanges(ast, { encoding })
   }
 })
 
-const arrangeField = (field: SchemaAST.PropertySignature): SchemaAST.PropertySignature =>
-  arrange(field.type) === field.type ? field : new SchemaAST.PropertySignature(field.name, arrange(field.type))
+const reorderInField = (field: SchemaAST.PropertySignature): SchemaAST.PropertySignature =>
+  reorderUnions(field.type) === field.type
+    ? field
+    : new SchemaAST.PropertySignature(field.name, reorderUnions(field.type))
 
-const arrangeIndex = (index: SchemaAST.IndexSignature): SchemaAST.IndexSignature =>
-  arrange(index.type) === index.type ? index : new SchemaAST.IndexSignature(index.parameter, arrange(index.type))
+const reorderInIndexSignature = (index: SchemaAST.IndexSignature): SchemaAST.IndexSignature =>
+  reorderUnions(index.type) === index.type
+    ? index
+    : new SchemaAST.IndexSignature(index.parameter, reorderUnions(index.type))
 
 const mapOrReuse = <A, As extends ReadonlyArray<A>>(
   parts: As & ReadonlyArray<A>,
@@ -86,13 +90,13 @@ const omitUndefined = (type: AST): AST => {
     : type
 }
 
-const arrangeMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
+const reorderMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
   if (isSafeOrder(types)) return types
   const ordered = sortMembers(types)
   return isSafeOrder(ordered) ? ordered : withStrictVariantsFirst(ordered)
 }
 
-/** Whether no member accepts and alters the values of a later member. */
+/** Whether no member of a union accepts and alters the values of a later member. */
 const isSafeOrder = (types: ReadonlyArray<AST>): boolean =>
   types.every((type, index) =>
     types.every((first, firstIndex) => firstIndex >= index || preservesValuesOf(first, type))
@@ -111,7 +115,7 @@ const sortMembers = (types: ReadonlyArray<AST>): ReadonlyArray<AST> => {
         !preservesValuesOf(type, other) && (otherIndex < index || preservesValuesOf(other, type))
       )
     )
-    // The constraints form a cycle, so no order is correct.
+    // If each remaining member must come after another member, no order is correct, and the declared order is kept.
     if (next < 0) return types
     ordered.push(...remaining.splice(next, 1))
   }
@@ -146,7 +150,7 @@ const fieldNamesOf = (type: AST): ReadonlyArray<PropertyKey> | undefined => {
 const strictVariantOf = (type: AST, names: ReadonlySet<PropertyKey>): AST => {
   const ownNames = fieldNamesOf(type) ?? []
   const forbiddenFields = [...names].filter((name) => !ownNames.includes(name)).map((name) =>
-    new SchemaAST.PropertySignature(name, NEVER)
+    new SchemaAST.PropertySignature(name, ABSENT_FIELD_SCHEMA)
   )
   const forbidFields = (ast: AST): AST => {
     if (ast._tag === "Objects" && !ast.encoding) {
@@ -160,10 +164,10 @@ const strictVariantOf = (type: AST, names: ReadonlySet<PropertyKey>): AST => {
 }
 
 /** The schema of a field that must be absent. */
-const NEVER = new SchemaAST.Never(undefined, undefined, undefined, new SchemaAST.Context(true, false))
+const ABSENT_FIELD_SCHEMA = new SchemaAST.Never(undefined, undefined, undefined, new SchemaAST.Context(true, false))
 
 /** Whether a member of a union is one of the strict variants that `withStrictVariantsFirst` has added. */
 export const isStrictVariant = (type: AST): boolean =>
   type.encoding
     ? isStrictVariant(type.encoding.at(-1)!.to)
-    : type._tag === "Objects" && type.propertySignatures.some((field) => field.type === NEVER)
+    : type._tag === "Objects" && type.propertySignatures.some((field) => field.type === ABSENT_FIELD_SCHEMA)

@@ -2,9 +2,9 @@
 import { Schema, SchemaAST } from "effect"
 import { type Field, hashOf, type Shape, unknown } from "../../protocol/rules/shapes.ts"
 
-/** A schema with more parts than this is sent to other nodes only as a hash. */
+/** A schema with more AST nodes than this is sent to other nodes only as a hash. */
 const MAX_PARTS = 300
-/** The maximum number of parts that are visited. */
+/** The maximum number of a schema's AST nodes that are visited to describe the schema. */
 const MAX_VISITED_PARTS = 10_000
 const MAX_DEPTH = 20
 

@@ -12,8 +12,8 @@ export const shareUnchanged = (before: unknown, after: unknown): unknown => {
 }
 
 /**
- * Shares the parts of both objects, and returns whether the objects are equal. Instances of unknown classes never count
- * as equal, because they may have private fields.
+ * Replaces the unchanged parts of `after` by those of `before`, and returns whether the two objects are equal.
+ * Instances of unknown classes never count as equal, because they may have private fields.
  */
 const shareParts = (before: object, after: object): boolean => {
   if (Array.isArray(after)) return shareElements(before as Array<unknown>, after)
@@ -44,7 +44,8 @@ const shareFields = (before: PlainObject, after: PlainObject): boolean => {
 }
 
 /**
- * Shares the elements of two arrays. An element that has moved, for example after an insertion, is found by its hash.
+ * Replaces the unchanged elements of `after` by those of `before`, and returns whether the two arrays are equal. An
+ * element that has moved, for example after an insertion, is found by its hash.
  */
 const shareElements = (before: ReadonlyArray<unknown>, after: Array<unknown>): boolean => {
   let byHash: Map<number, unknown> | undefined

@@ -44,7 +44,8 @@ const parsers = new Map<string, (text: string) => unknown>([
 ])
 
 /**
- * Returns the value that a tagged object stands for. Returns `None` for other objects, and if the string doesn't parse.
+ * Returns the value that an object such as `{ "~bigint": "5" }` stands for. Returns `None` for other objects, and if
+ * the string doesn't parse.
  */
 export const parseTagged = (value: JsonFields): Option.Option<unknown> => {
   const [tag = ""] = Object.keys(value)

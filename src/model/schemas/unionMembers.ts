@@ -5,7 +5,7 @@
 import { Function, Option, SchemaAST, SchemaGetter, SchemaTransformation } from "effect"
 import type { AST } from "effect/SchemaAST"
 
-/** The comparison has a depth limit, because schemas may be recursive. */
+/** The depth to which two members of a union are compared. The depth is limited because schemas may be recursive. */
 const MAX_DEPTH = 4
 
 /** Encodes `undefined` by omitting the field. */
@@ -71,7 +71,10 @@ const preservesFields = (first: SchemaAST.Objects, other: SchemaAST.Objects): bo
     [...firstFields].every(([name, type]) => otherFields.has(name) || (SchemaAST.isOptional(type) && !type.encoding))
 }
 
-/** The result is cached, because each member of a large union is compared with all other members. */
+/**
+ * Returns the schemas of a struct's fields by name. The result is cached, because each member of a large union is
+ * compared with all other members.
+ */
 const fieldsOf = Function.memoize((ast: SchemaAST.Objects): ReadonlyMap<PropertyKey, AST> =>
   new Map(ast.propertySignatures.map(({ name, type }) => [name, type]))
 )

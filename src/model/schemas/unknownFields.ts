@@ -10,17 +10,23 @@ import { areSameItems } from "../../util/areSameItems.ts"
 type Fields = Readonly<Record<string, unknown>>
 
 export interface UnknownFields {
-  /** The structs that the value matches. The fields are restored only into a value that matches the same structs. */
+  /**
+   * The struct schemas that the value matches. The unknown fields are restored only into a value that matches the same
+   * schemas.
+   */
   readonly structs: ReadonlyArray<Struct>
   readonly fields: Fields
   /** The unknown fields of nested structs, by the name of the declared field that contains them. */
   readonly nested: ReadonlyMap<string, UnknownFields>
 }
 
-/** A struct or record in its encoded form. */
+/** The schema of a struct or record in its encoded form, prepared for finding undeclared fields. */
 interface Struct {
   readonly types: ReadonlyMap<string, AST>
-  /** The possible structs of each field. The map is computed lazily, because a struct may contain itself. */
+  /**
+   * The struct schemas that each field's value may match. The map is computed lazily, because a struct may contain
+   * itself.
+   */
   nested: ReadonlyMap<string, ReadonlyArray<Struct>> | undefined
   /** The required and literal fields, which distinguish this struct from the other members of its union. */
   readonly discriminators: ReadonlyArray<SchemaAST.PropertySignature>
@@ -33,7 +39,10 @@ export const collectUnknownFields = (type: AST, value: unknown): UnknownFields |
   return hasOnlyDeclaredFields(candidates, value) ? undefined : collect(candidates, value)
 }
 
-/** Whether every field is declared. That is nearly always so, and this fast path therefore avoids allocations. */
+/**
+ * Whether the schemas declare every field of a value. That is nearly always so, and this fast path therefore avoids
+ * allocations.
+ */
 const hasOnlyDeclaredFields = (candidates: ReadonlyArray<Struct>, value: unknown): boolean => {
   if (candidates.length === 0 || typeof value !== "object" || value === null) return true
   const fields = value as Fields
@@ -95,7 +104,9 @@ const restore = (
   return { ...value, ...Object.fromEntries(restoredFields), ...without(fields, value) }
 }
 
-/** Merges the unknown fields of two merged values. */
+/**
+ * Merges the undeclared fields of the states of two instances that are being merged. If both have a field, `mine` wins.
+ */
 export const mergeUnknownFields = (
   mine: UnknownFields | undefined,
   theirs: UnknownFields | undefined
@@ -143,7 +154,7 @@ const structsOf = Function.memoize((type: AST): ReadonlyArray<Struct> => {
 
 const OPEN_TAGS: ReadonlySet<string> = new Set(["Any", "Unknown", "ObjectKeyword", "Declaration"])
 
-/** `Schema.Struct({})` keeps every object as it is. */
+/** Whether a schema is `Schema.Struct({})`, which keeps every object as it is. */
 const isEmptyStruct = (type: AST): boolean =>
   type._tag === "Objects" && type.propertySignatures.length + type.indexSignatures.length === 0
 

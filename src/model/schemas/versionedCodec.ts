@@ -46,8 +46,8 @@ export const versionedCodec = (
 }
 
 /**
- * Returns the codec for writing a value that was read in `version`. Writing an earlier version would erase the fields
- * that `down` omits.
+ * Returns the codec for writing a value that was read in the schema version `version`. Writing an earlier version would
+ * erase the fields that the migration `down` omits.
  */
 export const codecAfterReading = (codec: PlainCodec, version = 1): PlainCodec => {
   const { versions } = codec
@@ -76,7 +76,8 @@ const codecWriting = (
         unknownVersion(version, all.length)
       if (decoded._tag === "Failure" || version === all.length) return decoded
       const upgraded = applySteps(steps.slice(version).map(({ up }) => up), decoded.value, `up from version ${version}`)
-      // The migrated value is validated, because the types of the steps don't cover the checks of a schema.
+      // The migrated value is validated, because the TypeScript types of the migration functions don't cover the checks
+      // of a schema.
       const validation = upgraded._tag === "Success" ? all.at(-1)!.encode(upgraded.value) : undefined
       return validation?._tag === "Failure"
         ? Exit.fail(`the steps from version ${version} give an invalid value: ${describe(validation)}`)

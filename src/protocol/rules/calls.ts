@@ -1,5 +1,5 @@
 /**
- * Deduplication of calls between nodes, so that each is executed at most once (H21).
+ * Deduplication of calls between nodes, so that each is executed at most once (failure history H21 in protocol.md).
  *
  * Each caller numbers its calls. The node that runs the process records the number and the response, so it responds to
  * a retry from the table instead of executing the call again. Each call also carries the caller's low watermark, which
@@ -21,14 +21,16 @@ import type { SectionId } from "./ids.ts"
 import { RefusedCalls } from "./refusedCalls.ts"
 import { isSettledBy, mergedOpenCalls, type OpenCalls } from "./openCalls.ts"
 
-/** What the receiving node knows about one call. */
+/** The state of one incoming call, as the receiving node has recorded it. */
 export type CallRecord =
   | { readonly _tag: "Running"; readonly process: string; readonly deadlineMs: number }
   | { readonly _tag: "Answered"; readonly process: string; readonly deadlineMs: number; readonly reply: unknown }
   /** The caller has received the response or has stopped waiting, so this call is a late duplicate. */
   | { readonly _tag: "Settled" }
 
-/** A call record that is changed in place, so that recording a response allocates nothing. */
+/**
+ * The mutable form of a `CallRecord`. The object is changed in place, so that recording a response allocates nothing.
+ */
 interface StoredCall {
   _tag: "Running" | "Answered"
   readonly process: string
@@ -36,14 +38,16 @@ interface StoredCall {
   reply: unknown
 }
 
+/** The calls that this node has received from one other node, and that caller's watermarks. */
 interface CallerRecord {
   readonly calls: Map<number, StoredCall>
-  /** Low watermark: the caller waits for no call below it. */
+  /** The caller's low watermark: the caller waits for no call with a lower number than this. */
   floor: number
   /** The highest number among the calls that have left or reached this node together with their process. */
   lastMoved: number
   /**
-   * The watermarks of individual processes that are above `floor`. The responses that they settle are dropped lazily.
+   * The caller's watermarks for individual processes, where these are above its overall watermark (`floor`). Responses
+   * that the caller no longer needs according to these watermarks are dropped lazily.
    */
   readonly processWatermarks: Map<string, { readonly calls: OpenCalls; readonly deadlineMs: number }>
   /** The time since which this record has contained nothing but the caller's low watermark. */
@@ -54,10 +58,11 @@ interface CallerRecord {
  * A duplicate of a call may arrive this long after its deadline, if the network or the caller was stalled. A response
  * is retained until then, or until the caller's watermark passes it, which usually happens much earlier.
  */
-const LATE_MS = 60_000
+const MAX_DUPLICATE_DELAY_MS = 60_000
 
 /**
- * The watermark of a silent caller is dropped after this time, which is far longer than a duplicate can be in flight.
+ * If a caller sends nothing for this long, its watermark is dropped. The time is far longer than a duplicate call can
+ * be in flight.
  */
 export const FORGET_CALLER_MS = 10 * 60_000
 
@@ -70,16 +75,16 @@ export interface MovedCall {
 }
 
 /**
- * The watermark of a process moves with its responses, as a pseudo-call with this number. Earlier releases skip that
- * entry, because they consider it settled.
+ * When a process moves, each caller's watermark for that process is sent among the responses, as a pseudo-call with
+ * this call number. Earlier releases skip the pseudo-call, because its number is below every watermark.
  */
-const WATERMARK = 0
+const WATERMARK_SEQ = 0
 
-const isSettled = ({ floor, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
+const isCallerDoneWith = ({ floor, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
   seq < floor || (processWatermarks.size > 0 && isSettledBy(processWatermarks.get(process)?.calls ?? [], seq))
 
-/** All rejected calls share this record. */
-const REJECTED: CallRecord = {
+/** The one `CallRecord` that represents every call that this node has rejected because it was overloaded. */
+const REJECTED_CALL_RECORD: CallRecord = {
   _tag: "Answered",
   process: "",
   deadlineMs: 0,
@@ -143,14 +148,15 @@ export class CallTable {
 
   /** Returns what is known about a call, and records nothing. */
   find(caller: SectionId, seq: number): CallRecord | undefined {
-    return this.#callers.get(caller)?.calls.get(seq) ?? (this.#isRejected(caller, seq) ? REJECTED : undefined)
+    return this.#callers.get(caller)?.calls.get(seq) ??
+      (this.#isRejected(caller, seq) ? REJECTED_CALL_RECORD : undefined)
   }
 
   #isRejected(caller: SectionId, seq: number): boolean {
     return !this.#rejectedCalls.isEmpty && this.#rejectedCalls.has(caller, seq)
   }
 
-  /** Records an unknown call as rejected, so that a late duplicate of the call is never executed. */
+  /** Records that a new call was rejected, so that a late duplicate of the call is never executed. */
   reject(caller: SectionId, seq: number): void {
     this.#rejectedCalls.add(caller, seq)
   }
@@ -162,8 +168,8 @@ export class CallTable {
   }
 
   /**
-   * Whether another node may have received the call, too. Only one number is stored per caller, so all earlier calls
-   * count as moved as well.
+   * Whether the call may have moved between nodes with its process, so that another node may have received it, too.
+   * Only the highest moved call number is stored per caller, so all earlier calls count as moved as well.
    */
   mayHaveMoved(caller: SectionId, seq: number): boolean {
     return seq <= (this.#callers.get(caller)?.lastMoved ?? 0)
@@ -176,10 +182,10 @@ export class CallTable {
   receive(caller: SectionId, seq: number, process: string, deadlineMs: number): CallRecord | undefined {
     const record = this.#callerRecord(caller)
     const { calls } = record
-    const known = calls.get(seq)
-    if (known !== undefined) return known
-    if (isSettled(record, process, seq)) return { _tag: "Settled" }
-    if (this.#isRejected(caller, seq)) return REJECTED
+    const existingCall = calls.get(seq)
+    if (existingCall !== undefined) return existingCall
+    if (isCallerDoneWith(record, process, seq)) return { _tag: "Settled" }
+    if (this.#isRejected(caller, seq)) return REJECTED_CALL_RECORD
     record.emptySinceMs = undefined
     calls.set(seq, { _tag: "Running", process, deadlineMs, reply: undefined })
     this.#addToIndex(process, caller, seq)
@@ -222,8 +228,8 @@ export class CallTable {
   }
 
   /**
-   * Sets the watermark of a caller for one process. The watermark expires when a response with the given deadline
-   * would.
+   * Sets a caller's watermark for one process: the caller needs no more responses from that process below the last
+   * number in `calls`, except for the listed numbers. The watermark expires `MAX_DUPLICATE_DELAY_MS` after `deadlineMs`.
    */
   settleExcept(caller: SectionId, process: string, calls: OpenCalls, deadlineMs: number): void {
     const { processWatermarks } = this.#callerRecord(caller)
@@ -234,7 +240,9 @@ export class CallTable {
     })
   }
 
-  /** The low watermark of each caller. */
+  /**
+   * Yields each caller with its low watermark (`floor`), the lowest call number for which the caller may still wait.
+   */
   *floors(): Generator<readonly [caller: SectionId, floor: number]> {
     for (const [id, { floor }] of this.#callers) if (floor > 0) yield [id, floor]
   }
@@ -252,11 +260,12 @@ export class CallTable {
     this.#isIndexUsed = false
     for (const [id, caller] of this.#callers) {
       for (const [seq, { _tag, deadlineMs, process }] of caller.calls) {
-        const isExpired = deadlineMs + LATE_MS < nowMs || (_tag === "Answered" && isSettled(caller, process, seq))
+        const isExpired = deadlineMs + MAX_DUPLICATE_DELAY_MS < nowMs ||
+          (_tag === "Answered" && isCallerDoneWith(caller, process, seq))
         if (isExpired) this.#drop(caller, id, seq)
       }
       for (const [process, { calls, deadlineMs }] of caller.processWatermarks) {
-        if (deadlineMs + LATE_MS < nowMs || (calls.at(-1) ?? 0) <= caller.floor) {
+        if (deadlineMs + MAX_DUPLICATE_DELAY_MS < nowMs || (calls.at(-1) ?? 0) <= caller.floor) {
           caller.processWatermarks.delete(process)
         }
       }
@@ -278,26 +287,31 @@ export class CallTable {
       for (const seq of [...seqs].sort((a, b) => a - b)) {
         const call = record.calls.get(seq)
         if (call?._tag !== "Answered") continue
-        if (isSettled(record, process, seq)) this.#drop(record, caller, seq)
+        if (isCallerDoneWith(record, process, seq)) this.#drop(record, caller, seq)
         else movedCalls.push({ caller, seq, deadlineMs: call.deadlineMs, reply: call.reply })
       }
     }
     for (const [caller, record] of this.#callers) {
-      const open = record.processWatermarks.get(process)
-      if (open !== undefined) {
-        movedCalls.push({ caller, seq: WATERMARK, deadlineMs: open.deadlineMs, reply: [SUCCESS, open.calls] })
+      const processWatermark = record.processWatermarks.get(process)
+      if (processWatermark !== undefined) {
+        movedCalls.push({
+          caller,
+          seq: WATERMARK_SEQ,
+          deadlineMs: processWatermark.deadlineMs,
+          reply: [SUCCESS, processWatermark.calls]
+        })
       }
     }
     return movedCalls
   }
 
-  /** Merges the responses that have come with a process. */
+  /** Adds the responses and watermarks that have arrived with a process that has moved to this node. */
   mergeMoved(process: string, movedCalls: ReadonlyArray<MovedCall>): void {
     const changedCallers = new Set<CallerRecord>()
     for (const { caller: id, deadlineMs, reply, seq } of movedCalls) {
       const caller = this.#callerRecord(id)
-      if (seq === WATERMARK) this.settleExcept(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
-      if (seq === WATERMARK || seq < caller.floor) continue
+      if (seq === WATERMARK_SEQ) this.settleExcept(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
+      if (seq === WATERMARK_SEQ || seq < caller.floor) continue
       this.#drop(caller, id, seq)
       caller.calls.set(seq, { _tag: "Answered", process, deadlineMs, reply })
       this.#addToIndex(process, id, seq)

@@ -1,7 +1,8 @@
 /**
- * In-order, at-most-once delivery of casts between nodes (H22): sequence numbers and a reorder buffer, as in TCP.
+ * In-order, at-most-once delivery of casts between nodes (failure history H22 in protocol.md): sequence numbers and a
+ * reorder buffer, as in TCP.
  *
- * The sender, which is one run of a node, numbers its casts to each name. The node that runs the process delivers them
+ * The sender, which is one boot of a node, numbers its casts to each name. The node that runs the process delivers them
  * in that order, each at most once. A cast that arrives early waits at most `GAP_MS` for the missing casts, since they
  * may be lost. When a process moves, the progress with each of its senders moves with it.
  */
@@ -10,13 +11,16 @@ import { OrderedMap } from "../table/orderedMap.ts"
 
 /** Sequence number of a cast from one sender to one name. */
 export interface CastNumber {
-  /** The number of the series. Each cast of a later series follows all casts of earlier series. */
+  /**
+   * The number of the cast's series, which is a sequence of casts from one sender to one name without a long pause.
+   * Each cast of a later series follows all casts of earlier series.
+   */
   readonly series: number
   /** The position within the series. Positions count from 1, without gaps. */
   readonly number: number
   /**
-   * The number of the first cast since the process last started. A receiver without a record of the sender expects this
-   * number first.
+   * The number of the sender's first cast since the receiving process last started. A receiver that has no record of
+   * the sender expects this number first.
    */
   readonly first: number
 }
@@ -28,7 +32,7 @@ export interface CastProgress {
   readonly last: number
 }
 
-/** An early cast waits this long for the missing casts before it. */
+/** A cast that arrives out of order waits this long for the missing casts before it. */
 export const GAP_MS = 500
 
 /**
@@ -37,28 +41,38 @@ export const GAP_MS = 500
  */
 const MAX_IN_FLIGHT_MS = 60_000
 
-/** After this long without a cast the series of a sender has ended, and its record is dropped. */
+/**
+ * After a sender has sent no cast for this long, its series of casts is over, and the receiver drops its record of the
+ * sender.
+ */
 const FORGET_SENDER_MS = 2 * MAX_IN_FLIGHT_MS
 
-/** The most senders that a process remembers. Each node is a sender, and so is each of its runs of the last minutes. */
+/**
+ * The most senders of casts that a process remembers. Each boot of a node counts as a separate sender for a few
+ * minutes.
+ */
 const MAX_SENDERS = 10_000
 
-/** The most early casts that are buffered for a process. The limit equals the default capacity of a mailbox. */
+/** The most out-of-order casts that are buffered for a process. The limit equals the default capacity of a mailbox. */
 const MAX_EARLY_CASTS = 1024
 
 /**
- * The most names to which one node tracks casts. Beyond the limit, the oldest counter is evicted: its name begins a new
- * series, and its casts in flight may be lost.
+ * The most names for which one node counts the casts that it sends. Beyond the limit, the oldest counter is evicted:
+ * the next cast to that name begins a new series, and earlier casts that are still in flight may be lost.
  */
 const MAX_COUNTERS = 100_000
 
 // ---- the sender's side
 
+/** The numbering of the casts that this node sends to one name. */
 interface Counter {
   readonly series: number
   last: number
   first: number
-  /** The continuity (state lineage) of the receiving process, as the sender knew it when it sent the last cast. */
+  /**
+   * The receiving process's `continuity`, as the sender knew it at its last cast. The value changes whenever the
+   * process starts again with a new state.
+   */
   continuity: number | undefined
   sentMs: number
 }
@@ -70,7 +84,10 @@ export class CastNumbers {
   #lastSeries = 0
   #size = 0
 
-  /** Returns the number of the next cast to another node; `continuity` is that of the process there, if it is known. */
+  /**
+   * Returns the number of the next cast to a process on another node. `continuity` identifies the lineage of that
+   * process's state, if the sender knows it.
+   */
   next(sworm: string, name: string, nowMs: number, continuity?: number): CastNumber {
     const counter = this.#activeCounter(sworm, name, nowMs) ?? this.#beginSeries(sworm, name, nowMs)
     if (continuity !== undefined && continuity !== counter.continuity) {
@@ -88,7 +105,10 @@ export class CastNumbers {
     return counter === undefined ? undefined : { series: counter.series, number: ++counter.last, first: counter.first }
   }
 
-  /** Releases the last number for reuse, because its cast was not sent. */
+  /**
+   * Takes back the last cast number that was issued for a name, because that cast was not sent. The next cast reuses
+   * the number.
+   */
   releaseLast(sworm: string, name: string): void {
     const counter = this.#counters.get(sworm)?.get(name)
     if (counter !== undefined) counter.last--
@@ -136,6 +156,7 @@ export class CastNumbers {
 
 // ---- the holder's side
 
+/** A cast that has arrived before an earlier cast of the same sender, and waits for that cast. */
 interface EarlyCast<A> {
   readonly series: number
   readonly number: number
@@ -151,17 +172,29 @@ interface SenderRecord<A> {
   series: number
   /** Number of the last cast that was delivered. */
   last: number
-  /** The waiting casts, sorted by number. `#takeReady` drops any that have been delivered in the meantime. */
+  /**
+   * The casts that have arrived out of order, sorted by number. `#takeReady` drops those that have been delivered in
+   * the meantime.
+   */
   readonly early: Array<EarlyCast<A>>
   usedMs: number
 }
 
-/** The receiver's record for one process: the progress of each sender, and early casts. */
+/**
+ * Puts the incoming casts of one process in order. The class tracks the last delivered cast of each sender, and buffers
+ * casts that arrive out of order.
+ */
 export class CastLog<A> {
-  /** The map is created on first use, since each woken or moved process has a log, and most get no casts. */
+  /**
+   * The progress of each sender. The map is created on first use, since each woken or moved process has a `CastLog`,
+   * and most processes get no casts.
+   */
   #senders: Map<SectionId, SenderRecord<A>> | undefined
-  /** Whether all casts delivered in the past are recorded here, so that an unknown sender begins with 1. */
-  #isComplete = false
+  /**
+   * Whether every cast that the process has ever received is accounted for here. If so, the first cast of an unknown
+   * sender must have the number 1.
+   */
+  #hasCompleteHistory = false
   #earlyCount = 0
   #usedMs = 0
   #lostCount = 0
@@ -208,17 +241,19 @@ export class CastLog<A> {
 
   #takeReady(record: SenderRecord<A>, nowMs: number): A | undefined {
     while (record.early.length > 0) {
-      const head = record.early[0]!
-      if (!isOutdated(record, head) && !this.#isReady(record, head, nowMs)) return undefined
+      const firstWaiting = record.early[0]!
+      if (!isOutdated(record, firstWaiting) && !this.#isReady(record, firstWaiting, nowMs)) return undefined
       record.early.shift()
       this.#earlyCount--
-      if (!isOutdated(record, head)) return this.#deliver(record, head, head.item, head.sinceMs !== -Infinity)
+      if (!isOutdated(record, firstWaiting)) {
+        return this.#deliver(record, firstWaiting, firstWaiting.item, firstWaiting.sinceMs !== -Infinity)
+      }
     }
     return undefined
   }
 
-  #isReady({ early, last, series }: SenderRecord<A>, head: EarlyCast<A>, nowMs: number): boolean {
-    return isExpected({ last, series }, head) || head.series < early[early.length - 1]!.series ||
+  #isReady({ early, last, series }: SenderRecord<A>, firstWaiting: EarlyCast<A>, nowMs: number): boolean {
+    return isExpected({ last, series }, firstWaiting) || firstWaiting.series < early[early.length - 1]!.series ||
       this.#earlyCount > MAX_EARLY_CASTS || dueMs(early) <= nowMs
   }
 
@@ -233,7 +268,7 @@ export class CastLog<A> {
     let record = this.#senders?.get(id)
     if (record === undefined) {
       if (this.size >= MAX_SENDERS) this.#evict()
-      const last = this.#isComplete ? 0 : Math.min(first, number) - 1
+      const last = this.#hasCompleteHistory ? 0 : Math.min(first, number) - 1
       ;(this.#senders ??= new Map()).set(id, record = { series, last, early: [], usedMs: nowMs })
     }
     record.usedMs = this.#usedMs = nowMs
@@ -250,9 +285,9 @@ export class CastLog<A> {
 
   #bufferEarly({ early }: SenderRecord<A>, item: EarlyCast<A>): void {
     let at = early.length
-    while (at > 0 && compare(early[at - 1]!, item) > 0) at--
+    while (at > 0 && comparePositions(early[at - 1]!, item) > 0) at--
     const before = early[at - 1]
-    if (before !== undefined && compare(before, item) === 0) {
+    if (before !== undefined && comparePositions(before, item) === 0) {
       before.sinceMs = Math.min(before.sinceMs, item.sinceMs)
       return
     }
@@ -260,15 +295,17 @@ export class CastLog<A> {
     this.#earlyCount++
   }
 
-  /** The time at which the first early cast stops waiting, or `Infinity` if no cast waits. */
+  /**
+   * The earliest time at which an out-of-order cast stops waiting for missing casts, or `Infinity` if no cast waits.
+   */
   get dueMs(): number {
-    let due = Infinity
-    if (this.#earlyCount === 0) return due
-    for (const { early } of this.#senders?.values() ?? []) due = Math.min(due, dueMs(early))
-    return due
+    let earliestDueMs = Infinity
+    if (this.#earlyCount === 0) return earliestDueMs
+    for (const { early } of this.#senders?.values() ?? []) earliestDueMs = Math.min(earliestDueMs, dueMs(early))
+    return earliestDueMs
   }
 
-  /** Restarts the wait of all early casts, because the missing casts may still arrive with a handoff. */
+  /** Restarts the timeouts of all out-of-order casts, because the missing casts may still arrive with a handoff. */
   restartWaits(nowMs: number): void {
     if (this.#earlyCount === 0) return
     for (const { early } of this.#senders?.values() ?? []) for (const item of early) item.sinceMs = nowMs
@@ -306,7 +343,9 @@ export class CastLog<A> {
     for (const [sender, { last, series }] of this.#senders ?? []) progressBySender.set(sender, { sender, series, last })
     for (const [sender, { number, series }] of waiting) {
       const current = progressBySender.get(sender)
-      // If a cast of an earlier series still waits, no cast of the later series has been handled.
+      // A cast that waits in the mailbox is not handled yet, so the sender's progress is set back to just before that
+      // cast. This also holds across series: no cast of a later series is handled before a waiting cast of an earlier
+      // series.
       if (current !== undefined && isOutdated(current, { series, number })) {
         progressBySender.set(sender, { sender, series, last: number - 1 })
       }
@@ -315,11 +354,11 @@ export class CastLog<A> {
   }
 
   /**
-   * Merges the progress that another node has recorded. `isComplete` says that the process has moved here from that
-   * node, so no sender is missing.
+   * Merges another node's record of the last cast that the process has received from each sender. `isComplete` says
+   * that the process has moved here from that node, so no sender is missing.
    */
   mergeProgress(progress: ReadonlyArray<CastProgress>, isComplete: boolean, nowMs: number): void {
-    this.#isComplete ||= isComplete
+    this.#hasCompleteHistory ||= isComplete
     this.#usedMs = nowMs
     for (const { last, sender, series } of progress) {
       const record = this.#senders?.get(sender)
@@ -331,7 +370,7 @@ export class CastLog<A> {
     }
   }
 
-  /** Drops senders that have been silent for long; returns whether the whole record can be dropped. */
+  /** Drops the senders that have sent no cast for long. Returns whether this whole `CastLog` can be dropped. */
   expire(nowMs: number): boolean {
     for (const [id, { early, usedMs }] of this.#senders ?? []) {
       if (early.length === 0 && nowMs - usedMs > FORGET_SENDER_MS) this.#senders!.delete(id)
@@ -347,7 +386,7 @@ export class CastLog<A> {
 type CastPosition = Pick<CastNumber, "series" | "number">
 type LastDelivered = Pick<CastProgress, "series" | "last">
 
-const compare = (a: CastPosition, b: CastPosition): number => a.series - b.series || a.number - b.number
+const comparePositions = (a: CastPosition, b: CastPosition): number => a.series - b.series || a.number - b.number
 
 const isOutdated = ({ last, series }: LastDelivered, cast: CastPosition): boolean =>
   cast.series < series || (cast.series === series && cast.number <= last)
@@ -357,7 +396,7 @@ const isExpected = ({ last, series }: LastDelivered, cast: CastPosition): boolea
   cast.series >= series && cast.number === (cast.series === series ? last + 1 : 1)
 
 const dueMs = <A>(early: ReadonlyArray<EarlyCast<A>>): number => {
-  let since = Infinity
-  for (const { sinceMs } of early) since = Math.min(since, sinceMs)
-  return since + GAP_MS
+  let earliestSinceMs = Infinity
+  for (const { sinceMs } of early) earliestSinceMs = Math.min(earliestSinceMs, sinceMs)
+  return earliestSinceMs + GAP_MS
 }

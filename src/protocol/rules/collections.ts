@@ -1,34 +1,39 @@
 /**
- * The entries of a collection are items with the key `entry GENERATION KEY`. The head of a row has the generation of
- * each of its collections. Clearing a collection drops its generation, which takes constant time, and leaves its items
- * to the sweeper.
+ * The entries of a collection are stored as items, which are key-value pairs beside the process's row in the snapshot
+ * store. Their keys have the form `entry GENERATION KEY`, and the row's header has the current generation of each
+ * collection. Clearing a collection drops its generation, which takes constant time, and a background sweeper deletes
+ * the items later.
  *
- * Uncommitted writes form a linked list in the process's image, so rolling back a turn also rolls back its writes.
+ * Uncommitted writes form a linked list in the process's in-memory data (its image), so rolling back a turn also rolls
+ * back its writes.
  */
 
 export const MAX_KEY_BYTES = 512
 export const MAX_VALUE_BYTES = 128 * 1024
 export const MAX_PAGE_ENTRIES = 1000
-/** Limits of the writes of one turn. */
+/** The most writes to collections that one turn may make. `MAX_TURN_BYTES` limits their total size. */
 export const MAX_TURN_WRITES = 10_000
 export const MAX_TURN_BYTES = 4 * 1024 * 1024
 
 export type EntryKey = string | number
 
-/** The generation of each collection that has had an entry. */
+/**
+ * Maps the name of each collection that has had an entry to its generation, the id that prefixes the collection's
+ * stored keys until the collection is cleared.
+ */
 export type Generations = ReadonlyMap<string, string>
 
 export const NO_GENERATIONS: Generations = new Map()
 
 // ---- keys
 
-const DIGITS = 16
+const NUMBER_KEY_DIGITS = 16
 
 /** Encodes a key so that the UTF-8 order of encoded keys equals the order of the keys. */
 export const encodeKey = (key: EntryKey): string =>
   typeof key === "string"
     ? `t${key}`
-    : (key < 0 ? "n" : "p") + String(key < 0 ? key + Number.MAX_SAFE_INTEGER : key).padStart(DIGITS, "0")
+    : (key < 0 ? "n" : "p") + String(key < 0 ? key + Number.MAX_SAFE_INTEGER : key).padStart(NUMBER_KEY_DIGITS, "0")
 
 export const decodeKey = (key: string): EntryKey =>
   key[0] === "t" ? key.slice(1) : Number(key.slice(1)) - (key[0] === "n" ? Number.MAX_SAFE_INTEGER : 0)
@@ -50,8 +55,9 @@ export const keyAfter = (key: string): string => `${key}\0`
 
 // ---- writes that are not committed
 
+/** An uncommitted write to a collection, as a node of a linked list that leads back to the last committed write. */
 export interface PendingWrite {
-  /** The key of the item; `undefined` if the write clears a collection. */
+  /** The key under which the entry is stored, or `undefined` if the write clears a collection. */
   readonly key: string | undefined
   readonly value: Uint8Array | undefined
   /** The generations of all collections after this write. */
@@ -65,8 +71,8 @@ export interface PendingWrite {
    */
   before: PendingWrite | "committed" | undefined
   /**
-   * A range that a read has found empty right after this write. Later reads skip it in the store, which still has its
-   * entries.
+   * A range of keys that a read has found empty right after this write. Later reads don't query the store for this
+   * range, because the store still has the entries that the uncommitted writes have removed.
    */
   emptied?: ItemRange
   /**
@@ -100,8 +106,8 @@ export const withWrite = (
 })
 
 /**
- * Returns the latest pending value of each selected item, which is `undefined` for a removed item. Only writes after
- * `since` count.
+ * Returns the latest uncommitted value for each selected key, which is `undefined` for a removed entry. Only writes
+ * after `since` count.
  */
 export const pendingItems = (
   last: PendingWrite | undefined,
@@ -116,7 +122,7 @@ export const pendingItems = (
   return items
 }
 
-/** The latest pending write whose `emptied` range is selected. */
+/** Returns the latest uncommitted write that has an `emptied` range for which `isSelected` is true. */
 export const findEmptied = (
   last: PendingWrite | undefined,
   isSelected: (range: ItemRange) => boolean
@@ -129,15 +135,15 @@ export const findEmptied = (
 
 // ---- collections that expire
 
-const EXPIRING = "\n"
+const EXPIRING_PREFIX = "\n"
 
 /**
  * Returns the name of an internal collection whose entries are all written before `wallMs`. Release 0.1.3 drops the
  * collection at that time.
  */
-export const expiringAt = (wallMs: number): string => `${EXPIRING}${wallMs}`
+export const expiringAt = (wallMs: number): string => `${EXPIRING_PREFIX}${wallMs}`
 
-export const isExpiring = (collection: string): boolean => collection.startsWith(EXPIRING)
+export const isExpiring = (collection: string): boolean => collection.startsWith(EXPIRING_PREFIX)
 
 /** Drops the collections whose entries were all written before a time. Returns the same map if nothing has expired. */
 export const withoutExpired = (generations: Generations, beforeMs: number): Generations => {

@@ -1,4 +1,7 @@
-/** Deltas: the parts of sections that one node sends to another, and how they are cut from a section. */
+/**
+ * Deltas: the parts of the registry that one node sends to another. This module cuts them from the sections, each of
+ * which holds the entries that one node has written.
+ */
 import type { ColdNames } from "../table/coldNames.ts"
 import { nameKey } from "../wire/entries.ts"
 import type { EntryWriter } from "../wire/entryWriter.ts"
@@ -13,7 +16,9 @@ export interface Delta<Entries = ReadonlyArray<DecodedEntry>> {
   readonly section: SectionId
   readonly from: number
   readonly to: number
-  /** Every node has received the deletion marks up to this version, so those marks may be dropped. */
+  /**
+   * Every node has received the section's records of deleted keys up to this version, so those records may be dropped.
+   */
   readonly swept: number
   readonly entries: Entries
 }
@@ -32,7 +37,7 @@ export type Cut<Entries> = (section: Section, from: number, maxBytes: number, is
   readonly left: number
 }
 
-/** Returns a `Cut` that decodes the entries into objects. */
+/** Returns a function that reads entries from a section, and decodes them into objects. */
 export const decodedCut = (cold: ColdNames): Cut<ReadonlyArray<DecodedEntry>> => (section, from, maxBytes, isFirst) => {
   const entries: Array<DecodedEntry> = []
   let left = maxBytes
@@ -52,7 +57,10 @@ const decodeItem = (cold: ColdNames, item: StoredEntry | number): DecodedEntry =
   return [nameKey(sworm, name), version, entry]
 }
 
-/** Returns a `Cut` that encodes the entries into the writer, without allocating objects for names in cold storage. */
+/**
+ * Returns a function that reads entries from a section, and encodes them into `writer`. The function allocates no
+ * objects for entries that are held as bytes (in cold storage).
+ */
 export const packedCut =
   (cold: ColdNames, writer: EntryWriter): Cut<PackedEntries> => (section, from, maxBytes, isFirst) => {
     const startOffset = writer.size
@@ -72,7 +80,10 @@ export const packedCut =
     return { entries, to: section.version, left: maxBytes - (writer.size - startOffset) }
   }
 
-/** Writes an entry, and returns its version. */
+/**
+ * Encodes a registry entry into `writer`, and returns the entry's version. A numeric `item` is the entry's position in
+ * cold storage.
+ */
 const writeItem = (cold: ColdNames, item: StoredEntry | number, writer: EntryWriter): number => {
   if (typeof item === "number") return cold.write(item, writer)
   if (item.sworm === undefined) writer.writeEntry(item.name, item.version, item.value)
@@ -81,14 +92,14 @@ const writeItem = (cold: ColdNames, item: StoredEntry | number, writer: EntryWri
 }
 
 /**
- * Returns what a peer with these versions lacks: about `maxBytes` of it, or one larger entry. A delta may end before
- * its section does, but nothing within it is skipped, so each delta is contiguous. Sections that the peer has dropped
- * are left out.
+ * Returns the registry entries that a peer with these versions lacks: about `maxBytes` of entries, or one larger entry.
+ * A delta may end before its section does, but no entry within a delta is skipped. Sections that the peer has dropped
+ * (`droppedVersions`) are left out.
  */
 export const missingDeltas = <Entries>(
   sections: Iterable<readonly [SectionId, Section]>,
   peerVersions: VersionVector,
-  buried: VersionVector | undefined,
+  droppedVersions: VersionVector | undefined,
   maxBytes: number,
   cut: Cut<Entries>
 ): Array<Delta<Entries>> => {
@@ -96,7 +107,7 @@ export const missingDeltas = <Entries>(
   let remainingBytes = maxBytes
   for (const [id, section] of sections) {
     const from = peerVersions.get(id) ?? 0
-    if (section.version <= from || remainingBytes <= 0 || (buried?.get(id) ?? -1) >= section.version) continue
+    if (section.version <= from || remainingBytes <= 0 || (droppedVersions?.get(id) ?? -1) >= section.version) continue
     const { entries, left, to } = cut(section, from, remainingBytes, deltas.length === 0)
     remainingBytes = left
     if (to > from) deltas.push({ section: id, from, to, swept: section.swept, entries })

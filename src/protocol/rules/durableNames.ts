@@ -1,8 +1,8 @@
 /**
- * The record of a durable name in a `NameStore`: the last claim of the name, and its ended registrations. `applyWrite`
- * decides how a write changes the stored record. Both sides of a network partition may write. Of two claims, the higher
- * epoch wins, and with equal epochs the first write wins. An end wins against any epoch, and so does the first of two
- * registrations. The expiry of a lease wins only up to its epoch.
+ * The record of a durable name in a `NameStore`, which holds the name's last registry entry (its claim) and its ended
+ * registrations. `applyWrite` decides how a write changes the stored record, since both sides of a network partition
+ * may write. Of two claims, the higher epoch wins, and with equal epochs the first write wins. A deletion wins against
+ * any epoch, and so does the first of two registrations. The expiry of a lease wins only up to its epoch.
  */
 import { extrasOf, nextAt, withExtras } from "./claimExtras.ts"
 import { wakeAt, withMissedTicks, withNextTicks } from "./timers.ts"
@@ -20,22 +20,23 @@ interface EndedRegistration {
   readonly atMs: number
 }
 
+/** The record of a durable name in the name store. */
 export interface DurableName {
   /**
-   * When the process is due to wake. The time is stored beside the encoded record, so only records that were read have
-   * it.
+   * When the sleeping process is due to wake. The name store keeps the time beside the encoded record, so this field is
+   * set only in a record that was read from the store.
    */
   readonly dueMs?: number | undefined
-  /** The highest epoch of a claim or of an end. */
+  /** The highest epoch at which the process has run or was deleted. */
   readonly epoch: number
-  /** The section that has written the last claim. */
+  /** The section id of the node that has written `claim`. */
   readonly holder: SectionId
-  /** The last claim, or `undefined` if the process was deleted. */
+  /** The process's last registry entry, or `undefined` if the process was deleted. */
   readonly claim: Claim | undefined
   readonly ended: ReadonlyArray<EndedRegistration>
   /**
-   * When the process was last deleted or reset while it had the mark `hasSends`. Its pending sends and its records of
-   * senders may have been lost then.
+   * When the process was last deleted or reset while its flag `hasSends` was set. Its undelivered sends, and the
+   * records by which it detects duplicate sends, may have been lost then.
    */
   readonly forcedEndMs?: number | undefined
   /**
@@ -45,40 +46,43 @@ export interface DurableName {
   readonly renewedMs?: number | undefined
 }
 
-/** What a node writes of a name: its claim, ended registrations, or both. */
+/**
+ * One write of a node to a name's record in the name store: the process's registry entry (its claim), ended
+ * registrations, or both.
+ */
 export interface NameWrite {
   readonly holder: SectionId
   readonly atMs: number
   readonly claim: Claim | undefined
-  /** Registrations whose lease has expired are written as `lapseOf`. */
+  /** The registrations that have ended. A registration whose lease has expired is written as `lapseOf(id)`. */
   readonly ended: ReadonlyArray<RegistrationId>
   /** The epoch up to which the registrations in `ended` have ended, or 0 if the list is empty. */
   readonly endedEpoch: number
-  /** Ended registrations whose row has been erased. */
+  /** The ended registrations for which the process's row in the snapshot store has been erased. */
   readonly erased?: ReadonlyArray<RegistrationId> | undefined
   readonly renewedMs?: number | undefined
   /**
-   * This flag is set until the holder has stored a snapshot. Until then the store may have sends of another instance,
-   * so the mark `hasSends` must stay.
+   * Whether the write must leave the stored flag `hasSends` set. This is so until the writing node has stored a
+   * snapshot of the process, because until then the store may have sends of another instance.
    */
   readonly preservesMark?: boolean | undefined
   /**
-   * The registrations that are known to have ended. The list is set for a process with snapshots, which may replace a
-   * rival registration only if that rival has ended.
+   * The registrations that the writer knows to have ended. The list is set for a process with snapshots, which may
+   * replace another registration of the same name only if that registration has ended.
    */
   readonly tombed?: ReadonlyArray<RegistrationId> | undefined
   /**
-   * This flag is set before `reset` drops the process's records of senders, so that those senders don't deliver handled
-   * sends again.
+   * This flag is set before `reset` drops the records by which the process detects duplicate sends, so that the senders
+   * don't deliver handled sends again.
    */
   readonly dropsSenders?: boolean | undefined
-  /** The last time at which the store was known to have the claim's life, in ms since 1970. */
+  /** The last time at which the name store was known to have the registration of `claim`, in ms since 1970. */
   readonly livedMs?: number | undefined
 }
 
 /**
- * The outcome of a write. `"outdated"` means that another instance has a higher claim. `"ended"` means that another
- * node has ended the claim's registrations.
+ * The outcome of a write to the name store. `"outdated"` means that the registry entry of another instance has
+ * priority. `"ended"` means that another node has ended the writer's registrations.
  */
 export type WriteOutcome = "written" | "outdated" | "ended"
 
@@ -87,16 +91,20 @@ export type WriteOutcome = "written" | "outdated" | "ended"
  * the name again.
  */
 export const END_RETENTION_MS = 7 * 24 * 60 * 60 * 1000
-/** Limit of ended registrations in a record, which is written as a whole. */
+/**
+ * The most ended registrations that a name's record lists. The list is limited because each write replaces the whole
+ * record.
+ */
 const MAX_ENDED = 100
 
-/** The registrations whose ends a record lists. */
+/** Returns the ids of the registrations that a name's record in the name store lists as ended. */
 export const endedOf = (record: DurableName | undefined): ReadonlyArray<RegistrationId> =>
   record?.ended.map(({ registration }) => registration) ?? []
 
 /**
- * Whether a record proves that these registrations have lost the name permanently. A life has its record from beginning
- * to end, unless the record was restored from a backup that is older than the life.
+ * Whether a name's record in the name store proves that these registrations have ended permanently. A record that shows
+ * a different registration is such a proof, because a durable registration (a life) stays in the record until it ends.
+ * The exception is a record that was restored from a backup older than the registration.
  */
 export const hasEndedIn = (record: DurableName | undefined, registrations: ReadonlyArray<RegistrationId>): boolean => {
   if (record === undefined) return false
@@ -104,7 +112,10 @@ export const hasEndedIn = (record: DurableName | undefined, registrations: Reado
   return areDifferentLives(record.claim?.registrations ?? [], registrations) && record.epoch >= lifeIn(registrations)
 }
 
-/** Returns an end that covers all registrations in a record. */
+/**
+ * Returns all registrations in a name's record, current and ended, with the record's epoch. The result describes a
+ * deletion that covers them all.
+ */
 export const endOf = (
   record: DurableName
 ): { readonly registrations: ReadonlyArray<RegistrationId>; readonly epoch: number } => ({
@@ -112,16 +123,22 @@ export const endOf = (
   epoch: record.epoch
 })
 
-/** Whether no instance that the claim knows of has taken a snapshot yet. */
+/** Whether the registry entry shows that no snapshot of the process has been taken yet. */
 export const isUnstored = (claim: Claim): boolean => claim.extras?.replicas === undefined
 
-/** Whether a record is that of another registration, which was made while this claim was on its way to the store. */
+/**
+ * Whether the stored registry entry (`record`) belongs to another registration of the name, which was made while
+ * `claim` was on its way to the name store.
+ */
 export const isRival = (record: Claim | undefined, claim: Claim): record is Claim =>
   record !== undefined && isUnstored(claim) && !hasLife(claim) && !overlap(claim.registrations, record.registrations)
 
-/** Returns the registrations that a tombstone lists, without the prefix that marks a lapse. */
-export const withoutLapseMarks = (listedEnds: ReadonlyArray<string>): ReadonlyArray<RegistrationId> =>
-  listedEnds.map((id) => isLapse(id) ? lapsedIn(id) : id)
+/**
+ * Returns the registration ids that a tombstone lists, without the prefix that marks an id as ended for only one
+ * instance (lapsed).
+ */
+export const withoutLapseMarks = (listedIds: ReadonlyArray<string>): ReadonlyArray<RegistrationId> =>
+  listedIds.map((id) => isLapse(id) ? lapsedIn(id) : id)
 
 /**
  * A placeholder for the replicas of a lost cluster. It shows that snapshots once existed, so a missing snapshot means
@@ -130,8 +147,9 @@ export const withoutLapseMarks = (listedEnds: ReadonlyArray<string>): ReadonlyAr
 export const LOST_REPLICAS: Replicas = { epoch: 0, seq: 0, nodes: [], after: [] }
 
 /**
- * Returns the claim in its stored form, without the replica nodes, which are gone by the time that the record is
- * needed. `dueMs` is the time of a timer that the stored image may have, but that the claim doesn't show.
+ * Returns a registry entry (claim) in the form for the name store. That form omits the replica nodes, which are gone by
+ * the time that the entry is read again. `dueMs` is the time of a timer that the process's stored snapshot may have,
+ * but that the entry doesn't show.
  */
 export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim => {
   const { replicas, timers } = extrasOf(claim)
@@ -144,16 +162,16 @@ export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim 
 }
 
 /**
- * Whether a change only replaces the replicas of an earlier epoch by the first replicas of the current epoch. The
- * stored record then needs no write.
+ * Whether a change of a registry entry only replaces the replica nodes of an earlier epoch by the first replica nodes
+ * of the current epoch. The name's record in the name store then needs no write.
  */
 export const isRelisted = (before: Claim | undefined, after: Claim | undefined): boolean =>
   before?.mode === "live" && after?.epoch === before.epoch &&
   (before.extras?.replicas?.epoch ?? Infinity) < after.epoch && after.extras?.replicas?.epoch === after.epoch
 
 /**
- * Returns the claim with which a sleeping process wakes. The claim has one message for each repeated timer that was due
- * during the sleep.
+ * Returns the registry entry (claim) with which a sleeping process wakes. Its timers include one message for each
+ * repeated timer that was due during the sleep.
  */
 export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: number): Claim => {
   const { timers } = extrasOf(claim)
@@ -162,7 +180,7 @@ export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: num
     : withExtras(claim, { timers: withNextTicks(withMissedTicks(timers, dueMs, wallMs), wallMs) })
 }
 
-/** Combines a write with a later one of the same node that has not been sent yet. */
+/** Combines two writes of this node to the same name's record, neither of which has been sent to the name store yet. */
 export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite => {
   const ended = union(before.ended, after.ended)
   const claim = after.claim ?? before.claim
@@ -182,46 +200,48 @@ export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite =>
 }
 
 /**
- * Whether a life that has no record may have ended so long ago that its record was removed. Otherwise the store has
- * lost the record.
+ * Whether a durable registration (a life) that the name store doesn't have may have ended so long ago that its record
+ * was removed. Otherwise the store has lost the record.
  */
-const mayBeForgotten = ({ atMs, claim, livedMs = atMs }: NameWrite): boolean =>
+const mayHaveExpiredFromStore = ({ atMs, claim, livedMs = atMs }: NameWrite): boolean =>
   hasLife(claim) && atMs - livedMs >= END_RETENTION_MS
 
-/** Returns the record after a write, and the outcome of the write. */
+/** Returns a name's record in the name store after a write, and the outcome of the write. */
 export const applyWrite = (
   before: DurableName | undefined,
   write: NameWrite
 ): readonly [after: DurableName, outcome: WriteOutcome] => {
   const { atMs, claim, endedEpoch, holder, preservesMark, renewedMs = before?.renewedMs, tombed } = write
-  const listedEnds = before === undefined && mayBeForgotten(write)
+  const listedIds = before === undefined && mayHaveExpiredFromStore(write)
     ? [...write.ended, ...claim!.registrations]
     : write.ended
-  // An expiry may arrive after a failover, when the next instance may already have renewed its lease.
+  // The expiry of a lease is ignored for the registrations of a stored instance with a higher epoch. The expiry may
+  // arrive after a failover, when the next instance may already have renewed its lease.
   const continuedRegistrations = before?.claim !== undefined && before.claim.epoch > endedEpoch
     ? before.claim.registrations
     : []
-  const addedEnds = [
+  const newEndedIds = [
     ...new Set(
-      withoutLapseMarks(listedEnds.filter((id) => !isLapse(id) || !continuedRegistrations.includes(lapsedIn(id))))
+      withoutLapseMarks(listedIds.filter((id) => !isLapse(id) || !continuedRegistrations.includes(lapsedIn(id))))
     )
   ]
-  const recentEnds = (before?.ended ?? []).filter((end) => atMs - end.atMs < END_RETENTION_MS)
-  const isNew = (id: RegistrationId): boolean => !recentEnds.some(({ registration }) => registration === id)
-  const ended = [...recentEnds, ...addedEnds.filter(isNew).map((registration) => ({ registration, atMs }))].slice(
+  const recentEnded = (before?.ended ?? []).filter((end) => atMs - end.atMs < END_RETENTION_MS)
+  const isNew = (id: RegistrationId): boolean => !recentEnded.some(({ registration }) => registration === id)
+  const ended = [...recentEnded, ...newEndedIds.filter(isNew).map((registration) => ({ registration, atMs }))].slice(
     -MAX_ENDED
   )
   const endedIds = ended.map(({ registration }) => registration)
   const survivingClaim = before?.claim === undefined || areEnded(before.claim.registrations, endedIds)
     ? undefined
     : before.claim
-  // The late end of another registration must not raise the epoch, or the current life would count as outdated.
+  // While a durable registration (a life) exists, the late deletion of another registration doesn't raise the record's
+  // epoch. Otherwise the writes of the current registration would count as outdated.
   const epoch = Math.max(before?.epoch ?? 0, hasLife(survivingClaim) ? 0 : endedEpoch)
-  const isDropped = survivingClaim === undefined || write.dropsSenders === true
-  const forcedEndMs = isDropped && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
+  const mayLoseSends = survivingClaim === undefined || write.dropsSenders === true
+  const forcedEndMs = mayLoseSends && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs
   const forcedEndField = forcedEndMs !== undefined && atMs - forcedEndMs < END_RETENTION_MS ? { forcedEndMs } : {}
   const renewalField = renewedMs === undefined || survivingClaim === undefined ? {} : { renewedMs }
-  const base: DurableName = {
+  const baseRecord: DurableName = {
     epoch,
     holder: before?.holder ?? holder,
     claim: survivingClaim,
@@ -229,28 +249,29 @@ export const applyWrite = (
     ...forcedEndField,
     ...renewalField
   }
-  if (claim === undefined) return [base, "written"]
-  if (hasEndedIn({ ...base, epoch: before?.epoch ?? 0 }, claim.registrations)) return [base, "ended"]
+  if (claim === undefined) return [baseRecord, "written"]
+  if (hasEndedIn({ ...baseRecord, epoch: before?.epoch ?? 0 }, claim.registrations)) return [baseRecord, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
   const losesToRival = tombed !== undefined && isRival(survivingClaim, claim) &&
     !areEnded(survivingClaim.registrations, tombed)
-  if (!isLater || losesToRival) return [base, "outdated"]
-  const wasMarked = survivingClaim?.extras?.hasSends === true
-  const claimToWrite = preservesMark === true && wasMarked ? withExtras(claim, { hasSends: true }) : claim
-  // The next registration may reach the store before the end of the current registration does.
-  const isReplaced = wasMarked && !overlap(claim.registrations, survivingClaim.registrations)
-  const after = { ...base, epoch: Math.max(claim.epoch, epoch), holder, claim: claimToWrite }
+  if (!isLater || losesToRival) return [baseRecord, "outdated"]
+  const hadSends = survivingClaim?.extras?.hasSends === true
+  const claimToWrite = preservesMark === true && hadSends ? withExtras(claim, { hasSends: true }) : claim
+  // If another registration replaces a process that has stored sends, the record notes in `forcedEndMs` that those
+  // sends may be lost. The new registration may reach the store before the deletion of the old process does.
+  const isReplaced = hadSends && !overlap(claim.registrations, survivingClaim.registrations)
+  const after = { ...baseRecord, epoch: Math.max(claim.epoch, epoch), holder, claim: claimToWrite }
   return [isReplaced ? { ...after, forcedEndMs: atMs } : after, "written"]
 }
 
-/** Whether a record still has the mark `hasSends` after the write of a claim that lacks the mark. */
+/** Whether a name's record still has the flag `hasSends` after the write of a registry entry that lacks the flag. */
 export const hasPreservedMark = (after: DurableName, { claim }: NameWrite): boolean =>
   claim !== undefined && claim.extras?.hasSends !== true && after.claim?.extras?.hasSends === true
 
 /**
- * Whether the process was deleted with the mark `hasSends` after `sinceMs`. `tombed` lists ended registrations that the
- * record may still lack.
+ * Whether the process was deleted after `sinceMs` while its flag `hasSends` was set, so that sends may have been lost.
+ * `tombed` lists ended registrations that the name's record may still lack.
  */
 export const hasEndedByForce = (
   { claim, forcedEndMs = -Infinity }: DurableName,
@@ -271,7 +292,7 @@ export const dueAt = (claim: Claim, wallMs: number): number | undefined => {
   return dueMs === Infinity ? undefined : Math.floor(dueMs)
 }
 
-/** The version of the format. Later releases may append fields. */
+/** The version of the stored format of a name's record. Later releases may append fields. */
 const VERSION = 1
 
 export const encodeDurableName = ({ claim, ended, epoch, forcedEndMs, holder, renewedMs }: DurableName): Uint8Array =>
@@ -281,11 +302,11 @@ export const encodeDurableName = ({ claim, ended, epoch, forcedEndMs, holder, re
     holder,
     claim === undefined ? null : encodeClaim(claim),
     ended.map(({ atMs, registration }) => [registration, atMs]),
-    // A `forcedEndMs` of 0 only fills the position, since an end in 1970 has no effect.
+    // If only `renewedMs` is set, a 0 fills the position of `forcedEndMs`. A deletion in 1970 has no effect.
     ...renewedMs !== undefined ? [forcedEndMs ?? 0, renewedMs] : forcedEndMs === undefined ? [] : [forcedEndMs]
   ]))
 
-/** Decodes a stored record. Throws `BadFrame` if the bytes are not a valid record. */
+/** Decodes a name's record from the name store. Throws `BadFrame` if the bytes are not a valid record. */
 export const decodeDurableName = (bytes: Uint8Array): DurableName => {
   const [version, epoch, holder, claim, ended, forcedEndMs, renewedMs] = asArray(msgpack.decode(bytes))
   if (version !== VERSION) return fail(`a record of version ${VERSION}, not ${String(version)}`)

@@ -1,6 +1,7 @@
 /**
- * Garbage collection of tombstones and of dead nodes' sections (PROTOCOL R9 and R10), as far as one node's own replica
- * decides it. This module is pure, and its caller checks what all other nodes have.
+ * Garbage collection of tombstones and of the registry entries of dead nodes (rules R9 and R10 in protocol.md), as far
+ * as one node can decide it from its own copy of the registry. This module is pure, and its caller checks what all
+ * other nodes have.
  */
 import {
   asTombstoneEntries,
@@ -13,18 +14,22 @@ import {
 } from "./claims.ts"
 import type { SectionId } from "./ids.ts"
 
+/**
+ * What this node knows about the sections of dead nodes. A section holds the registry entries that one node has
+ * written.
+ */
 export interface DeadSections {
   readonly isGone: (section: SectionId) => boolean
   /**
-   * Whether a peer has dropped at least as much of the section as is stored here, which proves that living sections
-   * have its tombstones.
+   * Whether a peer has already dropped a dead node's section, at the version that this node has or a later version.
+   * That proves that living nodes have copied the section's tombstones.
    */
   readonly isDischarged: (section: SectionId) => boolean
 }
 
 type Entries = Iterable<readonly [SectionId, NameEntry]>
 
-/** The union of the tombstones in living sections. */
+/** Returns the union of the tombstones that living nodes have written for a name. */
 const livingTombstones = (entries: Entries, { isGone }: DeadSections): Pick<Tombstone, "registrations" | "epoch"> => {
   let registrations: ReadonlyArray<string> = []
   let epoch = 0
@@ -36,17 +41,26 @@ const livingTombstones = (entries: Entries, { isGone }: DeadSections): Pick<Tomb
   return { registrations, epoch }
 }
 
-/** The part of a dead node's entry that must be preserved elsewhere before its section can be dropped. */
+/**
+ * The part of a dead node's registry entry that must be preserved elsewhere before the dead node's entries can be
+ * dropped.
+ */
 export type Leftover =
   | { readonly _tag: "Nothing" }
-  /** No tombstone covers the entry's claim, and no living section supersedes it, so the failover must happen first. */
+  /**
+   * The dead node's claim on the name has neither ended nor been superseded by a living node's claim, so the failover
+   * must happen first.
+   */
   | { readonly _tag: "Claim" }
-  /** No living section lists these ended registrations, so the name's registrar must copy them into its own section. */
+  /**
+   * No living node's tombstone lists these ended registrations, so the node that handles the name's registrations (its
+   * registrar) must copy them into a tombstone of its own.
+   */
   | { readonly _tag: "Tombstone"; readonly tombstone: Tombstone }
 
 const NOTHING: Leftover = { _tag: "Nothing" }
 
-/** Returns what is still needed of one name in a dead section (R9). */
+/** Returns what is still needed of a dead node's registry entry for one name (rule R9 in protocol.md). */
 export const leftoverOf = (
   entries: Entries,
   view: NameView,
@@ -54,8 +68,8 @@ export const leftoverOf = (
   { claim, tombstone }: NameEntry,
   deadSections: DeadSections
 ): Leftover => {
-  const isCovered = claim !== undefined && includesAll(view.tombed, claim.registrations)
-  if (claim !== undefined && !isCovered) {
+  const hasClaimEnded = claim !== undefined && includesAll(view.tombed, claim.registrations)
+  if (claim !== undefined && !hasClaimEnded) {
     const held = { section: deadSection, claim }
     const isSuperseded = view.claims.some((other) =>
       other.claim.mode !== "prepared" && !deadSections.isGone(other.section) && supersedes(other, held)
@@ -65,11 +79,11 @@ export const leftoverOf = (
   if (deadSections.isDischarged(deadSection)) return NOTHING
   const registrations = union(
     tombstone?.registrations ?? [],
-    isCovered ? asTombstoneEntries(view, claim.registrations) : []
+    hasClaimEnded ? asTombstoneEntries(view, claim.registrations) : []
   )
-  const epoch = Math.max(tombstone?.epoch ?? 0, isCovered ? claim.epoch : 0)
-  const living = livingTombstones(entries, deadSections)
-  if (includesAll(living.registrations, registrations) && epoch <= living.epoch) return NOTHING
+  const epoch = Math.max(tombstone?.epoch ?? 0, hasClaimEnded ? claim.epoch : 0)
+  const livingTombstone = livingTombstones(entries, deadSections)
+  if (includesAll(livingTombstone.registrations, registrations) && epoch <= livingTombstone.epoch) return NOTHING
   return {
     _tag: "Tombstone",
     tombstone: { registrations, epoch, reason: tombstone?.reason ?? view.endReason ?? "Unregistered" }
@@ -77,8 +91,8 @@ export const leftoverOf = (
 }
 
 /**
- * Whether a tombstone ends a claim outside the given section. Without the tombstone, that claim would become valid
- * again.
+ * Whether a tombstone invalidates the registry entry (claim) of any node except `section`. Without the tombstone, that
+ * claim would become valid again.
  */
 export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, section?: SectionId): boolean => {
   for (const [other, { claim }] of entries) {
@@ -89,15 +103,18 @@ export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, s
 }
 
 /**
- * Whether a name is unchanged since its process failed permanently at this epoch: the failure has freed the name, or a
- * durable name is still held. Otherwise the record of that failure is outdated.
+ * Whether a name is unchanged since its process failed permanently at this epoch: either the name is still free after
+ * the failure, or the failed process still holds its durable name. Otherwise the record of that failure is outdated.
  */
 export const isStillFailed = ({ claims: [top], endedEpoch, endReason = "GivenUp" }: NameView, epoch: number): boolean =>
   top === undefined
     ? endedEpoch <= epoch && endReason === "GivenUp"
     : top.claim.epoch === epoch && top.claim.extras?.isDown === true
 
-/** Whether no entry stored here needs this node's own tombstone any more (R10). */
+/**
+ * Whether this node may drop its own tombstone for a name, as far as its copy of the registry shows (rule R10 in
+ * protocol.md).
+ */
 export const isTombstoneUnneeded = (
   entries: Entries,
   view: NameView,

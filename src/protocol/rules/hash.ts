@@ -21,8 +21,8 @@ const mixBlock = (hash: number, block: number): number => {
   return (Math.imul(hash, 5) + 0xe6546b64) | 0
 }
 
-/** Mixes in the bytes after the last whole block. */
-const mixLast = (block: number): number => {
+/** Scrambles the bytes after the last whole four-byte block, as MurmurHash3 does with its tail. */
+const mixTail = (block: number): number => {
   const k = Math.imul(block, C1)
   return Math.imul((k << 15) | (k >>> 17), C2)
 }
@@ -67,7 +67,7 @@ const hashOf = (text: string, seed: number): number => {
     if (code >= 0x80) return hashOfBytes(text, seed)
     block |= code << ((i - wholeBlocksLength) * 8)
   }
-  return mix32(hash ^ mixLast(block) ^ text.length)
+  return mix32(hash ^ mixTail(block) ^ text.length)
 }
 
 const encoder = new TextEncoder()
@@ -89,7 +89,7 @@ const hashOfBytes = (text: string, seed: number): number => {
     hash = mixBlock(hash, block)
     block = 0
   }
-  return mix32(hash ^ mixLast(block) ^ written)
+  return mix32(hash ^ mixTail(block) ^ written)
 }
 
 /** Returns a 64-bit hash as a string. */

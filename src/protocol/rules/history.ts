@@ -1,15 +1,15 @@
-/** The history of a name, merged from what several nodes have observed and from its claim. */
+/** The history of a name, merged from what several nodes have observed and from the name's registry entry. */
 import type { Claim } from "./claims.ts"
 import { nodeOf, type SectionId } from "./ids.ts"
 import { stampMillis } from "./stamp.ts"
 
-/** The parts of a `Held` that distinguish one instance from another. */
+/** The parts of a node's registry entry (its claim) that distinguish one instance of a process from another. */
 export interface NotedHolder {
   readonly section: SectionId
   readonly claim: Pick<Claim, "epoch" | "continuity"> & Partial<Pick<Claim, "mode" | "merged">>
 }
 
-/** A change of a name's holder, as one node has observed it. */
+/** A change of the instance that holds a name, such as a start, a move or a deletion, as one node has observed it. */
 export interface HolderChange {
   readonly atMs: number
   readonly before: NotedHolder | undefined
@@ -19,7 +19,7 @@ export interface HolderChange {
   readonly fate?: "died" | "left" | undefined
 }
 
-/** What only the holder knows about the start of an epoch. */
+/** The facts about the start of an instance that only the instance's own node knows. */
 export interface Circumstances {
   /** Whether the process began with a snapshot. */
   readonly isRestored?: boolean | undefined
@@ -38,14 +38,17 @@ export interface ProcessNote {
 }
 
 /**
- * Ranks reports of one change by how much their observer knows: the holder, a node that received the update
- * immediately, a node that joined later.
+ * Ranks reports of the same event by how much their observer knows, best first: the process's own node (`holder`), a
+ * node that received the update immediately (`witness`), and a node that joined later (`late`).
  */
-const RANK = { holder: 0, witness: 1, late: 2 } as const
+const OBSERVER_RANK = { holder: 0, witness: 1, late: 2 } as const
 
-/** A node's report of a change, as it is sent to others. */
+/** One node's report of an event in the history of a name, as it is sent to other nodes. */
 export interface HistoryReport {
-  /** Epoch and section of the claim that began or ended. They identify the change on all nodes. */
+  /**
+   * The epoch and the section id of the registry entry that appeared or disappeared. Together they identify the event
+   * on all nodes.
+   */
   readonly epoch: number
   readonly section: SectionId
   readonly isEnd: boolean
@@ -60,10 +63,10 @@ export interface Happened {
 }
 
 /**
- * Updates normally arrive within milliseconds. An update that is later than this was received after a join or a network
- * partition.
+ * A node normally learns of a process's start within milliseconds. If the registry update is later than this, the node
+ * has received it after a join or a network partition.
  */
-const LATE_MS = 1000
+const MAX_UPDATE_DELAY_MS = 1000
 export const MAX_HISTORY_ENTRIES = 100
 
 const END_DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -75,46 +78,47 @@ const END_DESCRIPTIONS: Readonly<Record<string, string>> = {
   OwnerGone: "its node is gone"
 }
 
-const describeFate = ({ before, fate }: HolderChange): string => `its node "${nodeOf(before!.section)}" ${fate}`
+const describeNodeLoss = ({ before, fate }: HolderChange): string => `its node "${nodeOf(before!.section)}" ${fate}`
 
 const describeEnd = (change: HolderChange): string => {
   const { before, endReason, fate } = change
   if (endReason === undefined) {
-    return fate === undefined ? `stopped running on "${nodeOf(before!.section)}"` : describeFate(change)
+    return fate === undefined ? `stopped running on "${nodeOf(before!.section)}"` : describeNodeLoss(change)
   }
   return endReason in END_DESCRIPTIONS ? `ended: ${endReason} (${END_DESCRIPTIONS[endReason]})` : `ended: ${endReason}`
 }
 
 /**
- * Describes how one claim has replaced another. `circumstances` is `undefined` unless the observer holds the new claim.
+ * Describes how one instance of a process has replaced another. `circumstances` is `undefined` unless the observing
+ * node runs the new instance.
  */
 const describeSuccession = (change: HolderChange, circumstances: Circumstances | undefined): string => {
   const [before, after] = [change.before!, change.after!]
   const [from, to] = [`"${nodeOf(before.section)}"`, `"${nodeOf(after.section)}"`]
-  const isUnbroken = before.claim.continuity === after.claim.continuity
+  const hasSameLineage = before.claim.continuity === after.claim.continuity
   const isElsewhere = before.section !== after.section
   if (isElsewhere && (change.fate !== undefined || from === to)) {
-    const cause = from === to ? `its node ${from} was restarted` : describeFate(change)
+    const cause = from === to ? `its node ${from} was restarted` : describeNodeLoss(change)
     if (circumstances?.isRestored === true) return `${cause}; continued from its snapshot on ${to}`
     if (after.claim.mode === "prepared") return `moved from ${from} to ${to}`
-    return `${cause}; ${isUnbroken ? "continued" : "started again"} on ${to}`
+    return `${cause}; ${hasSameLineage ? "continued" : "started again"} on ${to}`
   }
   if (isElsewhere) {
     if (before.claim.mode === "prepared" && after.claim.mode === "live") {
       return `did not stay on ${from}; continued on ${to}`
     }
     const isMove = after.claim.mode === "prepared" || before.claim.mode === "released"
-    if (isUnbroken) return `moved from ${from} to ${to}`
+    if (hasSameLineage) return `moved from ${from} to ${to}`
     return isMove ? `moved from ${from} to ${to}, without its state` : `the copy on ${to} replaced the one on ${from}`
   }
   const merged = after.claim.merged?.at(-1)
   if (merged !== undefined && merged !== before.claim.merged?.at(-1)) return `ran twice; the copies became one on ${to}`
-  return isUnbroken && circumstances?.hasCrashed !== true ? `continued on ${to}` : `started again on ${to}`
+  return hasSameLineage && circumstances?.hasCrashed !== true ? `continued on ${to}` : `started again on ${to}`
 }
 
 /**
- * Describes a change for other nodes, or returns `undefined` if there is nothing to report. `ownSection` is the
- * observer's section.
+ * Describes a start, move or deletion of a process for other nodes, or returns `undefined` if there is nothing to
+ * report. `ownSection` is the section id of the observing node.
  */
 export const reportOf = (
   change: HolderChange,
@@ -126,26 +130,33 @@ export const reportOf = (
   if (held === undefined) return undefined
   const { claim: { continuity, epoch }, section } = held
   const isOwn = section === ownSection
-  const account = { epoch, section, isEnd: after === undefined, rank: isOwn ? RANK.holder : RANK.witness, atMs }
-  if (after === undefined) return { ...account, what: describeEnd(change) }
+  const report = {
+    epoch,
+    section,
+    isEnd: after === undefined,
+    rank: isOwn ? OBSERVER_RANK.holder : OBSERVER_RANK.witness,
+    atMs
+  }
+  if (after === undefined) return { ...report, what: describeEnd(change) }
   const isStart = before?.claim.continuity !== continuity
-  // The continuity is the holder's timestamp of the start, so every node can tell when the process started.
+  // Other nodes read the start time from `continuity`, which is the timestamp that the process's own node took at the
+  // start.
   const startedMs = isStart && !isOwn ? stampMillis(continuity) : atMs
   if (before !== undefined) {
-    return { ...account, atMs: startedMs, what: describeSuccession(change, isOwn ? circumstances : undefined) }
+    return { ...report, atMs: startedMs, what: describeSuccession(change, isOwn ? circumstances : undefined) }
   }
-  const where = `"${nodeOf(section)}"`
+  const quotedNode = `"${nodeOf(section)}"`
   // This node has learned of the start late, so the process may have started elsewhere and moved since.
-  if (atMs - startedMs > LATE_MS) {
-    return { ...account, rank: RANK.late, atMs: startedMs, what: `started; later on ${where}` }
+  if (atMs - startedMs > MAX_UPDATE_DELAY_MS) {
+    return { ...report, rank: OBSERVER_RANK.late, atMs: startedMs, what: `started; later on ${quotedNode}` }
   }
-  const how = isOwn && circumstances.isRestored === true ? ", from its snapshot" : ""
-  return { ...account, atMs: startedMs, what: `started on ${where}${how}` }
+  const snapshotSuffix = isOwn && circumstances.isRestored === true ? ", from its snapshot" : ""
+  return { ...report, atMs: startedMs, what: `started on ${quotedNode}${snapshotSuffix}` }
 }
 
 /**
- * Describes a note for other nodes. Those nodes store one report per epoch and section, so the note's position `at` is
- * appended to the section.
+ * Converts a note about a local process into a report for other nodes. Those nodes keep only one report per epoch and
+ * section id, so the note's position `at` is appended to the section id.
  */
 export const reportOfNote = (
   { atMs, count, epoch, what }: ProcessNote,
@@ -155,33 +166,34 @@ export const reportOfNote = (
   epoch,
   section: `${ownSection}#${at}`,
   isEnd: false,
-  rank: RANK.holder,
+  rank: OBSERVER_RANK.holder,
   atMs,
   what: count === 1 ? what : `${what} (${count} times)`
 })
 
-const isBetter = (a: HistoryReport, b: HistoryReport): boolean =>
+const isBetterInformed = (a: HistoryReport, b: HistoryReport): boolean =>
   a.rank < b.rank || (a.rank === b.rank && a.atMs < b.atMs)
 
-/** Orders by epoch, since the clocks of nodes may differ. */
-const compare = (a: HistoryReport, b: HistoryReport): number =>
+/** Orders reports by epoch before time, since the clocks of nodes may differ. */
+const compareReports = (a: HistoryReport, b: HistoryReport): number =>
   a.epoch - b.epoch || Number(a.isEnd) - Number(b.isEnd) || a.atMs - b.atMs
 
 /**
- * Returns the latest changes, oldest first, each as reported by the node that knows most. `claim` is the name's current
- * claim.
+ * Returns the latest events in the history of a name, oldest first, each as reported by the node that knows most.
+ * `claim` is the name's current registry entry.
  */
-export const historyOf = (accounts: Iterable<HistoryReport>, claim: Claim | undefined): ReadonlyArray<Happened> => {
-  const best = new Map<string, HistoryReport>()
-  for (const account of accounts) {
-    const key = `${account.isEnd}/${account.epoch}/${account.section}`
-    const bestSoFar = best.get(key)
-    if (bestSoFar === undefined || isBetter(account, bestSoFar)) best.set(key, account)
+export const historyOf = (reports: Iterable<HistoryReport>, claim: Claim | undefined): ReadonlyArray<Happened> => {
+  const bestReports = new Map<string, HistoryReport>()
+  for (const report of reports) {
+    const key = `${report.isEnd}/${report.epoch}/${report.section}`
+    const bestSoFar = bestReports.get(key)
+    if (bestSoFar === undefined || isBetterInformed(report, bestSoFar)) bestReports.set(key, report)
   }
-  const history = [...best.values()].sort(compare).map(({ atMs, what }): Happened => ({ atMs, what }))
+  const history = [...bestReports.values()].sort(compareReports).map(({ atMs, what }): Happened => ({ atMs, what }))
   const registeredMs = claim === undefined ? Infinity : stampMillis(claim.start)
-  // No node remembers the registration, but the claim records its time.
-  if (registeredMs < (history[0]?.atMs ?? Infinity) - LATE_MS) {
+  // If no report goes back as far as the registration, an event for the registration is added, with the time from the
+  // registry entry.
+  if (registeredMs < (history[0]?.atMs ?? Infinity) - MAX_UPDATE_DELAY_MS) {
     history.unshift({ atMs: registeredMs, what: "registered" })
   }
   return history.slice(-MAX_HISTORY_ENTRIES)

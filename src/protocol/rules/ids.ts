@@ -1,6 +1,9 @@
 /** Identifiers that the protocol's state is keyed by. */
 
-/** The id of a section, and of the run of a node that writes it: `boot/node` (PROTOCOL R12). */
+/**
+ * Identifies one boot of a node, as `boot/node`. The same id names that boot's section, the part of the registry that
+ * only this boot writes (rule R12 in protocol.md).
+ */
 export type SectionId = string
 
 export const sectionId = (node: string, boot: number): SectionId => `${boot}/${node}`
@@ -10,7 +13,7 @@ interface SectionParts {
   readonly boot: number
 }
 
-/** Cache of parsed section ids: there are few, and each change of a name parses one. */
+/** A cache of parsed section ids. There are few distinct ids, and each update of a registry entry parses an id. */
 const parsedSections = new Map<SectionId, SectionParts>()
 const MAX_PARSED_SECTIONS = 1024
 
@@ -31,57 +34,61 @@ export const bootOf = (section: SectionId): number => partsOf(section).boot
 
 /**
  * Identifies a registration. The caller of `register` creates the id, and retries, failovers, handoffs and conflict
- * resolution preserve it (H12).
+ * resolution preserve it (failure history H12 in protocol.md).
  */
 export type RegistrationId = string
 
 export const registrationId = (seq: number, section: SectionId): RegistrationId => `${seq}/${section}`
 
-const LAPSED = "~"
+const LAPSED_PREFIX = "~"
 
 /**
  * Marks a registration in a tombstone as lapsed, which means that one instance has failed or its lease has expired.
  * Another instance may continue.
  */
-export const lapseOf = (id: RegistrationId): string => `${LAPSED}${id}`
+export const lapseOf = (id: RegistrationId): string => `${LAPSED_PREFIX}${id}`
 
-export const isLapse = (listedId: string): boolean => listedId.startsWith(LAPSED)
+export const isLapse = (listedId: string): boolean => listedId.startsWith(LAPSED_PREFIX)
 
-/** Returns the registration that a lapse refers to. */
-export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED.length)
+/** Returns the registration id inside a string that `lapseOf` has made. */
+export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED_PREFIX.length)
 
 /**
- * A marker among the registrations of a request to end an adoption. It means that another adoption is about to take the
- * name.
+ * A marker that is listed among the registration ids in a request to unregister an adopted process. The marker means
+ * that another `adopt` is about to take the name.
  */
 export const REPLACING = ">"
 
 /**
- * Returns the form that `REPLACING` takes in the tombstone with this epoch. Earlier releases treat it as an unknown
- * registration.
+ * Returns the form that the marker `REPLACING` takes in a tombstone with this epoch. Earlier releases treat the string
+ * as an unknown registration id.
  */
 export const replacementAt = (epoch: number): string => `${REPLACING}${epoch}`
 
 /**
- * A marker in a tombstone. It means that the reason `Unregistered` refers only to the end of an adoption, so earlier
- * lapses stay lapses.
+ * A marker that is listed among the registration ids in a tombstone. The marker means that the tombstone's reason
+ * `Unregistered` applies only to an adopted process, so earlier registrations that had ended for only one instance
+ * (lapsed) may still continue.
  */
 export const ADOPTION_ENDED = "="
 
-const CONTINUED = "^"
+const CONTINUATION_DELIMITER = "^"
 
 /** Returns the original registration, made by a caller, from which `id` descends. */
 export const originOf = (id: RegistrationId): RegistrationId =>
-  id[0] === CONTINUED ? id.slice(id.indexOf(CONTINUED, 1) + 1) : id
+  id[0] === CONTINUATION_DELIMITER ? id.slice(id.indexOf(CONTINUATION_DELIMITER, 1) + 1) : id
 
 /**
- * Returns the registration of an instance that continues after a lapse. The id includes its origin, so that a late
- * `unregister` still ends it.
+ * Returns the new registration id of an instance that continues after its registration has ended for another instance
+ * (has lapsed). The new id includes the original id, so that a late `unregister` still ends the registration.
  */
 export const continuationOf = (id: RegistrationId, epoch: number): RegistrationId =>
-  `${CONTINUED}${epoch}${CONTINUED}${originOf(id)}`
+  `${CONTINUATION_DELIMITER}${epoch}${CONTINUATION_DELIMITER}${originOf(id)}`
 
-/** The fencing token of a process: epoch, boot and node. Epochs alone are not unique (H8). */
+/**
+ * The fencing token of a process: epoch, boot and node. Epochs alone are not unique (failure history H8 in
+ * protocol.md).
+ */
 export type ClaimId = string
 
 export const claimId = (epoch: number, section: SectionId): ClaimId => `${epoch}/${section}`

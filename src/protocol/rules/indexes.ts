@@ -1,7 +1,7 @@
 /**
- * The entries of an index are items without a value: `PREFIX FIELD… NAME`. Fields are encoded so that the UTF-8 order
- * of the entries equals the order of the keys. The head of a row lists its entries, so each commit knows which entries
- * to remove.
+ * The entries of an index are stored as keys without a value, in the form `PREFIX FIELD… NAME`. Fields are encoded so
+ * that the UTF-8 order of the entries equals the order of the index keys. The header of a process's row in the snapshot
+ * store lists the process's entries, so each commit knows which entries to remove.
  *
  * A stored state for which the index has no valid key gets the entry `PREFIX~ NAME`, which fails all queries.
  */
@@ -21,23 +21,23 @@ export const indexPrefix = (sworm: string, type: string, index: string): string 
 
 // ---- fields
 
-const SIGN = 1n << 63n
-const bits = new DataView(new ArrayBuffer(8))
+const SIGN_BIT = 1n << 63n
+const floatView = new DataView(new ArrayBuffer(8))
 
 /**
  * Encodes a number so that the strings sort by value. That takes flipping the sign bit of a positive double, and all
  * bits of a negative double.
  */
 const encodeNumber = (value: number): string => {
-  bits.setFloat64(0, value + 0)
-  const raw = bits.getBigUint64(0)
-  return BigInt.asUintN(64, raw < SIGN ? raw ^ SIGN : ~raw).toString(16).padStart(16, "0")
+  floatView.setFloat64(0, value + 0)
+  const raw = floatView.getBigUint64(0)
+  return BigInt.asUintN(64, raw < SIGN_BIT ? raw ^ SIGN_BIT : ~raw).toString(16).padStart(16, "0")
 }
 
 const decodeNumber = (digits: string): number => {
   const raw = BigInt(`0x${digits}`)
-  bits.setBigUint64(0, raw < SIGN ? ~raw : raw ^ SIGN)
-  return bits.getFloat64(0)
+  floatView.setBigUint64(0, raw < SIGN_BIT ? ~raw : raw ^ SIGN_BIT)
+  return floatView.getFloat64(0)
 }
 
 /** Encodes a field with a tag for its type and a terminating U+0000, which is escaped inside strings. */

@@ -2,8 +2,8 @@
  * The responses that a process remembers for messages with an idempotency key. A retry with the same key gets the
  * response of the first call, and is not executed again.
  *
- * Each snapshot contains all responses, and differs from the previous snapshot only by the new responses. So each
- * response is encoded once, and the newest comes first: a call adds its bytes next to the state, and the end of the
+ * Each snapshot contains all responses, and differs from the previous snapshot only by the new responses. Each response
+ * is therefore encoded once, and the newest comes first: a call adds its bytes next to the state, and the end of the
  * snapshot stays the same (`patches.ts`). Older responses are joined into immutable blocks, which replicas and stores
  * already have.
  *
@@ -12,9 +12,10 @@
  *   its origin:  ["", sinceMs, hash of id, [caller, fingerprint]]     follows the response, if the message uses either
  * ```
  *
- * The origin is a separate entry, since version 0.1.0 requires exactly four fields. That version finds a response by
- * its id, and passes the origin on as a response that nobody requests. When that version merges two instances, only one
- * origin survives, possibly behind a different response.
+ * The origin of a message, which is its caller and the fingerprint of its payload, is a separate entry, since version
+ * 0.1.0 requires exactly four fields. That version finds a response by its id, and passes the origin on as a response
+ * that nobody requests. When that version merges two instances, only one origin survives, possibly behind a different
+ * response.
  */
 import { msgpack } from "../wire/codec.ts"
 import { hash32 } from "./hash.ts"
@@ -29,12 +30,15 @@ export const REMEMBER_MS = 10 * 60_000
  */
 export const MAX_ANSWERS = 10_000
 
-/** A new block has at least `MIN_BLOCK_BYTES`, and at least `BLOCK_SHARE` of the total size of the earlier blocks. */
+/**
+ * Older responses are joined into immutable blocks. A new block has at least `MIN_BLOCK_BYTES`, and at least
+ * `BLOCK_SHARE` of the total size of the earlier blocks.
+ */
 const MIN_BLOCK_BYTES = 8 * 1024
 const BLOCK_SHARE = 1 / 32
 /**
- * Expired blocks are dropped only once they make up this fraction of all blocks, because the next snapshot must then be
- * sent whole.
+ * Blocks of expired responses are dropped only once they make up this fraction of all blocks, because the next snapshot
+ * must then be sent whole instead of as a patch.
  */
 const DROPPED_SHARE = 1 / 4
 
@@ -61,10 +65,13 @@ export interface Origin {
   readonly fingerprint?: string | undefined
 }
 
-/** The id of an origin's entry. It can't collide with the id of a response, which always contains a line break. */
+/**
+ * The id that marks an encoded entry as the `Origin` of the preceding response. The id can't collide with the id of a
+ * response, which always contains a line break.
+ */
 const ORIGIN_ID = ""
 
-/** Returns the id of a key within the scope of one caller. Without a caller, all callers share the key. */
+/** Returns the id of an idempotency key within the scope of one caller. Without a caller, all callers share the key. */
 export const scopedId = (id: string, caller: string | undefined): string =>
   caller === undefined ? id : `\n${caller.length}\n${caller}${id}`
 
@@ -73,7 +80,7 @@ interface RememberedResponse {
   readonly origin: Origin | undefined
   /** When the response expires, by the monotonic clock of this node. */
   readonly untilMs: number
-  /** The encoded entries of the response and of its origin. */
+  /** The encoded response, followed by its encoded `origin` if it has one. */
   readonly encoded: Uint8Array
 }
 
@@ -95,8 +102,8 @@ const encodeEntries = (id: string, [kind, value]: PlainResponse, sinceMs: number
   const response = new Uint8Array(msgpack.encode([id, sinceMs, kind, value]))
   if (origin === undefined) return response
   const { caller = null, fingerprint = null } = origin
-  const next = msgpack.encode([ORIGIN_ID, sinceMs, hash32(id), [caller, fingerprint]])
-  return joined([response, next])
+  const encodedOrigin = msgpack.encode([ORIGIN_ID, sinceMs, hash32(id), [caller, fingerprint]])
+  return joined([response, encodedOrigin])
 }
 
 const decodeOrigin = (u: unknown): Origin => {
@@ -104,18 +111,19 @@ const decodeOrigin = (u: unknown): Origin => {
   return { caller: optional(caller, asText), fingerprint: optional(fingerprint, asText) }
 }
 
+/** The responses that one process remembers, by the idempotency keys of their messages. */
 export class KeyedAnswers {
   /** All responses by `scopedId`, oldest first. */
   readonly #responses = new Map<string, RememberedResponse>()
   /** For each id, the latest response that has a caller. The map is allocated on first use. */
   #latestOfAnyCaller: Map<string, RememberedResponse> | undefined
-  /** The encoded responses that are older than `#recent`, newest first. */
+  /** The older responses, encoded and joined into immutable blocks, newest first. `#recentResponses` has the newer responses. */
   #blocks: ReadonlyArray<ResponseBlock> = []
   /** The responses that are not in a block yet, oldest first. */
-  #recent: Array<RememberedResponse> = []
+  #recentResponses: Array<RememberedResponse> = []
   #recentBytes = 0
   #blockBytes = 0
-  /** Scoped ids of messages that are being handled for the first time. */
+  /** The idempotency keys, as `scopedId` returns them, of the messages that are being handled for the first time. */
   readonly running: Set<string> = new Set()
 
   get size(): number {
@@ -148,13 +156,13 @@ export class KeyedAnswers {
    * first call or its retry has no caller. The two must still match, or the message would be executed twice.
    */
   #find(id: string, nowMs: number, caller: string | undefined): RememberedResponse | undefined {
-    const own = this.#responses.get(scopedId(id, caller))
-    if (own !== undefined && own.untilMs > nowMs) return own
-    const shared = caller === undefined ? this.#latestOfAnyCaller?.get(id) : this.#responses.get(id)
-    return shared !== undefined && shared.untilMs > nowMs ? shared : undefined
+    const callerResponse = this.#responses.get(scopedId(id, caller))
+    if (callerResponse !== undefined && callerResponse.untilMs > nowMs) return callerResponse
+    const sharedResponse = caller === undefined ? this.#latestOfAnyCaller?.get(id) : this.#responses.get(id)
+    return sharedResponse !== undefined && sharedResponse.untilMs > nowMs ? sharedResponse : undefined
   }
 
-  /** Throws if the value can't be encoded. */
+  /** Remembers the response for an idempotency key. Throws if the response's value can't be encoded. */
   add(id: string, response: PlainResponse, { nowMs, wallMs }: Moment, rememberMs = REMEMBER_MS, origin?: Origin): void {
     this.expire(nowMs)
     this.#append({ id, origin, untilMs: nowMs + rememberMs, encoded: encodeEntries(id, response, wallMs, origin) })
@@ -166,18 +174,18 @@ export class KeyedAnswers {
     this.#responses.delete(key)
     this.#responses.set(key, response)
     if (response.origin?.caller !== undefined) (this.#latestOfAnyCaller ??= new Map()).set(response.id, response)
-    this.#recent.push(response)
+    this.#recentResponses.push(response)
     this.#recentBytes += response.encoded.byteLength
     if (this.#recentBytes < Math.max(MIN_BLOCK_BYTES, this.#blockBytes * BLOCK_SHARE)) return
     this.#blocks = [{ bytes: this.recent, untilMs: response.untilMs }, ...this.#blocks]
     this.#blockBytes += this.#recentBytes
-    this.#recent = []
+    this.#recentResponses = []
     this.#recentBytes = 0
   }
 
   /** The encoded responses that are not in a block yet, newest first. In a snapshot, `blocks` follow them. */
   get recent(): Uint8Array {
-    return joined(this.#recent.map(({ encoded }) => encoded).reverse(), this.#recentBytes)
+    return joined(this.#recentResponses.map(({ encoded }) => encoded).reverse(), this.#recentBytes)
   }
 
   /** The encoded responses that are older than `recent`, newest first. */
@@ -186,17 +194,17 @@ export class KeyedAnswers {
   }
 
   /**
-   * An immutable view of the current responses. Creating it takes constant time, because `#recent` is only appended to
+   * An immutable view of the current responses. Creating it takes constant time, because `#recentResponses` is only appended to
    * or replaced.
    */
   get frozen(): Pick<KeyedAnswers, "blocks" | "bytes" | "recent" | "size"> {
-    const [latest, { length }, latestBytes] = [this.#recent, this.#recent, this.#recentBytes]
+    const [recentResponses, { length }, latestBytes] = [this.#recentResponses, this.#recentResponses, this.#recentBytes]
     return {
       blocks: this.#blocks,
       bytes: this.bytes,
       size: this.size,
       get recent() {
-        return joined(latest.slice(0, length).map(({ encoded }) => encoded).reverse(), latestBytes)
+        return joined(recentResponses.slice(0, length).map(({ encoded }) => encoded).reverse(), latestBytes)
       }
     }
   }
@@ -224,10 +232,10 @@ export class KeyedAnswers {
       if (this.#latestOfAnyCaller?.get(response.id) === response) this.#latestOfAnyCaller.delete(response.id)
     }
     this.#dropExpiredBlocks(nowMs, droppedShare)
-    const middle = this.#recent[this.#recent.length >> 1]
+    const middle = this.#recentResponses[this.#recentResponses.length >> 1]
     if (middle === undefined || middle.untilMs > nowMs) return
-    this.#recent = this.#recent.filter(({ untilMs }) => untilMs > nowMs)
-    this.#recentBytes = this.#recent.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
+    this.#recentResponses = this.#recentResponses.filter(({ untilMs }) => untilMs > nowMs)
+    this.#recentBytes = this.#recentResponses.reduce((sum, { encoded }) => sum + encoded.byteLength, 0)
   }
 
   #dropExpiredBlocks(nowMs: number, share: number): void {
@@ -242,7 +250,7 @@ export class KeyedAnswers {
   /** Decodes responses that another node or an earlier instance has encoded. */
   static decode(bytes: Uint8Array, { nowMs, wallMs }: Moment, rememberMs = REMEMBER_MS): KeyedAnswers {
     const decoded: Array<RememberedResponse> = []
-    let last: { readonly at: number; readonly sinceMs: unknown } | undefined
+    let previousResponse: { readonly at: number; readonly sinceMs: unknown } | undefined
     for (let at = 0; at < bytes.byteLength;) {
       const [response, end] = msgpack.decodePart(bytes, at)
       const [id, sinceMs, idHash, origin] = asArray(response, 4)
@@ -250,10 +258,16 @@ export class KeyedAnswers {
         // If the clock was set back, the response counts as new, but never lasts longer than `rememberMs`.
         const untilMs = nowMs + rememberMs - Math.max(0, wallMs - asCount(sinceMs))
         decoded.push({ id: asText(id), origin: undefined, untilMs, encoded: bytes.subarray(at, end) })
-      } else if (last !== undefined && last.sinceMs === sinceMs && hash32(decoded.at(-1)!.id) === idHash) {
-        decoded.push({ ...decoded.pop()!, origin: decodeOrigin(origin), encoded: bytes.subarray(last.at, end) })
+      } else if (
+        previousResponse !== undefined && previousResponse.sinceMs === sinceMs && hash32(decoded.at(-1)!.id) === idHash
+      ) {
+        decoded.push({
+          ...decoded.pop()!,
+          origin: decodeOrigin(origin),
+          encoded: bytes.subarray(previousResponse.at, end)
+        })
       }
-      last = id === ORIGIN_ID ? undefined : { at, sinceMs }
+      previousResponse = id === ORIGIN_ID ? undefined : { at, sinceMs }
       at = end
     }
     return KeyedAnswers.#fromResponses(decoded.reverse(), nowMs)
@@ -264,8 +278,8 @@ export class KeyedAnswers {
     if (mine === undefined || theirs === undefined) return mine ?? theirs
     // If both instances have a response to one message, this instance's response is added last, and wins.
     const all = [...theirs.#responses.values(), ...mine.#responses.values()]
-    const latest = new Map(all.map((response) => [scopedIdOf(response), response]))
-    return KeyedAnswers.#fromResponses([...latest.values()].sort((a, b) => a.untilMs - b.untilMs), -Infinity)
+    const recentResponses = new Map(all.map((response) => [scopedIdOf(response), response]))
+    return KeyedAnswers.#fromResponses([...recentResponses.values()].sort((a, b) => a.untilMs - b.untilMs), -Infinity)
   }
 
   static #fromResponses(all: ReadonlyArray<RememberedResponse>, nowMs: number): KeyedAnswers {

@@ -2,18 +2,21 @@
  * The form of a log inside a state: the log's latest entries, and the number of full parts that are stored beside the
  * state.
  *
- * A commit stores the full parts of the latest entries, and the next append drops these entries from the state. A part
- * is always cut at the same entry, and each row follows from the previous row, so every instance writes the same bytes
- * under the key of a part.
+ * A commit stores each full part, a batch of about 8 KiB of entries, under a key of its own, and the next append drops
+ * these entries from the state. A part is always cut at the same entry, and each stored snapshot follows from the
+ * previous snapshot, so every instance writes the same bytes under the key of a part.
  */
 import { untagVersion } from "../wire/versionTag.ts"
 
-/** A part is full once the lengths of its entries add up to this value. The value is part of the stored format. */
+/**
+ * A log is stored in parts. A part is full once the lengths of its entries add up to this value, which is fixed by the
+ * stored format.
+ */
 const PART_LENGTH = 8 * 1024
 /** Each entry counts this much in addition to its length, so that empty entries fill a part, too. */
-const ENTRY_LENGTH = 8
+const ENTRY_OVERHEAD = 8
 
-/** The parts of a log in the store. */
+/** Identifies the parts (batches of entries) that a log has in the store: the log's id, and the number of parts. */
 export interface PartsOfLog {
   /** The id is empty until the log has an entry. */
   readonly id: string
@@ -21,7 +24,7 @@ export interface PartsOfLog {
 }
 
 export interface LogValue extends PartsOfLog {
-  /** Number of entries in the parts. */
+  /** The number of entries in the parts that are already stored. `tail` has the later entries. */
   readonly sealed: number
   readonly tail: ReadonlyArray<string>
   /** Parts of a cleared log that the store may still have. */
@@ -35,12 +38,12 @@ export const partKey = ({ id }: PartsOfLog, part: number): string => `log ${part
 export const partKeysOf = (log: PartsOfLog): ReadonlyArray<string> =>
   Array.from({ length: log.parts }, (_, at) => partKey(log, at))
 
-/** The full parts at the beginning of a tail. */
+/** Splits the log's latest entries (`tail`) into parts, and returns the parts that are full and can be stored. */
 export const fullParts = ({ tail }: LogValue): ReadonlyArray<ReadonlyArray<string>> => {
   const parts: Array<ReadonlyArray<string>> = []
   let [from, length] = [0, 0]
   for (const [at, entry] of tail.entries()) {
-    length += entry.length + ENTRY_LENGTH
+    length += entry.length + ENTRY_OVERHEAD
     if (length < PART_LENGTH) continue
     parts.push(tail.slice(from, at + 1))
     from = at + 1
@@ -66,7 +69,7 @@ export const isLog = (field: unknown): field is LogValue => {
   return typeof id === "string" && [parts, sealed].every(Number.isSafeInteger) && [tail, cleared].every(Array.isArray)
 }
 
-/** The logs among the fields of a state, encoded or not. */
+/** Returns the logs among the fields of a process's state, whether the state is encoded or not. */
 export const logsIn = (data: unknown): ReadonlyArray<LogValue> => {
   const [, state] = untagVersion(data)
   return Object.values(typeof state === "object" && state !== null && !(Symbol.iterator in state) ? state : {}).filter(

@@ -12,7 +12,8 @@ export interface MemberRecord {
   readonly boot: number
   readonly incarnation: number
   /**
-   * How often the member has rejoined after an eviction, 0 by default. Updates with a lower count are ignored (R11).
+   * How often the member has rejoined after an eviction, 0 by default. Updates with a lower count are ignored (rule R11
+   * in protocol.md).
    */
   readonly life?: number | undefined
   readonly status: Status
@@ -30,7 +31,7 @@ export interface MemberRecord {
   readonly cordoned?: boolean | undefined
   /**
    * Whether the member was evicted, `false` by default. An evicted member has been dead for so long that updates about
-   * this life are ignored (R11).
+   * it are ignored until it rejoins, which increases `life` (rule R11 in protocol.md).
    */
   readonly forgotten?: boolean | undefined
   /** The hash of the id, for rendezvous hashing. Each node computes the hash locally, so it is never sent. */
@@ -54,10 +55,10 @@ export interface Announcement {
   readonly labels?: MemberRecord["labels"]
 }
 
-/** The part of a member that is sent to others. */
+/** Returns the fields of a member's record that are sent to other nodes. */
 export const updateOf = ({ hash: _, ...update }: MemberRecord): Update => update
 
-const RANK: Record<Status, number> = { alive: 0, leaving: 1, suspect: 2, dead: 3, left: 4 }
+const STATUS_RANK: Record<Status, number> = { alive: 0, leaving: 1, suspect: 2, dead: 3, left: 4 }
 
 export const isGone = (status: Status): boolean => status === "dead" || status === "left"
 
@@ -74,7 +75,10 @@ export const digestOf = (member: MemberRecord): number => {
   return hash32(`${boot}/${lifeOf(member)}/${forgotten === true ? "forgotten" : `${incarnation}/${status}`}`, hash)
 }
 
-/** Whether `b` is a newer update about a member than `a`. An eviction can't be refuted, except by a new life. */
+/**
+ * Whether `b` is a newer update about a member than `a`. An eviction can't be refuted, except by a rejoin, which
+ * increases `life`.
+ */
 export const overrides = (b: Update, a: Update): boolean =>
   b.boot !== a.boot
     ? b.boot > a.boot
@@ -84,4 +88,4 @@ export const overrides = (b: Update, a: Update): boolean =>
     ? isForgotten(b)
     : b.incarnation !== a.incarnation
     ? b.incarnation > a.incarnation
-    : RANK[b.status] > RANK[a.status]
+    : STATUS_RANK[b.status] > STATUS_RANK[a.status]

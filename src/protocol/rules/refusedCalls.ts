@@ -1,11 +1,14 @@
 /**
  * The numbers of rejected calls. A late duplicate of a rejected call must not be executed, since the caller may already
- * have retried the call (H21). The table has two generations. When the current generation is full or old, the previous
- * generation is dropped.
+ * have retried the call (failure history H21 in protocol.md). The table has two generations. When the current
+ * generation is full or old, the previous generation is dropped.
  */
 import type { SectionId } from "./ids.ts"
 
-/** A generation holds as many calls as can wait in an inbox and then be rejected together. */
+/**
+ * The size of one generation of rejected calls, which is as many calls as can wait in a node's inbox and then be
+ * rejected together.
+ */
 const GENERATION_SIZE = 100_000
 
 /** Duplicates may arrive this long after their call was rejected, if the network was stalled. */
@@ -13,13 +16,14 @@ const LATE_MS = 60_000
 
 type Generation = Map<SectionId, Set<number>>
 
+/** The numbers of the calls that this node has recently rejected, by caller. */
 export class RefusedCalls {
   readonly #generationSize: number
   #currentGeneration: Generation = new Map()
   #previousGeneration: Generation = new Map()
   /** The number of calls in the current generation. */
   #count = 0
-  #sinceMs: number | undefined
+  #generationStartMs: number | undefined
 
   constructor(generationSize: number = GENERATION_SIZE) {
     this.#generationSize = generationSize
@@ -45,10 +49,10 @@ export class RefusedCalls {
 
   /** Drops the rejections of calls whose duplicates can't arrive any more. */
   expire(nowMs: number): void {
-    if (this.isEmpty) this.#sinceMs = undefined
-    else if (nowMs - (this.#sinceMs ??= nowMs) > LATE_MS) {
+    if (this.isEmpty) this.#generationStartMs = undefined
+    else if (nowMs - (this.#generationStartMs ??= nowMs) > LATE_MS) {
       this.#beginGeneration()
-      this.#sinceMs = nowMs
+      this.#generationStartMs = nowMs
     }
   }
 

@@ -5,15 +5,15 @@
 import type { Lane, RelayedMessage, RelayPeer } from "../wire/relayFrames.ts"
 import { joined, totalBytes } from "../wire/joined.ts"
 
-/** Limit of the bytes that the other end has not confirmed. */
+/** The most bytes that may be in flight, which means sent but not yet confirmed by the receiving node. */
 const WINDOW_BYTES = 1024 * 1024
 /** The receiver sends a confirmation each time that this many bytes have arrived. */
 const CONFIRM_EVERY_BYTES = 128 * 1024
 /** Room for what a relay adds to a frame: two ids and an address. */
 const HEADER_BYTES = 2048
 const MIN_PART_BYTES = 1024
-/** Memory for a queued frame, besides its bytes. */
-const FRAME_BYTES = 64
+/** The estimated memory overhead of a queued frame, in addition to its bytes. */
+const FRAME_OVERHEAD_BYTES = 64
 
 type Data = RelayedMessage & { readonly _tag: "Data" }
 
@@ -24,6 +24,10 @@ export interface RelayLimits {
   readonly maxQueuedBytes: number
 }
 
+/**
+ * A connection to `peer` through the relay node `via`. The class splits large frames into parts, and limits the bytes
+ * in flight.
+ */
 export class RelayedConnection {
   readonly peer: RelayPeer
   readonly via: string
@@ -31,7 +35,7 @@ export class RelayedConnection {
   readonly #limits: RelayLimits
   readonly #send: SendRelayed
   readonly #queues: Record<Lane, Array<Data>> = { protocol: [], user: [] }
-  readonly #parts: Record<Lane, Array<Uint8Array>> = { protocol: [], user: [] }
+  readonly #receivedParts: Record<Lane, Array<Uint8Array>> = { protocol: [], user: [] }
   #queuedBytes = 0
   #inFlightBytes = 0
   #unconfirmedBytes = 0
@@ -53,7 +57,7 @@ export class RelayedConnection {
       const part = body.subarray(at, at + partBytes)
       at += partBytes
       this.#queues[lane].push({ _tag: "Data", lane, channel, hasMore: at < body.byteLength, body: part })
-      this.#queuedBytes += part.byteLength + FRAME_BYTES
+      this.#queuedBytes += part.byteLength + FRAME_OVERHEAD_BYTES
     } while (at < body.byteLength)
     this.#flush()
     return true
@@ -63,7 +67,7 @@ export class RelayedConnection {
     while (this.#inFlightBytes < WINDOW_BYTES) {
       const next = this.#queues.protocol.shift() ?? this.#queues.user.shift()
       if (next === undefined) return
-      this.#queuedBytes -= next.body.byteLength + FRAME_BYTES
+      this.#queuedBytes -= next.body.byteLength + FRAME_OVERHEAD_BYTES
       this.#inFlightBytes += next.body.byteLength
       this.#send(next, next.lane)
     }
@@ -82,7 +86,7 @@ export class RelayedConnection {
       this.#send({ _tag: "Got", bytes: this.#unconfirmedBytes })
       this.#unconfirmedBytes = 0
     }
-    const parts = this.#parts[lane]
+    const parts = this.#receivedParts[lane]
     if (!hasMore && parts.length === 0) return body
     parts.push(body)
     const isTooLarge = totalBytes(parts) > this.#limits.maxFrameBytes

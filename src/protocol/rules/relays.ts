@@ -3,8 +3,9 @@
  * that is connected to both.
  *
  * A relay forwards only between nodes to which it is directly connected, so a route has at most one relay and can't
- * loop. A direct connection that has proved unreliable stays on trial beside the relayed connection (`trials.ts`). This
- * module is pure: it takes connection events and the time, and returns frames and changes of reachability.
+ * loop. A direct connection that has proved unreliable is only tested ("on trial"), beside the relayed connection
+ * (`trials.ts`). This module is pure: it takes connection events and the time, and returns frames and changes of
+ * reachability.
  */
 import { hash32 } from "./hash.ts"
 import {
@@ -25,15 +26,18 @@ export type RelayOutput =
   | { readonly _tag: "Down"; readonly peer: RelayPeer; readonly detail: string }
   | { readonly _tag: "Unreachable"; readonly id: string; readonly refused: boolean }
   | { readonly _tag: "Deliver"; readonly from: RelayPeer; readonly channel: number; readonly body: Uint8Array }
-  /** Closes a connection that is of no use any more. */
+  /** Closes the direct connection to a node, because the connection is of no use any more. */
   | { readonly _tag: "Disconnect"; readonly id: string; readonly detail: string }
   | { readonly _tag: "Dial"; readonly id: string; readonly address: string }
 
 /** A direct connection gets this long to come up before the search for a relay begins. */
 const DIRECT_WAIT_MS = 250
-/** A relay and the node behind it get this long to respond. */
+/** When this node opens a relayed connection, the relay and the node behind it get this long to respond. */
 const RESPONSE_TIMEOUT_MS = 400
-/** One search tries this many relays, one after the other. The next search continues with the following relays. */
+/**
+ * One search for a relay tries this many nodes, one after the other. The next search continues with the following
+ * nodes.
+ */
 const RELAYS_PER_SEARCH = 4
 /** After a search has found no relay, the next search waits this long. */
 const SEARCH_PAUSE_MS = 1000
@@ -42,7 +46,7 @@ const SEARCH_PAUSE_MS = 1000
  * relay, that doesn't prove that the connection is lost.
  */
 const NEW_CONNECTION_MS = 2000
-/** After this long without a search the next one begins with the first relay again. */
+/** After this long without a search for a relay to a node, the next search begins with the first candidate again. */
 const SEARCH_RESET_MS = 60_000
 /** The frames that test a connection are this large, because some links lose only large frames. */
 const TEST_FRAME_BYTES = 32 * 1024
@@ -69,10 +73,10 @@ export class Relays {
   readonly #limits: RelayLimits
   readonly #directConnections = new Map<string, DirectConnection>()
   /**
-   * Direct connections on trial, to nodes with a relayed connection. Of the two ends, the node with the lower id
-   * decides when the direct connection is used.
+   * The unreliable direct connections that are being tested (on trial) while a relayed connection carries the traffic.
+   * Of the two nodes, the node with the lower id decides when the direct connection is used again.
    */
-  readonly #onTrial = new Map<string, Trial>()
+  readonly #connectionsOnTrial = new Map<string, Trial>()
   readonly #trials = new Trials()
   readonly #relayedConnections = new Map<string, RelayedConnection>()
   readonly #searches = new Map<string, Search>()
@@ -120,7 +124,7 @@ export class Relays {
         detail: "the last direct connections were lost early: too soon to try another"
       })
     } else if (isRelayed && (this.#self > id || this.#trials.isUnreliable(id, now))) {
-      this.#onTrial.set(id, new Trial(peer, now))
+      this.#connectionsOnTrial.set(id, new Trial(peer, now))
     } else {
       this.#useDirect(peer, now)
       if (this.#needsFallback(id, now)) this.#scheduleSearch(id, now, 0)
@@ -134,10 +138,11 @@ export class Relays {
 
   #useDirect(peer: RelayPeer, sinceMs: number): void {
     const { id } = peer
-    this.#onTrial.delete(id)
+    this.#connectionsOnTrial.delete(id)
     this.#removeRelayed(id, "it is connected directly again")
     this.#directConnections.set(id, { peer, sinceMs, supportsRelaying: false, partners: new Set() })
-    // This frame is sent first, since the other end may have the connection on trial.
+    // The frame `Knows` is sent first, because it makes the other node use the direct connection if that node is still
+    // only testing the connection.
     this.#send(id, { _tag: "Knows" })
     this.#outputs.push({ _tag: "Up", peer, via: undefined })
   }
@@ -153,18 +158,18 @@ export class Relays {
   }
 
   #recordLoss(id: string, detail: string, now: number): void {
-    const lost = this.#directConnections.get(id) ?? this.#onTrial.get(id)
-    if (lost !== undefined) this.#trials.recordLoss(lost.peer, now - lost.sinceMs, now)
-    this.#onTrial.delete(id)
+    const lostConnection = this.#directConnections.get(id) ?? this.#connectionsOnTrial.get(id)
+    if (lostConnection !== undefined) this.#trials.recordLoss(lostConnection.peer, now - lostConnection.sinceMs, now)
+    this.#connectionsOnTrial.delete(id)
     this.#removeDirect(id, detail, now)
   }
 
   #removeDirect(id: string, detail: string, now: number): void {
-    const connected = this.#directConnections.get(id)
-    if (connected === undefined) return
+    const directConnection = this.#directConnections.get(id)
+    if (directConnection === undefined) return
     this.#directConnections.delete(id)
-    this.#outputs.push({ _tag: "Down", peer: connected.peer, detail })
-    for (const partner of connected.partners) {
+    this.#outputs.push({ _tag: "Down", peer: directConnection.peer, detail })
+    for (const partner of directConnection.partners) {
       this.#directConnections.get(partner)?.partners.delete(id)
       this.#sendLost(partner, id, 0)
     }
@@ -206,10 +211,10 @@ export class Relays {
   tick(now: number): Array<RelayOutput> {
     for (const [id, search] of [...this.#searches]) if (now >= search.nextAtMs) this.#tryNextRelay(id, search, now)
     for (const { peer } of this.#relayedConnections.values()) {
-      if (peer.address === "" || this.#onTrial.has(peer.id) || !this.#trials.isDue(peer, now)) continue
+      if (peer.address === "" || this.#connectionsOnTrial.has(peer.id) || !this.#trials.isDue(peer, now)) continue
       this.#outputs.push({ _tag: "Dial", id: peer.id, address: peer.address })
     }
-    for (const trial of this.#onTrial.values()) if (this.#self < trial.peer.id) this.#runTrial(trial, now)
+    for (const trial of this.#connectionsOnTrial.values()) if (this.#self < trial.peer.id) this.#runTrial(trial, now)
     for (const [id, { untilMs }] of this.#failedSearches) {
       if (now > untilMs + SEARCH_RESET_MS) this.#failedSearches.delete(id)
     }
@@ -227,24 +232,31 @@ export class Relays {
 
   /** Tries to open the connection through the next relay of a search, or ends the search if no relay is left. */
   #tryNextRelay(id: string, search: Search, now: number): void {
-    const isBeside = this.#directConnections.has(id)
-    if (isBeside && !this.#needsFallback(id, now)) return void this.#searches.delete(id)
-    search.candidates ??= this.#candidateRelays(id, (relay) => !isBeside || !this.#trials.isUnreliable(relay, now))
+    const isBesideDirect = this.#directConnections.has(id)
+    if (isBesideDirect && !this.#needsFallback(id, now)) return void this.#searches.delete(id)
+    search.candidates ??= this.#candidateRelays(
+      id,
+      (relay) => !isBesideDirect || !this.#trials.isUnreliable(relay, now)
+    )
     const via = search.candidates.shift()
     if (via === undefined) {
       this.#searches.delete(id)
-      const asked = (this.#failedSearches.get(id)?.asked ?? 0) + RELAYS_PER_SEARCH
-      this.#failedSearches.set(id, { untilMs: now + SEARCH_PAUSE_MS, asked })
+      const triedRelayCount = (this.#failedSearches.get(id)?.asked ?? 0) + RELAYS_PER_SEARCH
+      this.#failedSearches.set(id, { untilMs: now + SEARCH_PAUSE_MS, asked: triedRelayCount })
       return
     }
-    // The parity shows which end has opened the session, in case both ends search concurrently.
+    // The parity of the session number shows which node has opened the relayed connection, in case both nodes search
+    // for a relay concurrently.
     search.session = 2 * ++this.#sessionCount + (this.#self < id ? 0 : 1)
     search.via = via
     search.nextAtMs = now + RESPONSE_TIMEOUT_MS
-    this.#sendRelayed(via, id, search.session, { _tag: "Open", isBeside })
+    this.#sendRelayed(via, id, search.session, { _tag: "Open", isBeside: isBesideDirect })
   }
 
-  /** Returns the relays to try. Both ends compute the same order, and relays that have already failed come last. */
+  /**
+   * Returns the relays to try for reaching node `id`. Both nodes compute the same order, and relays that have already
+   * failed come last.
+   */
   #candidateRelays(id: string, isEligible: (relay: string) => boolean): Array<string> {
     const pairHash = hash32(this.#self < id ? `${this.#self} ${id}` : `${id} ${this.#self}`)
     const candidates = [...this.#directConnections.values()].filter(({ supportsRelaying, peer }) =>
@@ -260,7 +272,7 @@ export class Relays {
 
   // ---- messages
 
-  /** Sends to a node that `isRelayed`. Returns `false` if too much is queued for it. */
+  /** Sends a message to a node through its relay. The first result is `false` if too much is queued for that node. */
   send(id: string, channel: number, body: Uint8Array, lane: Lane): readonly [boolean, ReadonlyArray<RelayOutput>] {
     const connection = this.#relayedConnections.get(id)
     if (connection === undefined) return [false, []]
@@ -283,19 +295,19 @@ export class Relays {
   }
 
   receive(from: string, frame: unknown, now: number): Array<RelayOutput> {
-    const received = relayFrame.decode(frame)
-    const connected = this.#directConnections.get(from)
-    const trial = this.#onTrial.get(from)
-    if (received === undefined || (connected === undefined && trial === undefined)) return []
-    if (connected !== undefined) connected.supportsRelaying = true
-    if (received._tag === "Knows" && trial !== undefined) this.#useDirect(trial.peer, trial.sinceMs)
-    else if (received._tag === "Try" && !received.isAnswer) {
-      this.#send(from, { ...received, isAnswer: true })
-    } else if (received._tag === "Try" && trial !== undefined) trial.endTest()
-    else if (received._tag === "Pass") {
-      this.#forward(from, received.to, received.session, received.lane, received.message)
-    } else if (received._tag === "From") this.#receiveRelayed(from, received, now)
-    else if (received._tag === "Lost") this.#relayFailed(from, received.to, received.session, now)
+    const decodedFrame = relayFrame.decode(frame)
+    const directConnection = this.#directConnections.get(from)
+    const trial = this.#connectionsOnTrial.get(from)
+    if (decodedFrame === undefined || (directConnection === undefined && trial === undefined)) return []
+    if (directConnection !== undefined) directConnection.supportsRelaying = true
+    if (decodedFrame._tag === "Knows" && trial !== undefined) this.#useDirect(trial.peer, trial.sinceMs)
+    else if (decodedFrame._tag === "Try" && !decodedFrame.isAnswer) {
+      this.#send(from, { ...decodedFrame, isAnswer: true })
+    } else if (decodedFrame._tag === "Try" && trial !== undefined) trial.endTest()
+    else if (decodedFrame._tag === "Pass") {
+      this.#forward(from, decodedFrame.to, decodedFrame.session, decodedFrame.lane, decodedFrame.message)
+    } else if (decodedFrame._tag === "From") this.#receiveRelayed(from, decodedFrame, now)
+    else if (decodedFrame._tag === "Lost") this.#relayFailed(from, decodedFrame.to, decodedFrame.session, now)
     return this.#takeOutputs()
   }
 
@@ -344,18 +356,21 @@ export class Relays {
     }
   }
 
-  /** Accepts a relayed connection that another node opens, because its direct connection is lost or on trial. */
-  #acceptRelayed(via: string, from: RelayPeer, session: number, isBeside: boolean, now: number): void {
+  /**
+   * Accepts a relayed connection that another node opens, because the direct connection between the two nodes is lost
+   * or unreliable.
+   */
+  #acceptRelayed(via: string, from: RelayPeer, session: number, isBesideDirect: boolean, now: number): void {
     const { id } = from
-    const direct = this.#directConnections.get(id) ?? this.#onTrial.get(id)
+    const direct = this.#directConnections.get(id) ?? this.#connectionsOnTrial.get(id)
     const isEarlierBoot = (direct?.peer ?? this.#relayedConnections.get(id)?.peer ?? from).boot > from.boot
-    const isFresh = direct !== undefined && now - direct.sinceMs < NEW_CONNECTION_MS
-    if (isEarlierBoot || (isBeside ? this.#trials.isUnreliable(via, now) : isFresh)) {
+    const isNewConnection = direct !== undefined && now - direct.sinceMs < NEW_CONNECTION_MS
+    if (isEarlierBoot || (isBesideDirect ? this.#trials.isUnreliable(via, now) : isNewConnection)) {
       return this.#sendRelayed(via, id, session, { _tag: "Close" })
     }
     // If both nodes search for a relay concurrently, the relay of the node with the lower id wins.
     if (this.#searches.get(id)?.via !== undefined && this.#self < id) return
-    if (direct !== undefined && !isBeside) {
+    if (direct !== undefined && !isBesideDirect) {
       this.#recordLoss(id, "it has lost this connection", now)
       this.#outputs.push({ _tag: "Disconnect", id, detail: "the other node has lost this connection" })
     }
@@ -365,10 +380,10 @@ export class Relays {
   }
 
   #beginRelayed(via: string, peer: RelayPeer, session: number, now: number): void {
-    const connected = this.#directConnections.get(peer.id)
-    if (connected !== undefined) {
+    const directConnection = this.#directConnections.get(peer.id)
+    if (directConnection !== undefined) {
       this.#removeDirect(peer.id, "the last direct connections were lost early: this one is on trial", now)
-      this.#onTrial.set(peer.id, new Trial(connected.peer, connected.sinceMs))
+      this.#connectionsOnTrial.set(peer.id, new Trial(directConnection.peer, directConnection.sinceMs))
     }
     this.#searches.delete(peer.id)
     this.#failedSearches.delete(peer.id)
@@ -403,7 +418,7 @@ export class Relays {
   }
 
   #sendLost(sender: string, id: string, session: number): void {
-    if (this.#directConnections.has(sender) || this.#onTrial.has(sender)) {
+    if (this.#directConnections.has(sender) || this.#connectionsOnTrial.has(sender)) {
       this.#send(sender, { _tag: "Lost", to: id, session })
     }
   }
@@ -413,7 +428,7 @@ export class Relays {
   }
 
   #takeOutputs(): Array<RelayOutput> {
-    for (const { peer, sinceMs } of this.#onTrial.values()) {
+    for (const { peer, sinceMs } of this.#connectionsOnTrial.values()) {
       if (!this.#relayedConnections.has(peer.id)) this.#useDirect(peer, sinceMs)
     }
     const outputs = this.#outputs

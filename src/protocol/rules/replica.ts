@@ -1,5 +1,5 @@
 /**
- * Replication of the cluster's state by anti-entropy (PROTOCOL R12).
+ * Replication of the cluster's state by anti-entropy (rule R12 in protocol.md).
  *
  * Each node writes only its own section: keys with values and ascending versions, as `NodeState` in chitchat. Each node
  * also has a copy of all other sections. To compare copies, two nodes exchange one version per section (a version
@@ -15,11 +15,11 @@
  * A section has one writer, so there are no conflicts: the higher version wins, and copies converge. Deltas are
  * contiguous: a copy rejects a delta that begins above its own version, so no copy ever has a gap.
  *
- * The unchanging names of other nodes are held as bytes (`coldNames.ts`), and are merged (`arrivals.ts`) and sent
- * (`deltas.ts`) without an object for each.
+ * The registry entries of other nodes that rarely change are held as bytes, in cold storage (`coldNames.ts`). These
+ * entries are merged (`arrivals.ts`) and sent (`deltas.ts`) without an object for each.
  *
- * An erased key leaves a mark until every node has it (`sweep`). The section of a dead node is dropped when no node
- * needs it any more (`bury`).
+ * An erased key leaves a deletion marker until every node has that marker (`sweep`). The section of a dead node is
+ * dropped when no node needs it any more (`bury`).
  *
  * After scuttlebutt reconciliation: van Renesse et al., "Efficient Reconciliation and Flow Control for Anti-Entropy
  * Protocols", 2008.
@@ -41,7 +41,9 @@ interface WrittenKey {
   readonly version: number
 }
 
-/** Receives each change of a copy: the old and the new value of a key in a section. */
+/**
+ * Receives each change of this node's copy of the registry: the old and the new value of a key in one node's section.
+ */
 export type OnChange = (section: SectionId, key: string, before: unknown, after: unknown) => void
 
 export interface ReplicaOptions {
@@ -50,90 +52,103 @@ export interface ReplicaOptions {
   readonly arrivals?: ArrivalsOf | undefined
 }
 
-/** The number of entries of a dropped section that are discarded in one batch, which takes a few ms. */
+/**
+ * When a dead node's section of the registry is dropped, its entries are discarded in batches of this size, each of
+ * which takes a few ms.
+ */
 const DISCARD_BATCH = 1000
 
-/** A node's copy of all sections, including its own. */
+/**
+ * A node's copy of the whole registry. The registry has one section for each node, with the entries that only that node
+ * writes.
+ */
 export class Replica {
-  #own: SectionId
+  #ownSectionId: SectionId
   readonly #sections = new Map<SectionId, Section>()
   readonly #onChange: OnChange
   /**
-   * The last versions of the dropped sections of dead nodes. A section is not accepted again up to that version (R9).
+   * The last versions of the sections (registry entries) of dead nodes that this node has dropped. Such a section is
+   * not accepted from peers again up to that version (rule R9 in protocol.md).
    */
-  readonly #buriedVersions = new Map<SectionId, number>()
-  /** Dropped sections with entries that are still to be discarded. */
+  readonly #droppedVersions = new Map<SectionId, number>()
+  /** The sections of the registry that were dropped, but whose entries are still being discarded in batches. */
   readonly #sectionsToDiscard = new Map<SectionId, { readonly section: Section; readonly steps: Iterator<void> }>()
   #digestHash: number | undefined
-  readonly #cold: ColdNames
-  /** The hash seed for the maps of the sections. */
-  readonly #seed: number
-  /** The last name that was taken out of cold storage before a change. The next `thaw` returns it to the listener. */
-  #lastThawed: ColdName | undefined
+  readonly #coldNames: ColdNames
+  /** The hash seed for the maps in which the sections hold their entries. */
+  readonly #hashSeed: number
+  /**
+   * The last registry entry that was decoded from cold storage because it was about to change. The `OnChange` listener
+   * gets the entry with its next call of `thaw`.
+   */
+  #lastDecodedEntry: ColdName | undefined
 
   readonly #writer = new EntryWriter(1024)
   readonly #mergeTarget: MergeTarget
 
   constructor(own: SectionId, onChange: OnChange, options: ReplicaOptions = {}) {
-    this.#own = own
+    this.#ownSectionId = own
     this.#onChange = onChange
     const hashKey = options.hashKey ?? [hash32(own), 0]
-    this.#cold = new ColdNames(hashKey)
-    this.#seed = hashKey[0] ^ hashKey[1]
-    this.#mergeTarget = { cold: this.#cold, arrivals: options.arrivals, applyEntry: this.#applyEntry.bind(this) }
-    this.#sections.set(own, new Section(0, this.#seed))
+    this.#coldNames = new ColdNames(hashKey)
+    this.#hashSeed = hashKey[0] ^ hashKey[1]
+    this.#mergeTarget = { cold: this.#coldNames, arrivals: options.arrivals, applyEntry: this.#applyEntry.bind(this) }
+    this.#sections.set(own, new Section(0, this.#hashSeed))
   }
 
   // ---- names in cold storage
 
   /**
-   * Moves the entry of a name to cold storage, or returns `false` if the entry doesn't fit there. No other section may
-   * have the name.
+   * Moves a name's registry entry to cold storage, where entries are held as bytes. Returns `false` if the entry
+   * doesn't fit there. No other node may have an entry for the name.
    */
   cool(id: SectionId, sworm: string, name: string): boolean {
     const key = nameKey(sworm, name)
     const section = this.#sections.get(id)
     const entry = section?.entries.get(key)
     if (section === undefined || entry?.value === undefined) return false
-    const place = this.#cold.add(id, sworm, name, entry.version, entry.value as NameEntry)
+    const place = this.#coldNames.add(id, sworm, name, entry.version, entry.value as NameEntry)
     if (place === undefined) return false
     section.markCold(key, entry.version, place)
     return true
   }
 
-  /** Takes a name out of cold storage, before it is changed. */
+  /**
+   * Removes a name's registry entry from cold storage, where it is held as bytes, and returns it as an object. This
+   * must happen before the entry is changed.
+   */
   thaw(sworm: string, name: string): ColdName | undefined {
-    const before = this.#lastThawed
-    this.#lastThawed = undefined
+    const before = this.#lastDecodedEntry
+    this.#lastDecodedEntry = undefined
     if (before?.name === name && before.sworm === sworm) return before
-    const place = this.#cold.find(sworm, name)
+    const place = this.#coldNames.find(sworm, name)
     if (place === undefined) return undefined
-    const found = this.#cold.read(place)
-    this.#cold.remove(place)
-    this.#sectionIncludingDiscarded(found.section)?.restoreFromCold(nameKey(sworm, name), found)
+    const found = this.#coldNames.read(place)
+    this.#coldNames.remove(place)
+    this.#findSectionEvenIfDropped(found.section)?.restoreFromCold(nameKey(sworm, name), found)
     return found
   }
 
-  /** Reads a name without taking it out of cold storage. */
+  /** Decodes a name's registry entry from cold storage, and leaves the entry there. */
   readCold(sworm: string, name: string): ColdName | undefined {
-    const place = this.#cold.find(sworm, name)
-    return place === undefined ? undefined : this.#cold.read(place)
+    const place = this.#coldNames.find(sworm, name)
+    return place === undefined ? undefined : this.#coldNames.read(place)
   }
 
-  /** Reads only the holder of a name that is in cold storage. */
+  /** Reads only which node holds a name, from the name's registry entry in cold storage. */
   coldHolder(sworm: string, name: string): ColdHolder | undefined {
-    const place = this.#cold.find(sworm, name)
-    return place === undefined ? undefined : this.#cold.holderAt(place)
+    const place = this.#coldNames.find(sworm, name)
+    return place === undefined ? undefined : this.#coldNames.holderAt(place)
   }
 
   get coldSize(): number {
-    return this.#cold.size
+    return this.#coldNames.size
   }
 
   /** Reads the names in cold storage, of one sworm or of all sworms, and leaves out the first `skipCount`. */
   *coldNames(sworm: string | undefined, skipCount: number): Generator<ColdName> {
     let at = 0
-    for (const place of this.#cold.places(sworm)) if (at++ >= skipCount) yield this.#cold.read(place)
+    for (const place of this.#coldNames.places(sworm)) if (at++ >= skipCount) yield this.#coldNames.read(place)
   }
 
   /**
@@ -146,7 +161,7 @@ export class Replica {
     if (section === undefined || section.coldSize === 0) return keys
     for (const item of section.since(after)) {
       if (typeof item !== "number") continue
-      keys.push(this.#cold.keyAt(item))
+      keys.push(this.#coldNames.keyAt(item))
       if (keys.length === limit) break
     }
     return keys
@@ -159,7 +174,7 @@ export class Replica {
     const keys: Array<WrittenKey> = []
     for (const item of this.#sections.get(id)?.since(after) ?? []) {
       if (typeof item === "number") {
-        const { name, sworm, version } = this.#cold.keyAt(item)
+        const { name, sworm, version } = this.#coldNames.keyAt(item)
         keys.push({ key: nameKey(sworm, name), version })
       } else if (item.value !== undefined) keys.push(item)
       if (keys.length === limit) break
@@ -167,15 +182,15 @@ export class Replica {
     return keys
   }
 
-  /** Reclaims some memory of names that have left cold storage; called until it returns `false`. */
+  /** Reclaims some of the memory of entries that have left cold storage. Call this method until it returns `false`. */
   compactCold(): boolean {
-    return this.#cold.compact((section, version, place) =>
-      this.#sectionIncludingDiscarded(section)!.updatePlace(version, place)
+    return this.#coldNames.compact((section, version, place) =>
+      this.#findSectionEvenIfDropped(section)!.updatePlace(version, place)
     )
   }
 
-  /** The section that a stored name belongs to, even if it is being discarded. */
-  #sectionIncludingDiscarded(id: SectionId): Section | undefined {
+  /** Returns the section with this id, even if the section was dropped and its entries are still being discarded. */
+  #findSectionEvenIfDropped(id: SectionId): Section | undefined {
     return this.#sections.get(id) ?? this.#sectionsToDiscard.get(id)?.section
   }
 
@@ -186,50 +201,59 @@ export class Replica {
     return found?.section === section ? found : undefined
   }
 
-  /** Takes the name of a key out of cold storage if the key's value changes. The listener gets it by `thaw`. */
-  #thawFor(section: SectionId, key: string, value: unknown): void {
-    if (this.#cold.size === 0) return
+  /**
+   * Takes a key's registry entry out of cold storage if the key's value is about to change. The `OnChange` listener
+   * then gets the entry from `thaw`.
+   */
+  #decodeBeforeChange(section: SectionId, key: string, value: unknown): void {
+    if (this.#coldNames.size === 0) return
     const parsed = parseKey(key)
     if (parsed?._tag !== "Name") return
     const isChange = value !== undefined || this.#coldEntry(section, key) !== undefined
-    if (isChange) this.#lastThawed = this.thaw(parsed.sworm, parsed.name)
+    if (isChange) this.#lastDecodedEntry = this.thaw(parsed.sworm, parsed.name)
   }
 
   // ---- sections
 
-  /** The section that this node writes. */
+  /** The id of this node's section, the part of the registry that only this node writes. */
   get own(): SectionId {
-    return this.#own
+    return this.#ownSectionId
   }
 
-  /** Moves all that this node has written to the section of its next run. */
+  /**
+   * Moves all registry entries that this node has written to a new section, when the node continues under a new boot.
+   */
   renew(own: SectionId): void {
-    const before = this.#own
+    const before = this.#ownSectionId
     const section = this.#sections.get(before)!
-    const cold = new Map<string, ColdName>()
+    const coldByKey = new Map<string, ColdName>()
     for (const place of [...section.coldPlaces()]) {
-      const found = this.#cold.read(place)
+      const found = this.#coldNames.read(place)
       this.thaw(found.sworm, found.name)
-      cold.set(nameKey(found.sworm, found.name), found)
+      coldByKey.set(nameKey(found.sworm, found.name), found)
     }
     const liveEntries = [...section.entries].filter(({ value }) => value !== undefined)
     this.#sections.delete(before)
     for (const { key, value } of liveEntries) {
-      // The listener has no object for a cold name yet, and gets the name from `thaw`.
-      this.#lastThawed = cold.get(key)
+      // For an entry that was held as bytes, the `OnChange` listener has no object yet, so the listener gets the entry
+      // from `thaw`.
+      this.#lastDecodedEntry = coldByKey.get(key)
       this.#onChange(before, key, value, undefined)
     }
-    this.#own = own
-    this.#buriedVersions.delete(own)
+    this.#ownSectionId = own
+    this.#droppedVersions.delete(own)
     this.#sections.set(own, section)
     this.#digestHash = undefined
     for (const { key, value } of liveEntries) this.#onChange(own, key, undefined, value)
   }
 
-  /** Writes into the node's own section; `undefined` erases. Returns the section's new version. */
+  /**
+   * Writes a key in this node's section of the registry. The value `undefined` erases the key. Returns the section's
+   * new version.
+   */
   write(key: string, value: unknown): number {
     const section = this.#sections.get(this.own)!
-    this.#thawFor(this.own, key, value)
+    this.#decodeBeforeChange(this.own, key, value)
     const version = section.version + 1
     const before = section.write(key, version, value)
     this.#digestHash = undefined
@@ -238,14 +262,15 @@ export class Replica {
   }
 
   /**
-   * Writes the first entry of a name straight to cold storage, without `OnChange`. Returns the section's new version,
-   * or `undefined` if nothing was written because the entry has to be an object. No section may have the name.
+   * Writes the first registry entry of a name straight to cold storage, as bytes, without calling `OnChange`. Returns
+   * the new version of this node's section, or `undefined` if nothing was written because the entry has to be an
+   * object. No node may have an entry for the name yet.
    */
   writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
     const section = this.#sections.get(this.own)!
     if (section.erased > 0 && section.isErased(nameKey(sworm, name))) return undefined
     const version = section.version + 1
-    const place = this.#cold.add(this.own, sworm, name, version, entry)
+    const place = this.#coldNames.add(this.own, sworm, name, version, entry)
     if (place === undefined) return undefined
     section.addCold(version, place)
     this.#digestHash = undefined
@@ -263,12 +288,18 @@ export class Replica {
     return entry?.version ?? 0
   }
 
-  /** The version up to which a section is stored here; 0 if nothing is. */
+  /**
+   * Returns the version up to which this node has another node's (or its own) section of the registry, or 0 if it has
+   * nothing of that section.
+   */
   version(section: SectionId): number {
     return this.#sections.get(section)?.version ?? 0
   }
 
-  /** The number of keys with a value in a section, and the number of marks of erased keys. */
+  /**
+   * Returns the number of keys with a value in a section of the registry, and the number of deletion markers for erased
+   * keys.
+   */
   sizeOf(id: SectionId): { readonly keys: number; readonly erased: number } {
     const section = this.#sections.get(id)
     const erased = section?.erased ?? 0
@@ -293,9 +324,9 @@ export class Replica {
     for (const entry of found.entries) if (entry.value !== undefined) yield entry.key
     if (!withCold) return
     for (const place of found.coldPlaces()) {
-      // The caller may have thawed the name since the last `yield`.
-      if (!this.#cold.has(place)) continue
-      const { name, sworm } = this.#cold.read(place)
+      // An entry is skipped if the caller has taken it out of cold storage since the last `yield`.
+      if (!this.#coldNames.has(place)) continue
+      const { name, sworm } = this.#coldNames.read(place)
       yield nameKey(sworm, name)
     }
   }
@@ -306,19 +337,19 @@ export class Replica {
     return versions
   }
 
-  /** The versions of dropped sections. */
+  /** The last version of each dead node's section that this node has dropped from its copy of the registry. */
   get buried(): VersionVector {
-    return this.#buriedVersions
+    return this.#droppedVersions
   }
 
   /** Whether a member may still have a section that this node has dropped. */
   get hasBurialMarks(): boolean {
-    return this.#buriedVersions.size > 0
+    return this.#droppedVersions.size > 0
   }
 
   /**
-   * Returns a hash of all versions. Equal hashes mean equal copies, except for a collision with a chance of 1 in 2^32,
-   * which the next write repairs.
+   * Returns a hash of the versions of all sections. If two nodes have equal hashes, their copies of the registry are
+   * equal, except for a collision with a chance of 1 in 2^32, which the next write repairs.
    */
   digestHash(): number {
     if (this.#digestHash === undefined) {
@@ -339,9 +370,15 @@ export class Replica {
     peerVersions: VersionVector,
     maxBytes: number,
     onlySection?: SectionId,
-    buried?: VersionVector
+    droppedVersions?: VersionVector
   ): Array<Delta> {
-    return missingDeltas(this.#selectSections(onlySection), peerVersions, buried, maxBytes, decodedCut(this.#cold))
+    return missingDeltas(
+      this.#selectSections(onlySection),
+      peerVersions,
+      droppedVersions,
+      maxBytes,
+      decodedCut(this.#coldNames)
+    )
   }
 
   /** Like `deltasFor`, but encoded: the bytes are valid until the next call. */
@@ -349,15 +386,15 @@ export class Replica {
     peerVersions: VersionVector,
     maxBytes: number,
     onlySection?: SectionId,
-    buried?: VersionVector
+    droppedVersions?: VersionVector
   ): Array<Delta<PackedEntries>> {
     this.#writer.truncate(0)
     return missingDeltas(
       this.#selectSections(onlySection),
       peerVersions,
-      buried,
+      droppedVersions,
       maxBytes,
-      packedCut(this.#cold, this.#writer)
+      packedCut(this.#coldNames, this.#writer)
     )
   }
 
@@ -367,7 +404,10 @@ export class Replica {
     return section === undefined ? [] : [[onlySection, section]]
   }
 
-  /** Merges a delta of another node's section. Returns `false`, and stores nothing, if the delta would leave a gap. */
+  /**
+   * Merges a delta, a range of versions of another node's registry entries. Returns `false`, and stores nothing, if
+   * earlier versions are missing here.
+   */
   apply(delta: AnyDelta): boolean {
     return this.applySome(delta, Infinity) !== "gap"
   }
@@ -377,19 +417,19 @@ export class Replica {
    * storage. If the result is `"some"`, another call with the same delta continues the merge.
    */
   applySome(delta: AnyDelta, maxChanges: number): "all" | "some" | "gap" {
-    if (delta.section === this.own || this.#buriedVersions.has(delta.section)) return "all"
+    if (delta.section === this.own || this.#droppedVersions.has(delta.section)) return "all"
     if (this.#sectionsToDiscard.has(delta.section)) this.#discardSome(delta.section, Infinity)
     let section = this.#sections.get(delta.section)
     const localVersion = section?.version ?? 0
     if (section !== undefined && delta.swept > Math.max(localVersion, section.sweptAtCreation)) {
-      // This copy has missed erasures whose marks are gone, so it may contain erased keys, and must receive the whole
-      // section again.
+      // The local copy of the section is discarded, so that this node receives the whole section again. The copy has
+      // missed deletions whose markers the sender has already dropped, so it may contain erased keys.
       this.#discard(delta.section, section)
       return "gap"
     }
     if (delta.from > localVersion) return "gap"
     if (delta.to <= localVersion) return "all"
-    if (section === undefined) this.#sections.set(delta.section, section = new Section(delta.swept, this.#seed))
+    if (section === undefined) this.#sections.set(delta.section, section = new Section(delta.swept, this.#hashSeed))
     this.#digestHash = undefined
     if (delta.entries instanceof PackedEntries) {
       if (!mergePacked(this.#mergeTarget, delta.section, section, delta.entries, maxChanges)) return "some"
@@ -402,31 +442,34 @@ export class Replica {
   }
 
   #applyEntry(id: SectionId, section: Section, [key, version, value]: DecodedEntry): void {
-    this.#thawFor(id, key, value)
+    this.#decodeBeforeChange(id, key, value)
     const before = section.write(key, version, value)
     if (before !== undefined || value !== undefined) this.#onChange(id, key, before, value)
   }
 
-  /** Drops the section of a dead node that nothing depends on any more, and remembers its version (R9). */
+  /**
+   * Drops the registry entries (the section) of a dead node once nothing depends on them, and remembers the section's
+   * version (rule R9 in protocol.md).
+   */
   bury(id: SectionId): void {
     const section = this.#sections.get(id)
     if (section === undefined || id === this.own) return
-    this.#buriedVersions.set(id, section.version)
+    this.#droppedVersions.set(id, section.version)
     this.#discard(id, section)
   }
 
   /**
-   * Accepts a dropped section again: its node is alive after all, or wrote more than was dropped here, or no node has
-   * the section any more.
+   * Lets peers send a dropped section of the registry again, because its node is alive after all, or wrote more than
+   * was dropped here, or because no node has the section any more.
    */
   exhume(id: SectionId): void {
-    this.#buriedVersions.delete(id)
+    this.#droppedVersions.delete(id)
   }
 
-  /** Drops the sections of all other nodes, when this node rejoins after it was evicted (R11). */
+  /** Drops the sections of all other nodes, when this node rejoins after it was evicted (rule R11 in protocol.md). */
   dropForeign(): void {
     for (const [id, section] of [...this.#sections]) if (id !== this.own) this.#discard(id, section)
-    this.#buriedVersions.clear()
+    this.#droppedVersions.clear()
   }
 
   #discard(id: SectionId, section: Section): void {
@@ -439,11 +482,12 @@ export class Replica {
   /** Discards the entries of a dropped section one by one, and reports each to the listener. */
   *#discardSteps(id: SectionId, section: Section): Generator<void> {
     for (const place of section.coldPlaces()) {
-      // A listener may have thawed the name meanwhile. The loop over the entries below then discards it.
-      if (!this.#cold.has(place)) continue
-      const found = this.#cold.read(place)
-      this.#cold.remove(place)
-      this.#lastThawed = found
+      // An entry is skipped if a listener has taken it out of cold storage meanwhile. The second loop below then
+      // discards the entry.
+      if (!this.#coldNames.has(place)) continue
+      const found = this.#coldNames.read(place)
+      this.#coldNames.remove(place)
+      this.#lastDecodedEntry = found
       this.#onChange(id, nameKey(found.sworm, found.name), found.entry, undefined)
       yield
     }
@@ -462,7 +506,10 @@ export class Replica {
     }
   }
 
-  /** Continues discarding large dropped sections and sweeping many marks. Call it until it returns `false`. */
+  /**
+   * Does one more batch of background cleanup: discarding the entries of dropped sections, or removing deletion
+   * markers. Call this method until it returns `false`.
+   */
   discardMore(): boolean {
     for (const section of this.#sections.values()) if (section.sweepMore()) return true
     const [id] = this.#sectionsToDiscard.keys()
@@ -471,8 +518,8 @@ export class Replica {
   }
 
   /**
-   * Drops the deletion marks of this node's section, up to a version that every node has. The other nodes drop their
-   * copies of the marks with the next delta.
+   * Drops the deletion markers of this node's section of the registry, up to a version that every node has. The other
+   * nodes drop their copies of the markers with the next delta.
    */
   sweep(seenByAll: number): void {
     this.#sections.get(this.own)!.sweep(seenByAll)

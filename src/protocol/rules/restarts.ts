@@ -9,19 +9,19 @@ export interface RestartLimit {
  * another.
  */
 export class RestartWindow {
-  #times: Array<number> = []
+  #restartTimes: Array<number> = []
 
   /** Whether the last crash is older than the window, so that the back-off begins again. */
   isFresh(nowMs: number, { withinMs }: RestartLimit): boolean {
-    const last = this.#times.at(-1)
+    const last = this.#restartTimes.at(-1)
     return last === undefined || last <= nowMs - withinMs
   }
 
   /** Records a crash at `nowMs`. Returns `false` if the limit is exceeded, and the process must not be restarted. */
   allow(nowMs: number, limit: RestartLimit): boolean {
-    this.#times = this.#times.filter((time) => time > nowMs - limit.withinMs)
-    if (this.#times.length >= limit.max) return false
-    this.#times.push(nowMs)
+    this.#restartTimes = this.#restartTimes.filter((time) => time > nowMs - limit.withinMs)
+    if (this.#restartTimes.length >= limit.max) return false
+    this.#restartTimes.push(nowMs)
     return true
   }
 }

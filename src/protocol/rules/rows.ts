@@ -1,11 +1,12 @@
 /**
- * The row of a process is its snapshot in the snapshot store, with a head. A commit replaces the row that its writer
- * has read, or does nothing, so each row follows from the previous row. After a rejected commit the writer loads the
- * row, and `verdictOn` decides what the writer does next. Epochs decide only which instance has priority.
+ * The row of a process is its entry in the snapshot store: a snapshot and a header (`RowHead`). A commit replaces the
+ * row that its writer has read, or does nothing, so each row follows from the previous row. After a rejected commit the
+ * writer loads the row, and `verdictOn` decides what the writer does next. Epochs decide only which instance has
+ * priority.
  *
- * `FencedSnapshots.put` acts as that compare-and-set if its epoch is the next version, and its `copy` field is the id
- * of the commit. Earlier releases write many snapshots under one epoch, so their rows are fenced before they are
- * replaced.
+ * `FencedSnapshots.put` acts as such a conditional write if its epoch is the row's next version, and its `copy` field
+ * is the id of the commit. Earlier releases write many snapshots under one epoch, so their rows are fenced before they
+ * are replaced.
  */
 import { applyChange, type Change, extrasOf, withExtras } from "./claimExtras.ts"
 import { type Claim, type NameView, union } from "./claims.ts"
@@ -14,24 +15,36 @@ import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
 import { type Generations, NO_GENERATIONS } from "./collections.ts"
 
-/** The parts of a claim that an `Order` can change. */
+/**
+ * The parts of a process's registry entry that other code can change from outside the process: metadata, groups and
+ * aliases.
+ */
 export interface ClaimDetails {
   readonly metadata: unknown
   readonly groups: ReadonlyArray<string>
   readonly aliases: ReadonlyArray<string>
-  /** The version of the writer's section at which its claim had these details, or 0 after an amendment. */
+  /**
+   * The version of the writing node's section of the registry at which its entry had these details. The value is 0 if
+   * an outdated instance has changed the details in the stored row (`amendedRow`).
+   */
   readonly claimVersion: number
 }
 
+/** The header of a process's row in the snapshot store. */
 export interface RowHead {
-  /** The version increases with each commit. It is 0 in a row of an earlier release. */
+  /**
+   * The row's version, which increases with each commit. The version is 0 in a row that an earlier release has written.
+   */
   readonly version: number
-  /** Identifies the commit: `writer.seq`, followed by `+…` in an amendment, which leaves the state as it is. */
+  /**
+   * Identifies the commit that wrote the row, as `writer.seq`. The suffix `+…` marks an amendment, which is a write
+   * that leaves the process's state as it is.
+   */
   readonly id: string
   readonly registrations: ReadonlyArray<RegistrationId>
   /** The latest registrations of the name that have ended. Their instances may still run. */
   readonly ended: ReadonlyArray<RegistrationId>
-  /** The details of the claim, or `undefined` if only the claim has them. */
+  /** The process's metadata, groups and aliases, or `undefined` if only its registry entry has them. */
   readonly details: ClaimDetails | undefined
   readonly collections: Generations
   /**
@@ -39,9 +52,12 @@ export interface RowHead {
    * store.
    */
   readonly indexed: ReadonlyArray<string>
-  /** Keys of the items that `reset` has set aside. */
+  /** The keys under which `reset` has set the process's earlier data aside in the store. */
   readonly setAside: ReadonlyArray<string>
-  /** Keys of unused items that a store without transactions may still have. */
+  /**
+   * The keys of values beside the row that the process no longer uses, but that a store without transactions may still
+   * have.
+   */
   readonly garbage: ReadonlyArray<string>
 }
 
@@ -69,7 +85,7 @@ export type CommitRange = readonly [writer: string, first: number, last: number]
 
 export const commitId = (writer: string, seq: number): string => `${writer}.${seq}`
 
-/** The commit that has written the image of a row. */
+/** Returns the commit that has written the process's data in a stored row, as a range of one commit. */
 export const commitOf = ({ id }: Pick<RowHead, "id">): CommitRange => {
   const dotAt = id.lastIndexOf(".")
   const seq = Number.parseInt(id.slice(dotAt + 1))
@@ -87,13 +103,16 @@ export const isBefore = (a: Pick<RowHead, "id">, b: Pick<RowHead, "id">): boolea
   return isCommitAmong([[writer, 0, seq - 1]], a)
 }
 
-/** The condition of the next commit. */
+/** The condition under which the snapshot store accepts a process's next commit. */
 export interface Precondition {
-  /** The id of the row that was read; empty if there was none. */
+  /** The commit id of the stored row that the writer has read, or `""` if the store had no row. */
   readonly id: string
-  /** The version to write. */
+  /** The version that the next commit gives to the stored row. */
   readonly version: number
-  /** `"due"` means that the row must first be fenced at `version`, and then read again. */
+  /**
+   * `"due"` means that the writer must first make the store reject writes below `version` (fence the row), and then
+   * read the row again. `"set"` means that the writer has done so.
+   */
   readonly fence: "none" | "due" | "set"
   /** The number of consecutive commits that were rejected although the row was unchanged. */
   readonly rejectionCount: number
@@ -107,21 +126,21 @@ export const preconditionAfter = ({ id, version }: Pick<RowHead, "id" | "version
 })
 
 /**
- * Raises the version above an epoch, so that the store rejects the writes that an instance of an earlier release makes
- * with that epoch.
+ * Raises the version of the next commit above an epoch, so that the store rejects the writes that an instance of an
+ * earlier release makes with that epoch.
  */
 export const aboveEpoch = (precondition: Precondition, epoch: number): Precondition =>
   precondition.version > epoch ? precondition : { ...precondition, version: epoch + 1, fence: "due" }
 
 /**
- * Returns a fence version that locks the row's busy writer out for a few round trips, until that writer has guessed the
- * version.
+ * Returns a version at which to fence a stored row that another instance keeps writing. The store then rejects that
+ * instance's commits for a few round trips, until the instance has guessed the version.
  */
 export const fenceAgainst = ({ head }: ProcessRow): number => head.version === 0 ? 0 : head.version + 2 ** 16
 
 /**
- * Returns the condition for replacing a row that has just been read. `before` is the condition of a rejected commit, or
- * the condition whose fence led to this read.
+ * Returns the condition for a commit that replaces a stored row that has just been read. `before` is the condition of a
+ * rejected commit, or the condition for which the row was fenced and then read again.
  */
 export const preconditionOf = (row: ProcessRow | undefined, before?: Precondition, wallMs = 0): Precondition => {
   const head = row?.head ?? NO_HEAD
@@ -129,8 +148,9 @@ export const preconditionOf = (row: ProcessRow | undefined, before?: Preconditio
   if (before?.id !== head.id) {
     return head.version === 0 ? aboveEpoch(preconditionAfter(head), row?.epoch ?? 0) : preconditionAfter(head)
   }
-  // A fence has rejected the commit, and a store doesn't report the fence's version, so the version is guessed. After a
-  // network partition, epochs begin at the wall-clock time.
+  // The row is unchanged, so the store rejected the commit because the row is fenced at a higher version. A store
+  // doesn't report that version, so the writer guesses it, in growing steps. From the second guess on, the version is
+  // at least the wall-clock time, since epochs begin there after a network partition.
   const { rejectionCount, version } = before
   const guessedVersion = Math.max(
     version + 16 ** Math.min(rejectionCount + 1, 8),
@@ -139,14 +159,17 @@ export const preconditionOf = (row: ProcessRow | undefined, before?: Preconditio
   return { id: head.id, version: guessedVersion, fence: "due", rejectionCount: rejectionCount + 1 }
 }
 
-// ---- after a refusal
+// ---- after a rejected commit
 
-/** The facts about an instance of a process that are compared with a row. */
+/** The facts about an instance of a process that `verdictOn` compares with the process's row in the snapshot store. */
 export interface InstanceFacts extends Pick<Snapshot, "epoch" | "holder" | "type"> {
   readonly registrations: ReadonlyArray<RegistrationId>
-  /** The commits that the instance's image includes. */
+  /** The commits whose changes the instance's in-memory data includes. */
   readonly included: ReadonlyArray<CommitRange>
-  /** What the instance does with the image of a commit that it doesn't include. */
+  /**
+   * What the instance does if the store has a state from a commit that the instance doesn't include: take that state,
+   * merge it, or replace it.
+   */
   readonly resolution: "take" | "merge" | "replace"
 }
 
@@ -156,7 +179,10 @@ export interface InstanceFacts extends Pick<Snapshot, "epoch" | "holder" | "type
  */
 export type RowVerdict = InstanceFacts["resolution"] | "yield" | "end"
 
-/** Decides what an instance does after its commit was rejected, given the row that it has read since. */
+/**
+ * Decides what an instance does after its commit was rejected, given the row that the instance has then read from the
+ * snapshot store.
+ */
 export const verdictOn = (row: ProcessRow | undefined, instance: InstanceFacts): RowVerdict => {
   if (row === undefined) return "replace"
   if (hasEndOf(row.head, instance.registrations)) return "end"
@@ -168,20 +194,26 @@ export const verdictOn = (row: ProcessRow | undefined, instance: InstanceFacts):
 export const sharesRegistration = ({ head }: ProcessRow, registrations: ReadonlyArray<RegistrationId>): boolean =>
   overlap(head.registrations, registrations)
 
-// ---- orders
+// ---- changes that are requested from outside the process
 
-/** A change of a claim that is requested from outside its process. An order stays valid on top of any row. */
+/**
+ * A change of a process's groups, aliases or metadata, or a renewal of its lease, that is requested from outside the
+ * process. Such a change stays valid on top of any stored state.
+ */
 export type Order = Extract<Change, { readonly _tag: "Join" | "Leave" | "Alias" | "Unalias" | "Metadata" | "Renew" }>
 
 export const isOrder = (change: Change): change is Order =>
   change._tag !== "SetTimer" && change._tag !== "ClearTimer" && change._tag !== "Link"
 
-const subjectOf = (order: Order): string =>
+const changeTargetOf = (order: Order): string =>
   "group" in order ? `group ${order.group}` : "alias" in order ? `alias ${order.alias}` : order._tag
 
-/** Adds an order, and removes the earlier order that it overrides. */
+/**
+ * Appends a requested change of groups, aliases, metadata or the lease, and removes an earlier change of the same
+ * thing.
+ */
 export const withOrder = (orders: ReadonlyArray<Order>, order: Order): ReadonlyArray<Order> => [
-  ...orders.filter((earlier) => subjectOf(earlier) !== subjectOf(order)),
+  ...orders.filter((earlier) => changeTargetOf(earlier) !== changeTargetOf(order)),
   order
 ]
 
@@ -192,7 +224,10 @@ export const detailsOf = (claim: Claim, claimVersion: number): ClaimDetails => (
   claimVersion
 })
 
-/** Returns a claim with the details of a row, and with the orders that the row lacks. */
+/**
+ * Returns a registry entry (claim) with the metadata, groups and aliases from the snapshot store, and with the
+ * requested changes (`orders`) that the store lacks.
+ */
 export const withDetails = (
   claim: Claim,
   { aliases, groups, metadata }: ClaimDetails,
@@ -200,8 +235,8 @@ export const withDetails = (
 ): Claim => orders.reduce<Claim>(applyChange, withExtras({ ...claim, groups, metadata }, { aliases }))
 
 /**
- * Returns the claim of an instance that has taken over the state of a row. Two registrations of one name are merged, as
- * in a conflict.
+ * Returns the registry entry (claim) of an instance that has taken over the state in a stored row. If the row belongs
+ * to another registration of the name, the groups and aliases of both are merged, as in a conflict.
  */
 export const claimAfter = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<Order>): Claim => {
   const { details, registrations } = row.head
@@ -214,13 +249,19 @@ export const claimAfter = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<
 
 export const isAmendment = ({ id, version }: RowHead): boolean => version > 0 && id.includes("+")
 
-/** Returns the commit id of an amendment. `uniqueSuffix` must not occur in any other id. */
+/**
+ * Returns the commit id for an amendment, a write that changes a stored row but leaves the process's state as it is.
+ * `uniqueSuffix` must not occur in any other id.
+ */
 export const amendmentId = (head: RowHead, uniqueSuffix: string): string => {
   const [writer, seq] = commitOf(head)
   return `${commitId(writer, seq)}+${uniqueSuffix}`
 }
 
-/** Applies the orders of an outdated instance to the row of another instance. */
+/**
+ * Applies the changes of groups, aliases and metadata that an outdated instance has received to the row that another
+ * instance has stored.
+ */
 export const amendedRow = (
   row: ProcessRow,
   claim: Claim,
@@ -231,30 +272,34 @@ export const amendedRow = (
   return { ...row, head: { ...row.head, id: amendmentId(row.head, uniqueSuffix), details } }
 }
 
-// ---- ends
+// ---- deletions
 
-/** Limit of ended registrations in a head, which each commit writes. */
+/**
+ * The most ended registrations that the header of a stored row lists. The list is limited because each commit writes
+ * it.
+ */
 const MAX_ENDED = 8
 
-/** Whether a row shows that these registrations have ended. */
+/** Whether the header of a process's row in the snapshot store shows that these registrations have ended. */
 export const hasEndOf = (head: RowHead, registrations: ReadonlyArray<RegistrationId>): boolean =>
   areEnded(registrations, head.ended) || isLaterLife(head.registrations, registrations)
 
 /**
- * Whether a row is empty, as it is after a deletion and at the beginning of a life. No process has the empty type, so
- * earlier releases ignore the row's state, too.
+ * Whether a stored row has no state, as after the deletion of a process and right after the registration of a durable
+ * name. Such a row has the process type `""`. No process has that type, so earlier releases ignore the row's state,
+ * too.
  */
 export const isEmptyRow = ({ type }: Snapshot): boolean => type === ""
 
-/** The end of registrations up to an epoch. */
+/** The deletion of a process: the registrations that have ended, and the epoch up to which they have ended. */
 export interface RowEnd {
   readonly registrations: ReadonlyArray<RegistrationId>
   readonly epoch: number
 }
 
 /**
- * Whether an end erases this row. A registration that has never committed has continued from the row of an earlier
- * registration, so its end erases that row.
+ * Whether the deletion of a process erases this row of the snapshot store. A registration that has never committed has
+ * continued from the row of an earlier registration, so deleting its process erases that row, too.
  */
 export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
   if (row !== undefined && hasLife(row.head)) {
@@ -262,13 +307,13 @@ export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }
   }
   if (row === undefined || (isEmptyRow(row) && row.head.garbage.length > 0)) return true
   if (sharesRegistration(row, registrations)) return true
-  const isKnown = registrations.length > 0 && areEnded(registrations, row.head.ended)
-  return isEmptyRow(row) ? registrations.length > 0 && !isKnown : !isKnown && row.epoch <= epoch
+  const isDeletionRecorded = registrations.length > 0 && areEnded(registrations, row.head.ended)
+  return isEmptyRow(row) ? registrations.length > 0 && !isDeletionRecorded : !isDeletionRecorded && row.epoch <= epoch
 }
 
 /**
- * Whether the tombstones of a name apply to its row. The epoch alone doesn't decide that, since it may belong to an
- * instance that has outlived an earlier registration.
+ * Whether the tombstones of a name show that its row in the snapshot store belongs to a deleted process. The epoch
+ * alone doesn't decide that, since the row may belong to an instance that has outlived an earlier registration.
  */
 export const isTombed = (
   { epoch, head }: ProcessRow,
@@ -279,27 +324,30 @@ export const isTombed = (
 }
 
 /**
- * Returns the registrations of a process that continues from the row of an instance that may still run. Deleting either
- * instance then deletes both.
+ * Returns the registrations of a process that starts from the stored state of another instance, which may still run.
+ * The result includes that instance's registrations, so deleting either instance deletes both.
  */
 export const joinedRegistrations = (head: RowHead, own: RegistrationId): ReadonlyArray<RegistrationId> =>
   union(withoutLives(head.registrations), [own]).slice(-MAX_ENDED)
 
-/** Identifies a commit that writes a row outside any turn. */
+/**
+ * Identifies a commit that writes a process's row in the snapshot store outside any turn, as when the process is
+ * registered or deleted.
+ */
 export interface RowStamp {
   readonly holder: SectionId
   readonly id: string
   readonly wallMs: number
 }
 
-const endedAfter = (before: RowHead, registrations: RowEnd["registrations"]): RowHead["ended"] => {
+const endedRegistrationsAfter = (before: RowHead, registrations: RowEnd["registrations"]): RowHead["ended"] => {
   const ended = union(before.ended, registrations, before.registrations)
   return ended.length === 0 ? NO_HEAD.ended : ended.slice(-MAX_ENDED)
 }
 
 /**
- * Returns the row that a deletion leaves behind. The row has no data of the process, and makes the store reject late
- * commits of its instances.
+ * Returns the row that the deletion of a process leaves in the snapshot store. The row has no data of the process, and
+ * makes the store reject late commits of its instances.
  */
 export const endedRow = (
   before: RowHead,
@@ -317,12 +365,12 @@ export const endedRow = (
   // This byte is `null` in MessagePack.
   state: Uint8Array.of(0xc0),
   handled: [[], [], []],
-  head: { ...NO_HEAD, id, ended: endedAfter(before, registrations) }
+  head: { ...NO_HEAD, id, ended: endedRegistrationsAfter(before, registrations) }
 })
 
 /**
- * Returns the row with which a life begins. The row is empty, unless the life continues the state of a row that has not
- * ended.
+ * Returns the first row in the snapshot store for a new registration of a durable name. The row has no state, unless
+ * the registration takes over the state in `continued`, a row whose process was not deleted.
  */
 export const firstRow = (
   before: RowHead,

@@ -1,78 +1,106 @@
 /**
- * Resolves conflicts between runs of one node id. Members are identified by their ids, so only one run of an id can
- * take part in a cluster. A second run stays outside for as long as the first run lives, and then joins under a higher
- * boot, since members accept the highest boot. This module is pure: it takes observations about other runs, and returns
- * actions.
+ * Resolves conflicts between two running programs (boots, or `Run`s) that use the same node id. Members are identified
+ * by their ids, so only one boot of an id can take part in a cluster. A second boot stays out of the cluster for as
+ * long as the first is alive, and then joins under a higher boot number, since members accept the highest number. This
+ * module is pure: it takes observations about other boots, and returns actions.
  */
 import { isGone, type MemberRecord } from "./members.ts"
 
-/** A run of a node, as another run with the same id sees it. */
+/** One boot of a node, as another boot with the same node id sees it. */
 export interface Run {
   readonly boot: number
-  /** Whether the run has joined a cluster, and is not still looking for peers. */
+  /** Whether this boot has joined a cluster, and is not still looking for peers. */
   readonly hasJoined: boolean
 }
 
-/** A member's report about another run of this node's id. */
+/** A member's report about another boot that uses this node's id. */
 export type ReportedRun = Pick<MemberRecord, "address" | "boot" | "status">
 
-/** The result of probing a run at its address. `Itself` means that this node has responded at that address. */
+/**
+ * The result of probing the address of another boot with this node's id. `Itself` means that this program has responded
+ * at that address.
+ */
 export type RunProbeResult = "Alive" | "Silent" | "Itself"
 
 export type ContestOutput =
-  /** Send nothing to members any more, since another run has the id, and look for that run every second. */
+  /**
+   * Another boot uses this node's id. This node must stop sending to members, and must check every second whether the
+   * other boot is still alive.
+   */
   | { readonly _tag: "StepOut" }
-  /** Probe whether the run at this address is alive, and pass the result to `onProbeResult`. */
+  /** This node must probe whether the other boot at this address is alive, and pass the result to `onProbeResult`. */
   | { readonly _tag: "Ask"; readonly address: string }
-  /** The other run is gone, so join the cluster. If `above` is set, use a higher boot than that. */
+  /**
+   * The other boot with this node's id is gone, so this node may join the cluster. If `above` is set, the node must use
+   * a higher boot number than `above`.
+   */
   | { readonly _tag: "ComeIn"; readonly above: number | undefined }
 
-/** Whether `self` stays outside while `other`, a run with the same id, is alive. */
+/** Whether the boot `self` must stay out of the cluster while `other`, another boot with the same node id, is alive. */
 export const mustYield = (self: Run, other: Run): boolean => {
   if (self.hasJoined !== other.hasJoined) return other.hasJoined
-  // Members accept the later boot. If neither run has joined, the run that started first continues.
+  // If both boots have joined, the earlier boot yields, because members accept the later boot. If neither has joined,
+  // the boot that started first continues.
   return self.hasJoined ? self.boot < other.boot : self.boot > other.boot
 }
 
 /**
- * Returns the reason why a node rejects a second run of an id. Released nodes compare and log this string, so it must
- * not change.
+ * Returns the reason why a node rejects a second program that uses a member's id. Released nodes compare and log this
+ * string, so it must not change.
  */
 export const sameIdReason = (id: string): string => `two nodes run as "${id}": give each an id of its own, or none`
 
 const SAME_ID_PREFIX = 'two nodes run as "'
 
-/** Whether a peer has rejected this node because another run has its id. Long reasons arrive truncated. */
+/**
+ * Whether a peer has rejected this node because another running program uses the same node id. Long reasons arrive
+ * truncated.
+ */
 export const isSameIdReason = (reason: string, id: string): boolean =>
   reason.startsWith(SAME_ID_PREFIX) && sameIdReason(id).startsWith(reason)
 
-/** A run is alive if it responds within this time. */
+/** Another boot with this node's id counts as alive if it responds to a probe within this time. */
 export const ALIVE_MS = 2000
 
-/** A member has been displaced if every node that it reaches rejects it for longer than this. */
+/**
+ * If every node that a member reaches rejects the member for longer than this, another boot with the same node id has
+ * taken the member's place.
+ */
 const MAX_REJECTED_MS = 1000
 
-/** After this many rounds of dials without a sign of another run, that run counts as gone. */
-const QUIET_ROUNDS = 2
+/**
+ * After this many rounds of dialling all known addresses without a sign of another boot with this node's id, that boot
+ * counts as gone.
+ */
+const MAX_QUIET_DIAL_ROUNDS = 2
 
-/** Decides whether this run of a node takes part in the cluster. */
+/**
+ * Decides whether this boot of a node takes part in the cluster, or stays out because another boot uses the same node
+ * id.
+ */
 export class Contest {
   #boot: number
   #hasJoined = false
-  #isOutside = false
-  /** Whether this run was a member when it stepped out, which means that another run has taken its place. */
-  #isDisplaced = false
-  /** The highest known boot of another run, or 0 if no other run is known. */
-  #highestOtherBoot = 0
-  #quietRounds = 0
+  #isOutOfCluster = false
   /**
-   * The time since which some members have rejected this run, and no member has accepted it, although it has joined.
+   * Whether this boot was a member when it left the cluster, which means that another boot with the same node id has
+   * taken its place.
+   */
+  #wasReplacedByOtherBoot = false
+  /**
+   * The highest boot number of any other program that is known to use this node's id, or 0 if there is no such program.
+   */
+  #highestOtherBoot = 0
+  #quietDialRounds = 0
+  /**
+   * The time since which some members have rejected this boot and no member has accepted it, although it has joined the
+   * cluster.
    */
   #rejectedSinceMs: number | undefined
-  /** Whether a probe of the other run is in progress. */
-  #isContacting = false
-  /** Whether there was a sign of the other run since the probe began. */
-  #hasSeenOtherRun = false
+  /** Whether this node is probing the address of another boot with the same node id. */
+  #isProbing = false
+  /** Whether there was a sign of another boot with this node's id since the current probe began. */
+  #hasSeenOtherBoot = false
 
   constructor(boot: number) {
     this.#boot = boot
@@ -82,41 +110,45 @@ export class Contest {
     return this.#boot
   }
 
-  /** Whether this run sends nothing to members, because another run has or may have its id. */
+  /**
+   * Whether this boot stays out of the cluster and sends nothing to members, because another boot uses or may use the
+   * same node id.
+   */
   get isOutside(): boolean {
-    return this.#isOutside
+    return this.#isOutOfCluster
   }
 
   get isDisplaced(): boolean {
-    return this.#isDisplaced
+    return this.#wasReplacedByOtherBoot
   }
 
-  /** Records that this run has joined or formed a cluster. */
+  /** Records that this boot of the node has joined or formed a cluster. */
   onJoined(): void {
     this.#hasJoined = true
-    this.#isDisplaced = false
+    this.#wasReplacedByOtherBoot = false
   }
 
-  /** Records that this run continues under another boot. */
+  /** Records that this program continues under a new boot number. */
   onRenewed(boot: number): void {
     this.#boot = boot
   }
 
-  /** Handles a dial that has reached another run of this id. */
+  /** Handles a dial that has reached another boot with this node's id. */
   onRunFound(other: Run): ReadonlyArray<ContestOutput> {
     if (!mustYield({ boot: this.#boot, hasJoined: this.#hasJoined }, other)) return []
     this.#highestOtherBoot = Math.max(this.#highestOtherBoot, other.boot)
-    return this.#noteOtherRun()
+    return this.#noteOtherBoot()
   }
 
   /**
-   * Handles a rejection by a peer that is connected to another run. While some members accept this run (`isAccepted`),
-   * their reports decide instead, because a run that is outside also connects to members briefly, to look for this run.
+   * Handles a rejection by a peer that is connected to another boot with this node's id. While some members still
+   * accept this boot (`isAccepted`), the rejection is ignored, and the members' reports decide instead. The reason is
+   * that a boot that stays out of the cluster also connects to members briefly, to look for this boot.
    */
   onRejected(isAccepted: boolean, nowMs: number): ReadonlyArray<ContestOutput> {
-    if (!this.#hasJoined) return this.#noteOtherRun()
+    if (!this.#hasJoined) return this.#noteOtherBoot()
     this.#rejectedSinceMs = isAccepted ? undefined : this.#rejectedSinceMs ?? nowMs
-    return nowMs - (this.#rejectedSinceMs ?? nowMs) < MAX_REJECTED_MS ? [] : this.#noteOtherRun()
+    return nowMs - (this.#rejectedSinceMs ?? nowMs) < MAX_REJECTED_MS ? [] : this.#noteOtherBoot()
   }
 
   /** Records that a member has accepted a connection. */
@@ -124,55 +156,57 @@ export class Contest {
     this.#rejectedSinceMs = undefined
   }
 
-  /** Handles a member's report about another run. */
+  /** Handles a member's report about another boot with this node's id. */
   onReport({ address, boot, status }: ReportedRun): ReadonlyArray<ContestOutput> {
     if (boot <= this.#boot || boot < this.#highestOtherBoot) return []
     this.#highestOtherBoot = boot
-    if (isGone(status)) return this.#comeIn()
-    const outputs = this.#stepOut()
-    if (this.#isContacting || address === "") return outputs
-    this.#isContacting = true
-    this.#hasSeenOtherRun = false
+    if (isGone(status)) return this.#enterCluster()
+    const outputs = this.#leaveCluster()
+    if (this.#isProbing || address === "") return outputs
+    this.#isProbing = true
+    this.#hasSeenOtherBoot = false
     return [...outputs, { _tag: "Ask", address }]
   }
 
-  /** Handles the result of probing the other run. */
+  /** Handles the result of probing another boot with this node's id. */
   onProbeResult(result: RunProbeResult): ReadonlyArray<ContestOutput> {
-    if (!this.#isContacting) return []
-    this.#isContacting = false
-    // If both runs advertise the same address, a displaced run can't tell which run has responded. It then waits until
-    // members report the other run as gone.
-    const isAlive = this.#hasSeenOtherRun || result === "Alive" || (result === "Itself" && this.#isDisplaced)
-    return isAlive ? [] : this.#comeIn()
+    if (!this.#isProbing) return []
+    this.#isProbing = false
+    // If both boots advertise the same address, a boot that has lost its place can't tell which boot has responded.
+    // That boot assumes that the other is alive, and waits until members report the other as gone.
+    const isAlive = this.#hasSeenOtherBoot || result === "Alive" ||
+      (result === "Itself" && this.#wasReplacedByOtherBoot)
+    return isAlive ? [] : this.#enterCluster()
   }
 
   /** Handles the end of a round in which every known address was dialled. */
   onDialRoundEnded(): ReadonlyArray<ContestOutput> {
-    if (!this.#isOutside || this.#isContacting || ++this.#quietRounds < QUIET_ROUNDS) return []
-    return this.#comeIn()
+    if (!this.#isOutOfCluster || this.#isProbing || ++this.#quietDialRounds < MAX_QUIET_DIAL_ROUNDS) return []
+    return this.#enterCluster()
   }
 
-  #noteOtherRun(): ReadonlyArray<ContestOutput> {
-    this.#hasSeenOtherRun = true
-    const outputs = this.#stepOut()
-    // The current round of dials has seen the other run, so its end must not count as a quiet round.
-    this.#quietRounds = -1
+  #noteOtherBoot(): ReadonlyArray<ContestOutput> {
+    this.#hasSeenOtherBoot = true
+    const outputs = this.#leaveCluster()
+    // The count restarts at -1, because the current round of dials has found the other boot, and must not count as a
+    // quiet round.
+    this.#quietDialRounds = -1
     return outputs
   }
 
-  #stepOut(): ReadonlyArray<ContestOutput> {
-    this.#quietRounds = 0
+  #leaveCluster(): ReadonlyArray<ContestOutput> {
+    this.#quietDialRounds = 0
     this.#rejectedSinceMs = undefined
-    if (this.#isOutside) return []
-    this.#isOutside = true
-    this.#isDisplaced ||= this.#hasJoined
+    if (this.#isOutOfCluster) return []
+    this.#isOutOfCluster = true
+    this.#wasReplacedByOtherBoot ||= this.#hasJoined
     this.#hasJoined = false
     return [{ _tag: "StepOut" }]
   }
 
-  #comeIn(): ReadonlyArray<ContestOutput> {
-    this.#isOutside = false
-    this.#isContacting = false
+  #enterCluster(): ReadonlyArray<ContestOutput> {
+    this.#isOutOfCluster = false
+    this.#isProbing = false
     return [{ _tag: "ComeIn", above: this.#highestOtherBoot > this.#boot ? this.#highestOtherBoot : undefined }]
   }
 }

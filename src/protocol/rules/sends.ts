@@ -1,5 +1,6 @@
 /**
- * Stored sends: a transactional outbox at the sender, and an idempotent receiver. Both keep a ledger in their image.
+ * Stored sends: a transactional outbox at the sender, and an idempotent receiver. Both processes store a `Ledger` with
+ * their state, which lists their pending sends and the senders whose sends they have handled.
  *
  * ```text
  *   sender                                             receiver
@@ -30,8 +31,8 @@ export const MAX_SEND_BYTES = 256 * 1024
 /** The most senders that a receiver remembers. Further senders wait until the receiver has dropped some records. */
 export const MAX_SENDERS = 1000
 /**
- * The longest chain of full outboxes that wait for each other. A cycle is detected because it counts up to this limit,
- * as in distance-vector routing.
+ * The longest chain of processes with full outboxes that wait for each other. A cycle is detected because the chain's
+ * length counts up to this limit, as in distance-vector routing.
  */
 export const MAX_WAITING_OUTBOXES = 8
 /** The longest chain of stopping processes that wait for each other. A longer chain is treated as a cycle. */
@@ -53,7 +54,10 @@ export interface SendId {
 
 /** A message that waits for its receipt. */
 export interface StoredSend extends SendId, SendAddress {
-  /** The receiver's own name, if `name` is an alias: a retry must not follow the alias to another process. */
+  /**
+   * The receiver's own name, if `name` is an alias. A retry goes to this name, because the alias may belong to another
+   * process by then.
+   */
   readonly pinned: string | undefined
   readonly type: string
   readonly tag: string
@@ -77,24 +81,38 @@ export interface Refusal {
   readonly error?: Uint8Array | undefined
 }
 
-/** A receiver's record of one series of a sender. */
+/**
+ * What a receiver has stored about one series of sends from one sender: the number of the last send, and its outcome.
+ */
 export interface KnownSender extends SendId, SendAddress {
-  /** The name that the sender has used for the receiver: sends are in order for each such name. */
+  /**
+   * The name or alias by which the sender has addressed the receiver. Sends are delivered in order for each such name.
+   */
   readonly to: string
-  /** The value of the ledger's change counter, `lastSerial`, when this record was last written. */
+  /** The value of the receiver's change counter, `Ledger.lastSerial`, when this record of a sender was last written. */
   readonly serial: number
   /** The outcome of the send with `number`; `undefined` if it was handled. */
   readonly refusal: Refusal | undefined
 }
 
+/**
+ * The data about sends that a process stores with its state: its outbox, and its records of the senders whose sends it
+ * has handled.
+ */
 export interface Ledger {
   /** The sends that await their receipts, in the order of sending. */
   readonly pending: ReadonlyArray<StoredSend>
-  /** Invariant: `lastNumber` is never lower than in any earlier image of this state. */
+  /**
+   * The highest number that the process has given to a send. Invariant: the value is never lower than in any earlier
+   * version of this state.
+   */
   readonly lastNumber: number
   readonly senders: ReadonlyArray<KnownSender>
   readonly lastSerial: number
-  /** The highest number and the highest serial of the records that were dropped. */
+  /**
+   * The highest send number among the records of senders that were dropped. `forgottenSerial` is their highest
+   * `serial`.
+   */
   readonly forgottenNumber: number
   readonly forgottenSerial: number
 }
@@ -109,21 +127,22 @@ export const EMPTY_LEDGER: Ledger = {
 }
 
 /**
- * Returns the first ledger of a process. The ledger treats all earlier sends and tickets as dropped, because the
- * process may have had a ledger that a node of an earlier release has erased.
+ * Returns the first `Ledger` (the outbox and the records of senders) of a process. The ledger treats all earlier sends
+ * as possible duplicates, and all earlier tickets as expired, because the process may have had a ledger that a node of
+ * an earlier release has erased.
  */
 export const firstLedger = (wallMs: number): Ledger => {
   const now = Math.floor(wallMs) * NUMBERS_PER_MS
   return { ...EMPTY_LEDGER, lastSerial: now, forgottenNumber: now, forgottenSerial: now }
 }
 
-/** Whether a ledger has anything that must not be erased. */
+/** Whether a process has pending sends or records of senders, which must not be erased. */
 export const isInUse = (ledger: Ledger | undefined): boolean =>
   ledger !== undefined && ledger.pending.length + ledger.senders.length > 0
 
 /**
- * Makes a harmless change to a ledger, which forces a commit. The turn's response then proves that the store still
- * accepts this instance.
+ * Makes a harmless change to a process's stored data about sends (its ledger), which forces a commit. The turn's
+ * response then proves that the store still accepts this instance.
  */
 export const touchedLedger = (ledger: Ledger): Ledger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
 
@@ -159,7 +178,7 @@ export const withSend = (ledger: Ledger, send: StoredSend): Ledger => ({
   lastNumber: send.number
 })
 
-/** Removes the finished sends. Returns the same ledger if nothing is removed. */
+/** Removes the finished sends from the outbox. Returns the same object if nothing is removed. */
 export const withoutSends = (ledger: Ledger, isFinished: (send: StoredSend) => boolean): Ledger =>
   ledger.pending.some(isFinished) ? { ...ledger, pending: ledger.pending.filter((send) => !isFinished(send)) } : ledger
 
@@ -204,7 +223,10 @@ export const nextBatch = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<Store
   return end < 0 ? sends : sends.slice(0, end)
 }
 
-/** Whether a sender will never deliver the sends up to `number` again, provided that this is its latest ledger. */
+/**
+ * Whether a sender will never deliver the sends up to `number` again, provided that the first argument is the sender's
+ * latest outbox.
+ */
 export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
   !pending.some((send) =>
     send.series === series && send.number <= number && isAddressedTo(send, to) && send.refusal === undefined
@@ -212,9 +234,15 @@ export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, numbe
 
 // ---- the receiver
 
-/** What a sender had learned about the receiver before the sender's last fenced write. */
+/**
+ * What a sender had learned about the receiver before the sender's last conditional write. That write proves that the
+ * sending instance was not outdated then.
+ */
 export interface Proof {
-  /** The receiver's lineage. A send that was returned while no process had the name must not reach a later process. */
+  /**
+   * Identifies the lineage of the receiver's state. A send that was returned while no process had the name must not
+   * reach a later process with that name.
+   */
   readonly continuity: number
   readonly ticket: number | undefined
 }
@@ -222,17 +250,18 @@ export interface Proof {
 export const recordOf = ({ senders }: Ledger, series: string, to: string): KnownSender | undefined =>
   senders.find((record) => record.series === series && record.to === to)
 
-/** Whether a delivery begins with a send whose outcome is on record. */
+/** Whether a delivery begins with a send whose outcome the receiver has already stored. */
 export const isRepeated = (ledger: Ledger, { sends, series, to }: SendBatch): boolean =>
   sends[0]!.number <= (recordOf(ledger, series, to)?.number ?? -1)
 
-/** Whether a send from a sender without a record is known not to have been delivered before. */
+/** Whether a send is known not to have been delivered before, although the receiver has no record of its sender. */
 export const isNew = (ledger: Ledger, continuity: number, number: number, proof: Proof | undefined): boolean =>
   proof?.continuity === continuity &&
   (number > ledger.forgottenNumber || (proof.ticket !== undefined && ledger.forgottenSerial <= proof.ticket))
 
 /**
- * Issues a ticket, which stays valid until the receiver drops a record that was created or changed after the ticket.
+ * Issues a ticket, a number with which an unknown sender later proves that its send is not a duplicate. The ticket
+ * stays valid until the receiver drops a record of a sender that was created or changed after the ticket.
  */
 export const ticketOf = (ledger: Ledger): number => ledger.lastSerial
 
@@ -246,7 +275,7 @@ export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">):
   }
 }
 
-/** Drops the records of finished senders. Returns the same ledger if nothing is dropped. */
+/** Drops a receiver's records of the senders that have finished. Returns the same object if nothing is dropped. */
 export const withoutRecords = (ledger: Ledger, isDone: (record: KnownSender) => boolean): Ledger => {
   const finishedRecords = ledger.senders.filter(isDone)
   return finishedRecords.length === 0 ? ledger : {
@@ -258,9 +287,9 @@ export const withoutRecords = (ledger: Ledger, isDone: (record: KnownSender) => 
 }
 
 /**
- * Returns the obstacle for a send whose handler found its own outbox full, or `undefined` if the handler's sends don't
- * even fit into an empty outbox. `depths` has, for each pending send of the receiver, the number of full outboxes that
- * the send waits for. Any of those sends may make room.
+ * Returns why a send must wait or is rejected, after its handler has found the receiver's own outbox full. Returns
+ * `undefined` if the handler's sends don't even fit into an empty outbox. `depths` has, for each pending send of the
+ * receiver, the number of full outboxes that the send waits for. Any of those sends may make room.
  */
 export const fullOutboxObstacle = (depths: ReadonlyArray<number>): SendObstacle | undefined => {
   if (depths.length === 0) return undefined
@@ -270,9 +299,12 @@ export const fullOutboxObstacle = (depths: ReadonlyArray<number>): SendObstacle 
   return { _tag: "Refused", refusal: { reason: "Crashed", detail } }
 }
 
-/** The obstacles of a pending send. Receipts pass them on from receiver to sender, so that a deadlock is detected. */
+/**
+ * What a pending send waits for. Receipts pass this information on from receiver to sender, so that a deadlock is
+ * detected.
+ */
 export interface SendWait {
-  /** The number of full outboxes that wait for each other in a row. */
+  /** The length of the chain of full outboxes that the send waits for, where each outbox waits for the next. */
   readonly depth: number
   /** A chain of instances of stopping processes, each of which waits for the deletion of the next. */
   readonly ends: ReadonlyArray<string>
@@ -293,16 +325,19 @@ export const waitOfEnd = (instanceId: string, waits: ReadonlyArray<SendWait>): S
 export const mayWaitFor = (wait: SendWait | undefined, instanceId: string): boolean =>
   wait === undefined || wait.ends.includes(instanceId) || wait.ends.length >= MAX_WAITING_ENDS
 
-/** Returns the ledger that remains when a state is dropped: no pending sends, and no records of senders. */
+/**
+ * Returns the ledger that remains when a process's state is dropped, which has no pending sends and no records of
+ * senders.
+ */
 export const emptiedLedger = (ledger: Ledger): Ledger => withoutRecords({ ...ledger, pending: [] }, () => true)
 
-// ---- between them
+// ---- messages between the sender and the receiver
 
 /** Sends of one series to one name, in order. */
 export interface SendBatch {
   readonly from: SendAddress
   readonly series: string
-  /** The name that the sender has used, and the name of the process that is meant. */
+  /** The name or alias that the sender has used. `name` is the own name of the process that is meant. */
   readonly to: string
   readonly name: string
   readonly type: string
@@ -324,7 +359,8 @@ export type SendObstacle =
    */
   | { readonly _tag: "Full"; readonly depth: number }
   /**
-   * The send may be a duplicate. The sender must make a fenced write, and then deliver the send again with this proof.
+   * The send may be a duplicate. The sender must make a conditional write to show that it is not outdated, and then
+   * deliver the send again with this proof.
    */
   | { readonly _tag: "Doubted"; readonly proof: Proof }
   | { readonly _tag: "Alias"; readonly name: string }

@@ -6,9 +6,9 @@ import { hash64 } from "./hash.ts"
 import { asArray, asText, asTexts } from "../wire/reading.ts"
 import { decodeShape, encodeShape, hashOf, type Shape, showShape, whyUnreadable } from "./shapes.ts"
 
-/** The consequence of a difference. */
+/** The consequence of a setting that differs between two nodes, and the advice for the operator. */
 export interface DifferenceRule {
-  /** Whether the difference breaks anything. If not, it is normal during a rollout. */
+  /** Whether the differing setting breaks anything. A harmless difference is normal during a rollout. */
   readonly matters: boolean
   readonly follows: string
   readonly advice: string
@@ -18,76 +18,83 @@ const SAME_VALUE_ADVICE = "Give all nodes the same value"
 const LOCAL_VALUE_CONSEQUENCE =
   "A process uses the value of the node that runs it, so it may behave differently after a move"
 
-const warning = (consequence: string, advice = SAME_VALUE_ADVICE): DifferenceRule => ({
+const warningRule = (consequence: string, advice = SAME_VALUE_ADVICE): DifferenceRule => ({
   matters: true,
   follows: consequence,
   advice
 })
-const harmless = (consequence: string, advice = "Nothing to do while a rollout changes it"): DifferenceRule => ({
+const harmlessRule = (consequence: string, advice = "Nothing to do while a rollout changes it"): DifferenceRule => ({
   matters: false,
   follows: consequence,
   advice
 })
-const usesLocalValue = harmless(LOCAL_VALUE_CONSEQUENCE)
+const localValueRule = harmlessRule(LOCAL_VALUE_CONSEQUENCE)
 
-/** Rules for options. The page on upgrading has the same table, and a test compares them. */
+/**
+ * The consequence of each option that differs between two nodes. The page on upgrading has the same table, and a test
+ * compares the two.
+ */
 export const optionRules = {
-  placement: warning(
+  placement: warningRule(
     "The nodes disagree on where names belong: processes move needlessly, and with a quorum on some nodes only, " +
       "both sides of a network partition may run the same process"
   ),
-  "placement's choice": warning(
+  "placement's choice": warningRule(
     "The placements have the same name, but select different nodes: processes move needlessly",
     "Give a changed function a new name, and all nodes the same function"
   ),
-  stopWithin: warning("During a network partition, both sides may run the same process concurrently"),
-  maxFrameBytes: warning(
+  stopWithin: warningRule("During a network partition, both sides may run the same process concurrently"),
+  maxFrameBytes: warningRule(
     "A frame that is larger than the lower value ends the connection: calls and registrations fail",
     "Give all nodes the same value, and send nothing that needs a higher one before all have it"
   ),
-  maxStateBytes: warning("A process with a larger state than the lower value allows can't move to every node"),
-  snapshot: warning(
+  maxStateBytes: warningRule("A process with a larger state than the lower value allows can't move to every node"),
+  snapshot: warningRule(
     "How often a state is saved depends on the node that runs the process: after a move, a failure may lose more of it"
   ),
-  handoff: warning("Whether a process keeps its state when it moves depends on the node that it leaves"),
-  preset: harmless("Some nodes declare an unresponsive node dead sooner than others do"),
-  forgetAfter: harmless("A node that is unreachable for longer than the lowest value is evicted, and has to rejoin"),
-  maxTombs: harmless("The lowest value decides when a dead node is evicted early"),
-  syncInterval: harmless("Updates that were lost in transit reach some nodes later than others"),
-  redistribution: harmless(`Only nodes with the value "active" rebalance their processes`),
-  restart: harmless("A process uses the restart policy of the node that registers it"),
-  replicas: usesLocalValue,
-  restartLimit: usesLocalValue,
-  startTimeout: usesLocalValue,
-  mailboxCapacity: usesLocalValue,
-  shutdownTimeout: usesLocalValue,
-  idleTimeout: usesLocalValue,
-  reentrant: usesLocalValue,
-  rememberKeys: usesLocalValue
+  handoff: warningRule("Whether a process keeps its state when it moves depends on the node that it leaves"),
+  preset: harmlessRule("Some nodes declare an unresponsive node dead sooner than others do"),
+  forgetAfter: harmlessRule(
+    "A node that is unreachable for longer than the lowest value is evicted, and has to rejoin"
+  ),
+  maxTombs: harmlessRule("The lowest value decides when a dead node is evicted early"),
+  syncInterval: harmlessRule("Updates that were lost in transit reach some nodes later than others"),
+  redistribution: harmlessRule(`Only nodes with the value "active" rebalance their processes`),
+  restart: harmlessRule("A process uses the restart policy of the node that registers it"),
+  replicas: localValueRule,
+  restartLimit: localValueRule,
+  startTimeout: localValueRule,
+  mailboxCapacity: localValueRule,
+  shutdownTimeout: localValueRule,
+  idleTimeout: localValueRule,
+  reentrant: localValueRule,
+  rememberKeys: localValueRule
 } as const satisfies Readonly<Record<string, DifferenceRule>>
 
-/** The rules for schemas that differ so that one node can't read what the other node writes. */
+/** The consequence of each schema that differs so much that one node can't read what the other node writes. */
 const schemaRules = {
-  names: warning("One node can't decode the names that the other registers"),
-  metadata: warning("One node can't decode the metadata that the other writes"),
-  args: warning("A process that one node registers can't start on the other"),
-  state: warning("A process whose state can't be decoded stays on nodes that can decode it, or waits for one"),
-  payload: warning("Calls fail with Encoding, and are not executed"),
-  reply: warning("Calls fail with Encoding after they were executed"),
-  error: warning("Callers get Encoding instead of the error")
+  names: warningRule("One node can't decode the names that the other registers"),
+  metadata: warningRule("One node can't decode the metadata that the other writes"),
+  args: warningRule("A process that one node registers can't start on the other"),
+  state: warningRule("A process whose state can't be decoded stays on nodes that can decode it, or waits for one"),
+  payload: warningRule("Calls fail with Encoding, and are not executed"),
+  reply: warningRule("Calls fail with Encoding after they were executed"),
+  error: warningRule("Callers get Encoding instead of the error")
 } as const satisfies Readonly<Record<string, DifferenceRule>>
 
 const SCHEMA_ADVICE = "Give new fields a default, or make them optional"
-const tooLargeToCompare = harmless(
+const tooLargeToCompareRule = harmlessRule(
   "The schemas are too large to tell whether each node can read what the other writes",
   "Make sure that new fields have a default, or are optional"
 )
-const compatibleSchemas = harmless("Each node can read what the other writes, and ignores fields that it doesn't know")
+const compatibleSchemasRule = harmlessRule(
+  "Each node can read what the other writes, and ignores fields that it doesn't know"
+)
 
-/** The rules for sets in which one node has elements that the other node lacks. */
+/** The consequence if one node has process types or messages that the other node lacks. */
 const setRules = {
-  "process types": harmless("Processes of such a type run only on nodes that know it"),
-  messages: harmless(
+  "process types": harmlessRule("Processes of such a type run only on nodes that know it"),
+  messages: harmlessRule(
     "A call fails with UnknownMessage, and is not executed, while its process is on a node that doesn't know the message",
     "Roll out the handlers first, the callers after"
   )
@@ -105,7 +112,7 @@ export type Setting =
   | { readonly option: SetName; readonly of: ReadonlyArray<string>; readonly value: ReadonlyArray<string> }
   | { readonly option: SchemaName; readonly of: ReadonlyArray<string>; readonly value: Shape }
 
-/** A difference between this node and another. */
+/** A setting whose value differs between this node (`here`) and another node (`there`). */
 export interface SettingDifference extends DifferenceRule {
   readonly option: string
   readonly of: ReadonlyArray<string>
@@ -158,7 +165,7 @@ export const fingerprint = (encoded: ReadonlyArray<unknown>): string => hash64(J
 
 // ---- comparing
 
-/** Limit of the differences that are reported between two nodes. */
+/** The most differing settings that are reported between two nodes. */
 const MAX_DIFFERENCES = 100
 
 const keyOf = ({ of, option }: Pick<Setting, "of" | "option">): string => JSON.stringify([option, ...of])
@@ -211,18 +218,18 @@ const shapeDifference = (
 ): SettingDifference | undefined => {
   if (hashOf(mine) === hashOf(theirs)) return undefined
   const [here, there] = [showShape(mine, theirs), showShape(theirs, mine)]
-  const unreadableHere = whyUnreadable(mine, theirs)
-  const reason = unreadableHere ?? whyUnreadable(theirs, mine)
+  const localReadProblem = whyUnreadable(mine, theirs)
+  const reason = localReadProblem ?? whyUnreadable(theirs, mine)
   if (reason === undefined) {
     return {
       option,
       of,
       here,
       there,
-      ...(mine.is === "cut" || theirs.is === "cut" ? tooLargeToCompare : compatibleSchemas)
+      ...(mine.is === "cut" || theirs.is === "cut" ? tooLargeToCompareRule : compatibleSchemasRule)
     }
   }
-  const direction = unreadableHere === undefined
+  const direction = localReadProblem === undefined
     ? "They can't read what this node writes"
     : "This node can't read what they write"
   const { follows } = schemaRules[option]
@@ -254,6 +261,6 @@ export const lineOf = (difference: SettingDifference, node: string): string => {
   return `${subjectOf(difference)}: ${show(here)} here, ${show(there)} on "${node}". ${follows}. ${advice}`
 }
 
-/** The log line when a difference has ended. */
+/** Returns the log line that says that a setting is the same on all nodes again. */
 export const settledLine = (difference: Pick<SettingDifference, "of" | "option">): string =>
   `${subjectOf(difference)}: the same on all nodes again`

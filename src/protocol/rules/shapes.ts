@@ -58,15 +58,18 @@ export const encodeShape = (shape: Shape): unknown => {
   }
 }
 
-/** Decodes a shape. Kinds that only a later release has become `cut`. */
+/**
+ * Decodes the shape of a schema. A kind of shape that only a later release knows is decoded as `cut`, which is compared
+ * by its hash alone.
+ */
 export const decodeShape = (u: unknown, depth = 0): Shape => {
   if (depth > MAX_DEPTH) return fail("a shape that is nested less")
   const [kind, first, second, third] = asArray(u)
-  const texts = (field: unknown): ReadonlyArray<string> => asArray(field).map(asText)
+  const asStrings = (field: unknown): ReadonlyArray<string> => asArray(field).map(asText)
   const is = KINDS[kind as number]
   switch (is) {
     case "plain":
-      return { is, type: asText(first), rules: texts(second) }
+      return { is, type: asText(first), rules: asStrings(second) }
     case "only":
       return { is, type: asText(first), value: asText(second) }
     case "union":
@@ -80,7 +83,7 @@ export const decodeShape = (u: unknown, depth = 0): Shape => {
         return { name: asText(name), isOptional: isOptional === true, shape: decodeShape(shape, depth + 1) }
       })
       const rest = second === null ? undefined : decodeShape(second, depth + 1)
-      return { is, fields, rest, rules: texts(third) }
+      return { is, fields, rest, rules: asStrings(third) }
     }
     default:
       return { is: "cut", hash: typeof first === "number" ? first : 0 }
@@ -127,7 +130,7 @@ export const showShape = (shape: Shape, other: Shape): string => {
 
 const truncate = (text: string): string => text.length <= MAX_TEXT ? text : `${text.slice(0, MAX_TEXT)}…`
 
-/** Hashes a shape. A `cut` shape has the same hash as the shape that it replaces. */
+/** Hashes the shape of a schema. A placeholder (`cut`) has the same hash as the shape that it replaces. */
 export const hashOf = (shape: Shape): number =>
   shape.is === "cut" ? shape.hash : hash32(JSON.stringify(encodeShape(shape)))
 

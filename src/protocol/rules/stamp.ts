@@ -9,6 +9,10 @@ const STAMPS_PER_MS = 1024
  */
 const MAX_AHEAD_MS = 60_000
 
+/**
+ * A hybrid logical clock, whose timestamps follow the wall clock, never go back, and exceed the timestamps observed
+ * from other nodes.
+ */
 export class HybridClock {
   #last = 0
 

@@ -1,6 +1,7 @@
 /**
  * Finds a process whose own work kills its node. Sworm retries timers, stored sends and `run` after a failover, so such
- * a process would kill one node after the other. Its claim carries the evidence from node to node, and into the store.
+ * a process would kill one node after the other. The process's registry entry (its claim) carries the evidence from
+ * node to node, and into the store.
  *
  * 1. The claim of a takeover, which is written anyway, counts the takeovers in quick succession.
  * 2. From the second takeover on, a mark is stored before each attempt, and removed after it.
@@ -9,15 +10,16 @@
  */
 
 /**
- * Takeovers count as successive within this time: Kubernetes waits up to five minutes before it restarts a container.
+ * Failovers of a process count as successive within this time. The time is long because Kubernetes waits up to five
+ * minutes before it restarts a container.
  */
 const SUCCESSIVE_WITHIN_MS = 15 * 60_000
 const TAKEOVERS_BEFORE_MARKING = 2
 const DEATHS_BEFORE_QUARANTINE = 2
 const MIN_TRIAL_MS = 5000
 /**
- * Suspects wait for each other's trials, so the time limit of a trial is short for the first takeovers, and doubles
- * with each later takeover.
+ * A suspected process runs its work under observation (a trial), while other suspected processes wait. The time limit
+ * of a trial is therefore short for the first failovers, and doubles with each later failover.
  */
 const SHORT_TRIAL_MS = 15_000
 const SHORT_TRIALS = 5
@@ -26,46 +28,56 @@ const EARLY_RETRY_MS = 5000
 const FIRST_PAUSE_MS = 5 * 60_000
 const MAX_PAUSE_MS = 24 * 60 * 60_000
 
+/**
+ * The stored note that a suspected process has begun some work. If the next instance finds the note, the node died
+ * during that work.
+ */
 export interface AttemptMark {
-  /** Names the attempt in a sentence, as in `its timer "Build"`. */
+  /** Describes the attempted work for use in a sentence, as in `its timer "Build"`. */
   readonly attempt: string
-  /** Whether the attempt runs in isolation, with no other suspect on its node. */
+  /** Whether the work runs in isolation, with no other suspected process on its node. */
   readonly isApart: boolean
 }
 
+/** The evidence that a process's own work kills its nodes. */
 export interface Suspicion {
   readonly takeovers: number
-  /** The time of the last takeover or mark, in ms since 1970. */
+  /** The time of the process's last failover, or at which it last began a suspected attempt, in ms since 1970. */
   readonly atMs: number
   /**
-   * An attempt counts as harmless once it has run for this long, which is twice as long as the last instance survived.
+   * The suspected work counts as harmless once it has run for this long, which is twice as long as the last instance
+   * survived.
    */
   readonly trialMs: number
   /**
-   * The attempt during which nodes have died. `deaths` counts those nodes, and `deathsApart` counts the nodes that died
-   * while the attempt ran in isolation.
+   * Describes the work during which nodes have died. `deaths` counts those nodes, and `deathsApart` counts the nodes
+   * that died while the work ran in isolation.
    */
   readonly attempt: string
   readonly deaths: number
   readonly deathsApart: number
   /** The end of the process's quarantine in ms since 1970, or 0 if the process is not quarantined. */
   readonly untilMs: number
-  /** The attempt that is under way. */
+  /** The suspected work that is under way, if any. */
   readonly mark: AttemptMark | undefined
 }
 
 const NO_DEATHS = { attempt: "", deaths: 0, deathsApart: 0, untilMs: 0 }
 
-/** Returns the suspicion after a takeover. A mark that is still set counts as a death during the marked attempt. */
+/**
+ * Returns the evidence against a process after a failover. If `mark` is still set, the node died during the work that
+ * `mark` describes, and that death is counted.
+ */
 export const afterTakeover = (before: Suspicion | undefined, nowMs: number, retriesEarly = false): Suspicion => {
   const isSuccessive = before !== undefined &&
     (before.mark !== undefined || nowMs - Math.max(before.atMs, before.untilMs) < SUCCESSIVE_WITHIN_MS)
   if (!isSuccessive) return { ...NO_DEATHS, takeovers: 1, atMs: nowMs, trialMs: 0, mark: undefined }
   const { mark } = before
-  // A suspect without a mark has only waited for its turn, so that time doesn't count as survived.
-  const lastedMs = mark === undefined && before.deaths > 0 ? 0 : nowMs - before.atMs
+  // If a suspected process had not begun its work (it has no `mark`), it has only waited for other suspects, so that
+  // time doesn't count as survived.
+  const survivedMs = mark === undefined && before.deaths > 0 ? 0 : nowMs - before.atMs
   const limitMs = Math.min(MAX_TRIAL_MS, SHORT_TRIAL_MS * 2 ** Math.max(0, before.takeovers + 1 - SHORT_TRIALS))
-  const trialMs = Math.min(limitMs, Math.max(MIN_TRIAL_MS, before.trialMs, 2 * lastedMs))
+  const trialMs = Math.min(limitMs, Math.max(MIN_TRIAL_MS, before.trialMs, 2 * survivedMs))
   const withTakeover = { ...before, takeovers: before.takeovers + 1, atMs: nowMs, trialMs, mark: undefined }
   if (mark === undefined) return withTakeover
   const earlierDeaths = mark.attempt === before.attempt ? before : NO_DEATHS
@@ -76,7 +88,10 @@ export const afterTakeover = (before: Suspicion | undefined, nowMs: number, retr
   return { ...withTakeover, attempt: mark.attempt, deaths: earlierDeaths.deaths + 1, deathsApart, untilMs }
 }
 
-/** Returns the suspicion after the marked attempt has ended, or has survived its trial. */
+/**
+ * Returns the evidence against a process after its suspected work has finished, or has run for `trialMs` without
+ * killing the node.
+ */
 export const afterPass = (before: Suspicion): Suspicion => ({
   ...before,
   ...before.mark?.attempt === before.attempt ? NO_DEATHS : {},

@@ -2,8 +2,9 @@
  * The list of a process's timers. A timer that is due stays in the list until its message has been handled, so it fires
  * again if its node is lost meanwhile.
  *
- * The time of a repeated timer is _exact_ in an image, where each tick advances it. If only the claim has the timer,
- * its time just gives the phase, except for the cases that `Timetable.inherit` lists.
+ * In a process's own data (its image), the time of a repeated timer is exact, because each tick advances it. If only
+ * the process's registry entry has the timer, the time just gives the phase, except for the cases that
+ * `Timetable.inherit` lists.
  */
 import { nextAt } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"
@@ -13,16 +14,16 @@ import { areSame } from "../wire/patches.ts"
 export type TimerList = ReadonlyArray<Timer>
 
 /** This suffix is appended to the id of a due timer when a new timer with the same id replaces it. */
-const FIRED = "\nfired"
-const HALF_DONE_DETAIL = "\nhalf done"
+const FIRED_SUFFIX = "\nfired"
+const HALF_DONE_SUFFIX = "\nhalf done"
 
 /**
- * The id of an entry that only wakes a durable process. The entry has no message, so earlier releases drop it when it
- * is due.
+ * The id of a pseudo-timer that only wakes a durable process. The pseudo-timer has no message, so earlier releases drop
+ * it when it is due.
  */
 const WAKE_ID = "\nwake"
 
-/** The id of the entry that marks a process as busy. The entry stays due, and has no message. */
+/** The id of the pseudo-timer that marks a process as busy. The pseudo-timer stays due, and has no message. */
 export const BUSY_ID = "\nbusy"
 
 export const busySince = (atMs: number): Timer => ({ id: BUSY_ID, atMs, everyMs: undefined, tag: "", payload: null })
@@ -32,19 +33,21 @@ export const isBusy = (timers: TimerList): boolean => timers.some(({ id }) => id
 export const withoutBusy = (timers: TimerList): TimerList => withoutTimer(timers, BUSY_ID)
 
 /** The id that the process has given to a timer. */
-export const ownId = ({ id }: Pick<Timer, "id">): string => id.endsWith(FIRED) ? id.slice(0, -FIRED.length) : id
+export const ownId = ({ id }: Pick<Timer, "id">): string =>
+  id.endsWith(FIRED_SUFFIX) ? id.slice(0, -FIRED_SUFFIX.length) : id
 
-/** Whether two entries stand for the same message. */
+/** Whether two timers stand for the same message at the same time. */
 export const isSameFiring = (a: Timer, b: Timer): boolean => a === b || (a.atMs === b.atMs && isSameMessage(a, b))
 
-const asFired = (timer: Timer, atMs: number = timer.atMs): Timer => ({
+const asOverdueTimer = (timer: Timer, atMs: number = timer.atMs): Timer => ({
   ...timer,
-  id: ownId(timer) + FIRED,
+  id: ownId(timer) + FIRED_SUFFIX,
   atMs,
   everyMs: undefined
 })
 
-const hasFired = (timers: TimerList, timer: Timer): boolean => timers.some(({ id }) => id === ownId(timer) + FIRED)
+const hasOverdueTimer = (timers: TimerList, timer: Timer): boolean =>
+  timers.some(({ id }) => id === ownId(timer) + FIRED_SUFFIX)
 
 /**
  * Sets a timer. At most one replaced timer with the same id stays in the list, if `isUnhandled` says that its message
@@ -52,20 +55,20 @@ const hasFired = (timers: TimerList, timer: Timer): boolean => timers.some(({ id
  */
 export const withTimer = (timers: TimerList, timer: Timer, isUnhandled: (replaced: Timer) => boolean): TimerList => {
   const unhandledTimers = timers.filter((other) => ownId(other) === timer.id && isUnhandled(other))
-  const remaining = unhandledTimers.find(({ id }) => id.endsWith(FIRED)) ??
-    (unhandledTimers[0] && asFired(unhandledTimers[0]))
+  const remaining = unhandledTimers.find(({ id }) => id.endsWith(FIRED_SUFFIX)) ??
+    (unhandledTimers[0] && asOverdueTimer(unhandledTimers[0]))
   return withoutTimer(timers, timer.id).concat(remaining ?? [], timer)
 }
 
 /**
- * Returns the mark that replaces a timer once a part of the timer's turn is committed. The mark has no message, and is
- * removed when that turn ends.
+ * Returns the placeholder that replaces a timer once a part of the turn that handles the timer is committed. The
+ * placeholder has no message, and is removed when that turn ends.
  */
-export const halfDoneMark = (timer: Timer): Timer => ({ ...wakeAt(timer.atMs), id: ownId(timer) + HALF_DONE_DETAIL })
+export const halfDoneMark = (timer: Timer): Timer => ({ ...wakeAt(timer.atMs), id: ownId(timer) + HALF_DONE_SUFFIX })
 
-/** Returns the id of the original timer if the entry is a `halfDoneMark`. */
+/** Returns the id of the original timer if the argument is a placeholder from `halfDoneMark`. */
 export const halfDoneId = ({ id }: Timer): string | undefined =>
-  id.endsWith(HALF_DONE_DETAIL) ? id.slice(0, -HALF_DONE_DETAIL.length) : undefined
+  id.endsWith(HALF_DONE_SUFFIX) ? id.slice(0, -HALF_DONE_SUFFIX.length) : undefined
 
 /** Whether two timers have the same id, tag and payload, whatever their times. */
 export const isSameMessage = (a: Timer, b: Timer): boolean =>
@@ -73,10 +76,11 @@ export const isSameMessage = (a: Timer, b: Timer): boolean =>
   areSame(new Uint8Array(msgpack.encode(a.payload ?? null)), msgpack.encode(b.payload ?? null))
 
 /**
- * Returns the schedule of a cron timer. A timer that was replaced while it was due has no further runs, and so no
+ * Returns the schedule of a cron timer. A timer that was replaced while it was due has no further firings, and so no
  * schedule.
  */
-export const scheduleOf = ({ cron, id }: Timer): string | undefined => id.endsWith(FIRED) ? undefined : cron?.schedule
+export const scheduleOf = ({ cron, id }: Timer): string | undefined =>
+  id.endsWith(FIRED_SUFFIX) ? undefined : cron?.schedule
 
 export const isRepeated = (timer: Timer): boolean => (timer.everyMs ?? scheduleOf(timer)) !== undefined
 
@@ -88,7 +92,7 @@ export const isSameSetting = (a: Timer, b: Timer): boolean =>
 /**
  * Sets a timer on behalf of `init`, which runs at each start and can't see the existing timers. So an overdue timer is
  * not replaced, and a timer that is set again stays unchanged, which preserves the phase of a repeated timer. Only a
- * new cron schedule drops the overdue run.
+ * new cron schedule drops the overdue firing.
  */
 export const withTimerOfInit = (timers: TimerList, timer: Timer, wallMs: number): TimerList => {
   if (timers.some((other) => isSameSetting(other, timer)) || (timer.id === BUSY_ID && isBusy(timers))) return timers
@@ -111,7 +115,7 @@ export const consumeTimer = (
   nextRunMs: (timer: Timer, afterMs: number) => number = () => Infinity
 ): TimerList | undefined => {
   const matching = timers.filter((timer) => isSameFiring(timer, firing))
-  const timer = matching.find(({ id }) => id.endsWith(FIRED)) ?? matching[0]
+  const timer = matching.find(({ id }) => id.endsWith(FIRED_SUFFIX)) ?? matching[0]
   if (timer === undefined) return undefined
   const { atMs, everyMs } = timer
   const afterMs = Math.max(atMs, wallMs)
@@ -121,7 +125,7 @@ export const consumeTimer = (
     : timers.map((other) => other === timer ? { ...timer, atMs: nextMs } : other)
 }
 
-/** Gives each repeated timer of a claim the time of its next tick. */
+/** Gives each repeated timer from a registry entry the time of its next tick. */
 export const withNextTicks = (timers: TimerList, wallMs: number): TimerList =>
   timers.map((timer) =>
     timer.everyMs === undefined ? timer : { ...timer, atMs: nextAt(timer.atMs, timer.everyMs, wallMs) }
@@ -136,14 +140,17 @@ export const withMissedTicks = (
 ): TimerList => [
   ...timers,
   ...timers.filter(isSelected).flatMap((timer) => {
-    if (timer.everyMs === undefined || hasFired(timers, timer)) return []
+    if (timer.everyMs === undefined || hasOverdueTimer(timers, timer)) return []
     const tickMs = nextAt(timer.atMs, timer.everyMs, sinceMs - 1)
-    return tickMs <= wallMs ? [asFired(timer, tickMs)] : []
+    return tickMs <= wallMs ? [asOverdueTimer(timer, tickMs)] : []
   })
 ]
 
-/** Limit of the ended timers that a process remembers for merges. */
-const MAX_ENDED = 64
+/**
+ * The most consumed, cancelled or replaced timers that a process remembers, so that a merge with another instance
+ * doesn't bring them back.
+ */
+const MAX_ENDED_TIMERS = 64
 
 /** Returns a key that identifies a timer in all instances of a process, and a repeated timer across all its ticks. */
 const keyOf = (timer: Timer): string =>
@@ -158,18 +165,23 @@ export const withEndedTimers = (
   after: TimerList
 ): ReadonlyArray<string> => {
   const remainingKeys = new Set(after.map(keyOf))
-  return [...new Set([...ended, ...before.map(keyOf)])].filter((key) => !remainingKeys.has(key)).slice(-MAX_ENDED)
+  return [...new Set([...ended, ...before.map(keyOf)])].filter((key) => !remainingKeys.has(key)).slice(
+    -MAX_ENDED_TIMERS
+  )
 }
 
-/** The timers of an instance, and the keys of the timers that the instance has ended. */
+/**
+ * The timers of an instance, and the keys of the timers that the instance has consumed, cancelled or replaced
+ * (`ended`).
+ */
 export interface InstanceTimers {
   readonly timers: TimerList
   readonly ended: ReadonlyArray<string>
 }
 
 /**
- * Merges the timers of two instances. A timer that either instance has ended stays ended, and a repeated timer
- * continues from its later tick. If two different timers have the same id, the timer in `mine` wins.
+ * Merges the timers of two instances. A timer that either instance has consumed or cancelled stays removed, and a
+ * repeated timer continues from its later tick. If two different timers have the same id, the timer in `mine` wins.
  */
 export const mergedTimers = (mine: InstanceTimers, theirs: InstanceTimers): InstanceTimers => {
   const ended = new Set([...theirs.ended, ...mine.ended])
@@ -180,7 +192,7 @@ export const mergedTimers = (mine: InstanceTimers, theirs: InstanceTimers): Inst
       byId.set(timer.id, timer)
     }
   }
-  return { timers: [...byId.values()], ended: [...ended].slice(-MAX_ENDED) }
+  return { timers: [...byId.values()], ended: [...ended].slice(-MAX_ENDED_TIMERS) }
 }
 
 /**

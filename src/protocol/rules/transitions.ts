@@ -1,7 +1,7 @@
 /**
- * The life of a name on one node, as a state machine: `transition(entry, event)` says what the node writes about the
- * name in its section when something happens to it, and `outputOf` whether its process serves then. This module is
- * pure: the event carries all epochs and stamps, and `node/names.ts` writes and performs what follows.
+ * The registry entry that one node writes for a name, as a state machine. `transition(entry, event)` returns the entry
+ * after an event, and `outputOf` says whether the process serves then. This module is pure: the event carries all
+ * epochs and timestamps, and `node/names.ts` writes the entry and performs what follows.
  *
  * ```text
  *              Start                              Release
@@ -13,11 +13,11 @@
  *               Serve                 End, from any state: a tombstone, and no claim
  * ```
  *
- * In the normal case a name is started by its registrar's request, changes, and ends. When it moves, the target
- * prepares an instance, the source releases its claim, and the target serves (two-phase handoff). After a failover the
- * new home starts the name above every epoch known of it. After a network partition two live claims meet: the first in
- * order merges the other, which is released. `decide` says which event is due when a node learns what others have
- * written.
+ * In the normal case a process is started at its registrar's request, changes its entry, and is deleted. When the
+ * process moves, the target prepares an instance, the source releases its claim, and the target serves (two-phase
+ * handoff). After a failover the new home starts the name above every epoch known of it. After a network partition two
+ * live claims meet: the first in order merges the other, which is released. `decide` says which event is due when a
+ * node learns what others have written.
  *
  * | event     | requires                             | the claim afterwards                            | rules       |
  * | --------- | ------------------------------------ | ----------------------------------------------- | ----------- |
@@ -49,7 +49,7 @@ import {
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Suspicion } from "./suspicion.ts"
 
-/** The parts of a claim that are merged from another instance of its process. */
+/** The parts of a registry entry (claim) that are merged from another instance of its process. */
 export type MergedClaim =
   & Pick<Claim, "registrations" | "groups" | "extras" | "merged">
   & Partial<Pick<Claim, "metadata">>
@@ -67,7 +67,10 @@ export type Transition =
     readonly epoch: number
     readonly registrations?: ReadonlyArray<RegistrationId>
     readonly continuity?: number
-    /** The process has not stopped. Its epoch rises only because a replica has promised the name to another node. */
+    /**
+     * This flag means that the process has not stopped. Its epoch rises only because a replica has promised another
+     * node to reject snapshots of the current epoch.
+     */
     readonly isRunning?: true
   }
   /** The process starts again, because it or a linked process has crashed. */
@@ -77,8 +80,8 @@ export type Transition =
   /** This node hands the process over to its successor. Without a successor, the name's home starts the process. */
   | { readonly _tag: "Release"; readonly successor: SectionId | undefined }
   /**
-   * This node rejects a name with a claim above all known epochs, so that the successor or the name's home starts the
-   * process.
+   * This node rejects a process that it won't run. The node writes a released registry entry above all known epochs, so
+   * that the successor or the name's home starts the process.
    */
   | {
     readonly _tag: "Decline"
@@ -95,14 +98,20 @@ export type Transition =
     readonly registrations: ReadonlyArray<string>
     readonly epoch: number
     readonly reason: EndReason
-    /** Whether the stores have already recorded this end, as they always have for the end of a life. */
+    /**
+     * Whether the stores have already recorded this deletion, as they always have for a numbered registration of a
+     * durable name (a life).
+     */
     readonly isStored?: boolean | undefined
   }
   | { readonly _tag: "Inherit"; readonly tombstone: Tombstone }
-  /** The tombstone is not needed any more, except for these registrations. */
+  /** This node's tombstone for the name is not needed any more, except for the registrations in `but`. */
   | { readonly _tag: "Drop"; readonly but: ReadonlyArray<string> }
 
-/** Changes that any node may request, and those that only the holder makes. */
+/**
+ * A change of a registry entry: either a `Change` that any node may request, or a change that only the process's own
+ * node makes.
+ */
 export type ClaimChange =
   | Change
   /** The process has crashed and waits for its restart. */
@@ -111,17 +120,25 @@ export type ClaimChange =
   | { readonly _tag: "Timers"; readonly timers: ReadonlyArray<Timer> }
   /** Snapshots of the state are replicated to other nodes. */
   | { readonly _tag: "Replicated"; readonly replicas: Replicas }
-  /** The process is about to store sends or records of senders, or has stored that no such data is left. */
+  /**
+   * Sets or clears the flag `hasSends`. The flag is set before the process stores sends, or records of the senders
+   * whose sends it has handled. The flag is cleared once the store has no such data left.
+   */
   | { readonly _tag: "Sends"; readonly hasSends: boolean }
-  /** A marked attempt of the process begins or ends. */
+  /** A process that is suspected of killing nodes begins or finishes an attempt of the suspected work. */
   | { readonly _tag: "Suspicion"; readonly suspicion: Suspicion }
-  /** An adopted name was registered again, and gets back its groups and extras. */
+  /**
+   * An adopted name was registered again, and gets back its groups and its optional parts (`extras`), such as aliases.
+   */
   | { readonly _tag: "Restore"; readonly groups: Claim["groups"]; readonly extras: Claim["extras"] }
 
-/** Limit of registrations in a tombstone, since all of them are replicated with each new registration. */
+/**
+ * The most registrations that a tombstone lists. The list is limited because it is replicated with each new
+ * registration of the name.
+ */
 const MAX_ENDS = 1000
 
-const addEnds = (
+const addEndedRegistrations = (
   before: Tombstone | undefined,
   registrations: ReadonlyArray<string>
 ): ReadonlyArray<string> =>
@@ -129,7 +146,7 @@ const addEnds = (
 
 const servingModeOf = ({ mode }: Claim): Claim["mode"] => mode === "adopted" ? "adopted" : "live"
 
-const mayReplace = (claim: Claim | undefined, epoch: number): boolean =>
+const mayReplaceClaim = (claim: Claim | undefined, epoch: number): boolean =>
   claim === undefined || claim.mode === "released" || epoch > claim.epoch
 
 const applyClaimChange = (claim: Claim, change: ClaimChange): Claim => {
@@ -153,18 +170,21 @@ const applyClaimChange = (claim: Claim, change: ClaimChange): Claim => {
   }
 }
 
-/** The claim after an event; `undefined` where the event's requirement is not met. */
+/**
+ * Returns the node's registry entry (claim) after an event, or `undefined` if the event is not allowed in the claim's
+ * current state.
+ */
 const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefined => {
   switch (event._tag) {
     case "Start":
-      return mayReplace(claim, event.claim.epoch) ? event.claim : undefined
+      return mayReplaceClaim(claim, event.claim.epoch) ? event.claim : undefined
     case "Prepare": {
       const { continuity, epoch, offered } = event
-      return mayReplace(claim, epoch) ? { ...offered, epoch, mode: "prepared", continuity } : undefined
+      return mayReplaceClaim(claim, epoch) ? { ...offered, epoch, mode: "prepared", continuity } : undefined
     }
     case "Decline": {
       const { epoch, from, registrations, successor } = event
-      return mayReplace(claim, epoch) ? { ...from, epoch, registrations, mode: "released", successor } : undefined
+      return mayReplaceClaim(claim, epoch) ? { ...from, epoch, registrations, mode: "released", successor } : undefined
     }
   }
   if (claim === undefined || claim.mode === "released") return undefined
@@ -196,8 +216,8 @@ const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefi
 }
 
 /**
- * Returns what the process does once an event is written: it begins to serve at the claim's epoch (`"serve"`), or takes
- * that epoch while it keeps running (`"rise"`).
+ * Returns what the process does once an event is written to the registry. The process begins to serve at the entry's
+ * epoch (`"serve"`), or takes that epoch while it keeps running (`"rise"`).
  */
 export const outputOf = (event: Transition): "serve" | "rise" | undefined => {
   switch (event._tag) {
@@ -212,13 +232,13 @@ export const outputOf = (event: Transition): "serve" | "rise" | undefined => {
   }
 }
 
-const NOTHING: NameEntry = { claim: undefined, tombstone: undefined }
+const EMPTY_ENTRY: NameEntry = { claim: undefined, tombstone: undefined }
 
 /**
- * Returns the entry of a name after an event: the same object if nothing changes, `undefined` if the event's
- * requirement is not met.
+ * Returns this node's registry entry for a name after an event. The result is the same object if nothing changes, and
+ * `undefined` if the event is not allowed in the entry's current state.
  */
-export const transition = (entry: NameEntry = NOTHING, event: Transition): NameEntry | undefined => {
+export const transition = (entry: NameEntry = EMPTY_ENTRY, event: Transition): NameEntry | undefined => {
   const { claim, tombstone } = entry
   switch (event._tag) {
     case "Erase":
@@ -226,7 +246,10 @@ export const transition = (entry: NameEntry = NOTHING, event: Transition): NameE
     case "End": {
       const { reason } = event
       const epoch = Math.max(event.epoch, tombstone?.epoch ?? 0)
-      return { claim: undefined, tombstone: { registrations: addEnds(tombstone, event.registrations), epoch, reason } }
+      return {
+        claim: undefined,
+        tombstone: { registrations: addEndedRegistrations(tombstone, event.registrations), epoch, reason }
+      }
     }
     case "Inherit": {
       const epoch = Math.max(event.tombstone.epoch, tombstone?.epoch ?? 0)
@@ -234,7 +257,7 @@ export const transition = (entry: NameEntry = NOTHING, event: Transition): NameE
       const { reason } = isLater ? event.tombstone : tombstone ?? event.tombstone
       return {
         claim,
-        tombstone: { registrations: addEnds(tombstone, event.tombstone.registrations), epoch, reason }
+        tombstone: { registrations: addEndedRegistrations(tombstone, event.tombstone.registrations), epoch, reason }
       }
     }
     case "Drop": {

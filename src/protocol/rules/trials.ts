@@ -13,20 +13,29 @@ const RELIABLE_AFTER_MS = 60_000
  * the outage lasts.
  */
 const TOLERATED_LOSSES = 2
-/** A connection passes its trial when it is this many times as old as the longest-lived of the lost connections. */
+/**
+ * An unreliable direct connection is used again (passes its trial) when it is this many times as old as the
+ * longest-lived of the lost connections.
+ */
 const TRIAL_AGE_FACTOR = 4
 const MIN_TRIAL_MS = 2000
-/** Interval of test frames on a connection on trial. */
+/** The interval between test frames on a direct connection that is being tested. */
 const TEST_INTERVAL_MS = 500
 /** The first pause before another direct dial while a relay is used. The pause doubles with each dial. */
-const PAUSE_MS = 1000
+const FIRST_DIAL_PAUSE_MS = 1000
 const MAX_PAUSE_MS = 30_000
-/** A record is dropped after this long without a loss, which is longer than a pause and a trial together. */
+/**
+ * The record of a peer's lost connections is dropped after this long without a loss, which is longer than the pause
+ * before a dial and the test of the new connection together.
+ */
 const RECORD_TTL_MS = 2 * RELIABLE_AFTER_MS
 
 interface LossRecord {
   readonly boot: number
-  /** Losses soon after connecting, in a row: their number, the longest lifetime, and the time of the last one. */
+  /**
+   * The number of consecutive connections that were lost soon after connecting. The next two fields are the longest
+   * lifetime of those connections, and the time of the last loss.
+   */
   lossCount: number
   longestMs: number
   lostAtMs: number
@@ -34,7 +43,7 @@ interface LossRecord {
   dialAtMs: number
 }
 
-/** A direct connection on trial, beside a relayed one. */
+/** A direct connection that is being tested for reliability, while a relayed connection carries the traffic. */
 export class Trial {
   readonly peer: RelayPeer
   readonly sinceMs: number
@@ -47,7 +56,7 @@ export class Trial {
     this.sinceMs = sinceMs
   }
 
-  /** Whether to send a test frame now. */
+  /** Returns whether to send a test frame now. If so, the frame is recorded as sent. */
   startTest(now: number): boolean {
     if (this.#isTestPending || now < this.#testSentAtMs + TEST_INTERVAL_MS) return false
     this.#testSentAtMs = now
@@ -62,23 +71,34 @@ export class Trial {
   }
 }
 
+/**
+ * Tracks the direct connections that were lost early, by peer, and decides when to dial and trust a direct connection
+ * again.
+ */
 export class Trials {
-  readonly #records = new Map<string, LossRecord>()
+  readonly #lossRecords = new Map<string, LossRecord>()
 
-  #recordOf({ boot, id }: RelayPeer, now: number): LossRecord {
-    let record = this.#records.get(id)
-    // A restarted node begins with a clean record.
+  #lossRecordOf({ boot, id }: RelayPeer, now: number): LossRecord {
+    let record = this.#lossRecords.get(id)
+    // If the peer has restarted, the connections that were lost before the restart are not counted.
     if (record?.boot !== boot) {
-      record = { boot, lossCount: 0, longestMs: 0, lostAtMs: -Infinity, pauseMs: PAUSE_MS, dialAtMs: now + PAUSE_MS }
-      this.#records.set(id, record)
+      record = {
+        boot,
+        lossCount: 0,
+        longestMs: 0,
+        lostAtMs: -Infinity,
+        pauseMs: FIRST_DIAL_PAUSE_MS,
+        dialAtMs: now + FIRST_DIAL_PAUSE_MS
+      }
+      this.#lossRecords.set(id, record)
     }
     return record
   }
 
-  /** Records the end of a connection of this age. */
+  /** Records that a direct connection to a peer was lost after it had lived for `ageMs`. */
   recordLoss(peer: RelayPeer, ageMs: number, now: number): void {
-    if (ageMs > RELIABLE_AFTER_MS) return void this.#records.delete(peer.id)
-    const record = this.#recordOf(peer, now)
+    if (ageMs > RELIABLE_AFTER_MS) return void this.#lossRecords.delete(peer.id)
+    const record = this.#lossRecordOf(peer, now)
     record.lossCount++
     record.longestMs = Math.max(record.longestMs, ageMs)
     record.lostAtMs = now
@@ -86,41 +106,44 @@ export class Trials {
 
   /** Whether more consecutive connections to a node were lost early than are tolerated. */
   isUnreliable(id: string, now: number): boolean {
-    const record = this.#records.get(id)
+    const record = this.#lossRecords.get(id)
     return record !== undefined && record.lossCount > TOLERATED_LOSSES && now - record.lostAtMs < RECORD_TTL_MS
   }
 
-  /** Whether it is too early for another trial. */
+  /** Whether it is too early to test another direct connection to a node whose connections are unreliable. */
   isTooEarlyForTrial(id: string, now: number): boolean {
-    const record = this.#records.get(id)
+    const record = this.#lossRecords.get(id)
     return this.isUnreliable(id, now) && now - record!.lostAtMs < record!.pauseMs / 2
   }
 
   /**
-   * Whether a connection of this age has passed its trial. After a passed trial, a single further loss leads to the
-   * next trial.
+   * Whether a direct connection that is being tested has lived long enough to be used again. After that, a single
+   * further loss makes the peer's connections count as unreliable again.
    */
   hasPassed(id: string, ageMs: number, now: number): boolean {
-    const record = this.#records.get(id)
+    const record = this.#lossRecords.get(id)
     if (record === undefined || !this.isUnreliable(id, now)) return true
     if (ageMs < Math.min(RELIABLE_AFTER_MS, Math.max(MIN_TRIAL_MS, TRIAL_AGE_FACTOR * record.longestMs))) return false
     record.lossCount = TOLERATED_LOSSES
     return true
   }
 
-  /** Whether to dial a node that is reached through a relay. */
+  /**
+   * Whether it is time to dial a node directly that is now reached through a relay. If so, the pause before the next
+   * dial doubles.
+   */
   isDue(peer: RelayPeer, now: number): boolean {
-    const record = this.#recordOf(peer, now)
+    const record = this.#lossRecordOf(peer, now)
     if (now < record.dialAtMs) return false
     record.pauseMs = Math.min(MAX_PAUSE_MS, 2 * record.pauseMs)
     record.dialAtMs = now + record.pauseMs
     return true
   }
 
-  /** Drops old records. */
+  /** Drops the records of peers that have had no lost connection and no dial for `RECORD_TTL_MS`. */
   dropExpired(now: number): void {
-    for (const [id, { dialAtMs, lostAtMs }] of this.#records) {
-      if (now > Math.max(dialAtMs, lostAtMs) + RECORD_TTL_MS) this.#records.delete(id)
+    for (const [id, { dialAtMs, lostAtMs }] of this.#lossRecords) {
+      if (now > Math.max(dialAtMs, lostAtMs) + RECORD_TTL_MS) this.#lossRecords.delete(id)
     }
   }
 }

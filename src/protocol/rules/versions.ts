@@ -7,15 +7,24 @@ export interface Versions {
   readonly newest: number
 }
 
-/** All versions have the same messages, and only identify the release: version 3 is 0.3.0, and version 4 is 0.4.0. */
+/**
+ * The protocol versions that this node supports. All versions have the same messages, and only identify the release:
+ * version 3 is 0.3.0, and version 4 is 0.4.0.
+ */
 export const SUPPORTED_VERSIONS: Versions = { oldest: 1, newest: 4 }
 
-/** The version of the last release. Older nodes may still connect, so that `node/olderNodes.ts` can reject them. */
+/**
+ * The protocol version of the previous release. Older nodes may still connect, so that `node/olderNodes.ts` can reject
+ * them.
+ */
 export const OLDEST_COMPATIBLE = 3
 
 const LAST_RELEASE = "0.3.0"
 
-/** The phrase has no release number, since the command also reads the reasons of nodes that run another release. */
+/**
+ * The phrase by which a rejection of an older release is recognized. The phrase has no release number, since the
+ * `sworm` command also reads the rejections of nodes that run another release.
+ */
 const OLDER_RELEASE_PHRASE = "runs a release before"
 
 /** Returns the message that says why a node of an older release is rejected, and what to do. */

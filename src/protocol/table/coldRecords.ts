@@ -1,5 +1,6 @@
 /**
- * The layout of records in cold storage (`coldNames.ts`), and of the chunks that hold them.
+ * The byte layout of the registry entries in cold storage (`coldNames.ts`), and of the chunks of memory that hold them.
+ * Each entry is one record.
  *
  * A record has a header of seven bytes, and numbers of variable length, most of them as differences:
  *
@@ -10,21 +11,31 @@
  */
 import { FIRST_PLACE } from "./placeIndex.ts"
 
-/** Offsets within a record. Numbers, args, metadata and groups follow the name. */
+/**
+ * The offsets of the header's fields within an encoded registry entry. Numbers, args, metadata and groups follow the
+ * name.
+ */
 export const LENGTH_AT = 1
 export const SHAPE_AT = 3
 export const NAME_LENGTH_AT = 5
 export const NAME_AT = 7
 
-/** Flags of a record, its first byte. The two highest bits say how many bytes at its end are padding. */
+/**
+ * The flags in the first byte of an encoded registry entry. The two highest bits say how many bytes at the entry's end
+ * are padding.
+ */
 export const REMOVED = 1
 /** This flag means that metadata and groups follow the args. */
 export const HAS_METADATA = 2
 export const PADDING_SHIFT = 6
 
+/** A chunk of memory to which encoded registry entries are appended. */
 export interface LogChunk {
   readonly bytes: Uint8Array
-  /** The epoch and start of the chunk's first record. All records store only their differences from these values. */
+  /**
+   * The `epoch` and `start` of the first registry entry in this chunk. All entries in the chunk store only their
+   * differences from these values.
+   */
   readonly epoch: number
   readonly start: number
   end: number

@@ -6,7 +6,7 @@
  */
 import { type HasName, NameMap } from "./nameMap.ts"
 
-const PARTS = 256
+const PART_COUNT = 256
 /**
  * Copying to the parts begins at `SPLIT_THRESHOLD` entries, and each insertion copies `COPIES_PER_INSERT` more. Copying
  * thus ends before 2^16 entries, where a `Map` would grow.
@@ -14,6 +14,7 @@ const PARTS = 256
 const SPLIT_THRESHOLD = 3 * 2 ** 14
 const COPIES_PER_INSERT = 8
 
+/** A map of values by their `name` that grows to millions of entries without long pauses. */
 export class LargeMap<A extends HasName> {
   readonly #seed: number
   /**
@@ -21,9 +22,12 @@ export class LargeMap<A extends HasName> {
    * up repeatedly.
    */
   #singleMap: Map<string, A> | undefined = new Map()
-  /** The parts are an incomplete copy while `#singleMap` exists, and hold all entries afterwards. */
+  /**
+   * The small maps among which the entries are divided. They are an incomplete copy while `#singleMap` exists, and hold
+   * all entries afterwards.
+   */
   #parts: ReadonlyArray<NameMap<A>> | undefined
-  /** The entries that are still to be copied. */
+  /** An iterator over the entries of `#singleMap` that are still to be copied to `#parts`. */
   #uncopiedEntries: Iterator<A> | undefined
   #size = 0
 
@@ -59,12 +63,12 @@ export class LargeMap<A extends HasName> {
   }
 
   #copySome(singleMap: Map<string, A>, value: A): void {
-    const parts = this.#parts ??= Array.from({ length: PARTS }, () => new NameMap<A>(this.#seed))
-    const uncopied = this.#uncopiedEntries ??= singleMap.values()
-    // The name's previous value may already have been copied, and must be overwritten.
+    const parts = this.#parts ??= Array.from({ length: PART_COUNT }, () => new NameMap<A>(this.#seed))
+    const uncopiedEntries = this.#uncopiedEntries ??= singleMap.values()
+    // The new value is written to its part, too, because the name's previous value may already have been copied there.
     parts[partOf(value.name)]!.set(value)
     for (let count = 0; count < COPIES_PER_INSERT; count++) {
-      const next = uncopied.next()
+      const next = uncopiedEntries.next()
       if (next.done === true) {
         this.#size = singleMap.size
         this.#singleMap = undefined
@@ -96,8 +100,8 @@ export class LargeMap<A extends HasName> {
 }
 
 /**
- * Selects a part by the upper bits of FNV-1a, which are better distributed. The hash has no seed, so that simulations
- * iterate in the same order each time.
+ * Returns the index of the small map that holds a name, from the upper bits of its FNV-1a hash, which are better
+ * distributed. The hash has no seed, so that simulations iterate in the same order each time.
  */
 const partOf = (name: string): number => {
   let hash = 0x811c9dc5

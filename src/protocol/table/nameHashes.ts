@@ -1,9 +1,12 @@
-/** Hashes of names for the index of cold storage. Equal names of different sworms have different hashes. */
+/**
+ * Hashes of names for the hash table that finds registry entries in cold storage. Equal names of different sworms have
+ * different hashes.
+ */
 import { type HashKey, keyedHash } from "./keyedHash.ts"
 
-/** A longer name doesn't go to cold storage, and stays an object. */
+/** The registry entry of a longer name is not held as bytes in cold storage, and stays an object. */
 export const MAX_NAME_BYTES = 512
-/** Limit of cached salts, since peers send the names of sworms. */
+/** The most sworms whose hash salts are cached. The cache is limited because peers choose the names of sworms. */
 const MAX_SALTS = 1024
 
 /** A name in UTF-8, with its hash. `length` is 0 if the name is too long or not well-formed. */
@@ -15,14 +18,15 @@ export interface HashedName {
 
 const encoder = new TextEncoder()
 
+/** Hashes names with a secret key, and with a salt for each sworm. */
 export class NameHashes {
   readonly #key: HashKey
   readonly #salts = new Map<string, number>()
-  /** The last salt, and its sworm. */
+  /** Caches the salt that was used last. `#saltedSworm` is the sworm that the salt belongs to. */
   #salt = 0
   #saltedSworm: string | undefined
   /** Caches the last name, because a new name is looked up just before it is added. */
-  readonly #last = { sworm: "", name: "", bytes: new Uint8Array(3 * MAX_NAME_BYTES), length: 0, hash: 0 }
+  readonly #lastName = { sworm: "", name: "", bytes: new Uint8Array(3 * MAX_NAME_BYTES), length: 0, hash: 0 }
 
   /** `key` is secret, so that no one can choose names that collide. */
   constructor(key: HashKey) {
@@ -31,7 +35,7 @@ export class NameHashes {
 
   /** Encodes and hashes a name. The result is valid until the next call. */
   ofText(sworm: string, name: string): HashedName {
-    const last = this.#last
+    const last = this.#lastName
     if (last.name === name && last.sworm === sworm) return last
     last.sworm = sworm
     last.name = name

@@ -8,6 +8,7 @@ export interface HasName {
   readonly name: string
 }
 
+/** A map of values by their `name`, which avoids using strings as the keys of a `Map`. */
 export class NameMap<A extends HasName> {
   readonly #seed: number
   /** An entry is stored under its hash, or under its name if another entry already had that hash. */
@@ -17,7 +18,7 @@ export class NameMap<A extends HasName> {
 
   /**
    * `seed` is secret, so that no one can choose names that fall into one bucket. The order of entries doesn't depend on
-   * it.
+   * the seed.
    */
   constructor(seed: number) {
     this.#seed = seed
@@ -29,8 +30,8 @@ export class NameMap<A extends HasName> {
 
   get(name: string): A | undefined {
     const hash = nameHash(this.#seed, name)
-    const found = this.#entries.get(hash)
-    if (found !== undefined && found.name === name) return found
+    const entryAtHash = this.#entries.get(hash)
+    if (entryAtHash !== undefined && entryAtHash.name === name) return entryAtHash
     return this.#hasCollided(hash) ? this.#entries.get(name) : undefined
   }
 
@@ -38,8 +39,8 @@ export class NameMap<A extends HasName> {
   set(value: A): void {
     const { name } = value
     const hash = nameHash(this.#seed, name)
-    const found = this.#entries.get(hash)
-    const isByHash = found === undefined ? !this.#hasCollided(hash) : found.name === name
+    const entryAtHash = this.#entries.get(hash)
+    const isByHash = entryAtHash === undefined ? !this.#hasCollided(hash) : entryAtHash.name === name
     if (!isByHash && !this.#entries.has(name)) this.#countCollision(hash, 1)
     this.#entries.set(isByHash ? hash : name, value)
   }

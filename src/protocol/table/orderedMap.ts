@@ -12,9 +12,12 @@ interface ListNode<K, V> {
   /** The key of the entry. The field is called `name`, because `LargeMap` requires that. */
   readonly name: K
   value: V
-  /** A deleted node points to itself. */
+  /** The previous node in the list. A deleted node points to itself. */
   previous: ListNode<K, V> | undefined
-  /** A deleted node keeps its successor, so that an iteration that is paused at the node can continue. */
+  /**
+   * The next node in the list. A deleted node keeps this pointer, so that an iteration that is paused at the node can
+   * continue.
+   */
   next: ListNode<K, V> | undefined
 }
 
@@ -25,6 +28,7 @@ interface NodeIndex<K, V> {
   delete(key: K): void
 }
 
+/** A map that orders its entries from the least to the most recently set, and finds the oldest in constant time. */
 export class OrderedMap<K, V> {
   readonly #maxSize: number
   #nodes: NodeIndex<K, V> = new Map()

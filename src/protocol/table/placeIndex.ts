@@ -1,34 +1,44 @@
 /**
- * A hash table from 32-bit hashes to places of records. It is divided into segments that grow one at a time, so that no
- * growth takes long. After the key directory of Bitcask (Sheehy and Smith, 2010).
+ * A hash table from the 32-bit hashes of names to the addresses (places) of their records in cold storage. The table is
+ * divided into segments that grow one at a time, so that no growth takes long. After the key directory of Bitcask
+ * (Sheehy and Smith, 2010).
  */
 
-/** Reserved places: an empty slot, and a slot whose record was removed. */
+/**
+ * Two values that are never addresses of records: `EMPTY` marks an unused slot of the hash table, and `REMOVED` a slot
+ * whose record was removed.
+ */
 export const EMPTY = 0
 const REMOVED = 1
-/** The first place that a record can have. */
+/** The lowest address (place) that a record can have, since lower values mark unused slots. */
 export const FIRST_PLACE = 2
 
-/** The table has so many segments that growing one takes at most a ms with ten million names. */
+/**
+ * The hash table has 2^`SEGMENT_BITS` segments, so that growing one segment takes at most a ms with ten million names.
+ */
 const SEGMENT_BITS = 9
 const SEGMENTS = 2 ** SEGMENT_BITS
-/** The first size of a segment: allocating a table takes longer than filling a small one. */
+/**
+ * The initial number of slots in a segment of the hash table. The number is not lower because allocating an array takes
+ * longer than filling a small array.
+ */
 const MIN_SLOTS = 64
 
 const EMPTY_TABLE = new Int32Array(2)
 const PREFETCH_SINK = new Int32Array(1)
 
+/** Finds the addresses (places) of records in cold storage by the hashes of their names. */
 export class PlaceIndex {
   /** Each segment is a table of (hash, place) pairs with linear probing. */
   readonly #tables: Array<Int32Array> = Array.from({ length: SEGMENTS }, () => EMPTY_TABLE)
   /** For each segment the number of slots that are not empty, including those of removed records. */
   readonly #usedSlots = new Uint32Array(SEGMENTS)
-  /** The position of the last search. */
+  /** The segment, slot and hash at which the last search has stopped, from where `next` continues. */
   #table: Int32Array = EMPTY_TABLE
   #slot = 0
   #hash = 0
 
-  /** Returns the first place with this hash, or `EMPTY` if no record has the hash. */
+  /** Returns the address of the first record with this hash, or `EMPTY` if no record has the hash. */
   first(hash: number): number {
     const table = this.#tables[hash & SEGMENTS - 1]!
     this.#table = table
@@ -39,16 +49,18 @@ export class PlaceIndex {
 
   /** Loads the slots of the first `count` hashes into the processor's cache. */
   prefetch(hashes: Int32Array, count: number): void {
-    let loaded = 0
+    let loadedBits = 0
     for (let at = 0; at < count; at++) {
       const table = this.#tables[hashes[at]! & SEGMENTS - 1]!
-      loaded ^= table[slotOf(hashes[at]!, table)]!
+      loadedBits ^= table[slotOf(hashes[at]!, table)]!
     }
     // The result is stored, because the compiler would remove loads whose result is unused.
-    PREFETCH_SINK[0] = loaded
+    PREFETCH_SINK[0] = loadedBits
   }
 
-  /** The next place with the hash of the last search. */
+  /**
+   * Returns the address of the next record with the hash that was passed to `first`, or `EMPTY` if there are no more.
+   */
   next(): number {
     this.#slot = nextSlot(this.#slot, this.#table)
     return this.#search()
@@ -70,8 +82,8 @@ export class PlaceIndex {
 
   add(hash: number, place: number): void {
     const segment = hash & SEGMENTS - 1
-    const used = this.#usedSlots[segment]!
-    if (8 * (used + 1) > 3 * this.#tables[segment]!.length) this.#rebuild(segment)
+    const usedSlotCount = this.#usedSlots[segment]!
+    if (8 * (usedSlotCount + 1) > 3 * this.#tables[segment]!.length) this.#rebuild(segment)
     const table = this.#tables[segment]!
     let slot = slotOf(hash, table)
     while (table[slot + 1]! > REMOVED) slot = nextSlot(slot, table)
@@ -84,14 +96,14 @@ export class PlaceIndex {
     this.move(hash, place, REMOVED)
   }
 
-  /** Replaces the place of a record. */
+  /** Replaces the address of a record that has moved. */
   move(hash: number, place: number, newPlace: number): void {
     let found = this.first(hash)
     while (found !== place && found !== EMPTY) found = this.next()
     if (found === place) this.#table[this.#slot + 1] = newPlace
   }
 
-  /** Drops slots of removed records, and makes room for more. */
+  /** Rebuilds one segment of the hash table without the slots of removed records, and with room for more records. */
   #rebuild(segment: number): void {
     const oldTable = this.#tables[segment]!
     let liveCount = 0

@@ -1,29 +1,34 @@
 /**
- * A section of the replicated state: a node's keys with their values and versions, and a log of its writes in version
- * order. Names in cold storage are in the log only, by their places.
+ * A section is the part of the registry that one node writes: keys with their values and versions, and a log of the
+ * writes in version order. An entry that is held as bytes (in cold storage) appears only in the log, as its numeric
+ * address.
  */
 import type { ColdName } from "./coldNames.ts"
 import { SectionEntries, type StoredEntry } from "./sectionEntries.ts"
 import { WriteLog } from "./writeLog.ts"
 
-/** The number of deletion marks that are dropped in one batch, which takes about a ms. */
+/** The number of deletion markers that are dropped in one batch, which takes about a ms. */
 const SWEEP_BATCH = 1000
 
+/** This node's copy of the registry entries that one node has written. */
 export class Section {
   /**
-   * The version up to which deletion marks had already been dropped when this copy of the section was created. This
-   * copy never had the keys of those marks.
+   * The version up to which the writing node had already dropped its deletion markers when this copy of its entries was
+   * created. This copy never had the keys that those markers deleted.
    */
   readonly sweptAtCreation: number
   version = 0
   swept = 0
   readonly entries: SectionEntries
-  /** The deletion marks of erased keys. Each mark is also in `entries` and in the log. */
-  readonly #deletionMarks = new WriteLog<StoredEntry>()
+  /**
+   * The markers of deleted keys, which stay until every node has seen the deletion. Each marker is also in `entries`
+   * and in `#log`.
+   */
+  readonly #deletionMarkers = new WriteLog<StoredEntry>()
   #erasedCount = 0
-  /** Entries, and places of names in cold storage. */
+  /** All current writes in version order. An item is an entry, or the address of an entry in cold storage. */
   readonly #log = new WriteLog<StoredEntry | number>()
-  /** Number of names in cold storage. */
+  /** The number of this section's entries that are held as bytes, in cold storage. */
   coldSize = 0
 
   constructor(sweptAtCreation: number, seed: number) {
@@ -31,46 +36,46 @@ export class Section {
     this.sweptAtCreation = sweptAtCreation
   }
 
-  /** Stores a value; returns the previous one. */
+  /** Stores a value under a key, and returns the key's previous value. */
   write(key: string, version: number, value: unknown): unknown {
     const { before, entry } = this.entries.set(key, version, value)
     if (before !== undefined) this.#log.drop(before.version)
     this.version = version
-    if (before !== undefined && before.value === undefined) this.#unmark(before)
+    if (before !== undefined && before.value === undefined) this.#dropDeletionMarker(before)
     if (value === undefined) {
-      this.#deletionMarks.push(version, entry)
+      this.#deletionMarkers.push(version, entry)
       this.#erasedCount++
     }
     this.#log.push(version, entry)
     return before?.value
   }
 
-  /** Records a name that went straight to cold storage. */
+  /** Records a new entry that was put straight into cold storage, at the address `place`. */
   addCold(version: number, place: number): void {
     this.version = version
     this.#log.push(version, place)
     this.coldSize++
   }
 
-  /** Records that an entry went to cold storage. */
+  /** Records that an existing entry was moved to cold storage, at the address `place`. */
   markCold(key: string, version: number, place: number): void {
     this.entries.delete(key)
     this.#log.replace(version, place)
     this.coldSize++
   }
 
-  /** Restores an entry from cold storage. */
+  /** Stores an entry as an object again, after it was decoded from cold storage. */
   restoreFromCold(key: string, { entry: value, version }: ColdName): void {
     this.#log.replace(version, this.entries.set(key, version, value).entry)
     this.coldSize--
   }
 
-  /** Records a new place of a name in cold storage. */
+  /** Records that compaction has moved an entry to a new address in cold storage. */
   updatePlace(version: number, place: number): void {
     this.#log.replace(version, place)
   }
 
-  /** Places of all names in cold storage, in version order. */
+  /** Yields the addresses of this section's entries in cold storage, in version order. */
   *coldPlaces(): Generator<number> {
     if (this.coldSize === 0) return
     for (const item of this.#log.since(0)) if (typeof item === "number") yield item
@@ -85,33 +90,35 @@ export class Section {
     return entry !== undefined && entry.value === undefined
   }
 
-  /** Drops the marks of keys that were erased up to a version. If they are many, `sweepMore` drops the rest. */
+  /**
+   * Drops the markers of keys that were deleted up to a version. If there are many markers, `sweepMore` drops the rest.
+   */
   sweep(version: number): void {
     if (version <= this.swept) return
     this.swept = version
     this.sweepMore()
   }
 
-  /** Drops a batch of the marks that are due. Returns whether more marks may be due. */
+  /** Drops a batch of the deletion markers up to the version `swept`. Returns whether more such markers may be left. */
   sweepMore(): boolean {
-    const dueMarks: Array<StoredEntry> = []
-    for (const mark of this.#deletionMarks.since(0)) {
-      if (mark.version > this.swept || dueMarks.push(mark) === SWEEP_BATCH) break
+    const dueMarkers: Array<StoredEntry> = []
+    for (const marker of this.#deletionMarkers.since(0)) {
+      if (marker.version > this.swept || dueMarkers.push(marker) === SWEEP_BATCH) break
     }
-    for (const mark of dueMarks) {
-      this.#unmark(mark)
-      this.entries.delete(mark.key)
-      this.#log.drop(mark.version)
+    for (const marker of dueMarkers) {
+      this.#dropDeletionMarker(marker)
+      this.entries.delete(marker.key)
+      this.#log.drop(marker.version)
     }
-    return dueMarks.length === SWEEP_BATCH
+    return dueMarkers.length === SWEEP_BATCH
   }
 
-  #unmark({ version }: StoredEntry): void {
-    this.#deletionMarks.drop(version)
+  #dropDeletionMarker({ version }: StoredEntry): void {
+    this.#deletionMarkers.drop(version)
     this.#erasedCount--
   }
 
-  /** The writes after a version: entries, and places of names in cold storage. */
+  /** Yields the writes after a version. An item is an entry, or the address of an entry in cold storage. */
   since(version: number): Generator<StoredEntry | number> {
     return this.#log.since(version)
   }

@@ -1,15 +1,18 @@
 /**
- * The entries of a section. The entries of names are indexed by sworm and name, so that changing a name doesn't build a
- * key string.
+ * The registry entries that one node has written (its section). The entries of processes are indexed by sworm and name,
+ * so that updating an entry doesn't build a key string.
  */
 import { nameKey, parseKey } from "../wire/entries.ts"
 import { LargeMap } from "./largeMap.ts"
 
-/** A stored value; `undefined` marks an erased key, until every node has the erasure. */
+/**
+ * A key of the registry with its value and version. The value `undefined` marks a deleted key, until every node has
+ * seen the deletion.
+ */
 export class StoredEntry {
-  /** The sworm, if this is the entry of a name. */
+  /** The process's sworm if this is the registry entry of a process, and otherwise `undefined`. */
   readonly sworm: string | undefined
-  /** The name if this is the entry of a name, and otherwise the whole key. */
+  /** The process's name if this is the registry entry of a process, and otherwise the whole key. */
   readonly name: string
   readonly version: number
   readonly value: unknown
@@ -26,6 +29,7 @@ export class StoredEntry {
   }
 }
 
+/** A map from registry keys to the entries that one node has written. */
 export class SectionEntries {
   readonly #names = new Map<string, LargeMap<StoredEntry>>()
   readonly #otherEntries: LargeMap<StoredEntry>

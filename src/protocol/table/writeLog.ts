@@ -1,6 +1,6 @@
 /**
- * The writes of a section in the order of their versions. Overwritten writes are dropped. The log is divided into
- * blocks, so that neither adding nor dropping takes long.
+ * The writes of one node to the registry, in the order of their versions. Overwritten writes are dropped. The log is
+ * divided into blocks, so that neither adding nor dropping takes long.
  */
 const BLOCK_SIZE = 1024
 
@@ -12,6 +12,7 @@ interface Block<A> {
   dropped: number
 }
 
+/** A list of writes, sorted by version, from which single writes can be removed quickly. */
 export class WriteLog<A extends object | number> {
   readonly #blocks: Array<Block<A>> = []
 
@@ -26,7 +27,7 @@ export class WriteLog<A extends object | number> {
     block.items.push(item)
   }
 
-  /** Replaces the item of a write. */
+  /** Replaces the item that was written at a version. */
   replace(version: number, item: A): void {
     const block = this.#blocks[this.#blockOf(version)]
     const at = block === undefined ? -1 : indexAfter(block.versions, version - 1)

@@ -21,8 +21,8 @@ const join = (values: ReadonlyArray<Uint8Array>): Uint8Array => {
 }
 
 /**
- * The packer that is not in use. A value's own code (a getter, `toJSON`) may encode another value meanwhile, and that
- * nested call needs a new packer.
+ * The shared packer, or `undefined` while it is in use. A value's own code (a getter, `toJSON`) may encode another
+ * value meanwhile, and that nested call needs a new packer.
  */
 let idlePacker: MessagePacker | undefined
 const unpacker = new MessageUnpacker()

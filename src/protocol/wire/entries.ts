@@ -1,6 +1,7 @@
 /**
- * Encodes the entries of a section as positional arrays: claims, tombstones, hosted sworms and permanently failed
- * processes. Also encodes the changes that nodes request from the holder of a name.
+ * Encodes the registry's entries as positional arrays: the entries of processes (claims), tombstones, hosted sworms and
+ * permanently failed processes. Also encodes the changes of groups, aliases, metadata, timers and links that nodes
+ * request from the node that runs a process.
  */
 import type {
   Claim,
@@ -39,19 +40,19 @@ import {
 import { splitSuspicion, withSuspicion } from "./suspicion.ts"
 import * as Wire from "./formats.ts"
 
-// ---- claims; their frequent parts are written by hand, for speed
+// ---- registry entries of processes (claims); their frequent parts are encoded by hand, for speed
 
 const MODES: ReadonlyArray<Mode> = ["live", "prepared", "released", "adopted"]
 export const RESTARTS = ["permanent", "transient", "temporary"] as const
 
-const limit = Wire.format("limit", asLimit)
+const limitFormat = Wire.format("limit", asLimit)
 
 const specOptions: Wire.WireFormat<SpecOptions> = Wire.exactFields({
-  restartLimit: Wire.nullable(Wire.exactFields({ max: limit, withinMs: Wire.millis })),
+  restartLimit: Wire.nullable(Wire.exactFields({ max: limitFormat, withinMs: Wire.millis })),
   startTimeoutMs: Wire.nullable(Wire.millis),
   shutdownTimeoutMs: Wire.nullable(Wire.millis),
   idleTimeoutMs: Wire.nullable(Wire.millis),
-  mailboxCapacity: Wire.nullable(limit),
+  mailboxCapacity: Wire.nullable(limitFormat),
   handoff: Wire.nullable(Wire.flag)
 })
 
@@ -72,13 +73,13 @@ export const decodeSpec = (u: unknown): Spec => {
  * A cron timer's schedule is appended to its tag, after this separator. Release 0.1.3 rejects additional fields, but
  * preserves a timer with an unknown message.
  */
-const CRON = "\ncron "
+const CRON_SEPARATOR = "\ncron "
 
 export const encodeTimer = ({ atMs, cron, everyMs, id, payload, tag }: Timer): ReadonlyArray<unknown> => [
   id,
   atMs,
   everyMs ?? null,
-  cron === undefined ? tag : [tag, cron.schedule, cron.sinceMs].join(CRON),
+  cron === undefined ? tag : [tag, cron.schedule, cron.sinceMs].join(CRON_SEPARATOR),
   payload ?? null
 ]
 
@@ -86,7 +87,7 @@ export const decodeTimer = (u: unknown): Timer => {
   const [id, atMs, everyMs, tag, payload] = asArray(u, 5)
   const period = optional(everyMs, asMillis)
   if (period !== undefined && period < SHORTEST_PERIOD_MS) fail("a period that leaves time for anything else")
-  const [message, schedule, since] = asText(tag).split(CRON)
+  const [message, schedule, since] = asText(tag).split(CRON_SEPARATOR)
   const timer = { id: asText(id), atMs: asMillis(atMs), everyMs: period, tag: message!, payload }
   return schedule === undefined ? timer : { ...timer, cron: { schedule, sinceMs: asMillis(Number(since)) } }
 }
@@ -133,10 +134,10 @@ const decodeExtras = (u: unknown): Extras => {
   }
 }
 
-const markedSpec = (spec: Spec, { extras }: Claim): Spec =>
+const specWithSendsFlag = (spec: Spec, { extras }: Claim): Spec =>
   extras?.hasSends === true ? { ...spec, type: markedType(spec.type) } : spec
 
-const withSendsMarkDecoded = (claim: Claim): Claim => {
+const withSendsFlagDecoded = (claim: Claim): Claim => {
   const { spec } = claim
   const type = spec === undefined ? undefined : unmarkedType(spec.type)
   return type === spec?.type ? claim : withExtras({ ...claim, spec: { ...spec!, type: type! } }, { hasSends: true })
@@ -149,7 +150,7 @@ export const encodeClaim = (claim: Claim): ReadonlyArray<unknown> => [
   MODES.indexOf(claim.mode),
   claim.merged,
   claim.continuity,
-  claim.spec === undefined ? null : encodeSpec(markedSpec(claim.spec, claim)),
+  claim.spec === undefined ? null : encodeSpec(specWithSendsFlag(claim.spec, claim)),
   claim.metadata ?? null,
   claim.groups,
   claim.successor ?? null,
@@ -161,7 +162,7 @@ export const decodeClaim = (u: unknown): Claim => {
     u,
     11
   )
-  return withSendsMarkDecoded({
+  return withSendsFlagDecoded({
     epoch: asCount(epoch),
     start: asCount(start),
     registrations: asArray(registrations).length > 0 ? asTexts(registrations) : fail("a registration"),
@@ -176,7 +177,7 @@ export const decodeClaim = (u: unknown): Claim => {
   })
 }
 
-const REASONS: ReadonlyArray<EndReason> = [
+const END_REASONS: ReadonlyArray<EndReason> = [
   "Unregistered",
   "Ended",
   "Crashed",
@@ -187,11 +188,11 @@ const REASONS: ReadonlyArray<EndReason> = [
 
 const encodeTomb = (
   tombstone: Tombstone
-): ReadonlyArray<unknown> => [tombstone.registrations, tombstone.epoch, REASONS.indexOf(tombstone.reason)]
+): ReadonlyArray<unknown> => [tombstone.registrations, tombstone.epoch, END_REASONS.indexOf(tombstone.reason)]
 
 const decodeTomb = (u: unknown): Tombstone => {
   const [registrations, epoch, reason] = asArray(u, 3)
-  return { registrations: asTexts(registrations), epoch: asCount(epoch), reason: asIndexOf(REASONS, reason) }
+  return { registrations: asTexts(registrations), epoch: asCount(epoch), reason: asIndexOf(END_REASONS, reason) }
 }
 
 const encodeEntry = ({ claim, tombstone }: NameEntry): ReadonlyArray<unknown> => [
@@ -207,9 +208,9 @@ const decodeEntry = (u: unknown): NameEntry => {
   }
 }
 
-// ---- changes requested from a holder
+// ---- changes that are requested from the node that runs a process
 
-const changes = {
+const changeCases = {
   Join: { group: Wire.text },
   Leave: { group: Wire.text },
   Alias: { alias: Wire.text },
@@ -221,11 +222,17 @@ const changes = {
   Renew: { filler: Wire.constant(null) }
 }
 
-export const changeFormat: Wire.WireFormat<Change> = Wire.ofLength(2, Wire.variants(changes, () => fail("a change")))
+export const changeFormat: Wire.WireFormat<Change> = Wire.ofLength(
+  2,
+  Wire.variants(changeCases, () => fail("a change"))
+)
 
-// ---- keys and values of a section
+// ---- keys and values of the registry
 
-/** Caches the last key and its parts: a change of a name builds and parses the same key several times. */
+/**
+ * Caches the parts of the last registry key, because each update of a name builds and parses the same key several
+ * times.
+ */
 let lastName: { readonly _tag: "Name"; readonly sworm: string; readonly name: string } = {
   _tag: "Name",
   sworm: "",
@@ -233,7 +240,7 @@ let lastName: { readonly _tag: "Name"; readonly sworm: string; readonly name: st
 }
 let lastNameKey = "n\n"
 
-/** Key of a name's entry in a section. */
+/** Returns the registry key under which a node writes its entry for a name. */
 export const nameKey = (sworm: string, name: string): string => {
   if (lastName.name !== name || lastName.sworm !== sworm) {
     lastName = { _tag: "Name", sworm, name }
@@ -242,32 +249,35 @@ export const nameKey = (sworm: string, name: string): string => {
   return lastNameKey
 }
 
-/** Key of what a node hosts of a sworm (`Offer`). */
+/** Returns the registry key under which a node announces that it hosts a sworm. The value is an `Offer`. */
 export const swormKey = (sworm: string): string => `s${sworm}`
 
-/** Key of a value that belongs to a sworm as a whole. */
+/** Returns the registry key of a metadata value that belongs to a sworm as a whole. */
 export const metaKey = (sworm: string, key: string): string => `m${sworm}\n${key}`
 
-/** Key of a process that exceeded its restart limit on this node (`GivenUpEntry`). */
+/** Returns the registry key that records that a process exceeded its restart limit on this node (`GivenUpEntry`). */
 export const givenUpKey = (sworm: string, name: string): string => `g${sworm}\n${name}`
 
 /**
- * Key of an instance that is still releasing its resources, although its registration has ended. Earlier releases store
- * and forward this kind without reading it.
+ * Returns the registry key that announces an instance that is still releasing its resources, although its process was
+ * deleted. Earlier releases store and forward such keys without reading them.
  */
 export const closingKey = (sworm: string, name: string): string => `c${sworm}\n${name}`
 
-/** Describes what a node hosts of a sworm. */
+/** A node's announcement that it hosts a sworm, with its process types, placement and capacity. */
 export interface Offer {
-  /** Names of the process types that can be started there. */
+  /** The names of the process types that the node can start. */
   readonly types: ReadonlyArray<string>
-  /** Name of the placement. Nodes with different placements can't agree on homes. */
+  /** The name of the node's placement strategy for the sworm. Nodes with different strategies can't agree on homes. */
   readonly placement: string
   /** The most processes that the node hosts, or `Infinity` without a limit. */
   readonly maxChildren: number
 }
 
-/** A value that belongs to a sworm as a whole. The latest stamp wins; an entry without a value erases it. */
+/**
+ * A metadata value that belongs to a sworm as a whole. The entry with the latest timestamp (`stamp`) wins, and an entry
+ * without a value erases the value.
+ */
 export interface MetaEntry {
   readonly stamp: number
   readonly value: unknown
@@ -293,8 +303,8 @@ type NamedKind = "Name" | "Meta" | "GivenUp" | "Closing"
 const KINDS: Readonly<Record<string, NamedKind>> = { n: "Name", m: "Meta", g: "GivenUp", c: "Closing" }
 
 /**
- * Splits a key into its parts. Returns `undefined` for the kinds of a later release, which are stored and forwarded,
- * but not read.
+ * Splits a registry key into its parts. Returns `undefined` for kinds of keys that only a later release knows, which
+ * are stored and forwarded, but not read.
  */
 export const parseKey = (key: string): ParsedKey | undefined => {
   if (key === lastNameKey) return lastName
@@ -306,17 +316,23 @@ export const parseKey = (key: string): ParsedKey | undefined => {
     : undefined
 }
 
-const entry = Wire.format("entry", decodeEntry, encodeEntry)
+const entryFormat = Wire.format("entry", decodeEntry, encodeEntry)
 
-const offer: Wire.WireFormat<Offer> = Wire.exactFields({ placement: Wire.text, types: Wire.texts, maxChildren: limit })
+const offerFormat: Wire.WireFormat<Offer> = Wire.exactFields({
+  placement: Wire.text,
+  types: Wire.texts,
+  maxChildren: limitFormat
+})
 
-/** The value of a meta entry may be `null`, so an erasure is encoded by omitting the field. */
-const meta: Wire.WireFormat<MetaEntry> = Wire.fields({
+/**
+ * The format of a sworm-wide metadata value. The value may be `null`, so a deletion is encoded by omitting the field.
+ */
+const metaFormat: Wire.WireFormat<MetaEntry> = Wire.fields({
   stamp: Wire.count,
   value: { ...Wire.plain, omits: (value: unknown) => value === undefined }
 })
 
-const givenUp: Wire.WireFormat<GivenUpEntry> = Wire.exactFields({
+const givenUpFormat: Wire.WireFormat<GivenUpEntry> = Wire.exactFields({
   epoch: Wire.count,
   stamp: Wire.count,
   detail: Wire.text,
@@ -325,12 +341,19 @@ const givenUp: Wire.WireFormat<GivenUpEntry> = Wire.exactFields({
   groups: Wire.texts
 })
 
-/** The formats of values, by the first letter of their keys. The values of all other keys are plain data. */
-const FORMATS_BY_KIND = new Map<string | undefined, object>([["n", entry], ["s", offer], ["m", meta], ["g", givenUp]])
+/**
+ * The formats of the registry's values, by the first letter of their keys. The values of all other keys are plain data.
+ */
+const FORMATS_BY_KIND = new Map<string | undefined, object>([
+  ["n", entryFormat],
+  ["s", offerFormat],
+  ["m", metaFormat],
+  ["g", givenUpFormat]
+])
 
 const formatOf = (key: string) => (FORMATS_BY_KIND.get(key[0]) ?? Wire.plain) as Wire.WireFormat<unknown>
 
-/** Encodes a value of a section; the key determines the format. */
+/** Encodes a value of the registry. The value's key determines the format. */
 export const encodeValue = (key: string, value: unknown): unknown =>
   value === undefined ? null : formatOf(key).encode(value)
 
@@ -338,34 +361,43 @@ export const decodeValue = (key: string, u: unknown): unknown => u === null ? un
 
 // ---- stores of durable names
 
-const STORE = "d"
+const STORE_KEY_PREFIX = "d"
 
 /**
- * Key of the store in which a node persists the names of a sworm; the value is the store's id. Earlier releases store
- * and forward this kind without reading it.
+ * Returns the registry key under which a node announces the id of the name store that it uses for a sworm. Earlier
+ * releases store and forward such keys without reading them.
  */
-export const storeKey = (sworm: string): string => `${STORE}${sworm}`
+export const storeKey = (sworm: string): string => `${STORE_KEY_PREFIX}${sworm}`
 
 /** Returns the sworm of a `storeKey`, or `undefined` for any other key. */
-export const parseStoreKey = (key: string): string | undefined => key[0] === STORE ? key.slice(1) : undefined
+export const parseStoreKey = (key: string): string | undefined => key[0] === STORE_KEY_PREFIX ? key.slice(1) : undefined
 
-/** Key of the id of a node's snapshot store. Earlier releases store and forward it without reading it. */
+/**
+ * The registry key under which a node announces the id of its snapshot store. Earlier releases store and forward the
+ * key without reading it.
+ */
 export const ROW_STORE_KEY = "rows"
 
-/** Key by which a node announces that it begins and ends lives, and finds their timers in their rows. */
+/**
+ * The registry key by which a node announces that it supports numbered registrations of durable names (lives), and that
+ * it reads the timers of such processes from the snapshot store.
+ */
 export const LIVES_KEY = "lives"
 
-/** Key of the prefixes of the indexes that a node maintains. */
+/** The registry key under which a node announces the indexes that it maintains, by their key prefixes. */
 export const INDEXES_KEY = "indexes"
 
 // ---- names that no node can resume
 
-const UNDECODABLE = "u"
+const UNDECODABLE_KEY_PREFIX = "u"
 
-/** Key of the reason why no node can resume a process. It is dropped with the node's section. */
-export const undecodableKey = (sworm: string, name: string): string => `${UNDECODABLE}${sworm}\n${name}`
+/**
+ * Returns the registry key under which a node publishes why no node can resume a process. The key is dropped with the
+ * node's other registry entries.
+ */
+export const undecodableKey = (sworm: string, name: string): string => `${UNDECODABLE_KEY_PREFIX}${sworm}\n${name}`
 
 export const parseUndecodableKey = (key: string): { readonly sworm: string; readonly name: string } | undefined => {
-  const newlineAt = key[0] === UNDECODABLE ? key.indexOf("\n") : -1
+  const newlineAt = key[0] === UNDECODABLE_KEY_PREFIX ? key.indexOf("\n") : -1
   return newlineAt < 0 ? undefined : { sworm: key.slice(1, newlineAt), name: key.slice(newlineAt + 1) }
 }

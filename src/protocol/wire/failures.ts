@@ -15,11 +15,12 @@ const MAX_ITEMS = 20
 const MAX_VALUES = 200
 
 export const textOf = (failure: unknown): string => {
-  const text = typeof failure === "string" ? failure : new Describer().describe(failure, [])
+  const text = typeof failure === "string" ? failure : new FailureDescriber().describe(failure, [])
   return text.slice(0, MAX_TEXT).split("\n").map(asLine).join("\n").slice(0, MAX_TEXT)
 }
 
-class Describer {
+/** Turns one failure into a string, and stops after `MAX_VALUES` values. */
+class FailureDescriber {
   #remainingValues = MAX_VALUES
 
   /** Describes a value. `ancestors` are the objects that contain the value, by which cycles are detected. */
@@ -32,7 +33,7 @@ class Describer {
       if (ancestors.includes(value)) return "(itself)"
       return ancestors.length === MAX_DEPTH ? "…" : this.#describeObject(value, [...ancestors, value])
     } catch {
-      // A getter or a proxy has thrown.
+      // Reading the value has thrown, for example in a getter or a proxy.
       return "something that has no text"
     }
   }
@@ -63,10 +64,10 @@ class Describer {
   }
 
   #describeFields(value: object, keys: ReadonlyArray<string>, ancestors: ReadonlyArray<object>): string {
-    const shown = keys.slice(0, MAX_ITEMS).map((key) =>
+    const describedItems = keys.slice(0, MAX_ITEMS).map((key) =>
       `${JSON.stringify(truncate(key))}:${this.#describeField(value, key, ancestors)}`
     )
-    return `{${shown.join(",")}${keys.length > MAX_ITEMS ? ",…" : ""}}`
+    return `{${describedItems.join(",")}${keys.length > MAX_ITEMS ? ",…" : ""}}`
   }
 
   #describeField(value: object, key: string, ancestors: ReadonlyArray<object>): string {
@@ -78,8 +79,8 @@ class Describer {
   }
 
   #describeList(items: ReadonlyArray<unknown>, ancestors: ReadonlyArray<object>): string {
-    const shown = items.slice(0, MAX_ITEMS).map((item) => this.describe(item, ancestors))
-    return `[${shown.join(",")}${items.length > MAX_ITEMS ? ",…" : ""}]`
+    const describedItems = items.slice(0, MAX_ITEMS).map((item) => this.describe(item, ancestors))
+    return `[${describedItems.join(",")}${items.length > MAX_ITEMS ? ",…" : ""}]`
   }
 }
 

@@ -18,16 +18,25 @@ import {
 } from "./reading.ts"
 
 export interface WireFormat<A> {
-  /** The encoded form, as the page about the protocol shows it. */
+  /** A description of the encoded form, for the table of requests in protocol.md. */
   readonly shape: string
   readonly encode: (value: A) => unknown
-  /** Returns a value of its type, or throws `BadFrame`. */
+  /** Decodes data from a peer. Throws `BadFrame` if the data doesn't have this format. */
   readonly decode: (u: unknown) => A
-  /** For a field of a record, whether this value is omitted when no other field follows. */
+  /**
+   * If this format describes a field of an object, returns whether the value is left out of the encoded array when no
+   * other field follows.
+   */
   readonly omits?: (value: A) => boolean
-  /** For the last field of a record, this flag spreads the field's elements into the record's array. */
+  /**
+   * If this format describes the last field of an object, this flag spreads the field's elements into the object's
+   * encoded array.
+   */
   readonly isRest?: true
-  /** For a field of a record, this flag means that the field exists only on the wire, and not in the decoded record. */
+  /**
+   * If this format describes a field of an object, this flag means that the field exists only on the wire, and not in
+   * the decoded object.
+   */
   readonly isConstant?: true
   /**
    * Whether encoded data has the constant fields of this format. The function is absent if the format has no constants.
@@ -35,7 +44,7 @@ export interface WireFormat<A> {
   readonly matches?: (u: unknown) => boolean
 }
 
-/** The format of a field that a value need not have. */
+/** The wire format of an optional field of an object. */
 export interface OptionalField<A> extends WireFormat<A | undefined> {
   readonly isOptional: true
 }
@@ -64,7 +73,10 @@ export const flag: WireFormat<boolean> = format("flag", asFlag)
 export const bytes: WireFormat<Uint8Array> = format("bytes", asBytes)
 export const section: WireFormat<string> = format("section", asSection)
 
-/** Data that is encoded already, by a schema of the user or by `src/process/image`. */
+/**
+ * The format of data that is already encoded, by a user's schema or by `src/process/image`, and is passed through
+ * unchanged.
+ */
 export const plain: WireFormat<unknown> = format("data", identity)
 
 /** The format of a value without content. The encoder sends `filler`, and the decoder accepts anything. */
@@ -108,7 +120,10 @@ export const orText = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<
     (value) => typeof value === "string" ? value : encode(value)
   )
 
-/** An element of a batch that fails alone: if it doesn't decode, the handler gets the error in its place. */
+/**
+ * Wraps the format of an element of a batch, so that one bad element doesn't fail the batch. If the element doesn't
+ * decode, the handler gets the error in its place.
+ */
 export const orBadFrame = <A>({ decode, encode, shape }: WireFormat<A>): WireFormat<A | BadFrame> =>
   format<A | BadFrame>(shape, (u) => {
     try {
@@ -137,7 +152,7 @@ export const mapped = <A, B>(
   to: (b: B) => A
 ): WireFormat<B> => format(shape, (u) => from(decode(u)), (value) => encode(to(value)))
 
-// ---- records
+// ---- objects
 
 type FieldFormats = Readonly<Record<string, { readonly decode: (u: unknown) => unknown }>>
 type OptionalKeys<S> = { [K in keyof S]: S[K] extends { readonly isOptional: true } ? K : never }[keyof S]
@@ -147,7 +162,8 @@ export type FieldsOf<S> =
   & { readonly [K in OptionalKeys<S>]?: ValueOf<S[K]> }
 
 /**
- * A record, sent as the array of its fields in this order. Further elements are ignored: later releases may add them.
+ * Returns the format of an object that is sent as the array of its fields, in this order. The decoder ignores further
+ * elements, since later releases may add fields.
  */
 export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<S>> => {
   const keys = Object.keys(formats)
@@ -177,7 +193,10 @@ export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<
     : recordFormat
 }
 
-/** Rejects an array of any other length. Released nodes do so, too, so such a format can never get more fields. */
+/**
+ * Makes a format reject arrays of any other length. Nodes of earlier releases reject them, too, so such a format can
+ * never get more fields.
+ */
 export const ofLength = <A>(length: number, { decode, encode, shape }: WireFormat<A>): WireFormat<A> =>
   format(shape, (u) => decode(asArray(u, length)), encode)
 
@@ -194,7 +213,10 @@ export const omissible = <A>(inner: WireFormat<A>): OptionalField<A> => ({
   omits: (value) => value === undefined
 })
 
-/** A field with a fixed value. It distinguishes requests that share a number, or fills an unused position. */
+/**
+ * Returns the format of a field with a fixed value. Such a field distinguishes two kinds of request that share a type
+ * number, or fills an unused position.
+ */
 export const constant = (value: Literal): OptionalField<never> => ({
   ...format(shapeOf([value]), () => undefined, () => value),
   isOptional: true,
@@ -209,24 +231,27 @@ export const rest = <A>(inner: WireFormat<ReadonlyArray<A>>): WireFormat<Readonl
 
 export type Flagged<Yes, No> = ({ readonly ok: true } & FieldsOf<Yes>) | ({ readonly ok: false } & FieldsOf<No>)
 
-/** A union of two records, which begin with `true` and with `false`. */
+/** Returns the format of a union of two kinds of object, whose encoded arrays begin with `true` and with `false`. */
 export const flagged = <Yes extends FieldFormats, No extends FieldFormats>(
   yes: Yes,
   no: No
 ): WireFormat<Flagged<Yes, No>> => {
-  const [ifYes, ifNo] = [yes, no].map((formats) =>
+  const [yesFormat, noFormat] = [yes, no].map((formats) =>
     fields({ ok: flag, ...formats }) as unknown as WireFormat<Flagged<Yes, No>>
   )
   return format(
-    `${ifYes!.shape.replace("ok", "true")} | ${ifNo!.shape.replace("ok", "false")}`,
-    (u) => (asFlag(asArray(u)[0]) ? ifYes : ifNo)!.decode(u),
-    (value) => (value.ok ? ifYes : ifNo)!.encode(value)
+    `${yesFormat!.shape.replace("ok", "true")} | ${noFormat!.shape.replace("ok", "false")}`,
+    (u) => (asFlag(asArray(u)[0]) ? yesFormat : noFormat)!.decode(u),
+    (value) => (value.ok ? yesFormat : noFormat)!.encode(value)
   )
 }
 
 export type VariantOf<Cases> = { [Tag in keyof Cases]: { readonly _tag: Tag } & FieldsOf<Cases[Tag]> }[keyof Cases]
 
-/** A tagged union of records. Each begins with the position of its tag in `cases`, so a new case goes to the end. */
+/**
+ * Returns the format of a union of objects with a `_tag`. Each encoded array begins with the position of its tag in
+ * `cases`, so a new case must be added at the end.
+ */
 export const variants = <Cases extends Readonly<Record<string, FieldFormats>>, Unknown>(
   cases: Cases,
   onUnknown: () => Unknown

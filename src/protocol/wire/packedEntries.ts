@@ -1,7 +1,7 @@
 /**
- * Encoded entries of a section, as frames carry them: key, version, value, key, … They are read once, when they are
- * checked. That yields a table with the positions and numbers of the plain claims, from which those claims are merged
- * without an object for each.
+ * Registry entries in the encoded form in which frames carry them: key, version, value, key, … The bytes are parsed
+ * once, when they are validated. That yields a table with the offsets and numeric fields of the simple entries
+ * (`PlainClaim`), from which those entries are merged without an object for each.
  */
 import { msgpack } from "./codec.ts"
 import type { NameEntry } from "../rules/claims.ts"
@@ -13,9 +13,14 @@ import { asCount, asText, fail } from "./reading.ts"
 export type DecodedEntry = readonly [key: string, version: number, value: unknown]
 
 interface EntryTable {
-  /** For each entry the shape of its claim, or the entry itself if it is not a plain claim. */
+  /**
+   * One item for each registry entry: the shared fields of a simple entry (`PlainClaim`), or else the decoded entry.
+   */
   readonly rows: ReadonlyArray<ClaimShape | DecodedEntry>
-  /** `FIELDS_PER_ENTRY` numbers for each entry. The first is its version; the others are set for plain claims only. */
+  /**
+   * `FIELDS_PER_ENTRY` numbers for each registry entry. The first number is the entry's version, and the others are set
+   * only for a simple entry (`PlainClaim`).
+   */
   readonly fields: ReadonlyArray<number>
   readonly highestEpoch: number
   /** Number of bytes that the entries take. */
@@ -23,13 +28,20 @@ interface EntryTable {
 }
 
 const FIELDS_PER_ENTRY = 11
-/** Limit of entries for which room is reserved in advance: a peer may announce more than it has sent. */
-const MAX_RESERVED = 2048
+/**
+ * The most registry entries for which memory is reserved in advance, since a peer may announce more entries than it has
+ * sent.
+ */
+const MAX_RESERVED_ENTRIES = 2048
 
+/** A list of registry entries that stay encoded until they are read. */
 export class PackedEntries {
   readonly bytes: Uint8Array
   readonly count: number
-  /** The table is built lazily, because entries that are only sent never need to be parsed. */
+  /**
+   * The offsets and numeric fields of the entries. This table is built lazily, because entries that are only sent never
+   * need to be parsed.
+   */
   #parsedTable: EntryTable | undefined
 
   constructor(bytes: Uint8Array, count: number) {
@@ -68,8 +80,8 @@ export class PackedEntries {
   }
 
   /**
-   * Returns the entry at an index if it is a plain claim. All instances share the result object, so it is valid only
-   * until the next call on any instance.
+   * Returns the registry entry at an index if it is a simple entry (`PlainClaim`). All `PackedEntries` share the result
+   * object, so the result is valid only until the next call of `claimAt` on any of them.
    */
   claimAt(index: number): PlainClaim | undefined {
     const { fields, rows } = this.#table
@@ -116,7 +128,7 @@ const reader = new PlainReader()
 
 const readTable = (bytes: Uint8Array, count: number, after: number): EntryTable => {
   const rows: Array<ClaimShape | DecodedEntry> = []
-  const fields = new Array<number>(FIELDS_PER_ENTRY * Math.min(count, MAX_RESERVED))
+  const fields = new Array<number>(FIELDS_PER_ENTRY * Math.min(count, MAX_RESERVED_ENTRIES))
   let highestEpoch = 0
   let lastVersion = after
   reader.open(bytes)

@@ -6,11 +6,14 @@
 import { Packr } from "msgpackr/pack"
 
 const SLAB_BYTES = 8192
-/** The packer begins a new slab when fewer bytes than this are free. */
+/**
+ * Small values are encoded into a shared buffer (a slab). The packer begins a new slab when fewer bytes than this are
+ * free.
+ */
 const MIN_FREE_BYTES = 2048
 /** An upper bound for the bytes of a value without its contents, such as a number or the header of an array. */
 const MAX_HEADER_BYTES = 16
-/** A shorter string is encoded unit by unit, and a longer string by `TextEncoder`. */
+/** A string with fewer UTF-16 code units than this is encoded in a loop, and a longer string by `TextEncoder`. */
 const LONG_STRING_UNITS = 64
 
 /** The part of msgpackr that Sworm uses. The npm package contains the code of msgpackr, but not its types. */
@@ -33,61 +36,62 @@ const OPAQUE_CLASSES: ReadonlySet<string> = new Set(["[object Date]", "[object R
 
 const encoder = new TextEncoder()
 
+/** Encodes values as MessagePack. Small values share a buffer, which saves allocations. */
 export class MessagePacker {
   #bytes = new Uint8Array(SLAB_BYTES)
   #view = new DataView(this.#bytes.buffer)
-  #start = 0
-  #at = 0
+  #valueStart = 0
+  #offset = 0
 
-  /** Encodes a value. The bytes stay valid: the next value is written after them, or into another slab. */
+  /** Encodes a value. The bytes stay valid: the next value is written after them, or into a new buffer. */
   pack(value: unknown): Uint8Array {
-    if (this.#bytes.length !== SLAB_BYTES || SLAB_BYTES - this.#at < MIN_FREE_BYTES) this.#newBuffer(SLAB_BYTES)
-    this.#start = this.#at
+    if (this.#bytes.length !== SLAB_BYTES || SLAB_BYTES - this.#offset < MIN_FREE_BYTES) this.#newBuffer(SLAB_BYTES)
+    this.#valueStart = this.#offset
     this.#write(value)
-    return this.#bytes.subarray(this.#start, this.#at)
+    return this.#bytes.subarray(this.#valueStart, this.#offset)
   }
 
   /** Encodes a value into a buffer of its own, which initially has `byteCount` bytes. */
   packAlone(value: unknown, byteCount: number): Uint8Array {
     this.#newBuffer(byteCount)
-    this.#start = 0
+    this.#valueStart = 0
     this.#write(value)
-    return this.#bytes.subarray(this.#start, this.#at)
+    return this.#bytes.subarray(this.#valueStart, this.#offset)
   }
 
   #newBuffer(size: number): void {
     this.#bytes = new Uint8Array(size)
     this.#view = new DataView(this.#bytes.buffer)
-    this.#at = 0
+    this.#offset = 0
   }
 
   #reserve(byteCount: number): void {
-    if (this.#at + byteCount <= this.#bytes.length) return
-    const written = this.#bytes.subarray(this.#start, this.#at)
+    if (this.#offset + byteCount <= this.#bytes.length) return
+    const written = this.#bytes.subarray(this.#valueStart, this.#offset)
     this.#newBuffer(Math.max(SLAB_BYTES, written.length * 2) + byteCount)
     this.#bytes.set(written)
-    this.#start = 0
-    this.#at = written.length
+    this.#valueStart = 0
+    this.#offset = written.length
   }
 
   #write(value: unknown): void {
-    if (this.#at + MAX_HEADER_BYTES > this.#bytes.length) this.#reserve(MAX_HEADER_BYTES)
+    if (this.#offset + MAX_HEADER_BYTES > this.#bytes.length) this.#reserve(MAX_HEADER_BYTES)
     switch (typeof value) {
       case "string":
         return this.#writeString(value)
       case "number":
         return this.#writeNumber(value)
       case "boolean":
-        this.#bytes[this.#at++] = value ? 0xc3 : 0xc2
+        this.#bytes[this.#offset++] = value ? 0xc3 : 0xc2
         return
       case "undefined":
         // `undefined` is written as a one-byte extension of type 0.
-        this.#bytes[this.#at++] = 0xd4
-        this.#bytes[this.#at++] = 0
-        this.#bytes[this.#at++] = 0
+        this.#bytes[this.#offset++] = 0xd4
+        this.#bytes[this.#offset++] = 0
+        this.#bytes[this.#offset++] = 0
         return
       case "object":
-        return value === null ? void (this.#bytes[this.#at++] = 0xc0) : this.#writeObject(value)
+        return value === null ? void (this.#bytes[this.#offset++] = 0xc0) : this.#writeObject(value)
       default:
         return this.#append(fallback.pack(value))
     }
@@ -96,7 +100,7 @@ export class MessagePacker {
   #writeObject(value: object): void {
     if (Array.isArray(value)) {
       const { length } = value
-      if (length < 0x10) this.#bytes[this.#at++] = 0x90 | length
+      if (length < 0x10) this.#bytes[this.#offset++] = 0x90 | length
       else this.#writeLength(length, 0xdc)
       for (let i = 0; i < length; i++) this.#write(value[i])
       return
@@ -107,8 +111,8 @@ export class MessagePacker {
     const bytes = value instanceof Uint8Array ? value : new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
     const { length } = bytes
     if (length < 0x100) {
-      this.#bytes[this.#at++] = 0xc4
-      this.#bytes[this.#at++] = length
+      this.#bytes[this.#offset++] = 0xc4
+      this.#bytes[this.#offset++] = length
     } else {
       this.#writeLength(length, 0xc5)
     }
@@ -116,8 +120,8 @@ export class MessagePacker {
   }
 
   /**
-   * Encodes an instance as msgpackr does, except for its contents: msgpackr sends unrelated memory along with typed
-   * arrays.
+   * Encodes an instance of a class in the same way as msgpackr. The instance's contents are encoded here, however,
+   * because msgpackr sends unrelated memory along with typed arrays.
    */
   #writeInstance(value: object): void {
     if (value.constructor === Map) return this.#writeMap(value as ReadonlyMap<unknown, unknown>)
@@ -130,7 +134,7 @@ export class MessagePacker {
   }
 
   #writeMap(entries: ReadonlyMap<unknown, unknown>): void {
-    if (entries.size < 0x10) this.#bytes[this.#at++] = 0x80 | entries.size
+    if (entries.size < 0x10) this.#bytes[this.#offset++] = 0x80 | entries.size
     else this.#writeLength(entries.size, 0xde)
     for (const [key, value] of entries) {
       this.#write(key)
@@ -152,13 +156,13 @@ export class MessagePacker {
   #writeLength(length: number, token: number): void {
     const bytes = this.#bytes
     if (length < 0x10000) {
-      bytes[this.#at++] = token
-      bytes[this.#at++] = length >> 8
-      bytes[this.#at++] = length
+      bytes[this.#offset++] = token
+      bytes[this.#offset++] = length >> 8
+      bytes[this.#offset++] = length
     } else {
-      bytes[this.#at++] = token + 1
-      this.#view.setUint32(this.#at, length)
-      this.#at += 4
+      bytes[this.#offset++] = token + 1
+      this.#view.setUint32(this.#offset, length)
+      this.#offset += 4
     }
   }
 
@@ -166,51 +170,51 @@ export class MessagePacker {
     const bytes = this.#bytes
     if (value >>> 0 === value && (value !== 0 || 1 / value > 0)) {
       if (value < 0x80) {
-        bytes[this.#at++] = value
+        bytes[this.#offset++] = value
       } else if (value < 0x100) {
-        bytes[this.#at++] = 0xcc
-        bytes[this.#at++] = value
+        bytes[this.#offset++] = 0xcc
+        bytes[this.#offset++] = value
       } else if (value < 0x10000) {
-        bytes[this.#at++] = 0xcd
-        bytes[this.#at++] = value >> 8
-        bytes[this.#at++] = value
+        bytes[this.#offset++] = 0xcd
+        bytes[this.#offset++] = value >> 8
+        bytes[this.#offset++] = value
       } else {
-        bytes[this.#at++] = 0xce
-        this.#view.setUint32(this.#at, value)
-        this.#at += 4
+        bytes[this.#offset++] = 0xce
+        this.#view.setUint32(this.#offset, value)
+        this.#offset += 4
       }
     } else if (value >> 0 === value && value !== 0) {
       if (value >= -0x20) {
-        bytes[this.#at++] = value
+        bytes[this.#offset++] = value
       } else if (value >= -0x80) {
-        bytes[this.#at++] = 0xd0
-        bytes[this.#at++] = value
+        bytes[this.#offset++] = 0xd0
+        bytes[this.#offset++] = value
       } else if (value >= -0x8000) {
-        bytes[this.#at++] = 0xd1
-        bytes[this.#at++] = value >> 8
-        bytes[this.#at++] = value
+        bytes[this.#offset++] = 0xd1
+        bytes[this.#offset++] = value >> 8
+        bytes[this.#offset++] = value
       } else {
-        bytes[this.#at++] = 0xd2
-        this.#view.setInt32(this.#at, value)
-        this.#at += 4
+        bytes[this.#offset++] = 0xd2
+        this.#view.setInt32(this.#offset, value)
+        this.#offset += 4
       }
     } else {
-      bytes[this.#at++] = 0xcb
-      this.#view.setFloat64(this.#at, value)
-      this.#at += 8
+      bytes[this.#offset++] = 0xcb
+      this.#view.setFloat64(this.#offset, value)
+      this.#offset += 8
     }
   }
 
   #writeString(text: string): void {
     const { length } = text
     // A UTF-16 code unit takes at most three bytes.
-    if (this.#at + length * 3 + MAX_HEADER_BYTES > this.#bytes.length) this.#reserve(length * 3 + MAX_HEADER_BYTES)
+    if (this.#offset + length * 3 + MAX_HEADER_BYTES > this.#bytes.length) this.#reserve(length * 3 + MAX_HEADER_BYTES)
     const bytes = this.#bytes
-    const at = this.#at
+    const at = this.#offset
     const guessedHeaderBytes = headerBytesOf(length)
     const from = at + guessedHeaderBytes
     const to = length < LONG_STRING_UNITS || !text.isWellFormed()
-      ? writeUnits(text, bytes, from)
+      ? writeCodeUnits(text, bytes, from)
       : from + encoder.encodeInto(text, bytes.subarray(from)).written
     const size = to - from
     const headerBytes = headerBytesOf(size)
@@ -228,13 +232,13 @@ export class MessagePacker {
       bytes[at] = 0xdb
       this.#view.setUint32(at + 1, size)
     }
-    this.#at = at + headerBytes + size
+    this.#offset = at + headerBytes + size
   }
 
   #append(packed: Uint8Array): void {
     this.#reserve(packed.length)
-    this.#bytes.set(packed, this.#at)
-    this.#at += packed.length
+    this.#bytes.set(packed, this.#offset)
+    this.#offset += packed.length
   }
 }
 
@@ -242,7 +246,7 @@ export class MessagePacker {
 const headerBytesOf = (size: number): number => size < 0x20 ? 1 : size < 0x100 ? 2 : size < 0x10000 ? 3 : 5
 
 /** Writes text as UTF-8, and lone surrogates by the same scheme. Returns where the text ends. */
-const writeUnits = (text: string, bytes: Uint8Array, from: number): number => {
+const writeCodeUnits = (text: string, bytes: Uint8Array, from: number): number => {
   const { length } = text
   let to = from
   for (let i = 0; i < length; i++) {

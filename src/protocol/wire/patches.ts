@@ -12,12 +12,13 @@ export interface Patch {
   /** The number of bytes at the end that are the same in both states. */
   readonly tail: number
   /**
-   * Changed bytes of the new state, by their offset. All other bytes before the tail are the same at the same offset.
+   * The changed bytes of the new state, by their offsets. All other bytes before the common end (`tail`) equal the old
+   * state's bytes at the same offset.
    */
   readonly parts: ReadonlyArray<readonly [at: number, bytes: Uint8Array]>
 }
 
-/** Differences of two parts, each of which may have become longer or shorter. */
+/** The patch of a state that is split into two parts, each of which may have become longer or shorter. */
 export interface SplitPatch {
   /** Where the second part of the old state begins. */
   readonly at: number
@@ -29,11 +30,14 @@ const BLOCK_BYTES = 256
 /** If a patch would have more parts than this, the whole state is sent instead. */
 const MAX_PARTS = 256
 
-/** Returns a view that compares four bytes at a time, since each call may compare megabytes. */
+/**
+ * Returns a `DataView` of the bytes, with which states are compared four bytes at a time, since each call of a process
+ * may compare megabytes.
+ */
 const viewOf = ({ buffer, byteLength, byteOffset }: Uint8Array): DataView =>
   new DataView(buffer, byteOffset, byteLength)
 
-const commonTail = (before: DataView, after: DataView): number => {
+const commonTailLength = (before: DataView, after: DataView): number => {
   const [a, b] = [before.byteLength, after.byteLength]
   const maxTail = Math.min(a, b)
   let tail = 0
@@ -65,7 +69,7 @@ const isSameRange = (before: DataView, after: DataView, from: number, to: number
 /** Returns the patch that turns `before` into `after`, or `undefined` if the patch would exceed `maxBytes`. */
 export const diff = (before: Uint8Array, after: Uint8Array, maxBytes: number): Patch | undefined => {
   const [beforeView, afterView] = [viewOf(before), viewOf(after)]
-  const tail = commonTail(beforeView, afterView)
+  const tail = commonTailLength(beforeView, afterView)
   const end = after.length - tail
   const parts: Array<readonly [number, Uint8Array]> = []
   let changedBytes = 0

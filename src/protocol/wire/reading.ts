@@ -22,13 +22,15 @@ export const asCount = (u: unknown): number =>
 
 export const asBytes = (u: unknown): Uint8Array => u instanceof Uint8Array ? u : fail("bytes")
 
-/** All empty lists share this array, since there are many claims, and most of their lists are empty. */
-const NONE: ReadonlyArray<string> = []
+/**
+ * All decoded empty lists share this array, since there are many registry entries, and most of their lists are empty.
+ */
+const EMPTY_LIST: ReadonlyArray<string> = []
 
 export const asTexts = (u: unknown): ReadonlyArray<string> => {
   const texts = asArray(u)
   for (const text of texts) asText(text)
-  return texts.length === 0 ? NONE : texts as ReadonlyArray<string>
+  return texts.length === 0 ? EMPTY_LIST : texts as ReadonlyArray<string>
 }
 
 export const asFlag = (u: unknown): boolean => u === true || u === false ? u : fail("a boolean")

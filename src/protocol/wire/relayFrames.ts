@@ -11,7 +11,7 @@
 import { bytes, count, flag, format, indexed, plain, text, type VariantOf, variants } from "./formats.ts"
 import type { MemberRecord } from "../rules/members.ts"
 
-/** A node at the end of a route, as described by the relay that is connected to it. */
+/** The node at the other end of a relayed connection, as described by the relay that is connected to that node. */
 export type RelayPeer = Pick<MemberRecord, "address" | "boot" | "id">
 
 /** The priority of a queued frame. Protocol frames never wait behind user traffic to the same peer. */

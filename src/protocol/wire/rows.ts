@@ -1,7 +1,7 @@
 /**
- * The stored form of a row. Earlier releases require a snapshot of exactly ten fields, so the head is disguised as an
- * expired call, the first in the snapshot's handled calls. Those releases can read such a row, and write rows without a
- * head.
+ * The stored form of a process's row in the snapshot store, which is a snapshot and a header (`RowHead`). Earlier
+ * releases require a snapshot of exactly ten fields, so the header is disguised as an expired call, the first of the
+ * snapshot's handled calls. Those releases can read such a row, and write rows without a header.
  */
 import { type ClaimDetails, commitId, NO_HEAD, type ProcessRow, type RowHead } from "../rules/rows.ts"
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshots.ts"
@@ -12,7 +12,7 @@ import { type Generations, NO_GENERATIONS } from "../rules/collections.ts"
 
 const HEAD_CALLER = "0/row"
 
-const NONE: ReadonlyArray<never> = []
+const EMPTY_LIST: ReadonlyArray<never> = []
 
 // Each commit runs the next three functions. They avoid spreads and `push`, which would give each array room for 17
 // elements.
@@ -23,13 +23,16 @@ const encodeDetails = ({ aliases, claimVersion, groups, metadata }: ClaimDetails
 const encodeHead = (head: RowHead): unknown => {
   const { ended, garbage, id, indexed, registrations, setAside, version } = head
   const details = head.details === undefined ? null : encodeDetails(head.details)
-  const collections = head.collections.size === 0 ? NONE : [...head.collections]
+  const collections = head.collections.size === 0 ? EMPTY_LIST : [...head.collections]
   return indexed.length === 0
     ? [version, id, registrations, ended, details, setAside, garbage, collections]
     : [version, id, registrations, ended, details, setAside, garbage, collections, indexed]
 }
 
-/** Encodes a row. The result is a slice of a shared buffer, so a caller that holds it for long should copy it. */
+/**
+ * Encodes a process's row for the snapshot store. The result is a slice of a shared buffer, so a caller that holds it
+ * for long should copy it.
+ */
 export const encodeRow = (snapshot: Snapshot, head: RowHead): Uint8Array => {
   const table = asArray(snapshot.handled)
   const calls = asArray(table[0])
@@ -63,13 +66,14 @@ const decodeHead = (u: unknown): RowHead => {
   }
 }
 
-/** Decodes a stored row. Throws `BadFrame` if the bytes are not a valid row. */
+/** Decodes a process's row from the snapshot store. Throws `BadFrame` if the bytes are not a valid row. */
 export const decodeRow = (bytes: Uint8Array): ProcessRow => {
   const snapshot = decodeSnapshot(msgpack.decode(bytes))
   const { epoch, holder, seq, takenMs } = snapshot
   const [encodedCalls, casts, floors] = asArray(snapshot.handled ?? [[], [], []])
   const calls = asArray(encodedCalls).map((call) => asArray(call))
-  // An earlier release may pass an outdated head on under a later epoch, so only a head with the row's epoch counts.
+  // Only a header that was written at the row's own epoch counts, because an earlier release may copy an outdated
+  // header into a row with a later epoch.
   const headEntry = calls.find(([caller, headEpoch]) => caller === HEAD_CALLER && headEpoch === epoch)
   return {
     ...snapshot,

@@ -1,5 +1,6 @@
 /**
- * Encodes the ledger of stored sends, deliveries and receipts as positional arrays. Later versions may append fields.
+ * Encodes a process's stored data about sends (its `Ledger`), and the deliveries and receipts of sends, as positional
+ * arrays. Later versions may append fields.
  */
 import type { KnownSender, Ledger, Receipt, Refusal, SendBatch, StoredSend } from "../rules/sends.ts"
 import { RESTARTS } from "./entries.ts"
@@ -11,15 +12,15 @@ type SendFields = ReadonlyArray<unknown>
 /** Copies bytes that outlive their frame or snapshot, because a view would keep the whole buffer in memory. */
 const asOwnBytes = (u: unknown): Uint8Array => new Uint8Array(asBytes(u))
 
-const ownBytes = Wire.format("bytes", asOwnBytes)
+const copiedBytesFormat = Wire.format("bytes", asOwnBytes)
 
 export const refusal: Wire.WireFormat<Refusal> = Wire.fields({
   reason: Wire.indexed("Failed", "Crashed", "NotRegistered", "OutcomeUnknown"),
   detail: Wire.text,
-  error: Wire.nullable(ownBytes)
+  error: Wire.nullable(copiedBytesFormat)
 })
 
-// ---- the ledger; its elements are written by hand for speed, since each commit encodes them all
+// ---- the stored `Ledger`; its elements are encoded by hand for speed, since each commit encodes them all
 
 const encodeSend = (send: StoredSend): SendFields => {
   const fields: Array<unknown> = [
@@ -58,7 +59,9 @@ const decodeSend = (u: unknown): StoredSend => {
   }
 }
 
-const encodeRecord = ({ series, name, number, refusal: rejection, serial, sworm, to }: KnownSender): SendFields => [
+const encodeKnownSender = (
+  { series, name, number, refusal: rejection, serial, sworm, to }: KnownSender
+): SendFields => [
   series,
   number,
   sworm,
@@ -68,7 +71,7 @@ const encodeRecord = ({ series, name, number, refusal: rejection, serial, sworm,
   rejection === undefined ? null : refusal.encode(rejection)
 ]
 
-const decodeRecord = (u: unknown): KnownSender => {
+const decodeKnownSender = (u: unknown): KnownSender => {
   const [series, number, sworm, name, to, serial, rejection] = asArray(u)
   return {
     series: asText(series),
@@ -84,13 +87,13 @@ const decodeRecord = (u: unknown): KnownSender => {
 export const ledgerFormat: Wire.WireFormat<Ledger> = Wire.fields({
   pending: Wire.list(Wire.format("send", decodeSend, encodeSend)),
   lastNumber: Wire.count,
-  senders: Wire.list(Wire.format("sender", decodeRecord, encodeRecord)),
+  senders: Wire.list(Wire.format("sender", decodeKnownSender, encodeKnownSender)),
   lastSerial: Wire.count,
   forgottenNumber: Wire.count,
   forgottenSerial: Wire.count
 })
 
-// ---- deliveries, also written by hand for speed, and receipts
+// ---- deliveries, which are also encoded by hand for speed, and receipts
 
 const proofFormat = Wire.fields({ continuity: Wire.count, ticket: Wire.maybe(Wire.count) })
 
@@ -126,7 +129,7 @@ const decodeDelivery = (u: unknown): SendBatch => {
 
 export const delivery: Wire.WireFormat<SendBatch> = Wire.format("delivery", decodeDelivery, encodeDelivery)
 
-const obstacles = {
+const obstacleCases = {
   Refused: { refusal },
   Died: { detail: Wire.text },
   Later: { detail: Wire.text },
@@ -138,5 +141,5 @@ const obstacles = {
 
 export const receipt: Wire.WireFormat<Receipt> = Wire.fields({
   handled: Wire.count,
-  obstacle: Wire.maybe(Wire.variants(obstacles, () => fail("an obstacle of a send")))
+  obstacle: Wire.maybe(Wire.variants(obstacleCases, () => fail("an obstacle of a send")))
 })

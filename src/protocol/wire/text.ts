@@ -16,7 +16,10 @@ export const firstBytes = (text: string, maxBytes: number): string => {
 /** Characters that begin a new line, move a terminal's cursor, or change the direction of text. */
 const CONTROLS = /[\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
 const MAX_LINE = 4000
-/** The path of a schema error, which Effect puts on a line of its own. A line break after it begins the next issue. */
+/**
+ * Matches the path in a schema error's message, which Effect puts on a line of its own. A line break after the path
+ * begins the next schema issue.
+ */
 const SCHEMA_PATH = /\n +at (\[.*)(\n?)/g
 
 /** Formats a string as one log line: control characters are escaped, and a very long string is truncated. */

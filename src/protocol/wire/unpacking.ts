@@ -8,62 +8,66 @@ import { fallback } from "./packing.ts"
 const MAX_CACHED_BYTES = 24
 const STRING_CACHE_SIZE = 4096
 /** Arrays up to this length are allocated at their full length in advance. */
-const SHORT_ARRAY = 32
+const MAX_PREALLOCATED_LENGTH = 32
 /** Strings up to this many bytes are decoded byte by byte, and longer strings by `TextDecoder`. */
 const MAX_MANUAL_DECODE_BYTES = 64
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true })
 
-/** Wide numbers are copied here, which costs less than a view of each message. */
+/**
+ * The bytes of a 32-bit or 64-bit number are copied into this buffer for decoding, which costs less than creating a
+ * `DataView` for each message.
+ */
 const scratch = new DataView(new ArrayBuffer(8))
 
 const fail = (what: string): never => {
   throw new RangeError(`Not MessagePack of a node: ${what}`)
 }
 
+/** Decodes MessagePack that may come from an untrusted peer. */
 export class MessageUnpacker {
   #bytes = new Uint8Array(0)
-  #at = 0
+  #offset = 0
   #end = 0
   readonly #stringCache: Array<string> = Array.from({ length: STRING_CACHE_SIZE }, () => "")
 
   /** Throws on anything that is not exactly one value. */
   unpack(bytes: Uint8Array): unknown {
     this.#bytes = bytes as Uint8Array<ArrayBuffer>
-    this.#at = 0
+    this.#offset = 0
     this.#end = bytes.length
     const value = this.#read()
-    if (this.#at !== this.#end) fail("it goes on after its end")
+    if (this.#offset !== this.#end) fail("it goes on after its end")
     return value
   }
 
   /** Decodes the value that begins at `from`. More values may follow, and `end` is then the offset after this value. */
   unpackPart(bytes: Uint8Array, from: number): unknown {
     this.#bytes = bytes as Uint8Array<ArrayBuffer>
-    this.#at = from
+    this.#offset = from
     this.#end = bytes.length
     const value = this.#read()
-    if (this.#at > this.#end) fail("it ends too early")
+    if (this.#offset > this.#end) fail("it ends too early")
     return value
   }
 
   /** Where the value that was decoded last ends. */
   get end(): number {
-    return this.#at
+    return this.#offset
   }
 
   #read(): unknown {
-    // Past the end of the input, the token is `undefined`, which `#readTagged` rejects.
-    const token = this.#bytes[this.#at++]!
+    // Past the end of the input, the token is `undefined`, which `#readByTypeByte` rejects.
+    const token = this.#bytes[this.#offset++]!
     if (token < 0x80) return token
     if (token < 0x90) return this.#readObject(token & 0x0f)
     if (token < 0xa0) return this.#readArray(token & 0x0f)
     if (token < 0xc0) return this.#readString(token & 0x1f)
     if (token >= 0xe0) return token - 0x100
-    return this.#readTagged(token)
+    return this.#readByTypeByte(token)
   }
 
-  #readTagged(token: number): unknown {
+  #readByTypeByte(token: number): unknown {
     switch (token) {
       case 0xc0:
         return null
@@ -130,9 +134,9 @@ export class MessageUnpacker {
 
   /** Skips `length` bytes, and returns where they begin. */
   #skip(length: number): number {
-    const at = this.#at
+    const at = this.#offset
     if (length > this.#end - at) fail("it ends too early")
-    this.#at = at + length
+    this.#offset = at + length
     return at
   }
 
@@ -159,18 +163,18 @@ export class MessageUnpacker {
    * the type.
    */
   #readExtension(headerBytes: number, length: number): unknown {
-    const from = this.#at - headerBytes
+    const from = this.#offset - headerBytes
     const type = this.#readUint8()
     this.#skip(length)
     if (type === 0) return undefined
-    return type === 0xff ? fallback.unpack(this.#bytes.slice(from, this.#at)) : fail(`an extension of type ${type}`)
+    return type === 0xff ? fallback.unpack(this.#bytes.slice(from, this.#offset)) : fail(`an extension of type ${type}`)
   }
 
   #readArray(length: number): Array<unknown> {
-    if (length > this.#end - this.#at) fail("it ends too early")
+    if (length > this.#end - this.#offset) fail("it ends too early")
     // Growing an array wastes memory, so a short array is preallocated. A long array is not, because its header can't
     // be trusted.
-    const array: Array<unknown> = length <= SHORT_ARRAY ? new Array(length) : []
+    const array: Array<unknown> = length <= MAX_PREALLOCATED_LENGTH ? new Array(length) : []
     for (let i = 0; i < length; i++) array[i] = this.#read()
     return array
   }

@@ -1,6 +1,6 @@
 /**
- * A value of version 2 or later is stored as `["~version", number, value]`, which the struct schema of an earlier
- * version never accepts.
+ * A state of schema version 2 or later is stored as `["~version", number, value]`, which the struct schema of an
+ * earlier version never accepts.
  */
 
 const TAG = "~version"

@@ -21,7 +21,7 @@ export const weigh = (value: unknown): number => {
   return 9
 }
 
-/** Returns the size of an encoded value if it is above `max`. */
+/** Returns the size in bytes that a value takes on the wire if that size is above `max`, and otherwise `undefined`. */
 export const bytesAbove = (encoded: unknown, max: number): number | undefined => {
   // A non-ASCII string may take three times its length, so only a value that could exceed the limit is encoded and
   // measured.

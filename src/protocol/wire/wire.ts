@@ -5,5 +5,8 @@
 export * from "./entries.ts"
 export { asArray, asBytes, asCount, asFlag, asMillis, asText, asTexts, BadFrame, optional } from "./reading.ts"
 
-/** Channels of a connection. Each frame belongs to one, and a backend reads its own. */
+/**
+ * The channels of a connection between nodes. Each frame belongs to one channel, and a backend reads only the channels
+ * that it uses.
+ */
 export const Channel = { swim: 1, sync: 2, request: 3, call: 4, relay: 5, otherBackend: 6, exit: 7 } as const
