@@ -1,6 +1,6 @@
 /**
- * Merges entries in their encoded form. A name that nothing on this node depends on goes straight to cold storage, so
- * no object is allocated for it.
+ * Merges another node's registry entries in their encoded form. If nothing on this node depends on a name, its entry
+ * goes straight to cold storage (`ColdNames`, which holds entries as bytes), so no object is allocated for the entry.
  */
 import { type ColdNames, PREFETCH_BATCH } from "../table/coldNames.ts"
 import { nameKey } from "../wire/entries.ts"
@@ -9,7 +9,10 @@ import type { DecodedEntry, PackedEntries } from "../wire/packedEntries.ts"
 import { nameText, type PlainClaim } from "../wire/plainClaims.ts"
 import type { Section } from "../table/section.ts"
 
-/** Callbacks for names that go to cold storage as they arrive, without `OnChange`. */
+/**
+ * Callbacks for names whose incoming registry entries are stored as bytes (in cold storage), without a call of the
+ * `OnChange` listener.
+ */
 export interface Arrivals {
   /** Whether something on this node depends on the name, so that `OnChange` has to report it. */
   readonly isNeeded: ((name: string) => boolean) | undefined
@@ -18,25 +21,29 @@ export interface Arrivals {
    * decoding the name.
    */
   readonly mayBeNeeded?: ((bytes: Uint8Array, from: number, to: number) => boolean) | undefined
-  /** Called for each name that was stored. */
+  /** Called for each name whose registry entry was put into cold storage. */
   readonly onStored: ((name: string, epoch: number) => void) | undefined
-  /** Called with the number of names that were stored. */
+  /** Called with the number of names whose registry entries were put into cold storage. */
   readonly count: (names: number) => void
 }
 
-/** Returns the callbacks for a sworm's claims from a section; `undefined` if `OnChange` has to report all of them. */
+/**
+ * Returns the callbacks for the registry entries that one node has written for one sworm, or `undefined` if the
+ * `OnChange` listener has to report all of those entries.
+ */
 export type ArrivalsOf = (section: SectionId, sworm: string) => Arrivals | undefined
 
+/** The parts of this node's copy of the registry into which `mergePacked` merges incoming entries. */
 export interface MergeTarget {
   readonly cold: ColdNames
   readonly arrivals: ArrivalsOf | undefined
-  /** Stores an entry as an object, and reports it. */
+  /** Stores a registry entry as an object, and reports the entry to the `OnChange` listener. */
   readonly applyEntry: (id: SectionId, section: Section, entry: DecodedEntry) => void
 }
 
 /**
- * Merges the entries that a section lacks. Returns `false` if it has stopped early, after decoding `maxChanges` entries
- * into objects.
+ * Merges the incoming registry entries that the local copy of a node's section still lacks. Returns `false` if the
+ * merge has stopped early, after decoding `maxChanges` entries into objects.
  */
 export const mergePacked = (
   target: MergeTarget,
@@ -51,13 +58,13 @@ export const mergePacked = (
   let arrivals: Arrivals | undefined
   let storedCount = 0
   let changeCount = 0
-  let prefetchedTo = 0
+  let prefetchEnd = 0
   let index = 0
   while (index < count && entries.versionAt(index) <= section.version) index++
   for (; index < count && changeCount < maxChanges; index++) {
-    if (arrivals !== undefined && index >= prefetchedTo) {
-      prefetchedTo = Math.min(count, index + PREFETCH_BATCH)
-      cold.prefetch(entries, index, prefetchedTo)
+    if (arrivals !== undefined && index >= prefetchEnd) {
+      prefetchEnd = Math.min(count, index + PREFETCH_BATCH)
+      cold.prefetch(entries, index, prefetchEnd)
     }
     const claim = entries.claimAt(index)
     if (claim !== undefined && claim.shape.sworm !== sworm) {
@@ -66,8 +73,8 @@ export const mergePacked = (
       sworm = claim.shape.sworm
       arrivals = target.arrivals?.(id, sworm)
     }
-    const mayGoCold = claim !== undefined && arrivals !== undefined && !isNeeded(section, arrivals, bytes, claim)
-    const place = mayGoCold ? cold.addEncoded(id, entries, index, claim) : undefined
+    const mayStayEncoded = claim !== undefined && arrivals !== undefined && !isNeeded(section, arrivals, bytes, claim)
+    const place = mayStayEncoded ? cold.addEncoded(id, entries, index, claim) : undefined
     if (claim === undefined || place === undefined) {
       changeCount++
       target.applyEntry(id, section, entries.entryAt(index))
@@ -82,7 +89,8 @@ export const mergePacked = (
 }
 
 /**
- * Whether a claim must be decoded into an object, because this node depends on its name or its key has a deletion mark.
+ * Whether an incoming registry entry (a claim) must be decoded into an object, because this node depends on its name,
+ * or because the section still records an earlier deletion of its key.
  */
 const isNeeded = (section: Section, arrivals: Arrivals, bytes: Uint8Array, claim: PlainClaim): boolean => {
   const { nameFrom, nameTo, shape } = claim
