@@ -6,7 +6,7 @@ import { backOffMs } from "../../src/util/backOff.ts"
 import { info, warn } from "../../src/util/log.ts"
 import { type Source, SourceError } from "./Source.ts"
 
-/** The timeout of a lookup. */
+/** The timeout of one lookup of a source's addresses. */
 const LOOKUP_TIMEOUT_MS = 5000
 /** The maximum number of addresses per source. */
 const MAX_ADDRESSES = 10_000
@@ -14,7 +14,7 @@ const MAX_ADDRESSES = 10_000
 /** The services that creating a source requires. */
 export type Needs<Maker> = Maker extends Effect.Effect<Source, never, infer R> ? R : never
 
-/** The last addresses of a source, and its current failure. */
+/** The addresses that a source last returned, and the reason why its latest lookup failed, if it did. */
 interface SourceState {
   addresses: ReadonlyArray<string>
   failure: string | undefined
@@ -22,25 +22,29 @@ interface SourceState {
 
 /** Combines the addresses of all sources. A failed source does not remove nodes: its last addresses stay in use. */
 export const from = <const Makers extends ReadonlyArray<Source | Effect.Effect<Source, never, unknown>>>(
-  ...makers: Makers
+  ...sourcesOrEffects: Makers
 ): Effect.Effect<Discovery, never, Scope.Scope | Needs<Makers[number]>> =>
   Effect.gen(function* () {
     const sources: Array<Source> = []
-    for (const maker of makers) {
-      sources.push(Effect.isEffect(maker) ? yield* maker as Effect.Effect<Source, never, Needs<Makers[number]>> : maker)
+    for (const sourceOrEffect of sourcesOrEffects) {
+      sources.push(
+        Effect.isEffect(sourceOrEffect)
+          ? yield* sourceOrEffect as Effect.Effect<Source, never, Needs<Makers[number]>>
+          : sourceOrEffect
+      )
     }
     const states = new Map(
       sources.map((source): [Source, SourceState] => [source, { addresses: [], failure: undefined }])
     )
-    const changed = Latch.makeUnsafe(false)
+    const changeLatch = Latch.makeUnsafe(false)
     for (const [{ name, news }, state] of states) {
-      if (news !== undefined) yield* Effect.forkScoped(followChanges(name, news, state, changed))
+      if (news !== undefined) yield* Effect.forkScoped(followChanges(name, news, state, changeLatch))
     }
     const addresses = Effect.map(
       Effect.forEach(states, ([source, state]) => lookUpSource(source, state), { concurrency: "unbounded" }),
       (addressLists) => [...new Set(addressLists.flat())]
     )
-    return { addresses, changed: Effect.andThen(changed.await, changed.close) }
+    return { addresses, changed: Effect.andThen(changeLatch.await, changeLatch.close) }
   })
 
 const lookUpSource = (source: Source, state: SourceState): Effect.Effect<ReadonlyArray<string>> => {
@@ -71,8 +75,8 @@ const lookUpSource = (source: Source, state: SourceState): Effect.Effect<Readonl
 }
 
 /**
- * A warning is logged after this many failed attempts to subscribe, which happen for example if only listing is
- * permitted.
+ * A warning is logged after this many failed attempts to subscribe to a source's changes. Such attempts fail, for
+ * example, if the node has the permission to list addresses but not to watch them.
  */
 const FAILURES_BEFORE_WARNING = 5
 
@@ -81,14 +85,14 @@ const followChanges = (
   name: string,
   changes: Stream.Stream<unknown, SourceError>,
   state: SourceState,
-  changed: Latch.Latch
+  changeLatch: Latch.Latch
 ): Effect.Effect<never> => {
   const subscribe = (attempt: number): Effect.Effect<never> => {
     let notificationCount = 0
     const consume = Stream.runForEach(changes, () =>
       Effect.sync(() => {
         notificationCount++
-        changed.openUnsafe()
+        changeLatch.openUnsafe()
       }))
     const consumeAndLog = Effect.catch(
       consume,

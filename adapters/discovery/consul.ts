@@ -77,12 +77,13 @@ export const consul = (options: ConsulOptions): Source => {
         Schema.decodeUnknownEffect(Instances)(text),
         (error) => sourceError(`this is not a response of Consul: ${error.message.slice(0, 200)}`)
       )
-      // Consul omits the instances that the token may not see, so this empty list doesn't prove that there are no
-      // nodes.
+      // An empty list counts as a failure if Consul has filtered the result. Consul omits the instances that the token
+      // may not see, so nodes may exist nevertheless.
       if (instances.length === 0 && response.headers.get("x-consul-results-filtered-by-acls") === "true") {
         return yield* sourceError(`${url.host} shows this token none of the instances${advice}`)
       }
-      // Consul sends that header only in response to a token. Without a token, its default policy is the only hint.
+      // Consul reports a filtered result only if the request has a token. Without a token, a default policy of "deny"
+      // is the only sign that instances may be hidden.
       const isDenied = !headers["x-consul-token"] && response.headers.get("x-consul-default-acl-policy") === "deny"
       if (instances.length === 0 && isDenied) {
         return yield* sourceError(
@@ -104,8 +105,8 @@ export const consul = (options: ConsulOptions): Source => {
       Effect.gen(function* () {
         if (previousIndex > 0) yield* Effect.sleep(MIN_QUERY_INTERVAL_MS)
         const { addresses, index } = yield* query(previousIndex)
-        // As Consul's documentation advises, the index is reset if it decreases, and is otherwise at least 1, because 0
-        // would not block.
+        // As Consul's documentation advises, the index of the next blocking query is reset if it decreases, and is
+        // otherwise at least 1, because 0 would not block.
         return [addresses.toSorted().join(), index < previousIndex ? 0 : Math.max(1, index)] as const
       })).pipe(Stream.changes, Stream.drop(1))
   }

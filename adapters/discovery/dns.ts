@@ -17,11 +17,11 @@ export interface DnsOptions {
 }
 
 /**
- * The timeout of the first attempt, which Bun needs to be a whole number of seconds. The second attempt gets twice as
- * long.
+ * The timeout of the first attempt of a DNS query, which Bun needs to be a whole number of seconds. The second attempt
+ * gets twice as long.
  */
 const TIMEOUT_MS = 1000
-const TRIES = 2
+const MAX_ATTEMPTS = 2
 
 /** Runs a query on a separate resolver, so that the query has its own servers and limits and can be cancelled. */
 const query = <A>(
@@ -30,7 +30,7 @@ const query = <A>(
   run: (resolver: promises.Resolver) => Promise<A>
 ) =>
   Effect.suspend(() => {
-    const resolver = new promises.Resolver({ timeout: TIMEOUT_MS, tries: TRIES })
+    const resolver = new promises.Resolver({ timeout: TIMEOUT_MS, tries: MAX_ATTEMPTS })
     if (servers !== undefined) resolver.setServers(servers)
     return Effect.onInterrupt(
       Effect.tryPromise({
@@ -64,15 +64,15 @@ const OTHER_FAMILY_WAIT_MS = 500
  */
 const addressesOf = (name: string, host: string, options: Pick<DnsOptions, "servers">) =>
   Effect.gen(function* () {
-    const hasAddresses = Latch.makeUnsafe(false)
-    const giveUpLate = Effect.as(
-      Effect.andThen(hasAddresses.await, Effect.sleep(OTHER_FAMILY_WAIT_MS)),
+    const firstAddressLatch = Latch.makeUnsafe(false)
+    const giveUpOnOtherFamily = Effect.as(
+      Effect.andThen(firstAddressLatch.await, Effect.sleep(OTHER_FAMILY_WAIT_MS)),
       [] as ReadonlyArray<string>
     )
     const queryFamily = (run: (resolver: promises.Resolver) => Promise<ReadonlyArray<string>>) =>
       query(name, options, (resolver) => orEmpty(run(resolver))).pipe(
-        Effect.tap((addresses) => addresses.length > 0 ? hasAddresses.open : Effect.void),
-        Effect.raceFirst(giveUpLate),
+        Effect.tap((addresses) => addresses.length > 0 ? firstAddressLatch.open : Effect.void),
+        Effect.raceFirst(giveUpOnOtherFamily),
         Effect.exit
       )
     const results = yield* Effect.all([

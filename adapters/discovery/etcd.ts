@@ -53,7 +53,7 @@ export const etcdWithClient = (
       ? undefined
       : advertised(listenAddress)
     let lease: string | undefined
-    const firstLookupDone = Latch.makeUnsafe(false)
+    const firstLookupLatch = Latch.makeUnsafe(false)
     let revision = 0
 
     const register = Effect.gen(function* () {
@@ -73,19 +73,19 @@ export const etcdWithClient = (
     )
     return {
       name: SOURCE_NAME,
-      // The node registers before it reads, so that of two nodes that start simultaneously, at least one sees the
-      // other.
+      // The node registers its own address before it reads the other addresses, so that of two nodes that start
+      // simultaneously, at least one sees the other.
       look: Effect.suspend(() => lease === undefined ? register : Effect.void).pipe(
         Effect.andThen(client.range({ prefix })),
         Effect.map((result) => {
           revision = result.revision
-          firstLookupDone.openUnsafe()
+          firstLookupLatch.openUnsafe()
           return result.kvs.map(({ value }) => new TextDecoder().decode(value))
         }),
         Effect.mapError(toSourceError)
       ),
       // The watch starts after the revision of the last lookup, so that no node is missed.
-      news: Stream.unwrap(Effect.map(firstLookupDone.await, () => client.watch({ prefix }, { from: revision + 1 })))
+      news: Stream.unwrap(Effect.map(firstLookupLatch.await, () => client.watch({ prefix }, { from: revision + 1 })))
         .pipe(
           Stream.filter(({ events }) =>
             events.some((event) => event.type === "put" && event.kv.key !== prefix + ownAddress)

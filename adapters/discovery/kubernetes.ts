@@ -44,7 +44,7 @@ export type KubernetesOptions =
 const DEFAULT_CREDENTIALS_PATH = "/var/run/secrets/kubernetes.io/serviceaccount"
 /** The duration of one watch request. When a watch ends, a new watch continues from its last event. */
 const WATCH_SECONDS = 60
-/** A watch that has not ended after this time is assumed to be on a dead connection. */
+/** A watch request that has not ended after this time is assumed to be on a dead connection. */
 const WATCH_TIMEOUT_MS = (WATCH_SECONDS + 5) * 1000
 /**
  * How long the cached hosts stay valid after a watch has ended normally, which bridges the gap until the next watch
@@ -80,14 +80,15 @@ export const kubernetes = (options: KubernetesOptions): Source => {
   const sourceError = (detail: string) => new SourceError({ source: name, detail })
   const validatedPort = checkedPort(name, options.port)
   const get = makeGet()
-  /** This latch is open while there is a resource version from which a watch can continue. */
-  const hasResourceVersion = Latch.makeUnsafe(false)
-  let version = ""
+  /** This latch is open while `resourceVersion` is valid, so that a watch request can continue from that version. */
+  const resourceVersionLatch = Latch.makeUnsafe(false)
+  let resourceVersion = ""
   /** The hosts of each pod or EndpointSlice, by its name. */
-  const hosts = new Map<string, ReadonlyArray<string>>()
-  /** The time until which a watch keeps `hosts` up to date. After this time, a lookup must list the resources again. */
+  const hostsByResource = new Map<string, ReadonlyArray<string>>()
+  /** The time until which a watch keeps `hostsByResource` current. A later lookup must list the resources again. */
   let watchedUntilMs = -Infinity
-  const setHosts = (item: typeof Resource.Type): void => void hosts.set(item.metadata?.name ?? "", hostsOf(item))
+  const setHosts = (item: typeof Resource.Type): void =>
+    void hostsByResource.set(item.metadata?.name ?? "", hostsOf(item))
 
   const readCredential = (file: string) =>
     Effect.tryPromise({
@@ -138,32 +139,35 @@ export const kubernetes = (options: KubernetesOptions): Source => {
       (error) => sourceError(`this is not a response of Kubernetes: ${error.message.slice(0, 200)}`)
     )
 
-  const list = Effect.scoped(Effect.gen(function* () {
+  const listResources = Effect.scoped(Effect.gen(function* () {
     const { items, metadata } = yield* decode(ResourceList)(yield* (yield* request({})).text)
-    hosts.clear()
+    hostsByResource.clear()
     items?.forEach(setHosts)
-    version = metadata.resourceVersion
-    hasResourceVersion.openUnsafe()
+    resourceVersion = metadata.resourceVersion
+    resourceVersionLatch.openUnsafe()
   }))
 
-  const look = Effect.gen(function* () {
+  const lookUpAddresses = Effect.gen(function* () {
     const now = steadyMs(yield* Clock.Clock)
-    if (now() >= watchedUntilMs) yield* list
+    if (now() >= watchedUntilMs) yield* listResources
     const port = (yield* validatedPort) ?? DEFAULT_PORT
-    return [...new Set([...hosts.values()].flat())].map((host) => formatAddress({ host, port }))
+    return [...new Set([...hostsByResource.values()].flat())].map((host) => formatAddress({ host, port }))
   })
 
-  /** Applies an event. Returns `true` if a lookup is due, because the event adds a host or a new list is needed. */
+  /**
+   * Applies an event of the Kubernetes watch to the cached hosts. Returns `true` if the node should look up its peers
+   * again, because the event adds a host or because the resources must be listed anew.
+   */
   const applyEvent = ({ object, type }: typeof ResourceEvent.Type): Effect.Effect<boolean, SourceError> => {
     if (type === "ERROR") {
       return object.code === HTTP_GONE
         ? onVersionExpired
         : Effect.fail(sourceError(`the watch ended: ${object.message ?? "no reason given"}`))
     }
-    version = object.metadata?.resourceVersion ?? version
+    resourceVersion = object.metadata?.resourceVersion ?? resourceVersion
     if (type === "BOOKMARK") return Effect.succeed(false)
-    const previousHosts = new Set([...hosts.values()].flat())
-    if (type === "DELETED") hosts.delete(object.metadata?.name ?? "")
+    const previousHosts = new Set([...hostsByResource.values()].flat())
+    if (type === "DELETED") hostsByResource.delete(object.metadata?.name ?? "")
     else setHosts(object)
     return Effect.succeed(type !== "DELETED" && hostsOf(object).some((host) => !previousHosts.has(host)))
   }
@@ -174,18 +178,18 @@ export const kubernetes = (options: KubernetesOptions): Source => {
   const onVersionExpired = Effect.andThen(
     markUnwatched,
     Effect.sync(() => {
-      hasResourceVersion.closeUnsafe()
+      resourceVersionLatch.closeUnsafe()
       return true
     })
   )
 
   const watch = Stream.unwrap(Effect.gen(function* () {
-    yield* hasResourceVersion.await
+    yield* resourceVersionLatch.await
     const response = yield* request({
       watch: "1",
       allowWatchBookmarks: "true",
       timeoutSeconds: String(WATCH_SECONDS),
-      resourceVersion: version
+      resourceVersion
     })
     if (response.status === HTTP_GONE) return Stream.fromEffect(onVersionExpired)
     watchedUntilMs = Infinity
@@ -198,7 +202,7 @@ export const kubernetes = (options: KubernetesOptions): Source => {
 
   return {
     name,
-    look,
+    look: lookUpAddresses,
     // After a watch ends or breaks, the next watch continues from its last event.
     news: watch.pipe(
       Stream.interruptWhen(Effect.andThen(Effect.sleep(WATCH_TIMEOUT_MS), markUnwatched)),

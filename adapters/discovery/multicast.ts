@@ -59,9 +59,9 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
     const name = `${broadcast ? "Broadcast" : "Multicast"} on UDP port ${port}`
     const neighbours = new Neighbours(now, Math.random)
     const droppedDatagrams = new DroppedDatagrams(name)
-    const replyWanted = Latch.makeUnsafe(false)
-    const changed = Latch.makeUnsafe(false)
-    const firstLookupReady = Latch.makeUnsafe(false)
+    const replyRequestLatch = Latch.makeUnsafe(false)
+    const changeLatch = Latch.makeUnsafe(false)
+    const firstLookupLatch = Latch.makeUnsafe(false)
     const listenAddress = parseAddress(self.address)
     const listensOnLoopback = !(listenAddress instanceof TransportError) && isLoopback(listenAddress.host)
     const addressAt = ({ address }: Interface): string =>
@@ -69,7 +69,7 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
         ? self.address
         : formatAddress({ host: address, port: listenAddress.port })
 
-    let openedFingerprint = ""
+    let openedInterfacesJson = ""
     let sockets: Sockets | undefined
     let failure: string | undefined
 
@@ -79,25 +79,26 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
       const announcement = decode(bytes, self)
       if (typeof announcement === "string") return droppedDatagrams.record(announcement, from.address)
       if (neighbours.isOwn(announcement)) return
-      if (neighbours.receive(announcement)) changed.openUnsafe()
-      if (announcement.wantsReply) replyWanted.openUnsafe()
+      if (neighbours.receive(announcement)) changeLatch.openUnsafe()
+      if (announcement.wantsReply) replyRequestLatch.openUnsafe()
     }
 
     /** Returns the sockets, and reopens them first if the network interfaces have changed or failed. */
     const ensureSockets = async (): Promise<Sockets> => {
-      const chosen = chooseInterfaces(networkInterfaces(), options.interface, listensOnLoopback)
-      const fingerprint = JSON.stringify(chosen)
-      if (sockets?.isHealthy() === true && fingerprint === openedFingerprint) return sockets
+      const chosenInterfaces = chooseInterfaces(networkInterfaces(), options.interface, listensOnLoopback)
+      const fingerprint = JSON.stringify(chosenInterfaces)
+      if (sockets?.isHealthy() === true && fingerprint === openedInterfacesJson) return sockets
       sockets?.close()
       sockets = undefined
-      if (typeof chosen === "string") throw new Error(chosen)
-      sockets = await open({ broadcast, group, port }, chosen, onDatagram)
-      openedFingerprint = fingerprint
+      if (typeof chosenInterfaces === "string") throw new Error(chosenInterfaces)
+      sockets = await open({ broadcast, group, port }, chosenInterfaces, onDatagram)
+      openedInterfacesJson = fingerprint
       return sockets
     }
 
     const announce = (wantsReply: boolean): Effect.Effect<void> =>
-      // An interruption while the sockets are being opened would leak them.
+      // The announcement is uninterruptible, because sockets that were being opened during an interruption would never
+      // be closed.
       Effect.uninterruptible(Effect.promise(async () => {
         try {
           const { send } = await ensureSockets()
@@ -115,16 +116,16 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
         const isStartingUp = round < STARTUP_INTERVALS_MS.length
         yield* announce(isStartingUp)
         if (round === 0) {
-          yield* Effect.forkChild(Effect.andThen(Effect.sleep(FIRST_LOOKUP_DELAY_MS), firstLookupReady.open))
+          yield* Effect.forkChild(Effect.andThen(Effect.sleep(FIRST_LOOKUP_DELAY_MS), firstLookupLatch.open))
         }
         yield* droppedDatagrams.report
         const untilMs = now() + (isStartingUp ? STARTUP_INTERVALS_MS[round]! : ANNOUNCE_INTERVAL_MS)
         while (now() < untilMs) {
-          if (Option.isNone(yield* Effect.timeoutOption(replyWanted.await, untilMs - now()))) break
+          if (Option.isNone(yield* Effect.timeoutOption(replyRequestLatch.await, untilMs - now()))) break
           // The delay is random because many nodes reply to the same request. One reply serves all requests that arrive
           // during the delay.
           yield* Effect.sleep(yield* Random.nextBetween(MIN_REPLY_DELAY_MS, 2 * MIN_REPLY_DELAY_MS))
-          replyWanted.closeUnsafe()
+          replyRequestLatch.closeUnsafe()
           yield* announce(false)
         }
       }
@@ -141,8 +142,8 @@ export const multicast = (options: MulticastOptions = {}): Effect.Effect<Source,
             ? Effect.succeed(neighbours.addresses())
             : Effect.fail(new SourceError({ source: name, detail }))
         })
-        return Effect.andThen(firstLookupReady.await, currentAddresses)
+        return Effect.andThen(firstLookupLatch.await, currentAddresses)
       }),
-      news: Stream.fromEffectRepeat(Effect.andThen(changed.await, changed.close))
+      news: Stream.fromEffectRepeat(Effect.andThen(changeLatch.await, changeLatch.close))
     }
   })

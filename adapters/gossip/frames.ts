@@ -26,13 +26,16 @@ export type SyncMessage =
    */
   | { readonly _tag: "Hash"; readonly hash: number }
   /**
-   * Lists the version of each section that the sender has. If `wants` is set, the receiver responds with its own
-   * digest.
+   * Lists the version of each section (the replicated data of one node) that the sender has. If `wants` is set, the
+   * receiver responds with its own digest.
    */
   | {
     readonly _tag: "Digest"
     readonly versions: ReadonlyMap<string, number>
-    /** The sections of dead nodes that the sender has dropped, each with its last version (protocol rule R9). */
+    /**
+     * The replicated data (sections) of dead nodes that the sender has dropped, with the last version of each section
+     * (rule R9 in protocol.md).
+     */
     readonly buried: ReadonlyMap<string, number>
     readonly synced: boolean
     readonly floor: number
@@ -52,7 +55,7 @@ export type SyncMessage =
     readonly awaited: boolean
     readonly floor: number
   }
-  /** Acknowledges that the sender has stored the receiver's section up to this version. */
+  /** Acknowledges that the sender has stored the receiver's own replicated data (its section) up to this version. */
   | { readonly _tag: "Stored"; readonly version: number }
   /** Confirms that the sender's state has the same hash as the receiver's. */
   | { readonly _tag: "Same"; readonly hash: number }
@@ -74,11 +77,11 @@ export const encodeSync = (message: SyncMessage): ReadonlyArray<unknown> => {
     case "Deltas":
       return [
         2,
-        message.deltas.map(({ entries, from, section, swept, to }) => [
+        message.deltas.map(({ entries, from, section, swept: sweptVersion, to }) => [
           section,
           from,
           to,
-          swept,
+          sweptVersion,
           [...entries].flatMap(([key, version, value]) => [key, version, encodeValue(key, value)])
         ]),
         message.complete,
@@ -132,7 +135,7 @@ const decodeVersions = (input: unknown): Map<string, number> => {
 }
 
 const decodeDelta = (input: unknown): Delta => {
-  const [section, from, to, swept, encodedEntries] = asArray(input, 5)
+  const [section, from, to, sweptVersion, encodedEntries] = asArray(input, 5)
   const items = asArray(encodedEntries)
   const entries: Array<readonly [string, number, unknown]> = []
   let lastVersion = asCount(from)
@@ -144,13 +147,13 @@ const decodeDelta = (input: unknown): Delta => {
     entries.push([key, version, decodeValue(key, items[i + 2])])
   }
   if (asCount(to) < lastVersion) fail("a delta that ends at its last version")
-  return { section: asSection(section), from: asCount(from), to: asCount(to), swept: asCount(swept), entries }
+  return { section: asSection(section), from: asCount(from), to: asCount(to), swept: asCount(sweptVersion), entries }
 }
 
 // ---- membership
 
 const STATUSES: ReadonlyArray<Status> = ["alive", "leaving", "suspect", "dead", "left"]
-const OUTCOMES = ["answered", "refused", "silent"] as const
+const PROBE_OUTCOMES = ["answered", "refused", "silent"] as const
 
 const encodeUpdates = (updates: ReadonlyArray<Update>): ReadonlyArray<unknown> =>
   updates.map((update) => [
@@ -175,8 +178,8 @@ const decodeUpdates = (input: unknown): ReadonlyArray<Update> =>
     )
     const labelPairs = asTexts(labels)
     if (labelPairs.length % 2 !== 0) fail("pairs of labels")
-    const record: Record<string, string> = Object.create(null)
-    for (let i = 0; i + 1 < labelPairs.length; i += 2) record[labelPairs[i]!] = labelPairs[i + 1]!
+    const labelValues: Record<string, string> = Object.create(null)
+    for (let i = 0; i + 1 < labelPairs.length; i += 2) labelValues[labelPairs[i]!] = labelPairs[i + 1]!
     return {
       id: asText(id),
       boot: asCount(boot),
@@ -184,7 +187,7 @@ const decodeUpdates = (input: unknown): ReadonlyArray<Update> =>
       status: asIndexOf(STATUSES, status),
       address: asText(address),
       synced: asFlag(synced),
-      labels: { ...record },
+      labels: { ...labelValues },
       ...(asCount(life) === 0 ? {} : { life: asCount(life) }),
       ...(asFlag(cordoned) ? { cordoned: true } : {}),
       ...(asCount(goneMs) === 0 ? {} : { goneMs: asCount(goneMs) }),
@@ -201,7 +204,7 @@ export const encodeSwim = (message: SwimMessage): ReadonlyArray<unknown> => {
     case "PingReq":
       return [2, message.seq, message.target]
     case "Nack":
-      return [3, message.seq, OUTCOMES.indexOf(message.outcome)]
+      return [3, message.seq, PROBE_OUTCOMES.indexOf(message.outcome)]
     case "Gossip":
       return [4, encodeUpdates(message.updates)]
     case "State":
@@ -224,7 +227,7 @@ export const decodeSwim = (input: unknown): SwimMessage => {
     case 2:
       return { _tag: "PingReq", seq: asCount(message[1]), target: asText(message[2]) }
     case 3:
-      return { _tag: "Nack", seq: asCount(message[1]), outcome: asIndexOf(OUTCOMES, message[2]) }
+      return { _tag: "Nack", seq: asCount(message[1]), outcome: asIndexOf(PROBE_OUTCOMES, message[2]) }
     case 4:
       return { _tag: "Gossip", updates: decodeUpdates(message[1]) }
     case 5:

@@ -31,7 +31,7 @@ import { Replication } from "./replication/replication.ts"
  * Members send their full list with each round of dials. A member that is missing from the lists for this many rounds
  * has been evicted.
  */
-const UNLISTED_ROUNDS = 3
+const UNLISTED_ROUNDS_BEFORE_DROP = 3
 
 export const makeVisitorBackend = Effect.fnUntraced(function* (
   events: EngineEvents,
@@ -124,7 +124,7 @@ const makeMembers = Effect.fnUntraced(function* (
    */
   const dropUnlisted = (): void => {
     for (const [id, member] of knownMembers) {
-      if (now() - (listedAtMs.get(id) ?? 0) < UNLISTED_ROUNDS * options.redialIntervalMs) continue
+      if (now() - (listedAtMs.get(id) ?? 0) < UNLISTED_ROUNDS_BEFORE_DROP * options.redialIntervalMs) continue
       knownMembers.delete(id)
       listedAtMs.delete(id)
       if (!isGone(member.status)) publishChange({ ...member, status: "dead" }, member)
@@ -139,7 +139,7 @@ const makeMembers = Effect.fnUntraced(function* (
   })
   yield* Effect.addFinalizer(() => Effect.sync(stopReceiving))
 
-  const hasEnded = (section: SectionId): boolean => {
+  const hasWriterGone = (section: SectionId): boolean => {
     const member = knownMembers.get(nodeOf(section))
     return member === undefined || member.boot > bootOf(section) ||
       (member.boot === bootOf(section) && isGone(member.status))
@@ -150,7 +150,7 @@ const makeMembers = Effect.fnUntraced(function* (
     previous: () => views.previous,
     member: (memberId) => knownMembers.get(memberId),
     everyone: () => [...knownMembers.values()],
-    isGone: hasEnded,
+    isGone: hasWriterGone,
     retainedIds: () => [],
     isKnown: () => true,
     isAccepted: () => true,

@@ -21,8 +21,8 @@ const NodeBody = Schema.Struct({ node: Schema.optionalKey(ShortText) })
 type ResponseEffect = Effect.Effect<HttpServerResponse.HttpServerResponse>
 
 const checkDepth = Effect.gen(function* () {
-  const why = whyTooDeep(yield* (yield* HttpServerRequest.HttpServerRequest).text, 1)
-  if (why !== undefined) yield* Effect.fail({ message: `the body is nested too deeply: ${why}` })
+  const reason = whyTooDeep(yield* (yield* HttpServerRequest.HttpServerRequest).text, 1)
+  if (reason !== undefined) yield* Effect.fail({ message: `the body is nested too deeply: ${reason}` })
 })
 
 /** Handles a request whose JSON body matches the schema. */
@@ -48,12 +48,13 @@ const respondWithOutcome = <A>(action: Effect.Effect<A, unknown>): ResponseEffec
 
 const CallBody = Schema.Struct({ ...processFields, message: ShortText, payload: Schema.optionalKey(Schema.Unknown) })
 
-const callHandler = (inside: Inside | undefined, dispatch: Dispatch) =>
+const callHandler = (nodeInternals: Inside | undefined, dispatch: Dispatch) =>
   withBody(CallBody, (body) =>
     Effect.matchEffect(
-      inside?.message(body.sworm, body.name, body.message) ?? Effect.fail(`use a node that hosts "${body.sworm}"`),
+      nodeInternals?.message(body.sworm, body.name, body.message) ??
+        Effect.fail(`use a node that hosts "${body.sworm}"`),
       {
-        onFailure: (why) => Effect.succeed(errorResponse(why, 404)),
+        onFailure: (reason) => Effect.succeed(errorResponse(reason, 404)),
         onSuccess: (message) => callProcess(dispatch, message, body)
       }
     ))
@@ -64,12 +65,15 @@ const callProcess = (
   { message: tag, name, payload, sworm }: typeof CallBody.Type
 ): ResponseEffect => {
   if (message.isStream) return Effect.succeed(errorResponse("the reply is a stream, which only a program can read"))
-  // The timeline contains values that are private unless the option `states` is set.
+  // A workflow's `Timeline` message can't be sent through this endpoint, because the timeline contains values that are
+  // private unless the option `states` is set.
   if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(errorResponse("use /timeline", 403))
   const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
   if (Exit.isFailure(decoded)) return Effect.succeed(errorResponse(reasonOf(Cause.squash(decoded.cause))))
-  const whyAltered = payload === undefined ? undefined : whyPayloadIsAltered(message.payload, payload, decoded.value)
-  if (whyAltered !== undefined) return Effect.succeed(errorResponse(whyAltered))
+  const alterationReason = payload === undefined
+    ? undefined
+    : whyPayloadIsAltered(message.payload, payload, decoded.value)
+  if (alterationReason !== undefined) return Effect.succeed(errorResponse(alterationReason))
   const encodedResponse = Effect.flatMap(
     dispatch.call({ sworm, name, timeoutMs: dispatch.timeoutMs ?? DEFAULT_TIMEOUT_MS }, message, decoded.value),
     message.success.encode
@@ -98,7 +102,7 @@ const drainHandler = ({ drain: drainHandler }: Handoff) =>
 export const actionRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const [handoff, registry, dispatch] = [yield* Handoff, yield* Registry, yield* Dispatch]
-  const inside = lookInside(yield* inspectedMembership)
+  const nodeInternals = lookInside(yield* inspectedMembership)
   yield* add(
     "POST",
     "/move",
@@ -113,7 +117,9 @@ export const actionRoutes = Layer.effectDiscard(Effect.gen(function* () {
     withBody(
       Schema.Struct(processFields),
       ({ name, sworm }) =>
-        respondWithOutcome(inside?.restart(sworm, name) ?? Effect.fail("this backend does not support the operation"))
+        respondWithOutcome(
+          nodeInternals?.restart(sworm, name) ?? Effect.fail("this backend does not support the operation")
+        )
     )
   )
   yield* add(
@@ -129,9 +135,9 @@ export const actionRoutes = Layer.effectDiscard(Effect.gen(function* () {
     withBody(
       Schema.Struct({ node: ShortText }),
       ({ node }) =>
-        respondWithOutcome(inside?.forget(node) ?? Effect.fail("this backend does not support the operation"))
+        respondWithOutcome(nodeInternals?.forget(node) ?? Effect.fail("this backend does not support the operation"))
     )
   )
   yield* add("POST", "/drain", drainHandler(handoff))
-  yield* add("POST", "/call", callHandler(inside, dispatch))
+  yield* add("POST", "/call", callHandler(nodeInternals, dispatch))
 }))

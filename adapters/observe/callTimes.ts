@@ -12,7 +12,7 @@ const handledCallSeconds = Metric.counter("sworm_handled_call_seconds", {
   incremental: true
 })
 
-/** Creates an effect that raises the metrics to the totals since the node started. */
+/** Creates an effect that increases the call counters to the totals that this node has measured since it started. */
 export const makeTimesMetrics = ({ totalTimes }: Pick<Inside, "totalTimes">) => {
   const publishedTotals = new Map<string, number>()
   const raiseTo = (counter: Metric.Counter<number>, labels: Readonly<Record<string, string>>, value: number) => {

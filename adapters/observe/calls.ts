@@ -54,7 +54,10 @@ const outcomeOf = (exit: Exit.Failure<unknown, unknown>): string => {
   return isStartError(error) ? error._tag : "Declared"
 }
 
-/** These outcomes don't count as failures: the program or its caller causes them, even in a healthy cluster. */
+/**
+ * The outcomes of calls that don't count as failures, because the program or its caller causes them even in a healthy
+ * cluster.
+ */
 const EXPECTED_OUTCOMES: ReadonlySet<string> = new Set([
   "Declared",
   "Interrupted",

@@ -10,7 +10,7 @@ interface ConditionRule {
   /** The subject of the condition's findings. `sworm status` shows only findings with one of these two subjects. */
   readonly of: "store" | "processes"
   readonly isCritical?: true
-  /** The kinds of obstacles that cause the condition, with the advice for each. */
+  /** The kinds of problems (obstacles) that nodes report for this condition, with the advice for each kind. */
   readonly advice: Readonly<Partial<Record<ObstacleKind | "failing calls" | "stuck execution", string>>>
 }
 
@@ -112,10 +112,13 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
   }
 }
 
-/** Every node reports the same cases for these kinds of obstacle, so adding the nodes' counts would overcount. */
+/**
+ * The kinds of problems for which every node reports the same cases. Adding up the nodes' counts would overcount these
+ * kinds.
+ */
 const CLUSTER_WIDE_KINDS: ReadonlyArray<string> = ["unreadable state", "waiting name", "dead member"]
 
-/** The obstacles that one node reports. */
+/** The current problems (obstacles) that one node reports, such as a failing store or a quarantined process. */
 export interface NodeObstacles {
   readonly node: string
   readonly obstacles: ReadonlyArray<Obstacle>
@@ -130,7 +133,10 @@ export interface ConditionFinding extends Finding {
 /** Formats node ids as a comma-separated list in quotes. */
 export const quoteNodes = (nodes: ReadonlyArray<string>): string => nodes.map((node) => `"${node}"`).join(", ")
 
-/** Extracts the obstacles from each node's report. A node that hasn't responded has no obstacles. */
+/**
+ * Extracts the current problems (obstacles) from each node's report. The list is empty for a node that hasn't
+ * responded.
+ */
 export const obstaclesIn = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
   reports.map((report) => ({ node: report.node, obstacles: "error" in report ? [] : report.problems?.obstacles ?? [] }))
 
@@ -139,8 +145,8 @@ export const hasFailingStore = ({ obstacles }: NodeObstacles): boolean =>
   obstacles.some(({ kind }) => Object.hasOwn(rules.StoreFails.advice, kind))
 
 /**
- * Describes the first obstacle. The text adds the affected nodes for a store's problem, and otherwise the number of
- * similar cases.
+ * Describes the first of several reported problems of one kind. The text adds the affected nodes if the problem
+ * concerns a store, and otherwise the number of similar cases.
  */
 const summaryOf = (
   { of }: ConditionRule,
@@ -156,7 +162,10 @@ const summaryOf = (
   return otherCases === 0 ? text : `${text} (and ${otherCases} more like this)`
 }
 
-/** Returns one finding for each kind of obstacle, regardless of how many nodes and processes are affected. */
+/**
+ * Returns one finding for each kind of problem (obstacle) that the nodes report, regardless of how many nodes and
+ * processes are affected.
+ */
 export const conditionsOf = (nodes: ReadonlyArray<NodeObstacles>): ReadonlyArray<ConditionFinding> => {
   const allObstacles = nodes.flatMap(({ node, obstacles }) => obstacles.map((obstacle) => ({ ...obstacle, node })))
   return CONDITIONS.flatMap((condition) => {

@@ -17,19 +17,22 @@ import { CountParameter, json, ShortText, withQuery } from "./routes.ts"
 
 const RESPONSE_TTL = "1 second"
 const EVENTS_TTL = "2 seconds"
-/** The number of periods whose responses are cached. A request for a further period evicts the oldest response. */
+/**
+ * The maximum number of chart lengths (values of `minutes`) whose responses are cached. Beyond this limit, the oldest
+ * response is evicted.
+ */
 const MAX_CACHED_PERIODS = 4
 const DEFAULT_MINUTES = 15
 const MAX_EVENTS = 500
 
 const MinutesParameter = Schema.NumberFromString.check(Schema.isInt(), Schema.isBetween({ minimum: 1, maximum: 60 }))
 
-/** This empty record stands in on a visitor, which records no measurements. */
+/** The empty measurements that a visitor uses, because a visitor records no measurements. */
 const EMPTY_RECORD: ClusterRecord = { slot: () => 0, nodes: Effect.succeed([]), messages: () => Effect.succeed([]) }
 
 const encode = (response: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(response))
 
-/** Returns a handler that caches the encoded response for each period for one second. */
+/** Returns a handler that caches the encoded response for each value of the parameter `minutes` for one second. */
 const cachedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) => {
   const cache = new Map<number, Effect.Effect<Uint8Array>>()
   const bodyFor = (minutes: number): Effect.Effect<Uint8Array> => {
@@ -54,19 +57,21 @@ const cachedByMinutes = (respond: (minutes: number) => Effect.Effect<unknown>) =
 /** Adds the routes `/overview`, `/messages` and `/happened`. */
 export const dashboardRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const [membership, refresh] = [yield* inspectedMembership, yield* MetricsRefresh]
-  const inside = lookInside(membership)
-  const record = inside?.record ?? EMPTY_RECORD
-  const diagnosis = makeDiagnosis(membership, refresh)
+  const [membership, metricsRefresh] = [yield* inspectedMembership, yield* MetricsRefresh]
+  const nodeInternals = lookInside(membership)
+  const clusterMeasurements = nodeInternals?.record ?? EMPTY_RECORD
+  const runDoctorChecks = makeDiagnosis(membership, metricsRefresh)
 
   const chartCache = new ChartCache()
-  const overview = (minutes: number): Effect.Effect<OverviewResponse> =>
+  const buildOverview = (minutes: number): Effect.Effect<OverviewResponse> =>
     Effect.gen(function* () {
-      const [nodes, findings] = yield* Effect.all([record.nodes, diagnosis], { concurrency: "unbounded" })
-      const charts = chartCache.chartsFor(nodes, minutes, record.slot())
-      const replacedNodes = new Set(yield* refresh.replacedNodes)
+      const [nodes, findings] = yield* Effect.all([clusterMeasurements.nodes, runDoctorChecks], {
+        concurrency: "unbounded"
+      })
+      const charts = chartCache.chartsFor(nodes, minutes, clusterMeasurements.slot())
+      const replacedNodes = new Set(yield* metricsRefresh.replacedNodes)
       const silentNodes = new Set(nodes.flatMap(({ isSilent, node }) => isSilent ? [node] : []))
-      const [members, namesByNode] = [yield* membership.members, inside?.loads() ?? {}]
+      const [members, namesByNode] = [yield* membership.members, nodeInternals?.loads() ?? {}]
       return {
         self: (yield* membership.self).id,
         fromMs: charts.fromMs,
@@ -88,14 +93,16 @@ export const dashboardRoutes = Layer.effectDiscard(Effect.gen(function* () {
         })
       }
     })
-  yield* add("GET", "/overview", cachedByMinutes(overview))
+  yield* add("GET", "/overview", cachedByMinutes(buildOverview))
   yield* add(
     "GET",
     "/messages",
-    cachedByMinutes((minutes) => Effect.map(record.messages(minutes), (nodes) => messagesOf(nodes, minutes)))
+    cachedByMinutes((minutes) =>
+      Effect.map(clusterMeasurements.messages(minutes), (nodes) => messagesOf(nodes, minutes))
+    )
   )
 
-  const events = yield* Effect.cachedWithTTL(Effect.map(record.nodes, mergeEvents), EVENTS_TTL)
+  const events = yield* Effect.cachedWithTTL(Effect.map(clusterMeasurements.nodes, mergeEvents), EVENTS_TTL)
   yield* add(
     "GET",
     "/happened",

@@ -13,7 +13,7 @@ import { type ExecutionEntry, executionEntryOf } from "../workflow/Executions.ts
 import { SWORM_PREFIX, workflowsIn } from "../workflow/sworms.ts"
 import { ExecutionTally, type StatusCounts } from "./executionTally.ts"
 
-/** The scan pauses this long for each name, so it reads at most 2,000 names per second. */
+/** The scan of the stored executions pauses this long for each execution, so that it reads at most 2,000 per second. */
 const PAUSE_PER_NAME_MS = 0.5
 /** The pause between two scans is this multiple of the last scan's duration, within the limits below. */
 const SCAN_PAUSE_FACTOR = 20
@@ -21,7 +21,10 @@ const MIN_SCAN_PAUSE_MS = 60_000
 const MAX_SCAN_PAUSE_MS = 60 * 60_000
 const RETRY_MS = 5000
 const FIND_WORKFLOWS_EVERY_MS = 1000
-/** The most changes that are buffered while a page is being read. The next scan finds any further changes. */
+/**
+ * The maximum number of changes to executions that are buffered while the scan reads a page from the store. Further
+ * changes are found by the next scan.
+ */
 const MAX_BUFFERED_CHANGES = 10_000
 
 export interface WorkflowSummary {
@@ -49,7 +52,7 @@ const entryOf = (id: string, metadata: unknown): ExecutionEntry =>
 
 interface ScanProgress {
   readonly tally: ExecutionTally
-  /** The last id that was read. */
+  /** The id of the last execution that the scan has read. */
   lastReadId: string | undefined
   /**
    * The changes to executions that the scan hasn't reached yet. The page that is being read may predate these changes,
@@ -58,7 +61,7 @@ interface ScanProgress {
   readonly bufferedChanges: Map<string, readonly [before: ExecutionEntry, after: ExecutionEntry | undefined]>
 }
 
-const hasPassed = ({ lastReadId }: ScanProgress, id: string): boolean =>
+const hasScanPassed = ({ lastReadId }: ScanProgress, id: string): boolean =>
   lastReadId !== undefined && compareUtf8(id, lastReadId) <= 0
 
 class WorkflowScan {
@@ -117,7 +120,7 @@ class WorkflowScan {
     this.#publishedTally.change(before, after)
     const progress = this.#progress
     if (progress === undefined) return
-    if (hasPassed(progress, id)) progress.tally.change(before, after)
+    if (hasScanPassed(progress, id)) progress.tally.change(before, after)
     else if (progress.bufferedChanges.size < MAX_BUFFERED_CHANGES) {
       progress.bufferedChanges.set(id, [after ?? before, after])
     }
@@ -143,7 +146,8 @@ class WorkflowScan {
     function* (this: WorkflowScan, progress: ScanProgress, page: ReadonlyArray<DurableEntry>) {
       this.#error = undefined
       for (const { isAsleep, metadata, name } of page) {
-        // The metadata in the registry may be newer than the metadata in the store.
+        // For an execution that is awake, the metadata is taken from the registry, because it may be newer than the
+        // metadata in the store.
         const registryEntry = isAsleep
           ? undefined
           : Option.getOrUndefined(yield* this.#registry.entry(this.#sworm, name))
@@ -152,7 +156,9 @@ class WorkflowScan {
         progress.lastReadId = name
         if (!this.firstScanDone.isOpen()) this.#publishedTally.add(entry)
       }
-      for (const [id, change] of progress.bufferedChanges) if (hasPassed(progress, id)) progress.tally.change(...change)
+      for (const [id, change] of progress.bufferedChanges) {
+        if (hasScanPassed(progress, id)) progress.tally.change(...change)
+      }
       progress.bufferedChanges.clear()
       yield* Effect.sleep(Math.ceil(page.length * PAUSE_PER_NAME_MS))
     }
@@ -162,13 +168,13 @@ class WorkflowScan {
 /** Scans the executions of every workflow in the cluster, until the scope closes. */
 export const makeExecutionScan: Effect.Effect<ExecutionScan, never, Membership | Registry | Scope.Scope> = Effect.gen(
   function* () {
-    const [inside, registry] = [lookInside(yield* inspectedMembership), yield* Registry]
+    const [nodeInternals, registry] = [lookInside(yield* inspectedMembership), yield* Registry]
     const scans = new Map<string, WorkflowScan>()
     const fibers = yield* FiberMap.make<string>()
     const fork = yield* FiberMap.runtime(fibers)()
     const findWorkflows = Effect.gen(function* () {
-      if (inside === undefined || registry.stored === undefined) return
-      const workflows = workflowsIn(inside.sworms())
+      if (nodeInternals === undefined || registry.stored === undefined) return
+      const workflows = workflowsIn(nodeInternals.sworms())
       for (const workflow of workflows.filter((workflow) => !scans.has(workflow))) {
         const scan = new WorkflowScan(workflow, registry, registry.stored)
         scans.set(workflow, scan)

@@ -47,8 +47,8 @@ export class ExecutionTally {
   }
 
   /**
-   * Replaces or removes an execution. An execution that isn't retained is assumed to be among the `older` ones, unless
-   * it started after all of them.
+   * Updates the counts after an execution has changed or was removed. An execution that isn't among the retained newest
+   * entries is assumed to be counted in `older`, unless it started after all executions that are counted there.
    */
   change(before: ExecutionEntry, after: ExecutionEntry | undefined): void {
     const { older } = this.#groups[before.status]

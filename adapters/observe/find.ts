@@ -18,14 +18,16 @@ const Query = Schema.Struct({
 /** Adds the route `/find`. */
 export const findRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const inside = lookInside(yield* inspectedMembership)
+  const nodeInternals = lookInside(yield* inspectedMembership)
   yield* add(
     "GET",
     "/find",
     withQuery(Query, ({ limit = 100, sworm, text = "" }) => {
-      if (inside === undefined) return Effect.succeed(errorResponse("this backend does not support searching", 501))
+      if (nodeInternals === undefined) {
+        return Effect.succeed(errorResponse("this backend does not support searching", 501))
+      }
       const limits = { maxResults: Math.min(Math.max(1, limit), MAX_RESULTS), maxExamined: MAX_EXAMINED_NAMES }
-      return Effect.map(inside.find(text, sworm, limits), ({ names, ...searchSummary }) => {
+      return Effect.map(nodeInternals.find(text, sworm, limits), ({ names, ...searchSummary }) => {
         const response: FindResponse = {
           ...searchSummary,
           names: names.map(({ ref: { name, node, sworm }, type }) => ({ sworm, name, node, type }))

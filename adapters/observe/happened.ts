@@ -3,7 +3,7 @@ import type { LoggedEvent, NodeRecord } from "../../src/services/inspection/clus
 import { textOf, wordsOf } from "./eventTexts.ts"
 import type { HappenedEvent, HappenedResponse } from "./responses.ts"
 
-/** Several nodes report the same event about a member. Reports that are closer than this count as duplicates. */
+/** The time within which the same event about a member counts as a duplicate. Several nodes report each such event. */
 const DUPLICATE_WINDOW_MS = 60_000
 
 const describeEvent = (node: string, event: LoggedEvent): HappenedEvent => {

@@ -23,8 +23,8 @@ export const live: Effect.Effect<Health> = Effect.succeed(healthy("the node answ
 
 const checkStartup = (membership: Membership, { synced }: Member): Health => {
   if (synced) return healthy("the node knows the cluster")
-  const whyNotJoined = lookInside(membership)?.outside()
-  return unhealthy(whyNotJoined ?? "the node is still joining its cluster")
+  const reasonNotJoined = lookInside(membership)?.outside()
+  return unhealthy(reasonNotJoined ?? "the node is still joining its cluster")
 }
 
 /** The startup check, which passes once the node has joined its cluster. */
@@ -39,7 +39,7 @@ export const started: Effect.Effect<Health, never, Membership> = Effect.flatMap(
  */
 const ANNOUNCEMENT_TIMEOUT = "500 millis"
 
-const UNANNOUNCED = unhealthy("the other nodes do not know this one yet")
+const UNANNOUNCED_HEALTH = unhealthy("the other nodes do not know this one yet")
 
 const checkReadiness = (membership: Membership): Effect.Effect<Health> =>
   Effect.map(membership.self, (self) => {
@@ -49,7 +49,9 @@ const checkReadiness = (membership: Membership): Effect.Effect<Health> =>
     if (lookInside(membership)?.whyFailing() !== undefined) {
       return unhealthy("no process starts on the node; see sworm doctor")
     }
-    return self.synced && lookInside(membership)?.isReady() === false ? UNANNOUNCED : checkStartup(membership, self)
+    return self.synced && lookInside(membership)?.isReady() === false
+      ? UNANNOUNCED_HEALTH
+      : checkStartup(membership, self)
   })
 
 /**
@@ -61,8 +63,9 @@ export const ready: Effect.Effect<Health, never, Membership> = Effect.flatMap(
   inspectedMembership,
   (membership) =>
     Effect.flatMap(checkReadiness(membership), (health) => {
-      if (health !== UNANNOUNCED) return Effect.succeed(health)
-      // Unless `announceOnEachJoin` runs, this check has only just started the announcement, so it waits briefly.
+      if (health !== UNANNOUNCED_HEALTH) return Effect.succeed(health)
+      // The check waits briefly for the node's announcement to reach all members, and then runs again. Unless
+      // `announceOnEachJoin` runs, this check has only just started that announcement.
       const awaitAnnouncement = Effect.ignore(Effect.timeout(membership.awaitSynced, ANNOUNCEMENT_TIMEOUT))
       return Effect.andThen(awaitAnnouncement, checkReadiness(membership))
     })

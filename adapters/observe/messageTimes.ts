@@ -8,11 +8,11 @@ const MAX_MESSAGES = 500
 
 const roundToMicroseconds = (ms: number): number => Math.round(ms * 1000) / 1000
 
-const timesOf = (recorded: ReadonlyArray<RecordedMessage>): MessageTimes => {
+const timesOf = (recordedTimes: ReadonlyArray<RecordedMessage>): MessageTimes => {
   const latencies = makeLatencies()
   const parts = noParts()
   let [calls, errors] = [0, 0]
-  for (const record of recorded) {
+  for (const record of recordedTimes) {
     calls += record.calls
     errors += record.errors
     addSparse(latencies, record.latencies)
@@ -38,17 +38,17 @@ interface NodeMessageRecord {
 export const messagesOf = (nodes: ReadonlyArray<NodeMessages>, minutes: number): MessagesResponse => {
   const byMessage = new Map<string, Array<NodeMessageRecord>>()
   for (const { messages = [], node } of nodes) {
-    for (const recorded of messages) {
-      const key = `${recorded.sworm}\n${recorded.type}\n${recorded.message}`
+    for (const recordedTimes of messages) {
+      const key = `${recordedTimes.sworm}\n${recordedTimes.type}\n${recordedTimes.message}`
       const group = byMessage.get(key)
-      if (group === undefined) byMessage.set(key, [{ node, recorded }])
-      else group.push({ node, recorded })
+      if (group === undefined) byMessage.set(key, [{ node, recorded: recordedTimes }])
+      else group.push({ node, recorded: recordedTimes })
     }
   }
   const messages = Array.from(byMessage.values(), (nodeRecords) => {
     const { message, sworm, type } = nodeRecords[0]!.recorded
-    const times = timesOf(nodeRecords.map(({ recorded }) => recorded))
-    const nodes = nodeRecords.map(({ node, recorded }) => ({ node, ...timesOf([recorded]) }))
+    const times = timesOf(nodeRecords.map(({ recorded: recordedTimes }) => recordedTimes))
+    const nodes = nodeRecords.map(({ node, recorded: recordedTimes }) => ({ node, ...timesOf([recordedTimes]) }))
     return { sworm, type, message, ...times, nodes: nodes.sort((a, b) => b.mean - a.mean) }
   })
   return {

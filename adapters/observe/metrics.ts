@@ -178,9 +178,9 @@ const makeRefresh = (
   { membership, missingNodeIds, obstacles, registry, sleepers }: ObservedServices,
   gauges: Effect.Success<typeof makeGauges>
 ) => {
-  const inside: Inside | undefined = lookInside(membership)
+  const nodeInternals: Inside | undefined = lookInside(membership)
   const initializedSworms = new Set<string>()
-  const updateCallTimes = inside === undefined ? Effect.void : makeTimesMetrics(inside)
+  const updateCallTimes = nodeInternals === undefined ? Effect.void : makeTimesMetrics(nodeInternals)
   return Effect.gen(function* () {
     const members = yield* membership.members
     const self = yield* membership.self
@@ -189,12 +189,12 @@ const makeRefresh = (
       ...members.map(({ status }) => [{ status }, 1] as const)
     ])
     yield* Metric.update(missingNodesGauge, (yield* missingNodeIds).length)
-    const isReady = self.synced && self.status === "alive" && !self.cordoned && inside?.isReady() !== false
+    const isReady = self.synced && self.status === "alive" && !self.cordoned && nodeInternals?.isReady() !== false
     yield* Metric.update(readyGauge, isReady ? 1 : 0)
     yield* gauges.kept.set(Object.entries(yield* registry.tables).map(([of, count]) => [{ of }, count] as const))
-    if (inside === undefined) return
-    yield* Metric.update(memoryGauge, inside.memoryFull())
-    for (const sworm of inside.sworms()) {
+    if (nodeInternals === undefined) return
+    yield* Metric.update(memoryGauge, nodeInternals.memoryFull())
+    for (const sworm of nodeInternals.sworms()) {
       if (initializedSworms.has(sworm)) continue
       initializedSworms.add(sworm)
       for (const event of COUNTED_EVENTS) {
@@ -204,20 +204,23 @@ const makeRefresh = (
         yield* Metric.update(Metric.withAttributes(returnedSendsCounter, { sworm, reason }), 0)
       }
     }
-    yield* gauges.names.set(inside.sworms().map((sworm) => [{ sworm }, inside.names(sworm)] as const))
-    const countedSworms = inside.sworms().filter((sworm) => sleepers.countOf(sworm) !== undefined)
+    yield* gauges.names.set(nodeInternals.sworms().map((sworm) => [{ sworm }, nodeInternals.names(sworm)] as const))
+    const countedSworms = nodeInternals.sworms().filter((sworm) => sleepers.countOf(sworm) !== undefined)
     yield* gauges.sleeping.set(countedSworms.map((sworm) => [{ sworm }, sleepers.countOf(sworm)!] as const))
     const activeConditions = new Set(conditionsOf(obstacles()).map(({ condition }) => condition))
     yield* gauges.conditions.set(
       CONDITIONS.map((condition) => [{ condition }, activeConditions.has(condition) ? 1 : 0] as const)
     )
     yield* updateCallTimes
-    const processCounts = inside.processes()
+    const processCounts = nodeInternals.processes()
     yield* gauges.processes.set(
       processCounts.map(({ count, status, sworm, type }) => [{ sworm, type, status }, count] as const)
     )
     yield* gauges.waiting.set(processCounts.map(({ sworm, waiting }) => [{ sworm }, waiting] as const))
-    const sends = [...inside.sworms().map((sworm) => ({ sworm, pending: 0, oldestMs: 0 })), ...inside.sends()]
+    const sends = [
+      ...nodeInternals.sworms().map((sworm) => ({ sworm, pending: 0, oldestMs: 0 })),
+      ...nodeInternals.sends()
+    ]
     yield* gauges.pendingSends.set(sends.map(({ pending, sworm }) => [{ sworm }, pending] as const))
     yield* gauges.sendAge.set(sends.map(({ oldestMs, sworm }) => [{ sworm }, oldestMs / 1000] as const))
   })
@@ -227,11 +230,14 @@ const makeRefresh = (
 const updatePeerMetrics = (requestReports: Effect.Effect<NodeReports>): Effect.Effect<void> =>
   Effect.flatMap(requestReports, (reports) => {
     const receivedReports = reports.flatMap((report) => "error" in report ? [] : [report])
-    // A clock reading is only as exact as its round trip is short, so the round-trip time is subtracted.
-    const differences = receivedReports.map(({ answeredInMs, clockAheadMs }) => Math.abs(clockAheadMs) - answeredInMs)
+    // The round-trip time is subtracted from each clock difference, because the measured difference may be wrong by
+    // that much.
+    const clockDifferencesMs = receivedReports.map(({ answeredInMs, clockAheadMs }) =>
+      Math.abs(clockAheadMs) - answeredInMs
+    )
     return Effect.andThen(
       Metric.update(replicationLagGauge, receivedReports.reduce((sum, { newsBehind }) => sum + newsBehind, 0)),
-      Metric.update(clockSkewGauge, Math.max(0, ...differences) / 1000)
+      Metric.update(clockSkewGauge, Math.max(0, ...clockDifferencesMs) / 1000)
     )
   })
 
@@ -271,7 +277,10 @@ export interface MetricsRefresh {
   readonly updateMetrics: Effect.Effect<void>
   /** Requests a report from every node. */
   readonly requestReports: Effect.Effect<NodeReports>
-  /** Returns this node's obstacles, and the obstacles that the other nodes last reported. It sends no request. */
+  /**
+   * Returns this node's current problems, and the problems that the other nodes last reported. The function sends no
+   * request.
+   */
   readonly obstacles: () => ReadonlyArray<NodeObstacles>
   readonly sleepers: Sleepers
   readonly executions: ExecutionScan
@@ -288,7 +297,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
 )(
   Effect.gen(function* () {
     const membership = yield* inspectedMembership
-    const inside = lookInside(membership)
+    const nodeInternals = lookInside(membership)
     const [registry, { id }, { calls, executions, ownObstacles }] = [
       yield* Registry,
       yield* membership.self,
@@ -297,11 +306,11 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     calls.context = yield* Effect.context<never>()
     let peerObstacles: ReadonlyArray<NodeObstacles> = []
     const requestReports = Effect.tap(
-      inside?.conditionsWithProblems ?? Effect.succeed([]),
+      nodeInternals?.conditionsWithProblems ?? Effect.succeed([]),
       (reports) => Effect.sync(() => peerObstacles = obstaclesIn(reports).filter(({ node }) => node !== id))
     )
     const obstacles = (): ReadonlyArray<NodeObstacles> => [ownObstacles(), ...peerObstacles]
-    const sleepers = yield* countSleepers(inside, registry.stored)
+    const sleepers = yield* countSleepers(nodeInternals, registry.stored)
     const missingNodes = new MissingNodes(yield* membership.members)
     const missingNodeIds = Effect.zipWith(
       membership.members,
@@ -311,14 +320,14 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     yield* Effect.forkScoped(Stream.runForEach(membership.changes, () => missingNodeIds))
     yield* Effect.forkScoped(announceOnEachJoin(membership))
     for (const counter of counters) yield* Metric.update(counter, 0)
-    const refresh = makeRefresh(
+    const refreshGauges = makeRefresh(
       { registry, membership, missingNodeIds, obstacles, sleepers },
       yield* makeGauges
     )
-    const updateMetrics = Effect.andThen(calls.flush, refresh)
+    const updateMetrics = Effect.andThen(calls.flush, refreshGauges)
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(updateMetrics, Effect.sleep(REFRESH_EVERY_MS))))
     yield* Effect.forkScoped(watchLag)
-    if (inside !== undefined) {
+    if (nodeInternals !== undefined) {
       yield* Effect.forkScoped(
         Effect.forever(Effect.andThen(Effect.sleep(PEER_REPORTS_EVERY_MS), updatePeerMetrics(requestReports)))
       )

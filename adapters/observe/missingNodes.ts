@@ -8,7 +8,7 @@ type MemberStatus = Pick<Member, "address" | "id" | "status">
 
 interface PresentNode {
   readonly joinedMs: number
-  /** Whether this node already counts as the replacement of another. */
+  /** Whether this node already counts as the replacement of a dead node. */
   isReplacement: boolean
 }
 
@@ -17,7 +17,10 @@ export class MissingNodes {
   /** The missing nodes in the order of their deaths, each with the time at which it had joined. */
   readonly #missingNodes = new Map<string, number>()
 
-  /** Ignores the nodes that died before this node started, because the other nodes count them. */
+  /**
+   * Starts with the current members. Nodes that died before this node started are ignored, because the other nodes
+   * count them as missing.
+   */
   constructor(members: ReadonlyArray<MemberStatus>) {
     this.#addJoinedNodes(members, -Infinity)
   }
@@ -59,7 +62,8 @@ export class MissingNodes {
     const candidate = this.#presentNodes.get(id)
     if (candidate === undefined || candidate.isReplacement) return false
     if (candidate.joinedMs === nowMs || (address !== "" && address === deadMember?.address)) return true
-    // Nodes that started at about the same time don't replace each other.
+    // A node that joined shortly before the death counts as the replacement, unless it started at about the same time
+    // as the dead node.
     return nowMs - candidate.joinedMs < EARLY_REPLACEMENT_MS &&
       candidate.joinedMs - deadMemberJoinedMs > EARLY_REPLACEMENT_MS
   }

@@ -16,16 +16,16 @@ import { stuckExecutions } from "./stuckExecutions.ts"
 const CHECK_EVERY_MS = 10_000
 const CHECKS_PER_MINUTE = 60_000 / CHECK_EVERY_MS
 /** A warning is logged if the wall clock is set back by at least this much. */
-const MIN_SETBACK_MS = 60_000
+const MIN_CLOCK_SETBACK_MS = 60_000
 
 export interface NodeWatch {
   readonly calls: CallCounter
   readonly executions: ExecutionScan
-  /** Returns the obstacles of this node, and the stuck executions of the whole cluster. */
+  /** Returns the current problems of this node, and the stuck executions of the whole cluster. */
   readonly ownObstacles: () => NodeObstacles
 }
 
-const logChanges = Effect.fnUntraced(
+const logConditionChanges = Effect.fnUntraced(
   function* (before: ReadonlyArray<ConditionFinding>, now: ReadonlyArray<ConditionFinding>) {
     const [previousNames, currentNames] = [
       new Set(before.map((finding) => finding.condition)),
@@ -40,40 +40,43 @@ const logChanges = Effect.fnUntraced(
   }
 )
 
-const logSetback = (setbackMs: number): Effect.Effect<void> =>
-  setbackMs < MIN_SETBACK_MS ? Effect.void : warn(
+const logClockSetback = (setbackMs: number): Effect.Effect<void> =>
+  setbackMs < MIN_CLOCK_SETBACK_MS ? Effect.void : warn(
     `This node's clock was set back by ${Math.round(setbackMs / 1000)} seconds. Timers keep their times, so even ` +
       "repeated ones may wait that much longer. To end the wait, cancel them and set them again"
   )
 
 const checkPeriodically = Effect.fnUntraced(
-  function* (node: string, inside: Inside, { calls, ownObstacles }: NodeWatch) {
+  function* (node: string, nodeInternals: Inside, { calls, ownObstacles }: NodeWatch) {
     /** The call totals at each check of the last minute, oldest first. */
     const totals: Array<ReadonlyArray<MessageTotals>> = [[]]
     let loggedConditions: ReadonlyArray<ConditionFinding> = []
     while (true) {
       const expectedMs = (yield* Clock.currentTimeMillis) + CHECK_EVERY_MS
       yield* Effect.sleep(CHECK_EVERY_MS)
-      yield* logSetback(expectedMs - (yield* Clock.currentTimeMillis))
+      yield* logClockSetback(expectedMs - (yield* Clock.currentTimeMillis))
       if (totals.push(calls.totals) > CHECKS_PER_MINUTE + 1) totals.shift()
       const callsObstacle = failingCalls(node, totals[0]!, totals.at(-1)!)
-      inside.setObstacles(callsObstacle === undefined ? [] : [callsObstacle])
+      nodeInternals.setObstacles(callsObstacle === undefined ? [] : [callsObstacle])
       const currentConditions = conditionsOf([ownObstacles()])
-      yield* logChanges(loggedConditions, currentConditions)
+      yield* logConditionChanges(loggedConditions, currentConditions)
       loggedConditions = currentConditions
     }
   }
 )
 
-/** The watch of each node. A program may put `Observe.layer` on top of `Setup`, and both must share one watch. */
+/** The monitor of each node. A program may put `Observe.layer` on top of `Setup`, and both must share one monitor. */
 const watches = new WeakMap<Inside, NodeWatch>()
 
-/** Returns the watch of this node. If no watch is running yet, starts one that ends with the scope. */
+/**
+ * Returns the monitor of this node. If no monitor is running yet, this effect starts one that stops when the scope
+ * closes.
+ */
 export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | Scope.Scope> = Effect.gen(function* () {
   const membership = yield* inspectedMembership
   const { id } = yield* membership.self
-  const inside = lookInside(membership)
-  const existingWatch = inside && watches.get(inside)
+  const nodeInternals = lookInside(membership)
+  const existingWatch = nodeInternals && watches.get(nodeInternals)
   if (existingWatch !== undefined) return existingWatch
   const executions = yield* makeExecutionScan
   const watch: NodeWatch = {
@@ -81,19 +84,19 @@ export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | 
     executions,
     ownObstacles: () => ({
       node: id,
-      obstacles: [...inside?.obstacles() ?? [], ...stuckExecutions(executions.summaries())]
+      obstacles: [...nodeInternals?.obstacles() ?? [], ...stuckExecutions(executions.summaries())]
     })
   }
-  if (inside === undefined) return watch
-  watches.set(inside, watch)
-  inside.observeCalls(watch.calls)
+  if (nodeInternals === undefined) return watch
+  watches.set(nodeInternals, watch)
+  nodeInternals.observeCalls(watch.calls)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      watches.delete(inside)
-      inside.observeCalls(undefined)
-      inside.setObstacles([])
+      watches.delete(nodeInternals)
+      nodeInternals.observeCalls(undefined)
+      nodeInternals.setObstacles([])
     })
   )
-  yield* Effect.forkScoped(checkPeriodically(id, inside, watch))
+  yield* Effect.forkScoped(checkPeriodically(id, nodeInternals, watch))
   return watch
 })

@@ -1,11 +1,17 @@
-/** Turns the points that the nodes have recorded into the time series of `/overview`. */
+/**
+ * Turns the measurements that the nodes have recorded into the time series of `/overview`. Each node records one
+ * _point_ of measurements for each period of `POINT_MS`, and the periods are numbered (`slot`).
+ */
 import { type NodeRecord, type Point, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"
 import type { Series } from "./responses.ts"
 
-/** Recorded points are combined, so that a series has at most this many values. */
+/**
+ * The maximum number of values in a chart's time series. Longer series are shortened by combining adjacent
+ * measurements.
+ */
 const MAX_SERIES_LENGTH = 180
-/** The charts wait at most this many periods for a node whose latest points are missing. */
+/** The charts wait at most this many recording periods for a node whose latest measurements are missing. */
 const MAX_LATE_PERIODS = 3
 const MAX_CACHED_CHARTS = 4
 
@@ -17,7 +23,8 @@ export interface Charts {
 }
 
 /**
- * The recorded points that are combined into one value of a series. In the cluster's series, they come from all nodes.
+ * The recorded measurements that are combined into one value of a series. In the cluster's series, they come from all
+ * nodes.
  */
 interface Bucket {
   readonly points: Array<Point>
@@ -65,8 +72,8 @@ const seriesOf = (buckets: ReadonlyArray<Bucket>, movesOf: (point: Point) => num
 }
 
 /**
- * Returns the end of the last period that all nodes have reported, since a sum that lacks some nodes would be too low.
- * Nodes that lag by more than `MAX_LATE_PERIODS` are not awaited.
+ * Returns the end of the last recording period that all nodes have reported, since a sum that lacks some nodes would be
+ * too low. Nodes that lag by more than `MAX_LATE_PERIODS` are not awaited.
  */
 export const endOf = (nodes: ReadonlyArray<NodeRecord>, slot: number): number => {
   let end = slot
@@ -102,7 +109,8 @@ export const chartsOf = (nodes: ReadonlyArray<NodeRecord>, minutes: number, end:
     series.set(node, seriesOf(nodeBuckets, ({ arrived, departed }) => arrived + departed))
   }
   const everyMs = periodsPerBucket * POINT_MS
-  // Both its source and its target record a move, so the cluster's series counts only the departures.
+  // The cluster's series counts only the departures of processes, because both the source and the target node record
+  // each move.
   return {
     fromMs: firstBucket * everyMs,
     everyMs,
@@ -118,8 +126,8 @@ export class ChartCache {
   chartsFor(nodes: ReadonlyArray<NodeRecord>, minutes: number, slot: number): Charts {
     const end = endOf(nodes, slot)
     const key = `${end} ${nodes.length}`
-    const cached = this.#chartsByMinutes.get(minutes)
-    if (cached?.key === key) return cached.charts
+    const cachedCharts = this.#chartsByMinutes.get(minutes)
+    if (cachedCharts?.key === key) return cachedCharts.charts
     const charts = chartsOf(nodes, minutes, end)
     this.#chartsByMinutes.delete(minutes)
     this.#chartsByMinutes.set(minutes, { key, charts })

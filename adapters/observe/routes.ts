@@ -83,7 +83,7 @@ const entryOf = ({ groups, metadata, names, ref: { epoch, name, node }, type }: 
   metadata
 })
 
-const searchHandler = (inside: Inside | undefined) =>
+const searchHandler = (nodeInternals: Inside | undefined) =>
   withQuery(
     Schema.Struct({
       sworm: ShortText,
@@ -93,9 +93,12 @@ const searchHandler = (inside: Inside | undefined) =>
     }),
     ({ from = 0, limit = 100, sworm, text = "" }) =>
       Effect.sync(() => {
-        if (inside === undefined) return errorResponse("this backend does not support searching", 501)
+        if (nodeInternals === undefined) return errorResponse("this backend does not support searching", 501)
         const maxResults = Math.min(Math.max(1, limit), MAX_RESULTS)
-        const { entries, next } = inside.search(sworm, text, from, { maxResults, maxExamined: MAX_EXAMINED_NAMES })
+        const { entries, next } = nodeInternals.search(sworm, text, from, {
+          maxResults,
+          maxExamined: MAX_EXAMINED_NAMES
+        })
         const response: NamesResponse = { names: entries.map(entryOf), next }
         return json(response)
       })
@@ -140,8 +143,12 @@ const pageFiles = [
 /** Adds the read-only routes. */
 export const routes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const [membership, supervisor, refresh] = [yield* inspectedMembership, yield* Supervisor, yield* MetricsRefresh]
-  const inside = lookInside(membership)
+  const [membership, supervisor, metricsRefresh] = [
+    yield* inspectedMembership,
+    yield* Supervisor,
+    yield* MetricsRefresh
+  ]
+  const nodeInternals = lookInside(membership)
   const withMembership = Effect.provideService(Membership, membership)
   for (const [path, contentType, body] of pageFiles) {
     yield* add("GET", path, HttpServerResponse.text(body, { contentType, headers: PAGE_HEADERS }))
@@ -153,7 +160,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
     "GET",
     "/metrics",
     Effect.map(
-      Effect.andThen(refresh.updateMetrics, Prometheus.text),
+      Effect.andThen(metricsRefresh.updateMetrics, Prometheus.text),
       (body) => HttpServerResponse.text(body, { contentType: Prometheus.CONTENT_TYPE })
     )
   )
@@ -165,8 +172,8 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
       const response: MembersResponse = {
         self: self.id,
         members: yield* membership.members,
-        replaced: yield* refresh.replacedNodes,
-        names: inside?.loads() ?? {},
+        replaced: yield* metricsRefresh.replacedNodes,
+        names: nodeInternals?.loads() ?? {},
         differences: yield* withMembership(differences)
       }
       return json(response)
@@ -175,29 +182,29 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
   yield* add(
     "GET",
     "/sworms",
-    Effect.map(refresh.sleepers.refresh, () => {
-      const response: SwormsResponse = (inside?.sworms() ?? []).map((sworm) => ({
+    Effect.map(metricsRefresh.sleepers.refresh, () => {
+      const response: SwormsResponse = (nodeInternals?.sworms() ?? []).map((sworm) => ({
         sworm,
-        names: inside!.names(sworm),
-        asleep: refresh.sleepers.countOf(sworm),
-        isStored: inside!.isStored(sworm) || undefined
+        names: nodeInternals!.names(sworm),
+        asleep: metricsRefresh.sleepers.countOf(sworm),
+        isStored: nodeInternals!.isStored(sworm) || undefined
       }))
       return json(response)
     })
   )
-  const conditions = inside?.conditions ?? Effect.succeed([])
-  yield* add("GET", "/nodes", Effect.map(conditions, (reports) => json(reports)))
-  const diagnosis = Effect.andThen(
-    refresh.executions.awaitFirstScan(FIRST_SCAN_WAIT),
-    makeDiagnosis(membership, refresh)
+  const requestNodeReports = nodeInternals?.conditions ?? Effect.succeed([])
+  yield* add("GET", "/nodes", Effect.map(requestNodeReports, (reports) => json(reports)))
+  const runDoctorChecks = Effect.andThen(
+    metricsRefresh.executions.awaitFirstScan(FIRST_SCAN_WAIT),
+    makeDiagnosis(membership, metricsRefresh)
   )
-  yield* add("GET", "/doctor", Effect.map(diagnosis, json))
+  yield* add("GET", "/doctor", Effect.map(runDoctorChecks, json))
   yield* add(
     "GET",
     "/times",
-    Effect.map(membership.self, ({ id }) => json({ node: id, ...inside?.times() ?? NO_TIMES }))
+    Effect.map(membership.self, ({ id }) => json({ node: id, ...nodeInternals?.times() ?? NO_TIMES }))
   )
-  yield* add("GET", "/names", searchHandler(inside))
+  yield* add("GET", "/names", searchHandler(nodeInternals))
   yield* add(
     "GET",
     "/why",
@@ -206,7 +213,7 @@ export const routes = Layer.effectDiscard(Effect.gen(function* () {
       ({ name, sworm }) =>
         Effect.gen(function* () {
           const explanation = yield* supervisor.explain(sworm, name)
-          return json({ ...explanation, ...yield* inside?.details(sworm, name) ?? Effect.succeed({}) })
+          return json({ ...explanation, ...yield* nodeInternals?.details(sworm, name) ?? Effect.succeed({}) })
         })
     )
   )

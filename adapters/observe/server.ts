@@ -161,9 +161,10 @@ export const serve = Effect.fnUntraced(function* (
       "The token of this node does not fit into a header, so no request can match it: use one line of letters and digits"
     )
   }
-  // The endpoints use neither the program's router nor its tracer, which would otherwise get a span for every probe.
-  const isolate = Effect.setContext(Context.make(Scope.Scope, yield* Effect.scope))
-  const app = yield* isolate(appOf(endpoints))
+  // This wrapper runs an effect without the program's services. The endpoints must use neither the program's router nor
+  // its tracer, which would get a span for every health probe.
+  const withoutProgramServices = Effect.setContext(Context.make(Scope.Scope, yield* Effect.scope))
+  const app = yield* withoutProgramServices(appOf(endpoints))
   const { port, server } = yield* openServer({
     address,
     maxConnections: MAX_CONNECTIONS,
@@ -171,7 +172,7 @@ export const serve = Effect.fnUntraced(function* (
     receiveMs: { head: REQUEST_TIMEOUT_MS, all: REQUEST_TIMEOUT_MS },
     screen: (request) => screenRequest(request, token)
   })
-  yield* isolate(server.serve(app))
+  yield* withoutProgramServices(server.serve(app))
   const boundAddress = formatAddress({ host: address.host, port })
   yield* info(`Look at the cluster at http://${boundAddress}`)
   return boundAddress

@@ -10,9 +10,15 @@ import { steadyMs } from "../../src/util/clocks.ts"
 /** The number of names that one request to the store counts. */
 const BATCH_SIZE = 10_000
 const PAUSE_MS = 100
-/** A count is not repeated until this multiple of its pauses has elapsed, so large sworms are recounted less often. */
+/**
+ * A sworm's sleeping processes are not recounted until this multiple of the last count's total pause time has elapsed,
+ * so that large sworms are recounted less often.
+ */
 const RECOUNT_DELAY_FACTOR = 20
-/** A count is repeated at the first of these ages in the background, and at the second on an operator's request. */
+/**
+ * The age at which a count of sleeping processes is refreshed: in the background, and when an operator requests the
+ * count.
+ */
 const BACKGROUND_MAX_AGE_MS = 60_000
 const REQUESTED_MAX_AGE_MS = 1000
 const CHECK_EVERY_MS = 10_000
@@ -37,15 +43,15 @@ interface SwormCount {
 
 /** Starts counting in the background, until the scope closes. */
 export const countSleepers = Effect.fnUntraced(function* (
-  inside: Pick<Inside, "countStored" | "isStored" | "names" | "sworms"> | undefined,
+  nodeInternals: Pick<Inside, "countStored" | "isStored" | "names" | "sworms"> | undefined,
   names: Pick<StoredNames, "page"> | undefined
 ): Effect.fn.Return<Sleepers, never, Scope.Scope> {
-  if (inside === undefined || names === undefined) return { countOf: () => undefined, refresh: Effect.void }
+  if (nodeInternals === undefined || names === undefined) return { countOf: () => undefined, refresh: Effect.void }
   const [scope, nowMs] = [yield* Effect.scope, steadyMs(yield* Clock.Clock)]
   const counts = new Map<string, SwormCount>()
 
   const countBatch = (sworm: string, after: string | undefined): Effect.Effect<NameCount, unknown> =>
-    inside.countStored(sworm, { after, limit: BATCH_SIZE }) ??
+    nodeInternals.countStored(sworm, { after, limit: BATCH_SIZE }) ??
       Effect.map(names.page(sworm, { after }), (page) => ({ count: page.length, last: page.at(-1)?.name }))
 
   const countAll = Effect.fnUntraced(function* (sworm: string, count: SwormCount) {
@@ -79,7 +85,7 @@ export const countSleepers = Effect.fnUntraced(function* (
 
   const recount = (maxAgeMs: number): Effect.Effect<void> =>
     Effect.gen(function* () {
-      const fibers = yield* Effect.forEach(inside.sworms().filter(inside.isStored), (sworm) =>
+      const fibers = yield* Effect.forEach(nodeInternals.sworms().filter(nodeInternals.isStored), (sworm) =>
         startCountIfStale(sworm, maxAgeMs))
       yield* Effect.timeoutOption(Fiber.awaitAll(fibers.flat()), RECOUNT_WAIT_MS)
     })
@@ -88,7 +94,7 @@ export const countSleepers = Effect.fnUntraced(function* (
   return {
     countOf: (sworm) => {
       const storedCount = counts.get(sworm)?.storedCount
-      return storedCount === undefined ? undefined : Math.max(0, storedCount - inside.names(sworm))
+      return storedCount === undefined ? undefined : Math.max(0, storedCount - nodeInternals.names(sworm))
     },
     refresh: recount(REQUESTED_MAX_AGE_MS)
   }

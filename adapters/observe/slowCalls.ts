@@ -11,12 +11,13 @@ const SLOW_MS = 200
 const MIN_CALLS = 5
 const MAX_FINDINGS = 5
 /**
- * A call that spends at least this long in the store, or behind a busy event loop, can explain why other calls queue.
+ * If the calls of a process type spend at least this long in the store or behind a busy event loop, that delay is
+ * reported as the reason why other calls queue.
  */
 const SLOW_PART_MS = 20
 
 /** The description and the advice for each phase of a call. */
-const causes: Readonly<Record<keyof Parts, readonly [of: string, advice: string]>> = {
+const adviceByPhase: Readonly<Record<keyof Parts, readonly [of: string, advice: string]>> = {
   waiting: [
     "waiting for their turn",
     "a process handles one message at a time: shorten its handlers, or share its work among several; if its whole node is busy, add nodes"
@@ -44,10 +45,10 @@ interface NodeCallTimes extends CallTimes {
 }
 
 const slowestFirst = (
-  conditions: ReadonlyArray<Condition>,
+  nodeReports: ReadonlyArray<Condition>,
   grouping: "messages" | "processes"
 ): ReadonlyArray<NodeCallTimes> =>
-  conditions.flatMap(({ node, times }) => (times?.[grouping] ?? []).map((entry) => ({ ...entry, node })))
+  nodeReports.flatMap(({ node, times }) => (times?.[grouping] ?? []).map((entry) => ({ ...entry, node })))
     .sort((a, b) => b.ms - a.ms)
 
 /**
@@ -75,18 +76,20 @@ const queueAdvice = (
   if (total(bottleneck) <= total("handler")) return undefined
   const isSlow = messagesOfType.some(({ parts }) => parts[bottleneck] >= SLOW_PART_MS)
   if (bottleneck === "busy") {
-    return isSlow ? `the turns before them wait for the event loop: ${causes.busy[1]}` : undefined
+    return isSlow ? `the turns before them wait for the event loop: ${adviceByPhase.busy[1]}` : undefined
   }
   const groupCommitAdvice = 'let them share writes, by snapshot: { every: "call", groupCommit: true }'
-  return `the turns before them wait for the store: ${isSlow ? `${causes.store[1]}; or ` : ""}${groupCommitAdvice}`
+  return `the turns before them wait for the store: ${
+    isSlow ? `${adviceByPhase.store[1]}; or ` : ""
+  }${groupCommitAdvice}`
 }
 
 /** Returns a finding for each of the slowest messages, with the phase that takes the most time. */
-export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<Finding> => {
-  const messages = slowestFirst(conditions, "messages").filter((entry) => !awaitsExecution(entry))
-  const processes = slowestFirst(conditions, "processes")
+export const slowCalls = (nodeReports: ReadonlyArray<Condition>): ReadonlyArray<Finding> => {
+  const messages = slowestFirst(nodeReports, "messages").filter((entry) => !awaitsExecution(entry))
+  const processes = slowestFirst(nodeReports, "processes")
   const slowMessages = messages.filter(({ calls, ms }) => ms >= SLOW_MS && calls >= MIN_CALLS)
-  const nodesWithFailingStore = new Set(obstaclesIn(conditions).filter(hasFailingStore).map(({ node }) => node))
+  const nodesWithFailingStore = new Set(obstaclesIn(nodeReports).filter(hasFailingStore).map(({ node }) => node))
   const waitsForStore = ({ mostly, node }: NodeCallTimes): boolean =>
     nodesWithFailingStore.has(node) && mostly !== "handler"
   if (slowMessages.length === 0) {
@@ -98,7 +101,7 @@ export const slowCalls = (conditions: ReadonlyArray<Condition>): ReadonlyArray<F
   return slowMessages.filter((entry) => entry === slowestDelayedByStore || !waitsForStore(entry)).slice(0, MAX_FINDINGS)
     .map((entry) => {
       const { mostly, node, parts, sworm, type } = entry
-      const [phaseText, defaultAdvice] = causes[mostly]
+      const [phaseText, defaultAdvice] = adviceByPhase[mostly]
       const advice = entry === slowestDelayedByStore
         ? "calls wait for the store, which fails: repair that first"
         : (mostly === "waiting" ? queueAdvice(entry, messages) : undefined) ?? defaultAdvice

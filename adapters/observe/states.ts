@@ -26,14 +26,14 @@ export const stateRoutes = (
 ): Layer.Layer<never, never, HttpRouter.HttpRouter | Membership | Supervisor> =>
   Layer.effectDiscard(Effect.gen(function* () {
     const { add } = yield* HttpRouter.HttpRouter
-    const [inside, supervisor] = [lookInside(yield* inspectedMembership), yield* Supervisor]
-    if (!isEnabled || inside === undefined) {
+    const [nodeInternals, supervisor] = [lookInside(yield* inspectedMembership), yield* Supervisor]
+    if (!isEnabled || nodeInternals === undefined) {
       for (const path of ["/state", "/export", "/reset"] as const) {
         yield* add("*", path, errorResponse(DISABLED_MESSAGE, 403))
       }
       return yield* add("GET", "/contents", json({ whyNot: DISABLED_MESSAGE }))
     }
-    const { correct, states } = inside
+    const { correct, states } = nodeInternals
     const getHandler = withQuery(
       Schema.Struct(processFields),
       ({ name, sworm }) => respondWithResult(states.get(sworm, name), `get the state of "${name}"`)
@@ -50,7 +50,8 @@ export const stateRoutes = (
           onSuccess: (done) => json({ done })
         })
     )
-    // The final line lets the reader distinguish a complete export from a truncated one.
+    // The export ends with the line `{"done":true}`, so that the reader can distinguish a complete export from a
+    // truncated one.
     const exportHandler = withQuery(
       Schema.Struct({ sworm: ShortText, prefix: Schema.optionalKey(ShortText) }),
       ({ prefix, sworm }) => {

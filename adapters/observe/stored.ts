@@ -61,13 +61,13 @@ const search = Effect.fnUntraced(function* (
 /** Adds the route `/stored`. */
 export const storedRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
-  const inside = lookInside(yield* inspectedMembership)
+  const nodeInternals = lookInside(yield* inspectedMembership)
   const { stored } = yield* Registry
   yield* add(
     "GET",
     "/stored",
     withQuery(Query, ({ count, limit = 100, metadata, sworm, type, ...query }) => {
-      const mayBeDurable = inside?.isDurable(sworm) === true || inside?.sworms().includes(sworm) !== true
+      const mayBeDurable = nodeInternals?.isDurable(sworm) === true || nodeInternals?.sworms().includes(sworm) !== true
       if (stored === undefined || !mayBeDurable) {
         return Effect.succeed(
           errorResponse(`no store keeps the names of "${sworm}": /names and "sworm ls" list all of them`, 404)

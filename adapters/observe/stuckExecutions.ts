@@ -9,7 +9,10 @@ const describe = ({ counts, isComplete, newest, workflow }: WorkflowSummary): st
   return newestStuck === undefined ? text : `${text}. "${newestStuck.id}": ${newestStuck.reason}`
 }
 
-/** Returns a single obstacle that names all workflows with stuck executions, or an empty array if nothing is stuck. */
+/**
+ * Returns a single problem report that names all workflows with stuck executions, or an empty array if nothing is
+ * stuck.
+ */
 export const stuckExecutions = (summaries: ReadonlyArray<WorkflowSummary>): ReadonlyArray<Obstacle> => {
   const [first, ...others] = summaries.filter(({ counts }) => counts.Stuck > 0)
   if (first === undefined) return []

@@ -33,7 +33,7 @@ const reasonOf = (cause: Cause.Cause<unknown>): string => {
 export const viewRoutes = Layer.effectDiscard(Effect.gen(function* () {
   const { add } = yield* HttpRouter.HttpRouter
   const dispatch = yield* Dispatch
-  const inside = lookInside(yield* inspectedMembership)
+  const nodeInternals = lookInside(yield* inspectedMembership)
   let readerCount = 0
   yield* add(
     "GET",
@@ -42,7 +42,7 @@ export const viewRoutes = Layer.effectDiscard(Effect.gen(function* () {
       Schema.Struct({ sworm: ShortText, name: ShortText, view: ShortText }),
       ({ name, sworm, view }) =>
         Effect.sync(() => {
-          const declaredView = inside?.view(sworm, name, view)
+          const declaredView = nodeInternals?.view(sworm, name, view)
           if (declaredView === undefined) return errorResponse(`"${name}" of "${sworm}" has no view "${view}"`, 404)
           if (readerCount >= MAX_READERS) return errorResponse(`there are ${MAX_READERS} readers already`, 503)
           const { frames } = dispatch.follow(

@@ -18,7 +18,10 @@ import { CountParameter, errorResponse, json, ShortText, withQuery } from "./rou
 import { MAX_EXAMINED, MAX_LISTED } from "./stored.ts"
 
 const NEWEST_PER_PAGE = 50
-/** A request waits briefly for the first scan, so that a small cluster shows its complete list immediately. */
+/**
+ * How long a request waits for the first scan of the stored executions, so that a small cluster shows its complete list
+ * immediately.
+ */
 const FIRST_SCAN_WAIT_MS = 100
 
 const ListQuery = Schema.Struct({
@@ -87,10 +90,10 @@ const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof Ne
 
 const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   const { add } = yield* HttpRouter.HttpRouter
-  const inside = lookInside(yield* inspectedMembership)
+  const nodeInternals = lookInside(yield* inspectedMembership)
   const clients = makeClients(yield* Effect.context<Backend>())
   const { describe, list } = makeExecutions(clients)
-  const knownWorkflows = (): ReadonlyArray<string> => workflowsIn(inside?.sworms() ?? [])
+  const knownWorkflows = (): ReadonlyArray<string> => workflowsIn(nodeInternals?.sworms() ?? [])
   const withWorkflow = (workflow: string, respond: () => FallibleResponse) =>
     knownWorkflows().includes(workflow)
       ? Effect.catch(respond(), ({ message }) => Effect.succeed(errorResponse(message, 503)))

@@ -4,25 +4,34 @@
  */
 import { Effect, Latch } from "effect"
 
-/** The position of a call in the queue of calls to one name. */
+/** The position of a call in the queue of calls to one process. */
 export interface CallTurn {
-  /** Completes once all earlier turns have ended. It is `Effect.void` itself if there are no earlier turns. */
+  /**
+   * Completes once all earlier calls in the queue have begun or were abandoned. The value is `Effect.void` itself if
+   * there are no earlier calls.
+   */
   readonly wait: Effect.Effect<void>
-  /** Ends the turn, once its call has begun or will never begin. Calling this function twice is harmless. */
+  /**
+   * Removes the call from the queue, once the call has begun or will never begin. Calling this function twice is
+   * harmless.
+   */
   readonly end: () => void
 }
 
-/** A turn in a doubly linked list. */
+/** A call's position in its queue, which is a doubly linked list. */
 interface TurnNode {
   previous: TurnNode | undefined
   next: TurnNode | undefined
-  /** Opens when this turn reaches the head of the queue. A turn that was added to an empty queue has no latch. */
+  /** Opens when this call reaches the head of the queue. A call that was added to an empty queue has no latch. */
   readonly latch: Latch.Latch | undefined
 }
 
-/** Holds a queue of turns for each key. */
+/**
+ * Holds a queue of calls for each key, so that calls with the same key begin in order. A `CallTurn` is a position in
+ * such a queue.
+ */
 export class CallTurns {
-  /** The last turn of each queue, by key. */
+  /** The last call of each queue, by key. */
   readonly #lastTurns = new Map<string, TurnNode>()
 
   take(key: string): CallTurn {
@@ -50,7 +59,10 @@ export class CallTurns {
     else next?.latch?.openUnsafe()
   }
 
-  /** Runs a call with a new turn, and ends the turn when the call exits, unless the call has ended it earlier. */
+  /**
+   * Queues a call under `key` and runs it. The call is removed from the queue when it exits, unless it has called
+   * `turn.end` earlier.
+   */
   use<A, E>(key: string, call: (turn: CallTurn) => Effect.Effect<A, E>): Effect.Effect<A, E> {
     return Effect.suspend(() => {
       let turn: CallTurn | undefined

@@ -88,9 +88,9 @@ export const clientsOf = (
   hasPromises?: boolean
 ): object => {
   const clientOf = (exposed: AnyExposed, isShared: boolean): object => {
-    const untyped = makeTypeClient(link, exposed, isShared)
-    const parts: ExtendedClient = { link, exposed, isShared, untyped, typed, hasPromises }
-    return exposed.extension?.client(parts as never) ?? typed(untyped)
+    const untypedClient = makeTypeClient(link, exposed, isShared)
+    const parts: ExtendedClient = { link, exposed, isShared, untyped: untypedClient, typed, hasPromises }
+    return exposed.extension?.client(parts as never) ?? typed(untypedClient)
   }
   return Array.isArray(declarations.tags) ? clientOf(declarations as AnyExposed, false) : Object.fromEntries(
     Object.entries(declarations as ExposedTypes).map(([key, exposed]) => [key, clientOf(exposed, true)])

@@ -52,7 +52,7 @@ export type CreateArguments<S extends Schema.Top, Rest extends ReadonlyArray<unk
   Record<never, never> extends S["~type.make.in"] ? readonly [input?: S["~type.make.in"], ...Partial<Rest>]
     : readonly [input: S["~type.make.in"], ...Partial<Rest>]
 
-/** The metadata in a list. */
+/** The type of the metadata that `list` returns with each name. */
 export type ListedMetadata<L extends Listable> = L extends Schema.Top ? L["Type"] : never
 
 /** The method of a client whose declaration has the option `create`. */
@@ -89,7 +89,7 @@ const streamFromProducer = <A>(
       run(queue),
       (exit) => exit._tag === "Success" ? Queue.end(queue) : Queue.failCause(queue, exit.cause)
     )
-    // The fiber starts immediately, so that the stream keeps its position among the calls to its name.
+    // The fiber starts immediately, so that the stream keeps its position among the calls to the same process.
     yield* Effect.forkScoped(producer, { startImmediately: true })
     return Stream.fromQueue(queue)
   }))

@@ -23,7 +23,10 @@ export interface ViewFollower {
   readonly onBreak?: ((error: unknown) => void) | undefined
 }
 
-/** A view executes nothing, so its message omits the advice about retrying a call. */
+/**
+ * The `Unreachable` error of a view. Its message omits the advice about retrying a call, because following a view
+ * executes nothing.
+ */
 class ViewUnreachable extends Unreachable {
   override get message(): string {
     return `The view of "${this.name}" got no answer: ${this.detail}`
@@ -33,7 +36,10 @@ class ViewUnreachable extends Unreachable {
 const reasonOf = (error: unknown): string | undefined =>
   error instanceof Unreachable ? error._tag : error instanceof CallError ? error.reason : undefined
 
-/** The reasons of transient errors. `Stopped` is among them, because a server also sends it when its node leaves. */
+/**
+ * The `reason` values of the errors after which a view is reopened. `Stopped` is among them, because a server also
+ * sends it when its node shuts down.
+ */
 const TRANSIENT_REASONS: ReadonlyArray<string | undefined> = [
   "Unreachable",
   "Timeout",
@@ -41,7 +47,10 @@ const TRANSIENT_REASONS: ReadonlyArray<string | undefined> = [
   "MailboxFull",
   "Stopped"
 ]
-/** The reasons that a server may give while it starts, or while it still runs an earlier deployment. */
+/**
+ * The `reason` values of the errors that a server may send while it starts, or while it still runs an earlier
+ * deployment.
+ */
 const STARTUP_REASONS: ReadonlyArray<string | undefined> = ["NotRegistered", "UnknownMessage"]
 
 /** Follows a view, and reopens its stream after transient errors. Fails with the first permanent error. */
@@ -65,7 +74,8 @@ export const followView = (
         return onValue(value!)
       }
       const error = yield* Effect.match(send(name, { everyMs, ...onBreak && { whileReachable: true } }, onFrames), {
-        // A server that shuts down ends all streams with one error, which has no name.
+        // The error is rebuilt with the process's name, because a server that shuts down ends all streams with the same
+        // error, which has no name.
         onFailure: (error) =>
           error instanceof Unreachable
             ? new ViewUnreachable({ name, mayHaveRun: error.mayHaveRun, detail: error.detail })
@@ -75,13 +85,15 @@ export const followView = (
       const reason = reasonOf(error)
       if (reason === "Encoding") return yield* Effect.fail(error)
       if (value !== undefined) {
-        // The stream is reopened even after a rejection, because the page may have renewed its token since.
+        // A stream that has delivered a value is always reopened, even after a rejection, because the page may have
+        // renewed its token since.
         hadValue = true
         lastStreamError = error
         failures = 0
         deadlineMs = undefined
       } else if (reason === "NotRegistered" && reasonOf(lastStreamError) === "Stopped") {
-        // The process has stopped and its name is gone, so the process was deleted.
+        // The view fails with the earlier `Stopped` error. The process has stopped and its name is no longer
+        // registered, which means that the process was deleted.
         return yield* Effect.fail(lastStreamError)
       } else if (!TRANSIENT_REASONS.includes(reason) || !hadValue && onBreak === undefined) {
         const mayBeTransient = hadValue

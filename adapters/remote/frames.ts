@@ -19,8 +19,8 @@ export type EncodedExit = RpcMessage.ResponseExitEncoded["exit"]
 export const ACCEPT = '{"_tag":"Accept","heartbeats":true,"parts":true}'
 
 /**
- * The frame that a server sends as soon as a client has requested heartbeats, and then after each `HEARTBEAT_MS`
- * without a pushed chunk.
+ * The frame that a server sends as soon as a client has requested heartbeats, and then after each `HEARTBEAT_MS` in
+ * which the server has pushed no data of a room.
  */
 export const HEARTBEAT = '{"_tag":"Heartbeat"}'
 export const HEARTBEAT_MS = 5000

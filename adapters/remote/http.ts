@@ -31,8 +31,8 @@ class FailedHttpAttempt {
 }
 
 /**
- * How long a response may stay silent, depending on whether the server sends heartbeats, is not yet known, or sends
- * none.
+ * How long a response may stay silent before the connection counts as broken. The limit depends on whether the server
+ * sends heartbeats (`beating`), sends none (`quiet`), or has not responded yet (`unknown`).
  */
 const SILENCE_TIMEOUT_MS = { beating: 3 * HEARTBEAT_MS, unknown: 60_000, quiet: 300_000 } as const
 const PROBE_TIMEOUT_MS = 10_000
@@ -56,7 +56,8 @@ const unrepeatableBody = (body: string): RequestInit =>
 const failureOfStatus = ({ headers, redirected, status }: Response): FailedHttpAttempt =>
   new FailedHttpAttempt(
     `the server answered with the status ${status}`,
-    // After a redirect, the header describes another request, and the first request may have run.
+    // The request counts as not begun only if the response has Sworm's header and was not redirected. After a redirect,
+    // the header describes another request, and the first request may have run.
     redirected || headers.get(NOT_BEGUN_MARK.header) !== NOT_BEGUN_MARK.value,
     status < 500 && status !== 408 && status !== 429
   )
@@ -69,7 +70,7 @@ const parseLine = (line: string): Effect.Effect<FromServer, FailedHttpAttempt> =
 
 /** Creates the transport. A request is retried for up to `connectMs`, as long as retrying is safe. */
 export const makeHttpTransport = (url: string, connectMs: number): RemoteTransport => {
-  /** The silence timeout that suited the server of the last response. */
+  /** The current silence timeout, which depends on whether the server's last response had heartbeats. */
   let silenceTimeoutMs: number = SILENCE_TIMEOUT_MS.unknown
 
   const withTimeout = <A>(limitMs: number, step: () => Promise<A>, hasNotBegun = (_: unknown) => false) =>
@@ -89,7 +90,8 @@ export const makeHttpTransport = (url: string, connectMs: number): RemoteTranspo
       () =>
         probe ??= fetch(url, { method: "OPTIONS", signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) }).then(
           ({ body }) => body?.cancel(),
-          // Only a timeout counts. A server that shuts down rejects new connections, but still finishes its requests.
+          // The probe fails only if it times out. Other errors are ignored, because a server that shuts down rejects
+          // new connections but still finishes its requests.
           (error) => error?.name === "TimeoutError" && Promise.reject("the connection broke (it is silent)")
         ).finally(() => probe = undefined)
     ),

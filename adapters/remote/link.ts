@@ -65,7 +65,7 @@ const resolveUrl = (url: string, isWebSocket: boolean): string | undefined => {
   }
 }
 
-/** Creates a link, which stays open until the scope closes. */
+/** Creates a client's connection to the server (`ClientLink`), which stays open until the scope closes. */
 export const makeLink = (
   { connectTimeout = "20 seconds", headers = {}, protocol, url, webSocket, ...otherOptions }: LinkSettings
 ): Effect.Effect<ClientLink, never, Scope.Scope> =>

@@ -17,7 +17,10 @@ export interface RemoteRequest {
    * Receives encoded elements of the response stream. The server sends more elements after this effect has completed.
    */
   readonly onElements: (values: ReadonlyArray<unknown>) => Effect.Effect<void, unknown>
-  /** Whether an attempt that got no final response may have been executed. Invariant: it never becomes `false` again. */
+  /**
+   * Whether an attempt that got no final response may have been executed. Invariant: this field never becomes `false`
+   * again.
+   */
   mayHaveRun: boolean
   /** Whether an element of the response stream has arrived. From then on, the request can't be retried. */
   isStreaming: boolean

@@ -66,7 +66,7 @@ const refineError = (error: unknown, extras: CallErrorExtras, isKeyed: boolean):
   return new (isKeyed && (reason === "Timeout" || reason === "OutcomeUnknown") ? Repeatable : CallError)(props)
 }
 
-/** Whether an error says that this attempt has not reached the handler. */
+/** Whether an error shows that this attempt of a call was rejected before it reached the handler. */
 const isRejection = ({ errorSchema }: Rpc.AnyWithProps, error: unknown): boolean =>
   error instanceof CallError
     ? !(error instanceof KeyReused || ["Timeout", "OutcomeUnknown", "Crashed"].includes(error.reason))
@@ -112,14 +112,14 @@ export const makeSender = (
     if (failure === undefined) return failAsUnknown("the server has stopped it")
     return Effect.flatMap(decodeError(name, failure.error), (decoded) => {
       const error = refineError(decoded, failure.error as CallErrorExtras, isKeyed)
-      // If a retry is rejected, the outcome is still unknown, because the earlier attempt may have run.
+      // The rejection of a retry is reported as an unknown outcome, because the earlier attempt may have run.
       return mayHaveRun && isKeyed && isRejection(rpc, error)
         ? failAsUnknown(`the connection broke, and its repetition was refused (${error})`)
         : Effect.fail(mayHaveRun ? asMayHaveRun(error) : error)
     })
   }
 
-  const transmit = Effect.fnUntraced(function* (call: SentCall, message: OutgoingRequest) {
+  const encodeAndSend = Effect.fnUntraced(function* (call: SentCall, message: OutgoingRequest) {
     const { name, onElements, turn } = call
     const id = ++lastRequestId
     const frame = JSON.stringify({
@@ -170,7 +170,7 @@ export const makeSender = (
       (request) =>
         Effect.suspend(() => {
           attemptsThatMayHaveRun++
-          return Effect.mapError(transmit(call, request), (error) => {
+          return Effect.mapError(encodeAndSend(call, request), (error) => {
             if (hasNotRun(error)) attemptsThatMayHaveRun--
             return error
           })

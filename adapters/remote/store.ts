@@ -22,13 +22,17 @@ const makeStore = ({ decode, follow }: ViewSource, name: string, everyMs: number
   const subscriptions = new Set<{ readonly listener: (snapshot: AnySnapshot) => void; readonly store: object }>()
   let snapshot: AnySnapshot = CONNECTING
   let fiber: Fiber.Fiber<never, unknown> | undefined
-  /** The callers of `refresh` that wait for the stream that is being opened. */
+  /** The callers of `refresh` that wait for the first value of the view's stream that is being opened. */
   let refreshWaiters: Array<() => void> = []
-  /** The callers of `refresh` that came too late for that stream, and need another stream. */
+  /**
+   * The callers of `refresh` that arrived after the current stream was requested. Its first value may be too old for
+   * them, so they wait for another stream.
+   */
   let nextRefreshWaiters: Array<() => void> = []
 
   /**
-   * Resumes the callers of `refresh` that the current stream has served, or all callers if the view is no longer live.
+   * Resumes the callers of `refresh` for which the current stream has delivered a fresh value, and reopens the stream
+   * if other callers are waiting. If the view is no longer live, all callers are resumed.
    */
   const advanceRefreshes = (isLive: boolean): void => {
     const servedWaiters = isLive ? refreshWaiters : [...refreshWaiters, ...nextRefreshWaiters]

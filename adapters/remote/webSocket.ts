@@ -49,8 +49,9 @@ type SocketResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
 interface SocketRequest {
   readonly request: RemoteRequest
   /**
-   * The protocol bounds this queue, because the server waits for an acknowledgement of each chunk. Pushed chunks aren't
-   * acknowledged, but their reader never waits.
+   * The responses that the request has not read yet. The queue stays short, because the server waits for an
+   * acknowledgement of each chunk. The chunks that a room pushes aren't acknowledged, but they are always read
+   * immediately.
    */
   readonly responses: Queue.Queue<SocketResponse, Unreachable>
   /** The time at which the request began to wait for a connection. */
@@ -68,7 +69,7 @@ interface SocketEnd {
 }
 
 /** Whether `Web.layer` serves this URL. That layer responds with status 426 to a `GET` request without an upgrade. */
-const isServed = (url: string): Effect.Effect<boolean> =>
+const isServedByWebLayer = (url: string): Effect.Effect<boolean> =>
   Effect.promise(() =>
     fetch(url, { credentials: "include", signal: AbortSignal.timeout(HEARTBEAT_MS) })
       .then(({ body, status }) => (body?.cancel(), status === 426), () => false)
@@ -92,18 +93,20 @@ export const makeWebSocketTransport: (
      * The requests without a final response. Invariant: while `socket` is set, all of them have been sent on it, in
      * order.
      */
-    const pending = new Map<RequestId, SocketRequest>()
+    const pendingRequests = new Map<RequestId, SocketRequest>()
     /** This latch is open while requests wait for a connection. */
-    const needsConnection = Latch.makeUnsafe()
+    const connectionNeededLatch = Latch.makeUnsafe()
     let socket: WebSocketLike | undefined
     let silentTicks = 0
     let silentTicksLimit = SILENT_TICKS
 
     const updateNeedsConnection = (): void =>
-      void (socket === undefined && pending.size > 0 ? needsConnection.openUnsafe() : needsConnection.closeUnsafe())
+      void (socket === undefined && pendingRequests.size > 0
+        ? connectionNeededLatch.openUnsafe()
+        : connectionNeededLatch.closeUnsafe())
 
     const fail = ({ request, responses }: SocketRequest, detail: string): void => {
-      pending.delete(request.id)
+      pendingRequests.delete(request.id)
       Queue.failCauseUnsafe(responses, Cause.fail(noResponseError(request, detail)))
     }
 
@@ -113,9 +116,9 @@ export const makeWebSocketTransport: (
       // Other kinds of frames are ignored, because a later version of the server may send them.
       if (response._tag !== "Exit" && response._tag !== "Chunk") return
       silentTicks = 0
-      const entry = pending.get(response.requestId)
+      const entry = pendingRequests.get(response.requestId)
       if (entry === undefined) return
-      if (response._tag === "Exit") pending.delete(response.requestId)
+      if (response._tag === "Exit") pendingRequests.delete(response.requestId)
       else entry.request.isStreaming = entry.request.mayHaveRun = true
       Queue.offerUnsafe(entry.responses, response)
     }
@@ -133,7 +136,7 @@ export const makeWebSocketTransport: (
           silentTicks = 0
           updateNeedsConnection()
           newSocket.send(ACCEPT)
-          for (const { request } of pending.values()) newSocket.send(request.frame)
+          for (const { request } of pendingRequests.values()) newSocket.send(request.frame)
         }
         newSocket.onmessage = ({ data }: { readonly data: string }) => {
           try {
@@ -172,7 +175,8 @@ export const makeWebSocketTransport: (
         silentTicks++
       }
       if (socket === undefined) return { detail: noServerDetail }
-      // A server that doesn't split messages may be sending a large message, so the next connection waits longer.
+      // The silence timeout is doubled for the next connection, because a server that doesn't split messages may have
+      // been sending a large message.
       silentTicksLimit = Math.min(SILENT_TICKS_MAX, silentTicksLimit * 2)
       return { detail: "the connection broke (it is silent)" }
     })
@@ -193,7 +197,7 @@ export const makeWebSocketTransport: (
 
     /** Fails the pending requests that can't be retried after a connection has ended. The other requests stay pending. */
     const onConnectionEnd = ({ detail, isFinal = false, isRestart = false }: SocketEnd): void => {
-      const entries = [...pending.values()]
+      const entries = [...pendingRequests.values()]
       for (const entry of socket === undefined ? [] : entries) {
         if (!isRestart) entry.request.mayHaveRun = true
         entry.sinceMs = nowMs()
@@ -209,14 +213,14 @@ export const makeWebSocketTransport: (
 
     yield* Effect.forkScoped(Effect.gen(function* () {
       for (let failures = 0, wasServed = false;;) {
-        yield* needsConnection.await
+        yield* connectionNeededLatch.await
         const end = yield* runConnection
         if (socket !== undefined || end.isFinal) httpUrl = undefined
         if (httpUrl !== undefined && wasServed) {
           httpFallback = makeHttpTransport(httpUrl, connectMs)
           return onConnectionEnd({ ...end, isFinal: true })
         }
-        wasServed = httpUrl !== undefined && (yield* isServed(httpUrl))
+        wasServed = httpUrl !== undefined && (yield* isServedByWebLayer(httpUrl))
         failures = socket === undefined ? failures + 1 : 0
         onConnectionEnd(end)
         yield* Effect.sleep(retryDelayMs(failures))
@@ -224,21 +228,21 @@ export const makeWebSocketTransport: (
     }))
     yield* Effect.forkScoped(Effect.gen(function* () {
       while (true) {
-        yield* needsConnection.await
+        yield* connectionNeededLatch.await
         yield* Effect.sleep(EXPIRY_CHECK_MS)
-        for (const entry of pending.values()) {
+        for (const entry of pendingRequests.values()) {
           if (socket === undefined && nowMs() - entry.sinceMs >= connectMs) fail(entry, noServerDetail)
         }
         updateNeedsConnection()
       }
     }))
 
-    const exchange = Effect.fnUntraced(function* (request: RemoteRequest) {
-      if (pending.size >= MAX_PENDING_REQUESTS) {
+    const sendAndAwaitResponse = Effect.fnUntraced(function* (request: RemoteRequest) {
+      if (pendingRequests.size >= MAX_PENDING_REQUESTS) {
         return yield* noResponseError(request, `${MAX_PENDING_REQUESTS} others wait already`)
       }
       const responses = yield* Queue.unbounded<SocketResponse, Unreachable>()
-      pending.set(request.id, { request, responses, sinceMs: nowMs(), breaks: 0 })
+      pendingRequests.set(request.id, { request, responses, sinceMs: nowMs(), breaks: 0 })
       socket?.send(request.frame)
       updateNeedsConnection()
       request.onQueued()
@@ -248,15 +252,17 @@ export const makeWebSocketTransport: (
           return response.exit
         }
         yield* request.onElements(response.values)
-        if (pending.has(request.id) && !("pushed" in response)) socket?.send(`{"_tag":"Ack","requestId":${request.id}}`)
+        if (pendingRequests.has(request.id) && !("pushed" in response)) {
+          socket?.send(`{"_tag":"Ack","requestId":${request.id}}`)
+        }
       }
     })
 
     return (request) =>
       httpFallback?.(request) ?? Effect.ensuring(
-        Effect.catch(exchange(request), (error) => httpFallback?.(request) ?? Effect.fail(error)),
+        Effect.catch(sendAndAwaitResponse(request), (error) => httpFallback?.(request) ?? Effect.fail(error)),
         Effect.sync(() => {
-          if (pending.delete(request.id)) socket?.send(`{"_tag":"Interrupt","requestId":${request.id}}`)
+          if (pendingRequests.delete(request.id)) socket?.send(`{"_tag":"Interrupt","requestId":${request.id}}`)
         })
       )
   }

@@ -104,20 +104,22 @@ interface PageEvents {
 
 const storeOf = ({ link }: RoomSessionParts, session: RoomSession, call: unknown): object => {
   const leave = (): void => void Effect.runForkWith(link.services)(session.leave("connecting"))
-  // A browser can keep a hidden page in its cache, and show that page again.
+  // The store rejoins the room on `pageshow`, because a browser can keep a hidden page in its cache and show that page
+  // again.
   const rejoin = (): void => void (session.isStarted || session.start())
   const watchPage = (method: keyof PageEvents): void => {
     const page = globalThis as PageEvents
     page[method]?.("pagehide", leave)
     page[method]?.("pageshow", rejoin)
   }
-  const use = (unsubscribe: () => void): () => void => {
+  const trackSubscription = (unsubscribe: () => void): () => void => {
     usedStores.set(session, store)
     watchPage("addEventListener")
     rejoin()
     return () => {
       unsubscribe()
-      // Frameworks unsubscribe and subscribe again in one step, which must not close the connection.
+      // The store leaves the room in a microtask, because frameworks often unsubscribe and resubscribe in the same
+      // tick, which must not close the connection.
       queueMicrotask(() => {
         if (session.isUsed || !usedStores.delete(session)) return
         watchPage("removeEventListener")
@@ -128,40 +130,49 @@ const storeOf = ({ link }: RoomSessionParts, session: RoomSession, call: unknown
   const store: RoomStore<unknown, unknown, unknown, unknown, unknown, unknown> = {
     call,
     getSnapshot: () => session.snapshot,
-    subscribe: (subscriber) => use(session.subscribe(subscriber)),
-    listen: (listener) => use(session.listen(listener)),
+    subscribe: (subscriber) => trackSubscription(session.subscribe(subscriber)),
+    listen: (listener) => trackSubscription(session.listen(listener)),
     retry: () => session.retry(),
     setPresence: (presence) => session.setPresence(presence)
   }
   return store
 }
 
-/** Keeps each store for as long as its session is open, even if the page has kept only a listener. */
+/**
+ * Prevents each room store from being garbage-collected while its session is open, even if the page refers only to a
+ * listener.
+ */
 const usedStores = new WeakMap<RoomSession, object>()
 
-/** Equal arguments give the same store for as long as anything refers to it. */
+/**
+ * Returns the `join` method of a client with promises. Equal arguments give the same store for as long as anything
+ * refers to that store.
+ */
 const joinWithPromises = (parts: RoomSessionParts, callsOf: CallsOf): (name: string, payload: unknown) => object => {
   const encodePayload = conversionOf("encode", parts.settings.join.payloadSchema, "")
   const stores = new Map<string, WeakRef<object>>()
-  const collected = new FinalizationRegistry<string>((key) => stores.get(key)?.deref() ?? stores.delete(key))
-  return (name, given) => {
-    const payload = payloadOf(parts.settings.join.payloadSchema, given)
+  const storeFinalizers = new FinalizationRegistry<string>((key) => stores.get(key)?.deref() ?? stores.delete(key))
+  return (name, givenPayload) => {
+    const payload = payloadOf(parts.settings.join.payloadSchema, givenPayload)
     const encoded = encodePayload(name, payload)
-    // All payloads that don't fit share one store, which ends with the error.
+    // All invalid payloads for a room share one key, and therefore one store, which ends with the encoding error.
     const key = JSON.stringify(encoded._tag === "Success" ? [name, encoded.value] : [name])
-    const known = stores.get(key)?.deref()
-    if (known !== undefined) return known
+    const existingStore = stores.get(key)?.deref()
+    if (existingStore !== undefined) return existingStore
     const session = new RoomSession(parts, name, payload)
     const store = storeOf(parts, session, callsOf(session))
     stores.set(key, new WeakRef(store))
-    collected.register(store, key)
+    storeFinalizers.register(store, key)
     return store
   }
 }
 
-/** Applies the defaults of a payload. If the input doesn't fit, sending it reports why. */
-const payloadOf = (schema: Schema.Top, given: unknown): unknown => {
-  const input = given === undefined && "fields" in schema ? {} : given
+/**
+ * Applies the schema's defaults to a payload. An invalid payload is returned unchanged, so that sending it reports the
+ * error.
+ */
+const payloadOf = (schema: Schema.Top, givenPayload: unknown): unknown => {
+  const input = givenPayload === undefined && "fields" in schema ? {} : givenPayload
   return Option.getOrElse(schema.makeOption(input as never), () => input)
 }
 
@@ -169,7 +180,10 @@ const payloadOf = (schema: Schema.Top, given: unknown): unknown => {
 
 const MAX_UNREAD_UPDATES = 4096
 
-/** Ends a queue once the session has ended, and passes all earlier snapshots to `onSnapshot`. */
+/**
+ * Subscribes to a session until the scope closes. Each change of the session goes to `onSnapshot`, and `queue` ends or
+ * fails when the session ends.
+ */
 const feedQueue = <A>(
   session: RoomSession,
   queue: Queue.Queue<A, unknown>,
@@ -188,9 +202,9 @@ const untilScopeCloses = (subscribe: () => () => void): Effect.Effect<unknown, n
 const valuesOf = (session: RoomSession): Stream.Stream<RoomValue<unknown, unknown>, unknown> =>
   Stream.unwrap(Effect.gen(function* () {
     const queue = yield* Queue.sliding<RoomValue<unknown, unknown>, unknown>(1)
-    let last: unknown
+    let lastValue: unknown
     yield* feedQueue(session, queue, ({ value }) => {
-      if (value !== undefined && value !== last) Queue.offerUnsafe(queue, last = value)
+      if (value !== undefined && value !== lastValue) Queue.offerUnsafe(queue, lastValue = value)
     })
     return Stream.fromQueue(queue)
   }))
@@ -198,7 +212,7 @@ const valuesOf = (session: RoomSession): Stream.Stream<RoomValue<unknown, unknow
 const updatesOf = (session: RoomSession): Stream.Stream<RoomUpdate<unknown, unknown>, unknown> =>
   Stream.suspend(() => {
     let hasOverflowed = false
-    const untilOverflow = Stream.unwrap(Effect.gen(function* () {
+    const updatesUntilOverflow = Stream.unwrap(Effect.gen(function* () {
       const queue = yield* Queue.dropping<RoomUpdate<unknown, unknown>, unknown | Cause.Done>(MAX_UNREAD_UPDATES)
       const offer = (update: RoomUpdate<unknown, unknown>): void => {
         if (!Queue.offerUnsafe(queue, update)) hasOverflowed ||= Queue.endUnsafe(queue)
@@ -212,7 +226,7 @@ const updatesOf = (session: RoomSession): Stream.Stream<RoomUpdate<unknown, unkn
       )
       return Stream.fromQueue(queue)
     }))
-    return Stream.concat(untilOverflow, Stream.suspend(() => hasOverflowed ? updatesOf(session) : Stream.empty))
+    return Stream.concat(updatesUntilOverflow, Stream.suspend(() => hasOverflowed ? updatesOf(session) : Stream.empty))
   })
 
 const joinWithEffects = (parts: RoomSessionParts, callsOf: CallsOf) =>
@@ -220,14 +234,15 @@ const joinWithEffects = (parts: RoomSessionParts, callsOf: CallsOf) =>
     const session = new RoomSession(parts, name, payloadOf(parts.settings.join.payloadSchema, payload))
     const leave = Effect.suspend(() => session.leave("ended"))
     yield* Effect.acquireRelease(Effect.sync(() => session.start()), () => leave)
-    const late = () => Effect.fail(session.snapshot.error ?? session.notJoined())
-    const first = Effect.timeoutOrElse(Stream.runHead(valuesOf(session)), {
+    const failWithTimeout = () => Effect.fail(session.snapshot.error ?? session.notJoined())
+    const awaitFirstValue = Effect.timeoutOrElse(Stream.runHead(valuesOf(session)), {
       duration: parts.link.connectMs,
-      orElse: late
+      orElse: failWithTimeout
     })
-    // A stream without a value means that the client has been closed.
-    if (Option.isNone(yield* Effect.onError(first, () => leave))) return yield* Effect.interrupt
-    const joined: JoinedRoom<unknown, unknown, unknown, unknown, unknown, unknown> = {
+    // The join is interrupted if the stream of values ends without a value, which means that the client has been
+    // closed.
+    if (Option.isNone(yield* Effect.onError(awaitFirstValue, () => leave))) return yield* Effect.interrupt
+    const joinedRoom: JoinedRoom<unknown, unknown, unknown, unknown, unknown, unknown> = {
       call: callsOf(session),
       value: Effect.sync(() => session.snapshot.value!),
       values: valuesOf(session),
@@ -235,10 +250,10 @@ const joinWithEffects = (parts: RoomSessionParts, callsOf: CallsOf) =>
       setPresence: (presence) =>
         Effect.try({ try: () => session.setPresence(presence), catch: (error) => error as SwormError.InvalidInput })
     }
-    return joined
+    return joinedRoom
   })
 
-// ---- both
+// ---- clients of both kinds
 
 /** Returns the typed client of a room's type, with `join`. */
 export const extendClient = (settings: RoomSettings, messages: RoomMessages, client: ExtendedClient): object => {
@@ -255,7 +270,8 @@ export const extendClient = (settings: RoomSettings, messages: RoomMessages, cli
     encodePresence: conversionOf("encode", ownPresence, ""),
     open: new Set()
   }
-  // This finalizer is later than the link's own, so it runs while the link can still send.
+  // This finalizer leaves all rooms when the client closes. It is added after the finalizer of the client's connection,
+  // so it runs first, while the connection can still send.
   const leaveAll = Effect.suspend(() =>
     Effect.forEach([...parts.open], (session) => session.leave("ended"), { concurrency: "unbounded", discard: true })
   )
@@ -267,17 +283,20 @@ export const extendClient = (settings: RoomSettings, messages: RoomMessages, cli
     }
   }
   const { create, methods } = untyped
-  /** Set while the typed client builds the methods of a session, so that the methods share its view stores. */
-  let wrap: ((send: SendMessage) => SendMessage) | undefined
+  /**
+   * Wraps each method so that its calls come from a session's connection. The variable is set only while the typed
+   * client builds the methods of a session. Reusing the typed client lets those methods share its view stores.
+   */
+  let wrapSend: ((send: SendMessage) => SendMessage) | undefined
   const clientOf = typed({
     ...untyped,
-    methods: (method) => methods((send, isStream) => method(wrap?.(send) ?? send, isStream)),
+    methods: (method) => methods((send, isStream) => method(wrapSend?.(send) ?? send, isStream)),
     create: create && ((name, input) => Effect.tap(create(name, input), () => Effect.sync(() => retry(name))))
   }) as (name: string) => unknown
   const callsOf: CallsOf = (session) => {
-    wrap = session.fromConnection
+    wrapSend = session.fromConnection
     const calls = clientOf(session.name)
-    wrap = undefined
+    wrapSend = undefined
     return calls
   }
   return Object.assign(clientOf, { join: (hasPromises ? joinWithPromises : joinWithEffects)(parts, callsOf) })

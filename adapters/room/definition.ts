@@ -26,7 +26,10 @@ const ConnectionSecretBase: Context.ServiceClass<ConnectionSecret, "sworm/room/C
     "sworm/room/ConnectionSecret"
   )
 
-/** The secret that the current message has presented. `Connected` provides this service, and `caller` needs it. */
+/**
+ * The secret of the connection from which the current message claims to come. `Connected` provides this service, and
+ * `caller` needs it.
+ */
 export class ConnectionSecret extends ConnectionSecretBase {}
 
 const ConnectedBase: RpcMiddleware.ServiceClass<
@@ -85,7 +88,10 @@ export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices
   readonly kick: (self: RoomOwner, id: number) => Effect.Effect<void>
 }
 
-/** The hidden messages of a room, as far as `toLayer` needs their types to infer services. */
+/**
+ * The messages that `Room.from` adds to a process type for internal use, as far as `toLayer` needs their types to infer
+ * services.
+ */
 export type HiddenMessages<Join> = Join extends Rpc.Rpc<infer _T, infer _P, infer _S, infer _E, infer M, infer _R>
   ? Rpc.Rpc<"~Join", Schema.Never, Schema.Void, Schema.Never, M> | Rpc.Rpc<"~Sweep", Schema.Never>
   : never
@@ -102,14 +108,21 @@ export type RoomType<T extends Process.Any, Join extends Rpc.Any, Data, Event, P
 interface DeclaredRoom {
   readonly settings: RoomSettings
   readonly messages: RoomMessages
-  /** `handlers` creates the host, so that a page, which only declares the room, doesn't load the code of collections. */
+  /**
+   * The room's implementation. `Room.handlers` creates it, so that a page that only declares the room doesn't load the
+   * code of collections.
+   */
   host?: RoomHost
 }
 
-/** The rooms by the `views` of their types, which `Sends.from` keeps when it copies a type. */
+/**
+ * The declared rooms. The key is the `views` object of a room's process type, because that object stays the same when
+ * `Sends.from` copies the type.
+ */
 const declaredRooms = new WeakMap<object, DeclaredRoom>()
 
-const invalid = (what: string, detail: string): SwormError.InvalidInput => new SwormError.InvalidInput({ what, detail })
+const invalidInputError = (what: string, detail: string): SwormError.InvalidInput =>
+  new SwormError.InvalidInput({ what, detail })
 
 /** Checks a call of `Remote.expose`, and returns what the room adds to its clients and web servers. */
 const extensionOf = (
@@ -117,13 +130,18 @@ const extensionOf = (
   tags: ReadonlyArray<string>,
   isEnabled: boolean
 ): (Extension & ServedExtension) | undefined => {
-  const hidden = tags.find((tag) => tag.startsWith(HIDDEN))
-  if (hidden !== undefined) {
-    throw invalid("exposed message", `"${hidden}" is internal to rooms. To let clients join, use the option room: true`)
+  const internalTag = tags.find((tag) => tag.startsWith(HIDDEN))
+  if (internalTag !== undefined) {
+    throw invalidInputError(
+      "exposed message",
+      `"${internalTag}" is internal to rooms. To let clients join, use the option room: true`
+    )
   }
   if (!isEnabled) return undefined
-  const taken = tags.find((tag) => Object.hasOwn(messages.exposed, tag))
-  if (taken !== undefined) throw invalid("option room", `a message or view is exposed as "${taken}" already`)
+  const conflictingTag = tags.find((tag) => Object.hasOwn(messages.exposed, tag))
+  if (conflictingTag !== undefined) {
+    throw invalidInputError("option room", `a message or view is exposed as "${conflictingTag}" already`)
+  }
   return {
     messages: Object.values(messages.exposed),
     headers: [CONNECTION_HEADER],
@@ -171,27 +189,27 @@ export const from = <
   options: RoomSchemas<Join, Data, Event, Presence, OwnerServices> & RoomLimits & NoInfer<OwnerRule<Join>>
 ): RoomType<T, Join, Data["Type"], Event["Type"], Presence["Type"], OwnerServices> => {
   const settings = settingsOf(type.name, options)
-  const reserved = type.protocol.find(({ _tag }) => _tag.startsWith(HIDDEN))
-  if (reserved !== undefined || declaredRooms.has(type.views)) {
+  const reservedMessage = type.protocol.find(({ _tag }) => _tag.startsWith(HIDDEN))
+  if (reservedMessage !== undefined || declaredRooms.has(type.views)) {
     const detail = `Room.from takes a type once, and reserves the tags that begin with "${HIDDEN}"`
-    throw invalid(`process type "${type.name}"`, detail)
+    throw invalidInputError(`process type "${type.name}"`, detail)
   }
-  const declared: DeclaredRoom = { settings, messages: messagesOf(settings) }
-  declaredRooms.set(type.views, declared)
+  const declaredRoom: DeclaredRoom = { settings, messages: messagesOf(settings) }
+  declaredRooms.set(type.views, declaredRoom)
   const onHost = <A, E>(operation: (host: RoomHost) => Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.suspend(() =>
-      declared.host === undefined
-        ? Effect.die(invalid(`room "${type.name}"`, "spread Room.handlers into the handlers of its layer"))
-        : operation(declared.host)
+      declaredRoom.host === undefined
+        ? Effect.die(invalidInputError(`room "${type.name}"`, "spread Room.handlers into the handlers of its layer"))
+        : operation(declaredRoom.host)
     )
   const room: Room<Join, unknown, unknown, unknown, never> = {
-    "~extend": (tags, isEnabled) => extensionOf(declared, tags, isEnabled),
+    "~extend": (tags, isEnabled) => extensionOf(declaredRoom, tags, isEnabled),
     emit: (self, event, audience) => onHost((host) => host.emit(self as never, event, audience)),
     connections: (self) => onHost((host) => host.connections(self as never)),
     caller: (self) => Effect.flatMap(ConnectionSecret, (token) => onHost((host) => host.caller(self as never, token))),
     kick: (self, id) => onHost((host) => host.kick(self as never, id))
   }
-  return { ...type, protocol: [...type.protocol, ...declared.messages.hidden], ...room } as never
+  return { ...type, protocol: [...type.protocol, ...declaredRoom.messages.hidden], ...room } as never
 }
 
 // ---- the implementation
@@ -277,10 +295,10 @@ export const handlers = <T extends AnyRoom, RConnect = never, RSnapshot = never,
   type: T,
   hooks: Hooks<NoInfer<T>, RConnect, RSnapshot, RClose> & NoInfer<ConnectRule<TypesOf<T>["data"]>>
 ): HiddenHandlers<RConnect | RSnapshot | TypesOf<T>["ownerServices"], RClose> => {
-  const declared = declaredRooms.get(type.views)
-  if (declared === undefined) {
-    throw invalid(`process type "${type.name}"`, "Room.handlers takes the result of Room.from")
+  const declaredRoom = declaredRooms.get(type.views)
+  if (declaredRoom === undefined) {
+    throw invalidInputError(`process type "${type.name}"`, "Room.handlers takes the result of Room.from")
   }
-  declared.host ??= new RoomHost(type, declared.settings, declared.messages)
-  return declared.host.handlers(hooks as unknown as AnyHooks) as never
+  declaredRoom.host ??= new RoomHost(type, declaredRoom.settings, declaredRoom.messages)
+  return declaredRoom.host.handlers(hooks as unknown as AnyHooks) as never
 }

@@ -1,6 +1,7 @@
 /**
- * Publishes the stored entries and the presence of a room to the web servers, over one feed for each server. All of this
- * is only in memory: after a move, the servers reopen their feeds, and the clients resend their presence.
+ * Publishes the stored log entries and the presence of a room to the web servers. Each server reads one stream, which
+ * is called its _feed_. Feeds and presence are only in memory: after a move, the servers reopen their feeds, and the
+ * clients resend their presence.
  */
 import { type Cause, type Context, Effect, Function, Metric, Queue, Stream } from "effect"
 import { Process } from "../../mod.ts"
@@ -8,29 +9,35 @@ import { roomCloses, roomEvents } from "./metrics.ts"
 import { audienceBytes, type FeedItem, type RoomEntry } from "./protocol.ts"
 import type { RoomImage, RoomSelf } from "./records.ts"
 
-/** A feed whose reader falls this far behind is ended. The server then reopens the feed at its position. */
+/**
+ * A web server's stream of room events is ended if this many bytes are unread. The server then reopens the stream after
+ * the last entry that it has read.
+ */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024
-/** The estimated memory of an item besides its text. */
-const ITEM_BYTES = 128
+/** The estimated memory use of a queued item, in addition to its text. */
+const ITEM_OVERHEAD_BYTES = 128
 
-const weightOf = (item: FeedItem): number =>
-  ITEM_BYTES +
+const estimatedBytesOf = (item: FeedItem): number =>
+  ITEM_OVERHEAD_BYTES +
   ("presence" in item ? item.presence.length : "event" in item ? item.event!.length + audienceBytes(item) : 0)
 
 export class Feed {
-  /** The connections whose sockets the feed's server has, and the version of that claim. */
+  /**
+   * The ids of the connections whose sockets this feed's web server has, according to that server's last report.
+   * `version` is the number of that report, or 0 before the first report.
+   */
   claimed: ReadonlyArray<number> = []
   version = 0
   readonly #queue = Effect.runSync(Queue.unbounded<FeedItem, Cause.Done>())
   #unreadBytes = 0
 
   readonly items: Stream.Stream<FeedItem> = Stream.mapArray(Stream.fromQueue(this.#queue), (items) => {
-    for (const item of items) this.#unreadBytes -= weightOf(item)
+    for (const item of items) this.#unreadBytes -= estimatedBytesOf(item)
     return items
   })
 
   push(item: FeedItem): void {
-    if ((this.#unreadBytes += weightOf(item)) > MAX_UNREAD_BYTES) this.end()
+    if ((this.#unreadBytes += estimatedBytesOf(item)) > MAX_UNREAD_BYTES) this.end()
     else Queue.offerUnsafe(this.#queue, item)
   }
 
@@ -42,12 +49,15 @@ export class Feed {
 export class Feeds {
   readonly open: Map<string, Feed> = new Map()
   readonly #presence = new Map<number, { readonly version: number; readonly json: string }>()
-  /** The services of the room's code, which have the registry of metrics. */
+  /** The Effect services of the room's code, which are needed to update metrics. */
   #services: Context.Context<never> | undefined
-  /** The position up to which the feeds have all entries. */
-  #head: number | undefined
+  /** The position of the last log entry that has been published to the web servers. */
+  #publishedPosition: number | undefined
 
-  /** Returns the feeds of a room. From the first call on, they get each entry once its turn is stored. */
+  /**
+   * Returns the streams through which a room publishes to the web servers. From the first call on, each log entry is
+   * published as soon as its turn is stored.
+   */
   static of(self: RoomSelf): Effect.Effect<Feeds> {
     return Effect.contextWith((services: Context.Context<never>) => {
       const feeds = Feeds.#ofMemo(Process.memo<RoomImage>(self))
@@ -58,11 +68,11 @@ export class Feeds {
 
   static readonly #ofMemo = Function.memoize((memo: ReturnType<typeof Process.memo<RoomImage>>): Feeds => {
     const feeds = new Feeds()
-    memo.onStored((image) => feeds.#publish(image))
+    memo.onStored((roomData) => feeds.#publish(roomData))
     return feeds
   })
 
-  /** The presence of all connections, for a new feed. */
+  /** The current presence of all connections, which is sent to a web server that opens its feed. */
   get peers(): ReadonlyArray<FeedItem> {
     return Array.from(this.#presence, ([peer, { json }]) => ({ peer, presence: json }))
   }
@@ -77,19 +87,27 @@ export class Feeds {
     for (const feed of this.open.values()) feed.push(item)
   }
 
-  #publish(image: RoomImage | undefined): void {
+  #publish(roomData: RoomImage | undefined): void {
     const entries: Array<RoomEntry> = []
-    for (let one = image?.appended; one?.isPublished === false; one = one.previous) {
-      one.isPublished = true
-      entries.push(one.entry)
+    for (
+      let appendedEntry = roomData?.appended;
+      appendedEntry?.isPublished === false;
+      appendedEntry = appendedEntry.previous
+    ) {
+      appendedEntry.isPublished = true
+      entries.push(appendedEntry.entry)
     }
-    if (image?.appended !== undefined) image.appended.previous = undefined
-    // The room continues with stored data that it has not published, such as the data of another instance.
-    if (image === undefined || (this.#head ?? 0) > 0 && image.head - entries.length !== this.#head) {
+    if (roomData?.appended !== undefined) roomData.appended.previous = undefined
+    // All feeds are ended if the stored log doesn't continue from the last published entry, for example because the
+    // room has loaded the data of another instance. The web servers then reopen their feeds.
+    if (
+      roomData === undefined ||
+      (this.#publishedPosition ?? 0) > 0 && roomData.head - entries.length !== this.#publishedPosition
+    ) {
       for (const feed of this.open.values()) feed.end()
       this.#presence.clear()
     }
-    this.#head = image?.head
+    this.#publishedPosition = roomData?.head
     for (const entry of entries.reverse()) {
       this.#push(entry)
       if (entry.event !== undefined) roomEvents.updateUnsafe(1, this.#services!)

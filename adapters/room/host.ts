@@ -1,4 +1,7 @@
-/** The side of a room that runs in its process: the operations of the user's code, and the handlers of the hidden messages. */
+/**
+ * The side of a room that runs in its process: the operations that the user's code calls, and the handlers of the
+ * room's internal messages.
+ */
 import { Cause, Effect, Function, HashMap, Option, Schedule, Stream } from "effect"
 import { Process, SwormError } from "../../mod.ts"
 import { conversionOf } from "../remote/sending.ts"
@@ -32,22 +35,36 @@ export interface AnyHooks {
 
 type Encoder = (self: RoomSelf, value: unknown) => Effect.Effect<string>
 
-/** How often the room tries to store the sweep after a feed has ended. Failing that, the idle sweep finds the connections. */
-const REVIEW_RETRIES = { schedule: /* @__PURE__ */ Schedule.spaced("5 seconds"), times: 10 }
+/**
+ * The retries for storing the timer that closes lost connections, after a web server has disconnected. If all attempts
+ * fail, the room's periodic check finds those connections later.
+ */
+const GRACE_UPDATE_RETRIES = { schedule: /* @__PURE__ */ Schedule.spaced("5 seconds"), times: 10 }
 
-/** The key covers the owner, so a secret that another user presents finds no connection. */
-const keyOf = (owner: string, token: string): Effect.Effect<string> => sha256(JSON.stringify([owner, token]))
+/**
+ * Returns the key under which a connection is stored. The hash includes the owner, so another user who presents the
+ * same secret finds no connection.
+ */
+const connectionKeyOf = (owner: string, token: string): Effect.Effect<string> => sha256(JSON.stringify([owner, token]))
 
-/** Returns the fields of a value that a struct declares. Decoding doesn't suffice, since an empty struct keeps all fields. */
+/**
+ * Returns only those fields of a value that a struct declares. Decoding the value is not enough, because an empty
+ * struct keeps all fields.
+ */
 const declaredFields = ({ fields }: AnyStruct, value: unknown): object => {
-  const given = Object(value) as Readonly<Record<string, unknown>>
-  return Object.fromEntries(Object.keys(fields).filter((key) => key in given).map((key) => [key, given[key]]))
+  const givenFields = Object(value) as Readonly<Record<string, unknown>>
+  return Object.fromEntries(
+    Object.keys(fields).filter((key) => key in givenFields).map((key) => [key, givenFields[key]])
+  )
 }
 
-/** A broadcast with one event for each connection asks for the same list in every turn. */
-const listOf = /* @__PURE__ */ Function.memoize((open: RoomImage["open"]): ReadonlyArray<RoomConnection<unknown>> =>
-  Array.from(HashMap.values(open), connectionOf).sort((a, b) => a.id - b.id)
-)
+/**
+ * Returns the open connections, sorted by id. The list is memoized, because a room that sends each connection its own
+ * event requests the same list in every turn.
+ */
+const sortedConnectionsOf = /* @__PURE__ */ Function.memoize((
+  open: RoomImage["open"]
+): ReadonlyArray<RoomConnection<unknown>> => Array.from(HashMap.values(open), connectionOf).sort((a, b) => a.id - b.id))
 
 /** Serves all rooms of one process type. */
 export class RoomHost {
@@ -94,13 +111,14 @@ export class RoomHost {
       // An event that no connection can receive is not stored.
       if (HashMap.isEmpty((yield* this.#records.read(self)).open) || to?.length === 0) return
       yield* Feeds.of(self)
-      // The lists are copied, since the entry is published after the turn.
+      // The lists of receivers are copied, because the event is published after the turn, and the caller could change
+      // the lists before then.
       yield* this.#records.append(self, { event: json, ...to && { to: [...to] }, ...except && { except: [...except] } })
     })
   }
 
   connections(self: RoomSelf): Effect.Effect<ReadonlyArray<RoomConnection<unknown>>> {
-    return Effect.map(this.#records.read(self), ({ open }) => listOf(open))
+    return Effect.map(this.#records.read(self), ({ open }) => sortedConnectionsOf(open))
   }
 
   caller(self: RoomSelf, token: string): Effect.Effect<RoomConnection<unknown>, NotConnected> {
@@ -109,17 +127,17 @@ export class RoomHost {
 
   kick(self: RoomSelf, id: number): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      const found = HashMap.findFirst((yield* this.#records.read(self)).open, (record) => record.id === id)
-      if (Option.isNone(found)) return
+      const foundEntry = HashMap.findFirst((yield* this.#records.read(self)).open, (record) => record.id === id)
+      if (Option.isNone(foundEntry)) return
       yield* Feeds.of(self)
-      yield* this.#records.beginClose(self, found.value[1], "Kicked")
+      yield* this.#records.beginClose(self, foundEntry.value[1], "Kicked")
       yield* sweepWithin(self as ClosingSelf, 0)
     })
   }
 
   #findOpen(self: RoomSelf, token: string): Effect.Effect<ConnectionRecord | undefined> {
     return Effect.zipWith(
-      Effect.flatMap(this.#owner, (owner) => keyOf(owner, token)),
+      Effect.flatMap(this.#owner, (owner) => connectionKeyOf(owner, token)),
       this.#records.read(self),
       (key, { open }) => Option.getOrUndefined(HashMap.get(open, key))
     )
@@ -136,7 +154,7 @@ export class RoomHost {
     return Effect.map(Feeds.of(self), this.#closerOf)
   }
 
-  // ---- hidden messages
+  // ---- handlers of the internal messages
 
   handlers(hooks: AnyHooks): object {
     const closeHook = (self: RoomSelf): CloseHook => (record, reason) =>
@@ -150,8 +168,8 @@ export class RoomHost {
           Effect.all([this.#closer(self), this.#findOpen(self, token)]),
           ([closer, record]) => record === undefined ? Effect.void : closer.close(self, record, "Left", closeHook(self))
         ),
-      "~Feed": (request: Protocol.FeedRequest, self: ClosingSelf) => this.#feed(self, request),
-      "~Claim": (request: Protocol.ClaimRequest, self: ClosingSelf) => this.#claim(self, request),
+      "~Feed": (request: Protocol.FeedRequest, self: ClosingSelf) => this.#openFeed(self, request),
+      "~Claim": (request: Protocol.ClaimRequest, self: ClosingSelf) => this.#recordClaimedConnections(self, request),
       "~Sweep": (_: unknown, self: ClosingSelf) =>
         Effect.flatMap(this.#closer(self), (closer) => closer.sweep(self, closeHook(self)))
     }
@@ -162,24 +180,26 @@ export class RoomHost {
     return Effect.gen({ self: this }, function* () {
       const { after, input, token } = request
       const [closer, owner] = [yield* this.#closer(self), yield* this.#owner]
-      const key = yield* keyOf(owner, token)
-      const resumed = Option.getOrUndefined(HashMap.get((yield* this.#records.read(self)).open, key))
-      const record = resumed ?? (yield* this.#connect(self, key, input, hooks))
+      const key = yield* connectionKeyOf(owner, token)
+      const resumedRecord = Option.getOrUndefined(HashMap.get((yield* this.#records.read(self)).open, key))
+      const record = resumedRecord ?? (yield* this.#connect(self, key, input, hooks))
       const { id } = record
       yield* closer.joined(self, id)
-      // The client chooses `after`, and must not get the events from before its connection. A client whose user has
-      // changed has the state of another connection.
-      const mayReplay = resumed !== undefined && (request.id ?? id) === id && after !== undefined &&
-        after >= resumed.since
-      const missed = mayReplay ? yield* this.#records.entriesAfter(self, after) : undefined
-      // A client that is ahead has met a later instance, or the store has lost writes. The entry makes this turn a write,
-      // which the store rejects if this instance is outdated, so the client doesn't go back to an earlier snapshot.
+      // Missed events are replayed only to a client that resumes the same connection, from a position within that
+      // connection's lifetime. The client chooses `after`, and must not get events from before it connected. A client
+      // whose user has changed has the state of another connection, and needs a snapshot.
+      const mayReplay = resumedRecord !== undefined && (request.id ?? id) === id && after !== undefined &&
+        after >= resumedRecord.since
+      const missedItems = mayReplay ? yield* this.#records.entriesAfter(self, after) : undefined
+      // An empty log entry is appended if the client's position is beyond the end of the log. Either a later instance
+      // of the room has served the client, or the store has lost writes. The entry forces a write, which the store
+      // rejects if this instance is outdated, so the client doesn't go back to an earlier snapshot.
       if (mayReplay && after > (yield* this.#records.read(self)).head) yield* this.#records.append(self, {})
-      const snapshot = missed === undefined
+      const snapshot = missedItems === undefined
         ? `,"snapshot":${yield* this.#encodeSnapshot(self, yield* hooks.snapshot(connectionOf(record), self))}`
         : ""
       const { head: seq } = yield* this.#records.read(self)
-      const events = (missed ?? []).filter((entry) => entry.event !== undefined && Protocol.isFor(entry, id))
+      const events = (missedItems ?? []).filter((entry) => entry.event !== undefined && Protocol.isFor(entry, id))
       return {
         id,
         seq,
@@ -192,7 +212,8 @@ export class RoomHost {
   #connect(self: RoomSelf, key: string, payload: unknown, hooks: AnyHooks): Effect.Effect<ConnectionRecord, unknown> {
     return Effect.gen({ self: this }, function* () {
       const { join, maxConnections } = this.#settings
-      // The request makes the payload optional, so that a `join` without a payload needs none.
+      // A missing payload is rejected here if the schema of `join` requires a payload. The request's own schema makes
+      // the payload optional, so that a `join` without a payload can omit it.
       if (payload === undefined && Option.isNone(join.payloadSchema.makeOption(undefined as never))) {
         return yield* this.#records.reject(self, "the payload of join is missing")
       }
@@ -213,17 +234,21 @@ export class RoomHost {
       if (presence === undefined) {
         return yield* new SwormError.InvalidInput({ what: "presence", detail: "give Room.from the option presence" })
       }
-      const own = declaredFields(this.#ownPresence, value)
-      const json = JSON.stringify(yield* Effect.orDie(this.#encodeOwnPresence(self.name, own)))
-      const oversized = Protocol.oversizedPresence(json, maxPresenceBytes)
-      if (oversized !== undefined) return yield* oversized
-      const [feeds, key] = [yield* Feeds.of(self), yield* keyOf(yield* this.#owner, token)]
-      // The lookup and the change are one step, so that no close is published between them. A room that has just moved
-      // has no memo yet. Its clients resend their presence once their feed is open, which loads the memo.
+      const ownPresenceFields = declaredFields(this.#ownPresence, value)
+      const json = JSON.stringify(yield* Effect.orDie(this.#encodeOwnPresence(self.name, ownPresenceFields)))
+      const sizeError = Protocol.oversizedPresence(json, maxPresenceBytes)
+      if (sizeError !== undefined) return yield* sizeError
+      const [feeds, key] = [yield* Feeds.of(self), yield* connectionKeyOf(yield* this.#owner, token)]
+      // The connection is looked up and its presence is set without yielding, so that the connection can't be closed in
+      // between. A room that has just moved has not loaded its connections yet, and rejects the request. Its clients
+      // resend their presence once their web server has reopened its feed, which loads the connections.
       const open = Process.memo<RoomImage>(self).get()?.open
       const record = open && Option.getOrUndefined(HashMap.get(open, key))
       if (record === undefined) return yield* new NotConnected({ name: self.name })
-      const encoded = this.#encodePresence(self.name, { ...own, ...declaredFields(connection, record.data) })
+      const encoded = this.#encodePresence(self.name, {
+        ...ownPresenceFields,
+        ...declaredFields(connection, record.data)
+      })
       if (encoded._tag === "Success") return feeds.setPresence(record.id, version, JSON.stringify(encoded.value))
       yield* Effect.logWarning(
         `A presence in the room "${self.name}" is not shown, since the connection's data doesn't fit the schema of presence: ` +
@@ -232,29 +257,37 @@ export class RoomHost {
     })
   }
 
-  #feed(self: ClosingSelf, { after, feed: id }: Protocol.FeedRequest): Stream.Stream<Protocol.FeedItem, unknown> {
+  #openFeed(self: ClosingSelf, { after, feed: id }: Protocol.FeedRequest): Stream.Stream<Protocol.FeedItem, unknown> {
     return Stream.unwrap(Effect.gen({ self: this }, function* () {
       const [feeds, feed] = [yield* Feeds.of(self), new Feed()]
-      const review = this.#closerOf(feeds).review(self)
+      const updateGracePeriods = this.#closerOf(feeds).review(self)
       const close = Effect.suspend(() => {
         feeds.open.delete(id)
         if (feed.claimed.length === 0) return Effect.void
-        // The commit is forked, since a room that stops waits for this finalizer.
-        const reviewed = Effect.retry(Process.commit(self, review), {
-          ...REVIEW_RETRIES,
+        // The commit runs in a detached fiber, because a room that is stopping waits for this finalizer, and a commit
+        // that the finalizer awaited would block the stop.
+        const commitGracePeriods = Effect.retry(Process.commit(self, updateGracePeriods), {
+          ...GRACE_UPDATE_RETRIES,
           while: ({ reason }) => reason !== "Stopped"
         })
-        return Effect.forkDetach(Effect.exit(reviewed))
+        return Effect.forkDetach(Effect.exit(commitGracePeriods))
       })
-      // The feed is open before the turn that reads the log, so no entry falls between the two. The hub drops duplicates.
+      // The feed is registered before the turn that reads the missed log entries, so that no entry is lost between the
+      // two steps. The web server drops any entry that it receives twice.
       yield* Effect.acquireRelease(Effect.sync(() => feeds.open.set(id, feed)), () => close)
-      const missed = yield* Process.commit(self, Effect.andThen(review, this.#missed(self, after)))
-      return Stream.concat(Stream.fromIterable([...missed, ...feeds.peers]), feed.items)
+      const missedItems = yield* Process.commit(
+        self,
+        Effect.andThen(updateGracePeriods, this.#initialFeedItems(self, after))
+      )
+      return Stream.concat(Stream.fromIterable([...missedItems, ...feeds.peers]), feed.items)
     }))
   }
 
-  /** Returns the first items of a feed. */
-  #missed(self: RoomSelf, after: number | undefined): Effect.Effect<ReadonlyArray<Protocol.FeedItem>> {
+  /**
+   * Returns the first items of a web server's feed: the log entries after `after` and the current position, or `gap` if
+   * the log no longer has those entries.
+   */
+  #initialFeedItems(self: RoomSelf, after: number | undefined): Effect.Effect<ReadonlyArray<Protocol.FeedItem>> {
     return Effect.zipWith(
       after === undefined ? Effect.succeed([]) : this.#records.entriesAfter(self, after),
       this.#records.read(self),
@@ -263,7 +296,7 @@ export class RoomHost {
     )
   }
 
-  #claim(self: ClosingSelf, { feed: id, ids, version }: Protocol.ClaimRequest): Effect.Effect<void> {
+  #recordClaimedConnections(self: ClosingSelf, { feed: id, ids, version }: Protocol.ClaimRequest): Effect.Effect<void> {
     return Effect.flatMap(Feeds.of(self), (feeds) => {
       const feed = feeds.open.get(id)
       if (feed === undefined || version < feed.version) return Effect.void

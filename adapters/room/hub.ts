@@ -1,7 +1,8 @@
 /**
- * A hub serves the clients of one room on one web server. It reads the room's feed into one list of encoded frames, and
- * each client has a position in that list. A client therefore needs no queue, fiber or timer of its own, and a slow
- * client delays nobody. The garbage collector frees the frames that all clients have passed.
+ * A hub serves the clients of one room on one web server. It reads the room's stream of events (its _feed_) into one
+ * list of encoded frames, and each client has a position in that list. A client therefore needs no queue, fiber or
+ * timer of its own, and a slow client delays nobody. The garbage collector frees the frames that all clients have
+ * passed.
  */
 import { Cause, type Context, Deferred, type Duration, Effect, Exit, type Fiber, Latch, Random, Stream } from "effect"
 import { RpcClient } from "effect/rpc"
@@ -11,22 +12,28 @@ import { roomConnections, slowClients } from "./metrics.ts"
 import type { RoomSettings } from "./options.ts"
 import * as Protocol from "./protocol.ts"
 
-/** The shortest times between two frames of presence, and between two claims. */
-const PRESENCE_MS = 50
-const CLAIM_MS = 250
+/**
+ * The minimum time between two presence updates to the clients, and between two reports to the room of which sockets
+ * this server has.
+ */
+const PRESENCE_INTERVAL_MS = 50
+const SOCKET_REPORT_INTERVAL_MS = 250
 /** Clients are told that the room is unreachable after this time, so that they don't notice an ordinary move. */
-const UNREACHABLE_MS = 1000
+const UNREACHABLE_NOTICE_DELAY_MS = 1000
 const MAX_REOPEN_MS = 1000
-/** A write takes no further frame once it has this many characters. The web server splits larger messages, which is slower. */
-const WRITE_LENGTH = 6000
-/** The estimated memory of a frame besides its text. */
-const FRAME_BYTES = 128
+/**
+ * No further frame is added to a write once the write has this many characters. The web server would split a larger
+ * message into parts, which is slower.
+ */
+const MAX_WRITE_LENGTH = 6000
+/** The estimated memory use of a frame, in addition to its text. */
+const FRAME_OVERHEAD_BYTES = 128
 const CONCURRENT_RECHECKS = 64
 
-const UNREACHABLE = '{"reachable":false}'
-const REACHABLE = '{"reachable":true}'
+const UNREACHABLE_FRAME = '{"reachable":false}'
+const REACHABLE_FRAME = '{"reachable":true}'
 
-/** The client of a room's hidden messages. */
+/** The client with which a web server sends the internal messages to a room's process. */
 interface RoomClient {
   "~Join"(request: Protocol.JoinRequest): Effect.Effect<Protocol.Welcome, unknown>
   "~Owner"(): Effect.Effect<string, unknown>
@@ -38,14 +45,17 @@ interface RoomClient {
 
 interface Frame {
   readonly text: string
-  /** The entry from which the frame stems. A frame without one goes to all clients. */
+  /** The entry of the room's log that this frame carries. A frame without an entry goes to all clients. */
   readonly entry: Protocol.RoomEntry | undefined
-  /** The memory of this frame and all earlier ones. */
+  /**
+   * The estimated memory use of this frame and all earlier frames, in bytes. The difference of two offsets shows how
+   * far a client lags behind.
+   */
   readonly offset: number
   next: Frame | undefined
 }
 
-/** A client whose stream is open. */
+/** A web client that is connected to the room through this server, with its position in the list of frames. */
 class HubMember {
   readonly id: number
   readonly owner: string
@@ -54,7 +64,10 @@ class HubMember {
   readonly #welcomeSeq: number
   /** The last frame that the client has been sent, or that was not for the client. */
   #position: Frame
-  /** A member begins as `"writing"`, so that nothing precedes its welcome. */
+  /**
+   * The status of the client's stream. It begins as `"writing"`, so that no frame is sent before the response to the
+   * client's join.
+   */
   #status: "idle" | "writing" | "closing" | "ended" = "writing"
 
   constructor(welcome: Protocol.Welcome, position: Frame, stream: PushedStream, end: HubMember["end"]) {
@@ -72,17 +85,20 @@ class HubMember {
 
   write(text: string, isLast = false): void {
     this.#status = isLast ? "closing" : "writing"
-    this.stream.write(text, this.#written)
+    this.stream.write(text, this.#onWritten)
   }
 
-  readonly #written = (): void => {
+  readonly #onWritten = (): void => {
     if (this.#status === "closing") return this.end(Effect.void)
     if (this.#status === "ended") return
     this.#status = "idle"
     this.deliver()
   }
 
-  /** Drops the position, since a pending write can keep this object for as long as its socket is open. */
+  /**
+   * Stops sending to this client, and drops its position in the list of frames. A pending write can retain this object
+   * while its socket is open, and the position would retain all later frames.
+   */
   release(): void {
     this.#status = "ended"
     this.#position = NO_FRAME
@@ -94,7 +110,7 @@ class HubMember {
     for (let frame = this.#position.next; frame !== undefined; frame = frame.next) {
       const { entry } = frame
       if (entry === undefined || this.#receives(entry)) {
-        if (this.#status !== "idle" || text.length >= WRITE_LENGTH) break
+        if (this.#status !== "idle" || text.length >= MAX_WRITE_LENGTH) break
         text = text === "" ? frame.text : `${text},${frame.text}`
         if (entry?.closed !== undefined) return this.write(text, true)
       }
@@ -112,8 +128,10 @@ class HubMember {
 const NO_FRAME: Frame = { text: "", entry: undefined, offset: 0, next: undefined }
 
 /** Runs an effect whenever a latch has been opened, with a pause after each run. */
-const paced = (due: Latch.Latch, pauseMs: number, run: () => Effect.Effect<unknown>): Effect.Effect<never> =>
-  Effect.forever(due.await.pipe(Effect.andThen(due.close), Effect.andThen(run), Effect.andThen(Effect.sleep(pauseMs))))
+const runOnSignal = (signal: Latch.Latch, pauseMs: number, run: () => Effect.Effect<unknown>): Effect.Effect<never> =>
+  Effect.forever(
+    signal.await.pipe(Effect.andThen(signal.close), Effect.andThen(run), Effect.andThen(Effect.sleep(pauseMs)))
+  )
 
 class Hub {
   readonly #name: string
@@ -122,24 +140,26 @@ class Hub {
   readonly #services: Context.Context<never>
   readonly #onEnd: () => void
   readonly #fiber: Fiber.Fiber<unknown, unknown>
-  readonly #opened = Deferred.makeUnsafe<void, unknown>()
-  /** By the ids of their connections. */
+  readonly #firstFeedOpened = Deferred.makeUnsafe<void, unknown>()
+  /** The clients that are connected through this server, by the ids of their connections. */
   readonly #members = new Map<number, HubMember>()
   /** The JSON of each connection's presence, and the connections whose presence has changed since the last frame. */
-  readonly #peers = new Map<number, string>()
-  readonly #changedPeers = new Set<number>()
-  readonly #presenceDue = Latch.makeUnsafe()
-  readonly #claimDue = Latch.makeUnsafe()
-  readonly #feedBroke = Latch.makeUnsafe()
-  #last: Frame = { ...NO_FRAME }
+  readonly #presenceById = new Map<number, string>()
+  readonly #changedPresenceIds = new Set<number>()
+  readonly #presenceChangeLatch = Latch.makeUnsafe()
+  readonly #socketReportLatch = Latch.makeUnsafe()
+  readonly #feedBreakLatch = Latch.makeUnsafe()
+  #lastFrame: Frame = { ...NO_FRAME }
   /** The position of the last entry in the room's log. It is `undefined` until the first feed is open. */
-  #head: number | undefined
-  /** The id of the open feed. */
-  #feed: string | undefined
-  #claims = 0
+  #logPosition: number | undefined
+  /**
+   * The id of the stream through which this server reads the room's events, or `undefined` while that stream is broken.
+   */
+  #feedId: string | undefined
+  #claimVersion = 0
   #isUnreachable = false
-  /** The members, and the clients that are joining. */
-  #users = 0
+  /** The number of clients that are connected or joining. The hub stops when this number reaches 0. */
+  #clientCount = 0
   #failure: Effect.Effect<never, unknown> | undefined
 
   constructor(name: string, room: RoomClient, settings: RoomSettings, host: ExtensionHost, onEnd: () => void) {
@@ -153,140 +173,155 @@ class Hub {
 
   #run(recheckEvery: Duration.Duration): Effect.Effect<unknown> {
     const tasks = Effect.raceAllFirst([
-      this.#follow(),
-      paced(this.#presenceDue, PRESENCE_MS, () => Effect.sync(() => this.#showPeers())),
-      paced(this.#claimDue, CLAIM_MS, () => this.#claim()),
-      paced(this.#feedBroke, 0, () => Effect.delay(Effect.sync(() => this.#showUnreachable()), UNREACHABLE_MS)),
+      this.#followFeed(),
+      runOnSignal(
+        this.#presenceChangeLatch,
+        PRESENCE_INTERVAL_MS,
+        () => Effect.sync(() => this.#sendPresenceChanges())
+      ),
+      runOnSignal(this.#socketReportLatch, SOCKET_REPORT_INTERVAL_MS, () => this.#reportSockets()),
+      runOnSignal(
+        this.#feedBreakLatch,
+        0,
+        () => Effect.delay(Effect.sync(() => this.#sendUnreachable()), UNREACHABLE_NOTICE_DELAY_MS)
+      ),
       Effect.forever(Effect.delay(Effect.suspend(() => this.#recheck()), recheckEvery))
     ])
     return Effect.catchCause(tasks, (cause) => Effect.sync(() => this.#fail(Effect.failCause(cause))))
   }
 
-  /** Returns the failure after which a client resumes its connection. */
-  #mustResume(detail: string): Effect.Effect<never, SwormError.CallError> {
+  /** Returns a transient error that ends a client's stream, and makes the client resume its connection. */
+  #resumeError(detail: string): Effect.Effect<never, SwormError.CallError> {
     return Effect.fail(new SwormError.CallError({ name: this.#name, reason: "Stopped", detail }))
   }
 
   #fail(failure: Effect.Effect<never, unknown>): void {
     this.#failure = failure
     this.#onEnd()
-    Deferred.doneUnsafe(this.#opened, failure)
+    Deferred.doneUnsafe(this.#firstFeedOpened, failure)
     for (const member of this.#members.values()) member.end(failure)
   }
 
-  // ---- the feed
+  // ---- the stream of events from the room (the feed)
 
-  /** Reads the feed, and reopens it after each move or failover. The sockets and positions of the clients stay. */
-  #follow(): Effect.Effect<never, unknown> {
+  /**
+   * Reads the room's stream of events, and reopens the stream after each move or failover of the room. The clients keep
+   * their sockets and positions meanwhile.
+   */
+  #followFeed(): Effect.Effect<never, unknown> {
     return Effect.gen({ self: this }, function* () {
       for (let failures = 0;; failures++) {
         const feed = String(yield* Random.nextInt)
-        const items = this.#room["~Feed"]({ feed, ...this.#head !== undefined && { after: this.#head } })
+        const items = this.#room["~Feed"]({ feed, ...this.#logPosition !== undefined && { after: this.#logPosition } })
         let hasGap = false
         const exit = yield* Effect.exit(Stream.runForEachArray(items, (chunk) => {
           failures = 0
-          hasGap = !chunk.every((item) => this.#take(item, feed))
+          hasGap = !chunk.every((item) => this.#handleFeedItem(item, feed))
           this.#deliver()
           return hasGap ? Exit.fail(undefined) : Exit.void
         }))
-        if (hasGap) return yield* this.#mustResume("this server has missed more events than the room keeps")
+        if (hasGap) return yield* this.#resumeError("this server has missed more events than the room keeps")
         const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
         const isDeleted = error instanceof SwormError.CallError && error.reason === "NotRegistered"
-        if (isDeleted || (error !== undefined && this.#head === undefined)) return yield* Effect.fail(error)
-        this.#feed = undefined
-        this.#feedBroke.openUnsafe()
+        if (isDeleted || (error !== undefined && this.#logPosition === undefined)) return yield* Effect.fail(error)
+        this.#feedId = undefined
+        this.#feedBreakLatch.openUnsafe()
         yield* Effect.sleep(Math.min(MAX_REOPEN_MS, 10 * 2 ** failures))
       }
     })
   }
 
-  /** Returns `false` if the hub has missed entries. */
-  #take(item: Protocol.FeedItem, feed: string): boolean {
-    if ("seq" in item) return this.#takeEntry(item)
+  /** Handles an item of the room's stream. Returns `false` if this server has missed entries of the room's log. */
+  #handleFeedItem(item: Protocol.FeedItem, feed: string): boolean {
+    if ("seq" in item) return this.#handleLogEntry(item)
     if ("gap" in item) return false
     if ("peer" in item) this.#setPeer(item.peer, item.presence)
     else {
-      if (this.#head !== undefined) this.#add(REACHABLE)
-      this.#head = item.head
-      this.#feed = feed
+      if (this.#logPosition !== undefined) this.#appendFrame(REACHABLE_FRAME)
+      this.#logPosition = item.head
+      this.#feedId = feed
       this.#isUnreachable = false
-      this.#claimDue.openUnsafe()
-      Deferred.doneUnsafe(this.#opened, Exit.void)
+      this.#socketReportLatch.openUnsafe()
+      Deferred.doneUnsafe(this.#firstFeedOpened, Exit.void)
     }
     return true
   }
 
-  #takeEntry(entry: Protocol.RoomEntry): boolean {
+  #handleLogEntry(entry: Protocol.RoomEntry): boolean {
     const { closed, event, seq } = entry
-    // A duplicate counts here, since the feed can repeat an earlier presence of the closed connection, too.
+    // The presence of a closed connection is removed even if the entry is a duplicate, because the room's stream may
+    // also have repeated an earlier presence of that connection.
     if (closed !== undefined) this.#setPeer(closed.id, undefined)
-    if (seq <= this.#head!) return true
-    if (this.#head !== 0 && seq !== this.#head! + 1) return false
-    this.#head = seq
-    if (event !== undefined) this.#add(Protocol.eventFrame(entry), entry)
-    if (closed !== undefined) this.#add(`{"closed":"${closed.reason}"}`, entry)
+    if (seq <= this.#logPosition!) return true
+    if (this.#logPosition !== 0 && seq !== this.#logPosition! + 1) return false
+    this.#logPosition = seq
+    if (event !== undefined) this.#appendFrame(Protocol.eventFrame(entry), entry)
+    if (closed !== undefined) this.#appendFrame(`{"closed":"${closed.reason}"}`, entry)
     return true
   }
 
-  #add(text: string, entry?: Protocol.RoomEntry): void {
-    this.#last = this.#last.next = {
+  #appendFrame(text: string, entry?: Protocol.RoomEntry): void {
+    this.#lastFrame = this.#lastFrame.next = {
       text,
       entry,
-      offset: this.#last.offset + text.length + FRAME_BYTES + Protocol.audienceBytes(entry ?? {}),
+      offset: this.#lastFrame.offset + text.length + FRAME_OVERHEAD_BYTES + Protocol.audienceBytes(entry ?? {}),
       next: undefined
     }
   }
 
   #deliver(): void {
-    const lowestOffset = this.#last.offset - this.#settings.maxLagBytes
+    const lowestOffset = this.#lastFrame.offset - this.#settings.maxLagBytes
     for (const member of this.#members.values()) {
       member.deliver()
       if (member.offset >= lowestOffset || this.#members.get(member.id) !== member) continue
       slowClients.updateUnsafe(1, this.#services)
-      member.end(this.#mustResume("the client has fallen more than maxLagBytes behind"))
+      member.end(this.#resumeError("the client has fallen more than maxLagBytes behind"))
     }
   }
 
-  #showUnreachable(): void {
-    if (this.#feed !== undefined || this.#isUnreachable) return
+  #sendUnreachable(): void {
+    if (this.#feedId !== undefined || this.#isUnreachable) return
     this.#isUnreachable = true
-    this.#add(UNREACHABLE)
+    this.#appendFrame(UNREACHABLE_FRAME)
     this.#deliver()
   }
 
   // ---- presence
 
   #setPeer(id: number, json: string | undefined): void {
-    if (this.#peers.get(id) === json) return
-    if (json === undefined) this.#peers.delete(id)
-    else this.#peers.set(id, json)
-    this.#changedPeers.add(id)
-    this.#presenceDue.openUnsafe()
+    if (this.#presenceById.get(id) === json) return
+    if (json === undefined) this.#presenceById.delete(id)
+    else this.#presenceById.set(id, json)
+    this.#changedPresenceIds.add(id)
+    this.#presenceChangeLatch.openUnsafe()
   }
 
   #peersField(ids: Iterable<number>): string {
-    return `"peers":{${Array.from(ids, (id) => `"${id}":${this.#peers.get(id) ?? null}`).join()}}`
+    return `"peers":{${Array.from(ids, (id) => `"${id}":${this.#presenceById.get(id) ?? null}`).join()}}`
   }
 
-  #showPeers(): void {
-    this.#add(`{${this.#peersField(this.#changedPeers)}}`)
-    this.#changedPeers.clear()
+  #sendPresenceChanges(): void {
+    this.#appendFrame(`{${this.#peersField(this.#changedPresenceIds)}}`)
+    this.#changedPresenceIds.clear()
     this.#deliver()
   }
 
   // ---- clients
 
-  #claim(): Effect.Effect<unknown> {
-    if (this.#feed === undefined) return Effect.void
-    const request = { feed: this.#feed, version: ++this.#claims, ids: [...this.#members.keys()] }
-    return Effect.catch(this.#room["~Claim"](request), () => this.#claimDue.open)
+  #reportSockets(): Effect.Effect<unknown> {
+    if (this.#feedId === undefined) return Effect.void
+    const request = { feed: this.#feedId, version: ++this.#claimVersion, ids: [...this.#members.keys()] }
+    return Effect.catch(this.#room["~Claim"](request), () => this.#socketReportLatch.open)
   }
 
-  /** Runs `allow` and the middleware of `join` again for all clients. A room that is unreachable ends nobody's stream. */
+  /**
+   * Runs `allow` and the middleware of `join` again for all clients, and ends the streams of the clients that are
+   * rejected. No stream is ended merely because the room is unreachable.
+   */
   #recheck(): Effect.Effect<void> {
     const checkOwner = (member: HubMember): Effect.Effect<void> =>
       Effect.match(RpcClient.withHeaders(this.#room["~Owner"](), member.stream.headers), {
-        onSuccess: (owner) => void (owner === member.owner || member.end(this.#mustResume("the user has changed"))),
+        onSuccess: (owner) => void (owner === member.owner || member.end(this.#resumeError("the user has changed"))),
         onFailure: (error) => void (isTransient(error) || member.end(Effect.fail(error)))
       })
     const check = (member: HubMember): Effect.Effect<void> =>
@@ -298,28 +333,35 @@ class Hub {
 
   /** Serves a client until its connection is closed, or until the client has to resume. */
   serve(request: Protocol.JoinRequest, stream: PushedStream): Effect.Effect<void, unknown> {
-    this.#users++
-    return Effect.onExit(Effect.flatMap(Deferred.await(this.#opened), () => this.#join(request, stream)), this.#release)
+    this.#clientCount++
+    return Effect.onExit(
+      Effect.flatMap(Deferred.await(this.#firstFeedOpened), () => this.#join(request, stream)),
+      this.#release
+    )
   }
 
   readonly #release = (): Effect.Effect<void> => {
-    if (--this.#users > 0) return Effect.void
+    if (--this.#clientCount > 0) return Effect.void
     this.#onEnd()
     this.#fiber.interruptUnsafe()
     return Effect.void
   }
 
   #join(request: Protocol.JoinRequest, stream: PushedStream): Effect.Effect<void, unknown> {
-    // The feed is open before the turn of the welcome, so all that follows the welcome also follows this position.
-    const [position, head] = [this.#last, this.#head!]
-    return Effect.flatMap(this.#welcome(request), (welcome) => {
-      if (welcome.seq < head) return this.#mustResume("an outdated instance of the room has responded")
+    // The client's position in the list of frames is taken before the room handles the join. The room's stream is
+    // already open, so every event after the join comes after this position.
+    const [position, head] = [this.#lastFrame, this.#logPosition!]
+    return Effect.flatMap(this.#requestJoin(request), (welcome) => {
+      if (welcome.seq < head) return this.#resumeError("an outdated instance of the room has responded")
       return this.#failure ?? this.#admit({ welcome, position, stream })
     })
   }
 
-  /** A replay can be larger than a frame between nodes. The client then gets a snapshot instead. */
-  #welcome(request: Protocol.JoinRequest): Effect.Effect<Protocol.Welcome, unknown> {
+  /**
+   * Asks the room to open or resume a connection. If the replay of the missed events is too large for a message between
+   * nodes, the request is repeated without a position, so that the client gets a snapshot instead.
+   */
+  #requestJoin(request: Protocol.JoinRequest): Effect.Effect<Protocol.Welcome, unknown> {
     const { after, ...withoutPosition } = request
     return Effect.catchIf(
       this.#room["~Join"](request),
@@ -328,25 +370,30 @@ class Hub {
     )
   }
 
-  /** Waits until the member ends. The wait must not keep the welcome or the first position, which keeps all later frames. */
-  #admit(joined: JoinedClient | undefined): Effect.Effect<void, unknown> {
+  /**
+   * Adds a client that has joined, sends its first frames, and waits until its stream ends. `joinedClient` is cleared
+   * after use, because its position would otherwise retain all later frames in memory.
+   */
+  #admit(joinedClient: JoinedClient | undefined): Effect.Effect<void, unknown> {
     return Effect.callback((resume) => {
-      const member = this.#addMember(joined!, (outcome) => {
+      const member = this.#addMember(joinedClient!, (outcome) => {
         this.#removeMember(member)
         resume(outcome)
       })
-      const { frames } = joined!.welcome
-      joined = undefined
-      const peers = this.#settings.presence === undefined ? "" : `,{"all":true,${this.#peersField(this.#peers.keys())}}`
-      member.write(frames + peers + (this.#isUnreachable ? `,${UNREACHABLE}` : ""))
-      this.#claimDue.openUnsafe()
+      const { frames } = joinedClient!.welcome
+      joinedClient = undefined
+      const peers = this.#settings.presence === undefined
+        ? ""
+        : `,{"all":true,${this.#peersField(this.#presenceById.keys())}}`
+      member.write(frames + peers + (this.#isUnreachable ? `,${UNREACHABLE_FRAME}` : ""))
+      this.#socketReportLatch.openUnsafe()
       return Effect.sync(() => this.#removeMember(member))
     })
   }
 
   #addMember({ position, stream, welcome }: JoinedClient, end: HubMember["end"]): HubMember {
     const member = new HubMember(welcome, position, stream, end)
-    this.#members.get(member.id)?.end(this.#mustResume("the connection has been resumed on another socket"))
+    this.#members.get(member.id)?.end(this.#resumeError("the connection has been resumed on another socket"))
     this.#members.set(member.id, member)
     roomConnections.modifyUnsafe(1, this.#services)
     return member
@@ -357,7 +404,7 @@ class Hub {
     this.#members.delete(member.id)
     member.release()
     roomConnections.modifyUnsafe(-1, this.#services)
-    this.#claimDue.openUnsafe()
+    this.#socketReportLatch.openUnsafe()
   }
 }
 
@@ -367,7 +414,10 @@ interface JoinedClient {
   readonly stream: PushedStream
 }
 
-/** Whether the error of a recheck says nothing about the client. A middleware that dies has not admitted the client. */
+/**
+ * Whether an error from the periodic check of a client's rights is unrelated to that client, for example a timeout.
+ * `Crashed` is not such an error, because a middleware that dies has not admitted the client.
+ */
 const isTransient = (error: unknown): boolean => error instanceof SwormError.CallError && error.reason !== "Crashed"
 
 /** Returns the handlers of the messages that clients send to a web server, for all rooms of one type. */

@@ -1,6 +1,6 @@
 /**
- * The metrics of rooms. Web servers count their clients, and the host of a room counts what the room has stored. A node's
- * recorder reads the connections and the events by their names, for the dashboard's charts.
+ * The metrics of rooms. Web servers count their clients, and the host of a room counts what the room has stored. The
+ * dashboard's charts look up the metrics for connections and events by their names.
  */
 import { Metric } from "effect"
 

@@ -74,7 +74,10 @@ export interface RoomLimits {
 
 const KIB = 1024
 
-/** The default and the highest value of each limit. An event and its audience must fit one value of a collection. */
+/**
+ * The default and the maximum of each limit. `maxEventBytes` can't be raised, because an event and its list of
+ * receivers must fit into one value of a collection.
+ */
 const LIMITS = {
   maxConnections: [10_000, Infinity],
   maxEventBytes: [120 * KIB, 120 * KIB],
@@ -84,7 +87,10 @@ const LIMITS = {
   maxLagBytes: [4096 * KIB, Infinity]
 } as const
 
-/** A web server claims its connections within a fraction of this time. */
+/**
+ * The shortest allowed grace period. A web server needs only a fraction of this time to report a new socket to the
+ * room.
+ */
 const MIN_GRACE_MS = 1000
 
 type LimitName = keyof typeof LIMITS
@@ -102,14 +108,23 @@ export interface RoomSettings extends Readonly<Record<LimitName, number>> {
   readonly graceMs: number
 }
 
-/** Throws `InvalidInput` for options that can't work. */
+/** Applies the defaults to the options of a room. Throws `InvalidInput` if an option is invalid. */
 export const settingsOf = (typeName: string, options: object): RoomSettings => {
-  const { connection = Schema.Struct({}), event, grace = 30_000, join, owner, presence, reduce, versions, ...given } =
-    options as AnyOptions
+  const {
+    connection = Schema.Struct({}),
+    event,
+    grace = 30_000,
+    join,
+    owner,
+    presence,
+    reduce,
+    versions,
+    ...givenLimits
+  } = options as AnyOptions
   const reject = (option: string, detail: string): never => {
     throw new SwormError.InvalidInput({ what: `option ${option} of the room "${typeName}"`, detail })
   }
-  for (const option of Object.keys(given)) if (!(option in LIMITS)) reject(option, "Room.from has no such option")
+  for (const option of Object.keys(givenLimits)) if (!(option in LIMITS)) reject(option, "Room.from has no such option")
   if (join?.middlewares === undefined) reject("join", 'give a message, such as Rpc.make("Join")')
   if (!Schema.isSchema(event)) reject("event", "give a schema")
   for (const [option, schema] of Object.entries({ connection, presence })) {
@@ -123,10 +138,10 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
   }
   const graceMs = Duration.toMillis(grace)
   if (!(graceMs >= MIN_GRACE_MS && graceMs < Infinity)) reject("grace", "give a finite duration of at least 1 second")
-  const limits = Object.entries(LIMITS).map(([option, [usual, highest]]) => {
-    const value = given[option as LimitName] ?? usual
-    if (Number.isInteger(value) && value >= 1 && value <= highest) return [option, value]
-    return reject(option, `give an integer ${highest === Infinity ? "above 0" : `from 1 to ${highest}`}, not ${value}`)
+  const limits = Object.entries(LIMITS).map(([option, [defaultValue, maximum]]) => {
+    const value = givenLimits[option as LimitName] ?? defaultValue
+    if (Number.isInteger(value) && value >= 1 && value <= maximum) return [option, value]
+    return reject(option, `give an integer ${maximum === Infinity ? "above 0" : `from 1 to ${maximum}`}, not ${value}`)
   })
   return { ...Object.fromEntries(limits), connection, event, graceMs, join, owner, presence, reduce, versions }
 }

@@ -37,10 +37,13 @@ export interface Audience {
 export const isFor = ({ except, to }: Audience, id: number): boolean =>
   to?.includes(id) !== false && except?.includes(id) !== true
 
-/** An entry of a room's log. An entry without `event` or `closed` only takes a position, such as the id of a connection. */
+/**
+ * An entry of a room's log. An entry without `event` or `closed` only reserves a position in the log, for example to
+ * serve as the id of a new connection.
+ */
 export interface RoomEntry extends Audience {
   readonly seq: number
-  /** JSON text. */
+  /** The event as JSON text. */
   readonly event?: string
   readonly closed?: { readonly id: number; readonly reason: CloseReason }
 }
@@ -55,7 +58,10 @@ export const RoomEntry: Schema.Codec<RoomEntry> = Schema.Struct({
   closed: Schema.optionalKey(Schema.Struct({ id: Schema.Int, reason: CloseReason }))
 })
 
-/** A feed begins with the missed entries and `head`, or has only `gap` if the log lacks those entries. */
+/**
+ * An item of the stream (_feed_) from a room to a web server. The stream begins with the log entries that the server
+ * has missed, followed by `head`. If the log no longer has those entries, the stream begins with `gap` instead.
+ */
 export type FeedItem =
   | RoomEntry
   | { readonly peer: number; readonly presence: string }
@@ -71,19 +77,25 @@ const FeedItem: Schema.Codec<FeedItem> = Schema.Union([
 
 /** An element of a client's stream. */
 export type ClientFrame =
-  /** The welcome. It follows the replayed events, or has a snapshot. */
+  /** Confirms that the client has joined. This frame either follows the replayed events, or contains a snapshot. */
   | { readonly id: number; readonly seq: number; readonly snapshot?: unknown }
   | { readonly seq: number; readonly event: unknown }
-  /** The changed presence by connection, with `null` for a closed one. With `all`, it replaces the earlier values. */
+  /**
+   * The presence values that have changed, by connection id, with `null` for a closed connection. If `all` is set,
+   * these values replace all earlier values.
+   */
   | { readonly peers: Readonly<Record<string, unknown>>; readonly all?: true }
-  /** Whether the web server reaches the room. A room that is back may have moved, so the client resends its presence. */
+  /**
+   * Whether the web server can reach the room. A room that becomes reachable again may have moved and lost all
+   * presence, so the client then resends its presence.
+   */
   | { readonly reachable: boolean }
   | { readonly closed: CloseReason }
 
-/** The bytes that an entry needs for each id of its audience. */
+/** The bytes that a log entry needs for each connection id in its `to` and `except` lists. */
 const ID_BYTES = 9
 
-/** Returns the size of an entry's audience, which can far exceed the size of its event. */
+/** Returns the size of a log entry's `to` and `except` lists in bytes, which can far exceed the size of its event. */
 export const audienceBytes = ({ except, to }: Audience): number =>
   ID_BYTES * ((to?.length ?? 0) + (except?.length ?? 0))
 
@@ -92,9 +104,11 @@ export const eventFrame = ({ event, seq }: RoomEntry): string => `{"seq":${seq},
 export interface JoinRequest {
   /** The secret of the connection, which the client has chosen. */
   readonly token: string
-  /** The position of the client's last frame. A client without one gets a snapshot. */
+  /**
+   * The log position of the last frame that the client has received. A client that sends no position gets a snapshot.
+   */
   readonly after?: number
-  /** The connection from which the client has its state and `after`. */
+  /** The id of the connection through which the client has received its current state and the position `after`. */
   readonly id?: number
   readonly input?: unknown
 }
@@ -109,7 +123,10 @@ export interface Welcome {
 
 export interface PresenceRequest {
   readonly token: string
-  /** Increases with each request, since a request that has timed out can arrive after its successor. */
+  /**
+   * A number that increases with each presence request of a client. The room ignores older requests, because a request
+   * that has timed out can arrive after its successor.
+   */
   readonly version: number
   readonly value: object
 }
@@ -119,7 +136,7 @@ export interface FeedRequest {
   readonly after?: number
 }
 
-/** Tells the room all connections whose sockets the reader of a feed has. */
+/** A web server's report to the room, which lists all connections whose sockets the server currently has. */
 export interface ClaimRequest {
   readonly feed: string
   readonly version: number
@@ -131,23 +148,23 @@ export interface RoomMessages {
   readonly ownPresence: AnyStruct
   /** The messages that clients send to a web server. `allow` sees their tags. */
   readonly exposed: Readonly<Record<"join" | "presence" | "leave", Rpc.AnyWithProps>>
-  /** The messages that web servers and the timer send to the room. */
+  /** The internal messages, which web servers and the room's own timer send to the room's process. */
   readonly hidden: ReadonlyArray<Rpc.Any>
 }
 
 export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMessages => {
-  const guarded = (rpc: Rpc.Any): Rpc.AnyWithProps =>
+  const withJoinMiddleware = (rpc: Rpc.Any): Rpc.AnyWithProps =>
     [...join.middlewares].reduce((inner, next) => (inner as Rpc.Rpc<string>).middleware(next), rpc) as Rpc.AnyWithProps
   const ownPresence = Schema.Struct(
     Object.fromEntries(Object.entries(presence?.fields ?? {}).filter(([key]) => !Object.hasOwn(connection.fields, key)))
   )
   const token = Schema.String.check(Schema.isMinLength(20), Schema.isMaxLength(64))
   const after = Schema.optionalKey(Schema.Int)
-  const joining = {
+  const joinSchemas = {
     payload: { token, after, id: Schema.optionalKey(Schema.Int), input: Schema.optional(join.payloadSchema) },
     error: Schema.Union([RoomFull, join.errorSchema])
   }
-  const showing = {
+  const presenceSchemas = {
     payload: { token, version: Schema.Int, value: ownPresence },
     error: Schema.Union([NotConnected, SwormError.InvalidInput])
   }
@@ -155,15 +172,15 @@ export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMe
   return {
     ownPresence,
     exposed: {
-      join: guarded(Rpc.make("join", { ...joining, success: Schema.Any, stream: true })),
-      presence: guarded(Rpc.make("presence", showing).annotate(Process.Reads, true)),
-      leave: guarded(Rpc.make("leave", { payload: { token } }))
+      join: withJoinMiddleware(Rpc.make("join", { ...joinSchemas, success: Schema.Any, stream: true })),
+      presence: withJoinMiddleware(Rpc.make("presence", presenceSchemas).annotate(Process.Reads, true)),
+      leave: withJoinMiddleware(Rpc.make("leave", { payload: { token } }))
     },
     hidden: [
-      guarded(Rpc.make("~Join", { ...joining, success: welcome })),
-      guarded(Rpc.make("~Owner", { success: Schema.String }).annotate(Process.Reads, true)),
-      guarded(Rpc.make("~Presence", showing).annotate(Process.Reads, true)),
-      guarded(Rpc.make("~Leave", { payload: { token } })),
+      withJoinMiddleware(Rpc.make("~Join", { ...joinSchemas, success: welcome })),
+      withJoinMiddleware(Rpc.make("~Owner", { success: Schema.String }).annotate(Process.Reads, true)),
+      withJoinMiddleware(Rpc.make("~Presence", presenceSchemas).annotate(Process.Reads, true)),
+      withJoinMiddleware(Rpc.make("~Leave", { payload: { token } })),
       Rpc.make("~Feed", { payload: { feed: Schema.String, after }, success: FeedItem, stream: true }),
       Rpc.make("~Claim", { payload: { feed: Schema.String, version: Schema.Int, ids: Ids } }),
       Rpc.make("~Sweep")

@@ -1,6 +1,7 @@
 /**
- * The stored data of a room: its connections, and a log of its latest entries. Both are collections, so they commit with
- * the turn. The process's memo caches the connections and the log's position, so a turn reads nothing from the store.
+ * The stored data of a room: its connections, and a log of its latest entries. Both are collections, so they commit
+ * with the turn. An in-memory value of the process (`Process.memo`) caches the connections and the log's position, so a
+ * turn reads nothing from the store.
  */
 import { Effect, HashMap, Iterable, Random, Schema } from "effect"
 import { Collection, Process } from "../../mod.ts"
@@ -21,22 +22,34 @@ export interface RoomConnection<out Data> {
 export interface ConnectionRecord extends RoomConnection<unknown> {
   /** The hash of the connection's owner and secret. The store never has the secret itself. */
   readonly key: string
-  /** The position at the end of its `connect`. Its client never gets an entry up to this position. */
+  /**
+   * The position of the room's log when the connection's `connect` hook finished. The client receives only later
+   * entries.
+   */
   readonly since: number
-  /** Set once the connection is closed for its client, while its `close` hook has yet to commit. */
+  /**
+   * The reason why the connection was closed. The field is set from the moment that the client is disconnected until
+   * the `close` hook has committed.
+   */
   readonly closing?: CloseReason
 }
 
-/** A list of the entries that turns have appended, the latest first. Publishing cuts the list. */
+/**
+ * A linked list of the log entries that turns have appended, the latest first. The list is truncated when its entries
+ * are published to the web servers.
+ */
 export interface Appended {
   readonly entry: RoomEntry
   previous: Appended | undefined
   isPublished: boolean
 }
 
-/** The value of the memo. Each change replaces it, so that a rollback can restore it. */
+/**
+ * A room's in-memory cache of its stored data. Each change creates a new object, so that a rollback can restore the
+ * previous object.
+ */
 export interface RoomImage {
-  /** The position of the last entry, or 0. */
+  /** The position of the last entry in the room's log, or 0 if the log is empty. */
   readonly head: number
   /** The bytes of each stored entry. Invariant: the log has exactly the positions in `(head - sizes.length, head]`. */
   readonly sizes: ReadonlyArray<number>
@@ -55,8 +68,11 @@ const StoredConnection = Schema.Struct({
   closing: Schema.optionalKey(CloseReason)
 })
 
-/** No value fits this schema, and the error repeats the value. */
-const Rejection = Schema.String.check(Schema.makeFilter((detail: string) => detail))
+/**
+ * A schema that rejects every string, with that string as the error message. `RoomRecords.reject` uses this schema to
+ * make a turn fail.
+ */
+const AlwaysInvalidString = Schema.String.check(Schema.makeFilter((detail: string) => detail))
 
 const PAGE_ENTRIES = 1000
 
@@ -75,10 +91,13 @@ const readAll = Effect.fnUntraced(function* <Value>(table: Table<Value>, self: R
 
 const sizeOf = (entry: RoomEntry): number => bytesIn(entry.event ?? "") + audienceBytes(entry)
 
-/** Returns the lowest position after which an open connection can replay. It stops looking at `floor`. */
-const oldestPosition = ({ head, open }: RoomImage, floor: number): number => {
+/**
+ * Returns the log position of the oldest open connection, up to which no client needs entries for a replay. The search
+ * stops at `lastErasedPosition`, because the log has no earlier entries.
+ */
+const oldestPosition = ({ head, open }: RoomImage, lastErasedPosition: number): number => {
   let oldest = head
-  for (const { since } of HashMap.values(open)) if ((oldest = Math.min(oldest, since)) <= floor) break
+  for (const { since } of HashMap.values(open)) if ((oldest = Math.min(oldest, since)) <= lastErasedPosition) break
   return oldest
 }
 
@@ -86,7 +105,10 @@ export class RoomRecords {
   readonly #settings: RoomSettings
   readonly #log: Table<RoomEntry>
   readonly #connections: Table<typeof StoredConnection.Type>
-  /** The data has a collection of its own, so that `versions` applies to it unchanged. */
+  /**
+   * The user's data of each connection. The data has its own collection, so that the option `versions` can migrate it
+   * without a wrapper.
+   */
   readonly #data: Table<unknown>
   readonly #rejections: Table<string>
 
@@ -96,14 +118,17 @@ export class RoomRecords {
     this.#log = Collection.of(type, "~room/log", RoomEntry, { keys })
     this.#connections = Collection.of(type, "~room/connections", StoredConnection, { keys })
     this.#data = Collection.of(type, "~room/data", settings.connection, { keys, versions: settings.versions })
-    this.#rejections = Collection.of(type, "~room/rejected", Rejection, { keys })
+    this.#rejections = Collection.of(type, "~room/rejected", AlwaysInvalidString, { keys })
   }
 
-  /** Returns the image that the running code sees. Only a turn keeps an image that it had to load. */
+  /**
+   * Returns the room's connections and log position as the running code sees them, and loads them from the store if
+   * they are not cached. The loaded data is cached only if this method runs in a turn.
+   */
   read(self: RoomSelf): Effect.Effect<RoomImage> {
     return Effect.suspend(() => {
-      const image = Process.memo<RoomImage>(self).get()
-      return image === undefined ? this.#load(self) : Effect.succeed(image)
+      const roomData = Process.memo<RoomImage>(self).get()
+      return roomData === undefined ? this.#load(self) : Effect.succeed(roomData)
     })
   }
 
@@ -115,16 +140,17 @@ export class RoomRecords {
       const all = stored.map(({ key: id, value }): ConnectionRecord => ({ ...value, id, data: data.get(id) }))
       const sizes = log.map(({ value }) => sizeOf(value))
       const memo = Process.memo<RoomImage>(self)
-      // Another fiber of this turn may have loaded and changed the image in the meantime.
-      const image = memo.get() ?? {
+      // The cached value takes precedence, because another fiber of this turn may have loaded and changed it in the
+      // meantime.
+      const roomData = memo.get() ?? {
         head: log.at(-1)?.key ?? 0,
         sizes,
         bytes: sizes.reduce((sum, size) => sum + size, 0),
-        open: HashMap.fromIterable(all.filter(({ closing }) => !closing).map((one) => [one.key, one])),
-        closing: HashMap.fromIterable(all.filter(({ closing }) => closing).map((one) => [one.id, one]))
+        open: HashMap.fromIterable(all.filter(({ closing }) => !closing).map((record) => [record.key, record])),
+        closing: HashMap.fromIterable(all.filter(({ closing }) => closing).map((record) => [record.id, record]))
       }
-      memo.set(image)
-      return image
+      memo.set(roomData)
+      return roomData
     })
   }
 
@@ -136,54 +162,74 @@ export class RoomRecords {
     return this.#rejections.set(self, 0, detail) as Effect.Effect<never>
   }
 
-  /** Replaces the image, and then makes the writes that match the new image. */
-  #change<A>(self: RoomSelf, change: (image: RoomImage) => readonly [RoomImage, Effect.Effect<A>]): Effect.Effect<A> {
-    return Effect.flatMap(this.read(self), (loaded) => {
+  /**
+   * Applies a change to the room's cached data, and then makes the matching writes to the collections. The turn fails
+   * if the running code may not change the state.
+   */
+  #change<A>(
+    self: RoomSelf,
+    change: (roomData: RoomImage) => readonly [RoomImage, Effect.Effect<A>]
+  ): Effect.Effect<A> {
+    return Effect.flatMap(this.read(self), (loadedData) => {
       const memo = Process.memo<RoomImage>(self)
-      const [image, writes] = change(memo.get() ?? loaded)
-      if (memo.set(image)) return writes
+      const [roomData, writes] = change(memo.get() ?? loadedData)
+      if (memo.set(roomData)) return writes
       return this.reject(self, "only a handler that may change the state, or Process.commit, can change a room")
     })
   }
 
-  /** Appends an entry, erases the entries that no connection can replay any more, and returns the new position. */
+  /**
+   * Appends an entry to the room's log, erases the entries that no connection can replay any more, and returns the new
+   * entry's position.
+   */
   append(self: RoomSelf, content: Omit<RoomEntry, "seq">): Effect.Effect<number> {
-    // A log begins at a random position, so that the ids and positions of a deleted room of the same name match nothing.
-    return Effect.flatMap(Random.nextIntBetween(1, 2 ** 40), (first) =>
-      this.#change(self, (image) => {
-        const entry = { seq: image.head === 0 ? first : image.head + 1, ...content }
+    // A new log begins at a random position, so that a client of a deleted room with the same name can't mistake its
+    // old ids and positions for those of this room.
+    return Effect.flatMap(Random.nextIntBetween(1, 2 ** 40), (firstPosition) =>
+      this.#change(self, (roomData) => {
+        const entry = { seq: roomData.head === 0 ? firstPosition : roomData.head + 1, ...content }
         const size = sizeOf(entry)
-        const appended = { entry, previous: image.appended, isPublished: false }
-        const grown = {
-          ...image,
+        const appended = { entry, previous: roomData.appended, isPublished: false }
+        const extendedData = {
+          ...roomData,
           head: entry.seq,
-          sizes: image.sizes.concat(size),
-          bytes: image.bytes + size,
+          sizes: roomData.sizes.concat(size),
+          bytes: roomData.bytes + size,
           appended
         }
-        const [trimmed, erased] = this.#trim(grown, entry.closed !== undefined || HashMap.isEmpty(image.open))
-        const erase = Effect.forEach(erased, (seq) => this.#log.remove(self, seq), { discard: true })
-        return [trimmed, Effect.as(Effect.andThen(this.#log.set(self, entry.seq, entry), erase), entry.seq)]
+        const [trimmedData, erasedPositions] = this.#trim(
+          extendedData,
+          entry.closed !== undefined || HashMap.isEmpty(roomData.open)
+        )
+        const erase = Effect.forEach(erasedPositions, (seq) => this.#log.remove(self, seq), { discard: true })
+        return [trimmedData, Effect.as(Effect.andThen(this.#log.set(self, entry.seq, entry), erase), entry.seq)]
       }))
   }
 
-  /** Returns the image without its useless entries, and their positions. The last entry stays, since it has the position. */
-  #trim(image: RoomImage, mayHaveLostReader: boolean): readonly [RoomImage, ReadonlyArray<number>] {
+  /**
+   * Removes the oldest log entries from the cached data if no connection can replay them or if they exceed the replay
+   * limits. Returns the new data and the positions to erase. The last entry always stays, because it records the log's
+   * position.
+   */
+  #trim(roomData: RoomImage, mayHaveLostConnection: boolean): readonly [RoomImage, ReadonlyArray<number>] {
     const { maxReplayBytes, maxReplayEvents } = this.#settings
-    const { head, sizes } = image
-    const floor = head - sizes.length
-    const unread = mayHaveLostReader ? oldestPosition(image, floor) - floor : 0
-    const erased: Array<number> = []
-    let { bytes } = image
+    const { head, sizes } = roomData
+    const lastErasedPosition = head - sizes.length
+    const unneededCount = mayHaveLostConnection ? oldestPosition(roomData, lastErasedPosition) - lastErasedPosition : 0
+    const erasedPositions: Array<number> = []
+    let { bytes } = roomData
     for (let at = 0; at < sizes.length - 1; at++) {
-      if (at >= unread && sizes.length - at <= maxReplayEvents && bytes <= maxReplayBytes) break
+      if (at >= unneededCount && sizes.length - at <= maxReplayEvents && bytes <= maxReplayBytes) break
       bytes -= sizes[at]!
-      erased.push(floor + 1 + at)
+      erasedPositions.push(lastErasedPosition + 1 + at)
     }
-    return [erased.length === 0 ? image : { ...image, bytes, sizes: sizes.slice(erased.length) }, erased]
+    return [
+      erasedPositions.length === 0 ? roomData : { ...roomData, bytes, sizes: sizes.slice(erasedPositions.length) },
+      erasedPositions
+    ]
   }
 
-  /** Returns all entries after a position, or `undefined` if the log lacks some of them. */
+  /** Returns all log entries after a position, or `undefined` if the log lacks some of them. */
   entriesAfter(self: RoomSelf, after: number): Effect.Effect<ReadonlyArray<RoomEntry> | undefined> {
     return Effect.flatMap(this.read(self), ({ head, sizes }) => {
       if (after > head || after < head - sizes.length) return Effect.undefined
@@ -194,20 +240,23 @@ export class RoomRecords {
 
   add(self: RoomSelf, record: ConnectionRecord): Effect.Effect<void> {
     const { data, id, key, since } = record
-    return this.#change(self, (image) => [
-      { ...image, open: HashMap.set(image.open, key, record) },
+    return this.#change(self, (roomData) => [
+      { ...roomData, open: HashMap.set(roomData.open, key, record) },
       Effect.andThen(this.#connections.set(self, id, { key, since }), this.#data.set(self, id, data))
     ])
   }
 
-  /** Closes an open connection for its client. The record stays until `remove`, in the turn of the `close` hook. */
+  /**
+   * Marks an open connection as closing, and appends the log entry that disconnects its client. The connection stays
+   * stored until `remove` deletes it, in the turn of the `close` hook.
+   */
   beginClose(self: RoomSelf, record: ConnectionRecord, reason: CloseReason): Effect.Effect<void> {
     const { id, key, since } = record
-    const stored = this.#change(self, (image) => [
+    const stored = this.#change(self, (roomData) => [
       {
-        ...image,
-        open: HashMap.remove(image.open, key),
-        closing: HashMap.set(image.closing, id, { ...record, closing: reason })
+        ...roomData,
+        open: HashMap.remove(roomData.open, key),
+        closing: HashMap.set(roomData.closing, id, { ...record, closing: reason })
       },
       this.#connections.set(self, id, { key, since, closing: reason })
     ])
@@ -216,8 +265,8 @@ export class RoomRecords {
 
   /** Deletes a connection that is closing. */
   remove(self: RoomSelf, id: number): Effect.Effect<void> {
-    return this.#change(self, (image) => [
-      { ...image, closing: HashMap.remove(image.closing, id) },
+    return this.#change(self, (roomData) => [
+      { ...roomData, closing: HashMap.remove(roomData.closing, id) },
       Effect.andThen(this.#connections.remove(self, id), this.#data.remove(self, id))
     ])
   }
@@ -227,5 +276,5 @@ export class RoomRecords {
 export const recordsIn = ({ closing, open }: RoomImage): Iterable<ConnectionRecord> =>
   Iterable.appendAll(HashMap.values(open), HashMap.values(closing))
 
-/** Returns the part of a record that the user's code sees. */
+/** Returns the part of a stored connection that the user's code sees. */
 export const connectionOf = ({ data, id }: ConnectionRecord): RoomConnection<unknown> => ({ id, data })

@@ -1,9 +1,11 @@
 /**
- * A client's side of one connection. The session outlives sockets: it has the connection's secret and the position of its
- * last frame, and resumes through any web server. `clients.ts` gives it the forms for promises and for effects.
+ * A client's side of one connection. The session outlives sockets: it has the connection's secret and the position of
+ * its last frame, and resumes through any web server. `clients.ts` wraps the session in the APIs with promises and with
+ * effects.
  */
 import { Cause, Effect, type Fiber, Latch, Random } from "effect"
-// by name, since esbuild keeps all of a module that is imported through an index
+// These functions are imported from their modules, because esbuild bundles all of a module that is imported through an
+// index.
 import { withHeaders } from "effect/rpc/RpcClient"
 import { SwormError } from "../../mod.ts"
 import { CallTurns } from "../remote/callOrder.ts"
@@ -49,15 +51,23 @@ export interface RoomSessionParts {
   readonly open: Set<RoomSession>
 }
 
-const PRESENCE_MS = 50
+const PRESENCE_INTERVAL_MS = 50
 const PRESENCE_RETRY_MS = 1000
 const MAX_REJOIN_MS = 5000
-/** How long a leave may take. If it fails, the room closes the connection after `grace`. */
-const LEAVE_MS = 2000
-/** How often a client that had joined accepts `NotRegistered`, which a server may also answer while it starts. */
+/**
+ * The timeout of the request that leaves a room. If the request fails, the room closes the connection after `grace`.
+ */
+const LEAVE_TIMEOUT_MS = 2000
+/**
+ * How often a client that had already joined retries after `NotRegistered`, which a server may also send while it
+ * starts.
+ */
 const NOT_REGISTERED_RETRIES = 4
 
-/** The reasons that don't pass with time. `UnknownMessage` passes, since it comes from a node of an earlier deployment. */
+/**
+ * The `reason` values of the call errors that are not retried. `UnknownMessage` is retried, because it may come from a
+ * node that still runs an earlier deployment.
+ */
 const FINAL_REASONS: ReadonlyArray<SwormError.CallFailure> = ["NotRegistered", "Encoding", "Crashed"]
 
 const isTransient = (error: unknown): boolean =>
@@ -66,7 +76,10 @@ const isTransient = (error: unknown): boolean =>
 const newToken = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("")
 
-/** Calls the user's code. Its error is reported as uncaught, like that of an event listener, and the session goes on. */
+/**
+ * Calls a user's listener. If the listener throws, the error is reported as uncaught, as for an event listener, and the
+ * session continues.
+ */
 const notify = <A>(listener: ((value: A) => void) | undefined, value: A): void => {
   try {
     listener?.(value)
@@ -84,14 +97,20 @@ export class RoomSession {
   readonly #subscribers = new Set<(snapshot: SessionSnapshot) => void>()
   /** For each listener, whether it has had a snapshot. */
   readonly #listeners = new Map<RoomListener<unknown, unknown>, boolean>()
-  /** Open while calls needn't wait: the room has welcomed the client, or the session has ended or is not started. */
-  readonly #settled = Latch.makeUnsafe(true)
-  readonly #presenceDue = Latch.makeUnsafe()
+  /**
+   * This latch is closed while the session is joining the room, so that calls wait. It is open once the client has
+   * joined, and while the session is not running.
+   */
+  readonly #callsAllowedLatch = Latch.makeUnsafe(true)
+  readonly #presenceSendLatch = Latch.makeUnsafe()
   readonly #callOrder = new CallTurns()
   #snapshot: SessionSnapshot = CONNECTING
   #fiber: Fiber.Fiber<unknown, unknown> | undefined
   #token: string | undefined
-  /** Whether the value's `state` includes all events so far, so that a new listener can begin with it. */
+  /**
+   * Whether the session's current `state` includes all events so far, so that a new listener can receive that state as
+   * its snapshot.
+   */
   #isStateCurrent = false
   #presence: unknown
   #presenceVersion = 0
@@ -100,7 +119,8 @@ export class RoomSession {
     this.name = name
     this.#parts = parts
     this.#payload = payload
-    // A client whose own fields are all optional is shown without a call of `setPresence`.
+    // If the presence fields that the client sets are all optional, the session begins with an empty presence. Other
+    // clients then see this client without a call of `setPresence`.
     if (parts.settings.presence !== undefined && parts.encodePresence(name, {})._tag === "Success") this.#presence = {}
   }
 
@@ -117,52 +137,60 @@ export class RoomSession {
   }
 
   subscribe(subscriber: (snapshot: SessionSnapshot) => void): () => void {
-    const own = (snapshot: SessionSnapshot): void => subscriber(snapshot)
+    const ownListener = (snapshot: SessionSnapshot): void => subscriber(snapshot)
     subscriber(this.#snapshot)
-    this.#subscribers.add(own)
-    return () => void this.#subscribers.delete(own)
+    this.#subscribers.add(ownListener)
+    return () => void this.#subscribers.delete(ownListener)
   }
 
   listen(listener: RoomListener<unknown, unknown>): () => void {
-    const own: typeof listener = {
+    const ownListener: typeof listener = {
       snapshot: (state) => listener.snapshot?.(state),
       event: (event) => listener.event?.(event)
     }
     const { connection, value } = this.#snapshot
     const hasSnapshot = this.#isStateCurrent && value !== undefined
-    this.#listeners.set(own, hasSnapshot)
-    if (hasSnapshot) notify(own.snapshot, value.state)
+    this.#listeners.set(ownListener, hasSnapshot)
+    if (hasSnapshot) notify(ownListener.snapshot, value.state)
     else if (value !== undefined && connection !== "ended") this.start()
-    return () => void this.#listeners.delete(own)
+    return () => void this.#listeners.delete(ownListener)
   }
 
-  /** Throws `InvalidInput` for a value that the room would reject. */
+  /** Replaces this client's presence. Throws `InvalidInput` for a value that the room would reject. */
   setPresence(presence: unknown): void {
     const { encodePresence, settings } = this.#parts
-    const invalid = (detail: string) => new SwormError.InvalidInput({ what: "presence", detail })
-    if (settings.presence === undefined) throw invalid("give Room.from the option presence")
+    const invalidPresenceError = (detail: string) => new SwormError.InvalidInput({ what: "presence", detail })
+    if (settings.presence === undefined) throw invalidPresenceError("give Room.from the option presence")
     const encoded = encodePresence(this.name, presence)
-    if (encoded._tag === "Failure") throw invalid((Cause.squash(encoded.cause) as SwormError.CallError).detail)
-    const oversized = oversizedPresence(JSON.stringify(encoded.value), settings.maxPresenceBytes)
-    if (oversized !== undefined) throw oversized
+    if (encoded._tag === "Failure") {
+      throw invalidPresenceError((Cause.squash(encoded.cause) as SwormError.CallError).detail)
+    }
+    const sizeError = oversizedPresence(JSON.stringify(encoded.value), settings.maxPresenceBytes)
+    if (sizeError !== undefined) throw sizeError
     this.#presence = presence
-    this.#presenceDue.openUnsafe()
+    this.#presenceSendLatch.openUnsafe()
   }
 
-  /** Makes a message come from this connection. Calls wait while the session joins, and keep their order. */
+  /**
+   * Wraps `send` so that its messages carry this connection's secret. Calls wait while the session joins, and keep
+   * their order.
+   */
   readonly fromConnection = (send: SendMessage): SendMessage => (name, input, onElements) =>
     this.#callOrder.use("", (turn) =>
       Effect.gen({ self: this }, function* () {
-        if (!this.#settled.isOpen()) {
+        if (!this.#callsAllowedLatch.isOpen()) {
           const duration = this.#parts.link.connectMs
-          yield* Effect.timeoutOrElse(this.#settled.await, { duration, orElse: () => Effect.fail(this.notJoined()) })
+          yield* Effect.timeoutOrElse(this.#callsAllowedLatch.await, {
+            duration,
+            orElse: () => Effect.fail(this.notJoined())
+          })
         }
         yield* turn.wait
         turn.end()
         return yield* withHeaders(send(name, input, onElements), { [CONNECTION_HEADER]: this.#token ?? "" })
       }))
 
-  /** Returns the error of a wait for a welcome. */
+  /** Returns the error for a call or a `join` that has timed out while waiting for the room to admit the client. */
   notJoined(): Unreachable {
     return new Unreachable({
       name: this.name,
@@ -173,20 +201,22 @@ export class RoomSession {
 
   // ---- starting and leaving
 
-  /** Joins with a snapshot. If the session has a connection, it keeps that connection. */
+  /**
+   * Joins the room and requests a new snapshot. If the session already has a connection, it resumes that connection.
+   */
   start(): void {
     const { link, open } = this.#parts
     this.#stop()
-    if (this.#token === undefined || this.#snapshot.connection === "ended") this.#settled.closeUnsafe()
+    if (this.#token === undefined || this.#snapshot.connection === "ended") this.#callsAllowedLatch.closeUnsafe()
     const token = this.#token ??= newToken()
-    const joined = Effect.raceFirst(this.#stayJoined(token), this.#sendPresence(token))
+    const runSession = Effect.raceFirst(this.#stayJoined(token), this.#sendPresence(token))
     // The yield keeps the session from calling subscribers from within `subscribe`.
-    const fiber = this.#fiber = Effect.runForkWith(link.services)(Effect.andThen(Effect.yieldNow, joined))
+    const fiber = this.#fiber = Effect.runForkWith(link.services)(Effect.andThen(Effect.yieldNow, runSession))
     open.add(this)
     fiber.addObserver((exit) => {
       if (this.#fiber !== fiber || exit._tag === "Success") return
-      this.#settled.openUnsafe()
-      this.#show(
+      this.#callsAllowedLatch.openUnsafe()
+      this.#publishStatus(
         this.#snapshot.value,
         Cause.hasInterruptsOnly(exit.cause) ? undefined : Cause.squash(exit.cause),
         "ended"
@@ -194,11 +224,11 @@ export class RoomSession {
     })
   }
 
-  /** Starts again after an error, or with the current headers. */
+  /** Joins the room again, either after an error or in order to send the current headers. */
   retry(): void {
     if (!this.isStarted) return
     this.start()
-    this.#showBreak(undefined)
+    this.#publishDisconnection(undefined)
   }
 
   #stop(): void {
@@ -207,145 +237,156 @@ export class RoomSession {
     fiber?.interruptUnsafe()
   }
 
-  /** Stops the session and shows a status. The returned effect tells the room. A later start opens a new connection. */
+  /**
+   * Stops the session and reports `status` to its subscribers. The returned effect notifies the room that the client
+   * has left. A later `start` opens a new connection.
+   */
   leave(status: "connecting" | "ended"): Effect.Effect<void> {
     const token = this.#token
     this.#stop()
     this.#token = undefined
     this.#isStateCurrent = false
     this.#parts.open.delete(this)
-    this.#settled.openUnsafe()
-    this.#show(status === "ended" ? this.#snapshot.value : undefined, undefined, status)
+    this.#callsAllowedLatch.openUnsafe()
+    this.#publishStatus(status === "ended" ? this.#snapshot.value : undefined, undefined, status)
     if (token === undefined) return Effect.void
-    const sent = Effect.timeoutOption(this.#parts.send.leave(this.name, { token }), LEAVE_MS)
-    // The wait is not interruptible, since a scope also closes when its fiber is interrupted.
-    return Effect.asVoid(Effect.exit(sent))
+    const sendLeave = Effect.timeoutOption(this.#parts.send.leave(this.name, { token }), LEAVE_TIMEOUT_MS)
+    // The wait for the response is deliberately not made interruptible. This effect runs when a scope closes, which
+    // also happens when the scope's fiber is interrupted, and the room must be notified in that case too.
+    return Effect.asVoid(Effect.exit(sendLeave))
   }
 
   // ---- the stream
 
-  /** Joins again and again, until an error that doesn't pass with time. */
+  /** Joins the room, and rejoins whenever the stream breaks. The effect fails with the first permanent error. */
   #stayJoined(token: string): Effect.Effect<never, unknown> {
     return Effect.gen({ self: this }, function* () {
       const { link, send } = this.#parts
       let after: number | undefined
       for (let failures = 0;; failures++) {
         let [wasLive, isKicked] = [false, false]
-        const take = (elements: ReadonlyArray<unknown>): Effect.Effect<void, unknown> => {
+        const onFrames = (elements: ReadonlyArray<unknown>): Effect.Effect<void, unknown> => {
           wasLive = true
           for (const frame of elements as ReadonlyArray<ClientFrame>) {
             if ("seq" in frame) after = frame.seq
             else if ("closed" in frame) isKicked = frame.closed === "Kicked"
           }
-          const misfit = this.#take(elements as ReadonlyArray<ClientFrame>)
-          return misfit === undefined ? Effect.void : Effect.fail(misfit)
+          const decodeError = this.#applyFrames(elements as ReadonlyArray<ClientFrame>)
+          return decodeError === undefined ? Effect.void : Effect.fail(decodeError)
         }
         const request = {
           token,
           input: this.#payload,
           ...after !== undefined && { after, id: this.#snapshot.value!.id }
         }
-        const error = yield* Effect.match(send.join(this.name, request, take), {
+        const error = yield* Effect.match(send.join(this.name, request, onFrames), {
           onFailure: (error) => error,
           onSuccess: () => new NotConnected({ name: this.name })
         })
         if (isKicked) return yield* new Kicked({ name: this.name })
         const reason = error instanceof SwormError.CallError ? error.reason : undefined
         const mayBeStarting = reason === "NotRegistered" && after !== undefined && failures <= NOT_REGISTERED_RETRIES
-        // A stream that was live is retried even after a rejection, since the page may have renewed its login.
+        // The session always rejoins if the stream has delivered frames, even after a rejection, because the page may
+        // have renewed its login. Only an encoding error is final then.
         if (wasLive && reason !== "Encoding") failures = 0
         else if (!isTransient(error) && !mayBeStarting) return yield* Effect.fail(error)
-        // The room may close the connection meanwhile, so a call must not overtake the next join.
-        this.#settled.closeUnsafe()
-        this.#showBreak(error)
+        // New calls wait until the session has rejoined, because the room may close the connection in the meantime.
+        this.#callsAllowedLatch.closeUnsafe()
+        this.#publishDisconnection(error)
         const waitMs = Math.min(MAX_REJOIN_MS, 100 * 2 ** failures) * (1 + (yield* Random.next)) / 2
         yield* Effect.raceFirst(Effect.sleep(waitMs), link.closed)
       }
     })
   }
 
-  /** Applies frames, and shows the result. Returns the error of a frame that doesn't fit its schema. */
-  #take(frames: ReadonlyArray<ClientFrame>): unknown {
+  /**
+   * Applies frames from the server to the session's value, and notifies the subscribers. Returns the error of a frame
+   * that doesn't fit its schema, or `undefined`.
+   */
+  #applyFrames(frames: ReadonlyArray<ClientFrame>): unknown {
     const { decodeEvent, decodePeer, decodeSnapshot, settings: { reduce } } = this.#parts
     const fiber = this.#fiber
     let { connection, error } = this.#snapshot
-    let isWelcomed = false
+    let hasJoined = false
     let { id, peers, state }: RoomValue<unknown, unknown> = this.#snapshot.value ??
       { id: 0, peers: {}, state: undefined }
-    // A listener may add another listener, which begins with the value of that moment.
-    const apply = (): void => void (this.#snapshot = { value: { id, state, peers }, error, connection })
+    // The session's value is updated before listeners are called, because a listener may add another listener, which
+    // begins with the value of that moment.
+    const updateSnapshot = (): void => void (this.#snapshot = { value: { id, state, peers }, error, connection })
     for (const frame of frames) {
       if ("event" in frame) {
         const event = decodeEvent(this.name, frame.event)
         if (event._tag === "Failure") return Cause.squash(event.cause)
         if (reduce === undefined) this.#isStateCurrent = false
         else state = reduce(state, event.value)
-        apply()
+        updateSnapshot()
         for (const listener of [...this.#listeners.keys()]) {
           if (this.#listeners.get(listener) === true) notify(listener.event, event.value)
         }
       } else if ("id" in frame) {
         ;[id, connection, error] = [frame.id, "live", undefined]
-        isWelcomed = true
+        hasJoined = true
         if (!("snapshot" in frame)) continue
         const snapshot = decodeSnapshot(this.name, frame.snapshot)
         if (snapshot._tag === "Failure") return Cause.squash(snapshot.cause)
         state = snapshot.value
         this.#isStateCurrent = true
-        apply()
+        updateSnapshot()
         for (const listener of [...this.#listeners.keys()]) {
           if (!this.#listeners.has(listener)) continue
           this.#listeners.set(listener, true)
           notify(listener.snapshot, state)
         }
       } else if ("peers" in frame) {
-        const changed: Record<string, unknown> = frame.all ? {} : { ...peers }
+        const updatedPeers: Record<string, unknown> = frame.all ? {} : { ...peers }
         for (const [peer, json] of Object.entries(frame.peers)) {
           const presence = json === null ? undefined : decodePeer(this.name, json)
           if (presence?._tag === "Failure") return Cause.squash(presence.cause)
-          if (presence === undefined) delete changed[peer]
-          else changed[peer] = presence.value
+          if (presence === undefined) delete updatedPeers[peer]
+          else updatedPeers[peer] = presence.value
         }
-        peers = changed
+        peers = updatedPeers
       } else if ("reachable" in frame) {
         const detail = "its web server can't reach the room"
         connection = frame.reachable ? "live" : "reconnecting"
         error = frame.reachable ? undefined : new Unreachable({ name: this.name, mayHaveRun: false, detail })
-        isWelcomed ||= frame.reachable
+        hasJoined ||= frame.reachable
       }
-      // A listener has restarted or left the session.
+      // The remaining frames are dropped if a listener has restarted the session or left the room.
       if (this.#fiber !== fiber) return undefined
     }
-    this.#show({ id, state, peers }, error, connection)
-    // The latches resume their fibers immediately, so they open after the new status is set.
-    if (isWelcomed && this.#fiber === fiber) {
-      for (const latch of [this.#settled, this.#presenceDue]) {
+    this.#publishStatus({ id, state, peers }, error, connection)
+    // Waiting calls and the presence are released only after the new status is set, because opening a latch resumes its
+    // fibers immediately.
+    if (hasJoined && this.#fiber === fiber) {
+      for (const latch of [this.#callsAllowedLatch, this.#presenceSendLatch]) {
         latch.openUnsafe()
       }
     }
     return undefined
   }
 
-  #show(value: SessionSnapshot["value"], error: unknown, connection: SessionSnapshot["connection"]): void {
+  #publishStatus(value: SessionSnapshot["value"], error: unknown, connection: SessionSnapshot["connection"]): void {
     const isBlank = value === undefined && error === undefined && connection === "connecting"
     this.#snapshot = isBlank ? CONNECTING : { value, error, connection }
     for (const subscriber of this.#subscribers) notify(subscriber, this.#snapshot)
   }
 
-  #showBreak(error: unknown): void {
+  #publishDisconnection(error: unknown): void {
     const { value } = this.#snapshot
-    this.#show(value, error, value === undefined ? "connecting" : "reconnecting")
+    this.#publishStatus(value, error, value === undefined ? "connecting" : "reconnecting")
   }
 
   /** Sends the latest presence, one request at a time. */
   #sendPresence(token: string): Effect.Effect<never> {
     return Effect.forever(Effect.gen({ self: this }, function* () {
-      yield* this.#presenceDue.await
-      this.#presenceDue.closeUnsafe()
-      // The next welcome makes the presence due again.
+      yield* this.#presenceSendLatch.await
+      this.#presenceSendLatch.closeUnsafe()
+      // Nothing is sent without a presence or a live connection. The presence is sent again when the session has
+      // rejoined.
       if (this.#presence === undefined || this.#snapshot.connection !== "live") return
       const request = { token, version: ++this.#presenceVersion, value: this.#presence }
-      const retry = Effect.delay(this.#presenceDue.open, PRESENCE_RETRY_MS)
+      const retry = Effect.delay(this.#presenceSendLatch.open, PRESENCE_RETRY_MS)
       yield* Effect.catch(
         this.#parts.send.presence(this.name, request),
         (error) =>
@@ -353,7 +394,7 @@ export class RoomSession {
             ? retry
             : Effect.logWarning(`The room "${this.name}" has rejected this client's presence: ${error}`)
       )
-      yield* Effect.sleep(PRESENCE_MS)
+      yield* Effect.sleep(PRESENCE_INTERVAL_MS)
     }))
   }
 }

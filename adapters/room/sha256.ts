@@ -13,8 +13,8 @@ const hexOf = (digest: ArrayBuffer): string =>
   Array.from(new Uint8Array(digest), (byte) => byte.toString(16).padStart(2, "0")).join("")
 
 /**
- * Returns the digest of a string's UTF-8, in hexadecimal. WebCrypto makes the turn wait for another thread, so it serves
- * only the runtimes that lack `getBuiltinModule`, such as Node before 20.16.
+ * Returns the digest of a string's UTF-8, in hexadecimal. WebCrypto makes the turn wait for another thread, so it is
+ * used only on runtimes that lack `getBuiltinModule`, such as Node before 20.16.
  */
 export const sha256 = (text: string): Effect.Effect<string> => {
   const nodeCrypto = (globalThis as CryptoGlobals).process?.getBuiltinModule?.("node:crypto")

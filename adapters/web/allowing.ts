@@ -28,7 +28,7 @@ export interface AllowRules {
   readonly warnAbout: (name: string, text: string) => Effect.Effect<void>
 }
 
-/** How long `allow` may take. Later calls on the same connection to the same name wait during this time. */
+/** How long `allow` may take. Later calls on the same connection to the same process wait during this time. */
 const ALLOW_TIMEOUT_MS = 30_000
 
 const TIMED_OUT = Symbol("late")
@@ -39,7 +39,7 @@ export const isAllowed = ({ allow, warnAbout }: AllowRules, call: RemoteCall): E
   const { name, tag } = call
   const decision = Effect.suspend((): Effect.Effect<boolean | symbol> => {
     const result = allow(call)
-    // Most decisions are available immediately, and need no timer.
+    // The timeout is skipped if `allow` has returned a finished result, which is the usual case.
     return Exit.isExit(result) ? result : Effect.timeoutOrElse(result, allowTimeout)
   })
   const warnOfFailure = (reason: string) =>
@@ -71,7 +71,8 @@ export const failWhenRevoked = (
   call: RemoteCall,
   interval: Duration.Duration
 ): Effect.Effect<never, object> =>
-  // The check is only built when it is due, so that an idle stream doesn't hold the check's closures in memory.
+  // The effect that calls `allow` is built only when the interval has passed, so that an idle stream doesn't hold that
+  // effect's closures in memory.
   Effect.flatMap(Effect.sleep(interval), () =>
     Effect.andThen(
       Effect.mapError(requireAllowed(rules, call), markAsMayHaveRun),

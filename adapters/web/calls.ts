@@ -59,17 +59,20 @@ export interface CallRules extends AllowRules {
   readonly timeout?: Duration.Input | undefined
   /** The interval at which `allow` runs again for an open stream. */
   readonly recheckEvery: Duration.Duration
-  /** Preserves the order of one connection's calls to the same name. */
+  /** Preserves the order of one connection's calls to the same process. */
   readonly turns: CallTurns
   /**
    * Waits until the rate limit permits the lookup of an unknown name. Yields `false` if too many lookups are waiting.
    */
   readonly awaitLookup: Effect.Effect<boolean>
-  /** The services of the routes. */
+  /** The Effect services with which the HTTP routes were built. */
   readonly services: Context.Context<never>
 }
 
-/** A stream that an extension writes. It has no fiber besides that of its request. */
+/**
+ * The response stream of a request that an extension, such as `room`, handles. The extension writes by callback, so the
+ * stream needs no fiber besides the fiber of its request.
+ */
 class ExtensionStream implements PushedStream {
   readonly #rules: AllowRules
   readonly #call: RemoteCall
@@ -117,7 +120,8 @@ export const makeHandlers = (
   rules: CallRules
 ): ReadonlyArray<readonly [Rpc.AnyWithProps, CallHandler["run"]]> => {
   const { awaitLookup, recheckEvery, timeout, turns, warnAbout } = rules
-  // The client side of a middleware has already run in the web client, and must not run again here.
+  // Client-side middleware is disabled for the calls that this server makes, because it has already run in the web
+  // client.
   const options = { timeout, clientMiddleware: false }
   const { extension } = exposed
   const extensionHandlers = (extension as ServedExtension | undefined)?.serve({
@@ -131,7 +135,8 @@ export const makeHandlers = (
     const isCreate = tag === CREATE && exposed.create !== false
     const isListing = isList(exposed, rpc)
     const extensionHandler = extension?.messages.includes(rpc) ? extensionHandlers![tag] : undefined
-    // Only middleware reads the headers, either for this call or for calls that the options `create` and `list` make.
+    // The request's headers are passed on only if middleware may read them. That is the middleware of this message, or
+    // of the calls that the options `create` and `list` make.
     const readsHeaders = rpc.middlewares.size > 0 || isCreate || isListing
     const payloadCodec = codecOf(rpc.payloadSchema, `payload of "${tag}": `)
     const successCodec = codecOf(stream?.success ?? rpc.successSchema, `reply to "${tag}": `)
@@ -150,8 +155,8 @@ export const makeHandlers = (
           encodedCallError(name, reason, isExceededFrame(detail) || detail === SHORT_OF_MEMORY ? detail : "", error)
         )
       }
-      const encoded = error === undefined ? undefined : errorCodec.encode(error)
-      if (encoded?._tag === "Success") return Effect.fail(encoded.value as object)
+      const encodedResult = error === undefined ? undefined : errorCodec.encode(error)
+      if (encodedResult?._tag === "Success") return Effect.fail(encodedResult.value as object)
       if (Cause.hasInterruptsOnly(cause)) return Effect.interrupt
       return Effect.andThen(
         warnAbout(name, `A client's "${tag}" to "${name}" failed: ${Cause.pretty(cause)}`),
@@ -164,9 +169,9 @@ export const makeHandlers = (
      * sees.
      */
     const encode = (value: unknown): unknown => {
-      const encoded = successCodec.encode(value)
-      if (encoded._tag === "Success") return encoded.value
-      throw new Error(String(Cause.squash(encoded.cause)))
+      const encodedResult = successCodec.encode(value)
+      if (encodedResult._tag === "Success") return encodedResult.value
+      throw new Error(String(Cause.squash(encodedResult.cause)))
     }
 
     const awaitLookupPermit = (name: string): Effect.Effect<void, object> =>
@@ -185,17 +190,20 @@ export const makeHandlers = (
       return listNames(callee, exposed, query, isVisible, rules)
     }
 
-    /** Authorizes and decodes a call, waits for its turn, and returns the effect or stream that executes the call. */
-    const admit = Effect.fnUntraced(
+    /**
+     * Authorizes and decodes a call, waits until the connection's earlier calls to the same process have begun, and
+     * returns the effect or stream that executes the call.
+     */
+    const authorizeAndPrepareCall = Effect.fnUntraced(
       function* (call: RemoteCall, payload: unknown, turn: CallTurn, request: RunningRequest) {
         const { headers, name } = call
         yield* requireAllowed(rules, call)
-        const decoded = payloadCodec.decode(payload)
-        if (decoded._tag === "Failure") {
-          return yield* Effect.fail(encodedRejection(name, "Encoding", String(Cause.squash(decoded.cause))))
+        const decodedPayload = payloadCodec.decode(payload)
+        if (decodedPayload._tag === "Failure") {
+          return yield* Effect.fail(encodedRejection(name, "Encoding", String(Cause.squash(decodedPayload.cause))))
         }
         if (isListing) {
-          return yield* Effect.as(awaitLookupPermit(name), listVisibleNames(call, decoded.value as ListQuery))
+          return yield* Effect.as(awaitLookupPermit(name), listVisibleNames(call, decodedPayload.value as ListQuery))
         }
         const key = yield* Effect.mapError(
           callee.keyOf({ name }),
@@ -206,19 +214,21 @@ export const makeHandlers = (
         )
         if (Option.isNone(yield* callee.whereis(key))) yield* awaitLookupPermit(name)
         yield* turn.wait
-        if (isCreate) return createProcess(callee, exposed.type, key, { name, input: decoded.value, headers }, rules)
+        if (isCreate) {
+          return createProcess(callee, exposed.type, key, { name, input: decodedPayload.value, headers }, rules)
+        }
         if (extensionHandler !== undefined) {
           const client = callee.client(exposed.type, key, options)
           return extensionHandler({
             name,
             client,
-            payload: decoded.value,
+            payload: decodedPayload.value,
             stream: new ExtensionStream(rules, call, request)
           })
         }
-        if (stream === undefined) return callee.call(exposed.type, key, tag, decoded.value, options)
-        if (view === undefined) return callee.client(exposed.type, key, options)[tag]!(decoded.value)
-        const { everyMs = 0, whileReachable } = decoded.value as {
+        if (stream === undefined) return callee.call(exposed.type, key, tag, decodedPayload.value, options)
+        if (view === undefined) return callee.client(exposed.type, key, options)[tag]!(decodedPayload.value)
+        const { everyMs = 0, whileReachable } = decodedPayload.value as {
           readonly everyMs?: number
           readonly whileReachable?: boolean
         }
@@ -227,8 +237,8 @@ export const makeHandlers = (
     )
 
     /**
-     * Starts a call, and then ends its turn. A `create` holds its turn until it has finished, so that later calls find
-     * the new process.
+     * Starts a call, and then lets the connection's next call to the same process begin. A `create` blocks the next
+     * call until it has finished, so that later calls find the new process.
      */
     const startCall = (call: Effect.Effect<unknown, unknown>, turn: CallTurn): Effect.Effect<unknown, unknown> =>
       isCreate ? call : Effect.flatMap(Effect.forkChild(call, { startImmediately: true }), (fiber) => {
@@ -237,10 +247,11 @@ export const makeHandlers = (
       })
 
     /**
-     * Sends the elements of an admitted stream for as long as `allow` accepts it. This function avoids the operators of
-     * `Stream`, because they would hold closures, fibers and queues in memory for as long as the client reads.
+     * Sends the elements of a stream to the client, for as long as `allow` accepts the call. This function avoids the
+     * operators of `Stream`, because they would hold closures, fibers and queues in memory for as long as the client
+     * reads.
      */
-    const forward = (
+    const forwardStream = (
       elements: Stream.Stream<unknown, unknown>,
       call: RemoteCall,
       request: RunningRequest
@@ -250,7 +261,8 @@ export const makeHandlers = (
         (error) => Effect.sync(() => request.fail(error))
       )
       const sendElements = Stream.runForEachArray(elements, (values) => request.emit(Arr.map(values, encode)))
-      // A view is admitted with its first value.
+      // The connection is notified when the process accepts the stream. A view needs no such notification, because its
+      // first value serves that purpose.
       const sendAndReportAdmission = view === undefined
         ? Effect.provideService(sendElements, OnStreamAdmitted, () => request.connection.streamAdmitted())
         : sendElements
@@ -261,13 +273,15 @@ export const makeHandlers = (
       )
     }
 
-    /** Waits while an extension writes an admitted stream. */
+    /** Waits until an extension, such as `room`, has finished writing its stream to the client. */
     const awaitPushedStream = (
-      handled: Effect.Effect<unknown, unknown>,
+      handlerEffect: Effect.Effect<unknown, unknown>,
       { headers, name }: RemoteCall
     ): Effect.Effect<null, object> =>
       Effect.matchCauseEffect(
-        readsHeaders ? RpcClient.withHeaders(releasingOnStart(handled), headers) : releasingOnStart(handled),
+        readsHeaders
+          ? RpcClient.withHeaders(releasingOnStart(handlerEffect), headers)
+          : releasingOnStart(handlerEffect),
         {
           onSuccess: () => Effect.succeed(null),
           onFailure: failWithPublicError(name)
@@ -283,18 +297,21 @@ export const makeHandlers = (
       const call = { name, tag, headers }
       const turnKey = `${connection.id} ${name}`
       if (stream === undefined) {
-        return turns.use(turnKey, (turn) =>
-          Effect.flatMap(admit(call, payload, turn, request), (result) => {
-            const reply = startCall(result as Effect.Effect<unknown, unknown>, turn)
-            const encoded = Effect.map(readsHeaders ? RpcClient.withHeaders(reply, headers) : reply, encode)
-            return Effect.catchCause(encoded, failWithPublicError(name))
-          }))
+        return turns.use(
+          turnKey,
+          (turn) =>
+            Effect.flatMap(authorizeAndPrepareCall(call, payload, turn, request), (result) => {
+              const reply = startCall(result as Effect.Effect<unknown, unknown>, turn)
+              const encodedResult = Effect.map(readsHeaders ? RpcClient.withHeaders(reply, headers) : reply, encode)
+              return Effect.catchCause(encodedResult, failWithPublicError(name))
+            })
+        )
       }
       return Effect.flatMap(
-        turns.use(turnKey, (turn) => admit(call, payload, turn, request)),
+        turns.use(turnKey, (turn) => authorizeAndPrepareCall(call, payload, turn, request)),
         (result) =>
           extensionHandler === undefined
-            ? forward(result as Stream.Stream<unknown, unknown>, call, request)
+            ? forwardStream(result as Stream.Stream<unknown, unknown>, call, request)
             : awaitPushedStream(result as Effect.Effect<unknown, unknown>, call)
       )
     }

@@ -29,7 +29,7 @@ export interface ResponseSink {
   /** Sends a response that is already JSON, and calls `done` once it is written. A fiber, if needed, gets `services`. */
   sendText?(text: string, done: () => void, services: Context.Context<never>): void
   heartbeat(): Effect.Effect<void>
-  /** Called when a process has admitted a stream. The protocol has no message for that. */
+  /** Runs when a process has accepted a request for a stream. Effect's RPC protocol has no message for that moment. */
   streamAdmitted?(): void
 }
 
@@ -39,7 +39,10 @@ export interface ConnectionParts {
   readonly handlers: ReadonlyMap<string, CallHandler>
   /** The headers that a message may have, in lower case. */
   readonly messageHeaders: ReadonlySet<string>
-  /** The services of the routes. Handlers also get those of their HTTP request, which take precedence. */
+  /**
+   * The Effect services with which the routes were built. A handler also gets the services of its HTTP request, which
+   * take precedence.
+   */
   readonly services: Context.Context<never>
   /** Whether each request gets a span. */
   readonly isTraced: boolean
@@ -52,19 +55,19 @@ const isId = (value: unknown): value is RequestId => typeof value === "string" |
 
 /** Returns the headers of a message that are listed in `names`. The input is untrusted, and may have any shape. */
 const pickHeaders = (headers: unknown, names: ReadonlySet<string>): Record<string, string> => {
-  const picked: Record<string, string> = {}
+  const pickedHeaders: Record<string, string> = {}
   for (const entry of Array.isArray(headers) ? headers as ReadonlyArray<unknown> : []) {
     const [name, value] = Array.isArray(entry) ? entry as ReadonlyArray<unknown> : []
     if (typeof name === "string" && typeof value === "string" && names.has(name.toLowerCase())) {
-      picked[name.toLowerCase()] = value
+      pickedHeaders[name.toLowerCase()] = value
     }
   }
-  return picked
+  return pickedHeaders
 }
 
 /** Returns the error text for a tag that is not served. */
 const unknownTagDetail = (tag: string, tags: ReadonlyMap<string, unknown>): string =>
-  [...tags.keys()].some((known) => known.endsWith(`/${tag}`))
+  [...tags.keys()].some((knownTag) => knownTag.endsWith(`/${tag}`))
     ? `this path serves several process types: give the client an object of them, like { chats: ChatApi }`
     : `"${tag}" is not exposed here`
 
@@ -125,20 +128,23 @@ export class ClientConnection implements RequestOwner {
   readonly id: number
   readonly #connections: Connections
   readonly #sink: ResponseSink
-  readonly #inherited: InheritedContext
-  readonly #running = new Map<RequestId, RunningRequest>()
-  /** The result of `leave`. Defined once the connection is leaving. */
-  #drained: Deferred.Deferred<boolean> | undefined
+  readonly #inheritedContext: InheritedContext
+  readonly #runningRequests = new Map<RequestId, RunningRequest>()
+  /**
+   * The result of `leave`, which completes when no request is running any more. The field is `undefined` until the
+   * connection begins to shut down.
+   */
+  #drainResult: Deferred.Deferred<boolean> | undefined
   #heartbeat: Alarm | undefined
   /** When `sendText` last sent a message. */
   #pushedAtMs = -Infinity
   #isClosed = false
 
-  constructor(connections: Connections, id: number, sink: ResponseSink, inherited: InheritedContext) {
+  constructor(connections: Connections, id: number, sink: ResponseSink, inheritedContext: InheritedContext) {
     this.id = id
     this.#connections = connections
     this.#sink = sink
-    this.#inherited = inherited
+    this.#inheritedContext = inheritedContext
   }
 
   /**
@@ -153,9 +159,9 @@ export class ClientConnection implements RequestOwner {
       case "Ack":
         return Effect.sync(() => (this.acknowledge(message.requestId), true))
       case "Interrupt":
-        return Effect.sync(() => (this.#running.get(message.requestId)?.cancel(), true))
+        return Effect.sync(() => (this.#runningRequests.get(message.requestId)?.cancel(), true))
       case "Request":
-        return isId(message.id) && typeof message.tag === "string" && !this.#running.has(message.id)
+        return isId(message.id) && typeof message.tag === "string" && !this.#runningRequests.has(message.id)
           ? Effect.as(Effect.suspend(() => this.#begin(message)), true)
           : Effect.succeed(false)
       default:
@@ -165,20 +171,23 @@ export class ClientConnection implements RequestOwner {
   }
 
   acknowledge(id: RequestId): void {
-    this.#running.get(id)?.acknowledge()
+    this.#runningRequests.get(id)?.acknowledge()
   }
 
   #begin(message: RpcMessage.RequestEncoded): Effect.Effect<void> {
-    if (this.#drained !== undefined) return Effect.void
+    if (this.#drainResult !== undefined) return Effect.void
     if (this.#isClosed || this.#connections.status === "closed") return Effect.interrupt
     const rejection = this.#rejectionOf(message)
     if (rejection !== undefined) return this.send(failureResponse(message.id, rejection))
     const { handlers, isTraced, messageHeaders } = this.#connections.parts
-    const headers = Headers.fromInput({ ...pickHeaders(message.headers, messageHeaders), ...this.#inherited.headers })
+    const headers = Headers.fromInput({
+      ...pickHeaders(message.headers, messageHeaders),
+      ...this.#inheritedContext.headers
+    })
     const request = new RunningRequest(message.id, this, handlers.get(message.tag)!, headers)
-    this.#running.set(request.id, request)
+    this.#runningRequests.set(request.id, request)
     this.#connections.running.add(request)
-    request.start(message, this.#inherited.services, isTraced)
+    request.start(message, this.#inheritedContext.services, isTraced)
     return Effect.void
   }
 
@@ -189,7 +198,7 @@ export class ClientConnection implements RequestOwner {
     const handler = handlers.get(tag)
     if (handler === undefined) return encodedRejection(name, "UnknownMessage", unknownTagDetail(tag, handlers))
     if (handler.isStream && status === "leaving") return SHUTDOWN_ERROR
-    if (this.#running.size < MAX_RUNNING) return undefined
+    if (this.#runningRequests.size < MAX_RUNNING) return undefined
     return encodedRejection(name, "MailboxFull", `${MAX_RUNNING} calls of this connection are under way`)
   }
 
@@ -200,7 +209,7 @@ export class ClientConnection implements RequestOwner {
   sendText(text: string, done: () => void): boolean {
     if (this.#sink.sendText === undefined) return false
     this.#pushedAtMs = this.#connections.parts.nowMs()
-    if (!this.#isClosed) this.#sink.sendText(text, done, this.#inherited.services)
+    if (!this.#isClosed) this.#sink.sendText(text, done, this.#inheritedContext.services)
     return true
   }
 
@@ -209,7 +218,7 @@ export class ClientConnection implements RequestOwner {
   }
 
   finished(request: RunningRequest): void {
-    this.#running.delete(request.id)
+    this.#runningRequests.delete(request.id)
     this.#connections.running.delete(request)
     this.#checkDrained()
   }
@@ -220,11 +229,16 @@ export class ClientConnection implements RequestOwner {
     if (delayMs > 0) {
       this.#heartbeat = this.#connections.parts.alarms.in(delayMs, () => this.startHeartbeats(this.#untilHeartbeatMs()))
     } else {
-      Effect.runForkWith(this.#inherited.services)(Effect.map(this.#sink.heartbeat(), () => this.startHeartbeats()))
+      Effect.runForkWith(this.#inheritedContext.services)(
+        Effect.map(this.#sink.heartbeat(), () => this.startHeartbeats())
+      )
     }
   }
 
-  /** A pushed chunk is a sign of life, too, so the clients of a busy room need no heartbeats. */
+  /**
+   * Returns the time until the next heartbeat is due. Every message that `sendText` sends postpones the heartbeat,
+   * because such a message also shows the client that the connection works.
+   */
   #untilHeartbeatMs(): number {
     return this.#pushedAtMs + HEARTBEAT_MS - this.#connections.parts.nowMs()
   }
@@ -235,22 +249,24 @@ export class ClientConnection implements RequestOwner {
    */
   get leave(): Effect.Effect<boolean> {
     return Effect.suspend(() => {
-      const drained = this.#drained ??= Deferred.makeUnsafe()
+      const drainResult = this.#drainResult ??= Deferred.makeUnsafe()
       this.#checkDrained()
-      return Deferred.await(drained)
+      return Deferred.await(drainResult)
     })
   }
 
   #checkDrained(): void {
-    if (this.#drained === undefined) return
-    if (this.#isClosed || this.#running.size === 0) Deferred.doneUnsafe(this.#drained, Effect.succeed(!this.#isClosed))
+    if (this.#drainResult === undefined) return
+    if (this.#isClosed || this.#runningRequests.size === 0) {
+      Deferred.doneUnsafe(this.#drainResult, Effect.succeed(!this.#isClosed))
+    }
   }
 
-  /** Interrupts the requests, which get no responses. */
+  /** Closes the connection, and interrupts its running requests without sending them a response. */
   close(): void {
     this.#isClosed = true
     if (this.#heartbeat !== undefined) this.#connections.parts.alarms.cancel(this.#heartbeat)
     this.#checkDrained()
-    for (const request of this.#running.values()) request.cancel()
+    for (const request of this.#runningRequests.values()) request.cancel()
   }
 }

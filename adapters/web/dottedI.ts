@@ -4,7 +4,10 @@
  * router therefore gets a placeholder for that character.
  */
 
-/** A lone surrogate, which neither a name nor a decoded URL can contain. */
+/**
+ * The character that replaces `İ` in a path. It is a lone surrogate, which neither a name nor a decoded URL can
+ * contain.
+ */
 const PLACEHOLDER = "\udc30"
 
 const ESCAPED_DOTTED_I = /%c4%b0/gi

@@ -39,13 +39,16 @@ const eventStream = (events: Stream.Stream<Uint8Array>): HttpResponse =>
   HttpServerResponse.stream(events, { contentType: "text/event-stream" })
 
 /**
- * Whether an error should become an HTTP status. A shutdown should not, because a status would stop the `EventSource`,
- * although the next server can serve it.
+ * Whether an error should be sent as an HTTP status instead of an event. The error of a server that shuts down is sent
+ * as an event, because an error status would stop the `EventSource` from reconnecting to another server.
  */
 const isRejection = (error: EncodedError | undefined): error is EncodedError =>
   error !== undefined && error._tag !== "Unreachable"
 
-/** Begins an admitted stream with a comment, because servers only send the headers together with the first chunk. */
+/**
+ * An exchange for server-sent events. It sends an empty comment as soon as the process accepts the stream, because
+ * servers send the response headers only together with the first chunk.
+ */
 class EventExchange extends HttpExchange {
   streamAdmitted(): void {
     this.add(ALIVE)

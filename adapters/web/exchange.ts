@@ -15,7 +15,10 @@ const REJECT_MALFORMED = Effect.fail(rejectionResponse(400, "the body is not a m
 /** A final response, or a chunk of a stream. */
 export type RpcResponse = Extract<FromServer, { readonly _tag: "Exit" | "Chunk" }>
 
-/** A response, or a sign of life: the stream has been admitted, or a heartbeat is due. */
+/**
+ * A response to the request, or a sign that the request is still being served (`ALIVE`). That sign is sent when the
+ * process accepts a stream, and as a heartbeat.
+ */
 export type ExchangeEvent = RpcResponse | typeof ALIVE
 
 /** The event that shows the client that its request is still being served. */
@@ -23,7 +26,7 @@ export const ALIVE = { _tag: "Alive" } as const
 
 const utf8 = new TextEncoder()
 
-/** Hands the responses to a single reader, at that reader's pace. */
+/** Passes the responses of one request to the code that writes the HTTP response, at that code's pace. */
 export class HttpExchange implements ResponseSink {
   #connection!: ClientConnection
   /**
@@ -35,7 +38,7 @@ export class HttpExchange implements ResponseSink {
   #nextEvent: Deferred.Deferred<void> | undefined
   #isFinished = false
 
-  /** Begins the request. It is interrupted when the scope closes. */
+  /** Begins the request. The request is interrupted when the scope closes. */
   begin(
     connections: Connections,
     message: unknown,
@@ -67,7 +70,9 @@ export class HttpExchange implements ResponseSink {
     if (nextEvent !== undefined) Deferred.doneUnsafe(nextEvent, Exit.void)
   }
 
-  /** Waits for the next event, and leaves it for `body`. */
+  /**
+   * Waits for the next event, and returns it without removing it from the queue, so that `body` still sends the event.
+   */
   peek(): Effect.Effect<ExchangeEvent> {
     const [event] = this.#events
     if (event !== undefined) return Effect.succeed(event)

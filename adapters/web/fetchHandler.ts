@@ -19,10 +19,10 @@ const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
  * Ends a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
  * call.
  */
-const untilClosed = (response: HttpResponse, closed: Latch.Latch): HttpResponse => {
+const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpResponse => {
   const { body } = response
   if (body._tag !== "Stream") return response
-  const chunks = Stream.takeWhile(body.stream, () => !closed.isOpen())
+  const chunks = Stream.takeWhile(body.stream, () => !closeLatch.isOpen())
   return HttpServerResponse.setBody(response, HttpBody.stream(chunks, body.contentType, body.contentLength))
 }
 
@@ -35,28 +35,28 @@ export const fetchHandler = <E, R>(
   routes: Layer.Layer<never, E, R>
 ): Effect.Effect<(request: Request) => Promise<Response>, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
   Effect.gen(function* () {
-    const [leaving, requests, closed] = [new Leaving(), new RequestsUnderWay(), Latch.makeUnsafe()]
+    const [shutdownState, requests, closeLatch] = [new Leaving(), new RequestsUnderWay(), Latch.makeUnsafe()]
     const app = yield* Effect.provideService(
       HttpRouter.toHttpEffect(routes as Layer.Layer<never>),
       CurrentLeaving,
-      leaving
+      shutdownState
     )
 
     const serve = Effect.gen(function* () {
-      if (leaving.isLeaving) return notServingResponse(yield* HttpServerRequest.HttpServerRequest)
+      if (shutdownState.isLeaving) return notServingResponse(yield* HttpServerRequest.HttpServerRequest)
       // The scope of a request lasts until its body has been sent, so a streamed response counts as in flight.
       yield* Effect.acquireRelease(Effect.sync(() => requests.begin()), (end) => Effect.sync(end))
-      const response = yield* Effect.interruptible(Effect.raceFirst(app, Effect.as(closed.await, CLOSED_RESPONSE)))
-      return untilClosed(response, closed)
+      const response = yield* Effect.interruptible(Effect.raceFirst(app, Effect.as(closeLatch.await, CLOSED_RESPONSE)))
+      return untilClosed(response, closeLatch)
     })
-    const leave = Effect.gen(function* () {
-      leaving.announce()
+    const shutDown = Effect.gen(function* () {
+      shutdownState.announce()
       if (!requests.isIdle) {
-        yield* Effect.timeoutOption(Effect.andThen(leaving.finish, requests.untilIdle), SHUTDOWN_TIMEOUT_MS)
+        yield* Effect.timeoutOption(Effect.andThen(shutdownState.finish, requests.untilIdle), SHUTDOWN_TIMEOUT_MS)
       }
-      closed.openUnsafe()
+      closeLatch.openUnsafe()
     })
-    yield* Effect.addFinalizer(() => withClosingClock(leave))
+    yield* Effect.addFinalizer(() => withClosingClock(shutDown))
 
     const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
       serve

@@ -15,7 +15,7 @@ export const CurrentFilters: Context.Reference<Set<RequestFilter> | undefined> =
   Set<RequestFilter> | undefined
 >("sworm/web/Filters", { defaultValue: () => undefined })
 
-/** Adds a route behind the checks, and the route for its preflight requests. */
+/** Adds a route whose requests must pass the checks of origin and encoding, and a route for its preflight requests. */
 export type AddRoute = (
   method: "GET" | "POST",
   pattern: `/${string}`,
@@ -32,8 +32,8 @@ const NO_BUFFERING_HEADERS: ResponseHeaders = { ...NO_CACHE_HEADERS, "x-accel-bu
 
 /**
  * Returns the headers that let a page of another origin read the response. The typed client always sends credentials,
- * and browsers reject `*` for such requests. For an anonymous page, the server therefore allows credentials, but
- * discards them.
+ * and browsers reject `*` for such requests. For a page that only the origin `"*"` admits, the server therefore allows
+ * credentials, but discards them.
  */
 const corsHeaders = (
   { headers: { origin } }: HttpRequest,
@@ -113,8 +113,8 @@ export const makeGuard = Effect.fnUntraced(function* (
   const methodsByPattern = new Map<string, ReadonlyArray<string>>()
   // A middleware sends the status 405, because routes for the other methods could collide with the program's own
   // routes.
-  yield* router.addGlobalMiddleware((routed) =>
-    Effect.catch(routed, (error) => {
+  yield* router.addGlobalMiddleware((routeEffect) =>
+    Effect.catch(routeEffect, (error) => {
       if (!isRouteNotFound(error)) return Effect.fail(error)
       const { method, url } = (error as HttpServerError.HttpServerError).request
       const allowedMethods = new Set(
@@ -127,19 +127,19 @@ export const makeGuard = Effect.fnUntraced(function* (
       )
     })
   )
-  yield* router.addGlobalMiddleware((routed) =>
+  yield* router.addGlobalMiddleware((routeEffect) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
       const url = hideDottedI(request.url)
-      const isAffected = url !== request.url && [...methodsByPattern].some(([pattern, methods]) =>
+      const needsPlaceholder = url !== request.url && [...methodsByPattern].some(([pattern, methods]) =>
         pattern.includes(":") && methods.includes(request.method) && matchesRoute(url, pattern)
       )
-      if (!isAffected) return routed
-      return Effect.provideService(routed, HttpServerRequest.HttpServerRequest, request.modify({ url }))
+      if (!needsPlaceholder) return routeEffect
+      return Effect.provideService(routeEffect, HttpServerRequest.HttpServerRequest, request.modify({ url }))
     })
   )
   const filters = yield* CurrentFilters
-  // The filter runs before all middleware, so that a login check there doesn't see the cookies of an anonymous page
-  // either.
+  // This filter removes the credentials from the requests of pages that only the origin `"*"` admits. The filter runs
+  // before all middleware, so that a login check in a middleware doesn't see those cookies either.
   const filter: RequestFilter = (request) =>
     trustOf(request.headers, origins) === "anonymous" &&
       [...methodsByPattern.keys()].some((pattern) => matchesRoute(request.url, pattern))
@@ -153,10 +153,10 @@ export const makeGuard = Effect.fnUntraced(function* (
   }
 
   const rejectionOf = ({ headers, method, url }: HttpRequest, trust: PageTrust): HttpResponse | undefined => {
-    // If credentials have bypassed the filter, for example through a rewritten URL, a middleware may have accepted
-    // them.
-    const isUnfiltered = trust === "anonymous" && filters !== undefined && credentialsIn(headers).length > 0
-    if (trust === "refused" || isUnfiltered) {
+    // A request from a page that only `"*"` admits is rejected if it still has credentials. Such a request has bypassed
+    // the filter, for example through a rewritten URL, so a middleware may have accepted its credentials.
+    const hasUnfilteredCredentials = trust === "anonymous" && filters !== undefined && credentialsIn(headers).length > 0
+    if (trust === "refused" || hasUnfilteredCredentials) {
       // All origins share one rate limit for this warning, because attackers can invent any number of origins.
       if (headers["origin"] !== undefined) {
         warnRarely("origin", rejectedOriginWarning(path, headers["origin"], headers["host"]))
@@ -169,7 +169,7 @@ export const makeGuard = Effect.fnUntraced(function* (
       : undefined
   }
 
-  const guarded = (pattern: string, respond: Parameters<AddRoute>[2]) =>
+  const guardedHandler = (pattern: string, respond: Parameters<AddRoute>[2]) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
       const trust = trustOf(request.headers, origins)
       const rejection = rejectionOf(request, trust)
@@ -188,8 +188,8 @@ export const makeGuard = Effect.fnUntraced(function* (
 
   return (method, pattern, respond) =>
     Effect.gen(function* () {
-      yield* router.add(method, pattern, guarded(pattern, respond))
-      if (!methodsByPattern.has(pattern)) yield* router.add("OPTIONS", pattern, guarded(pattern, respond))
+      yield* router.add(method, pattern, guardedHandler(pattern, respond))
+      if (!methodsByPattern.has(pattern)) yield* router.add("OPTIONS", pattern, guardedHandler(pattern, respond))
       methodsByPattern.set(pattern, [...methodsByPattern.get(pattern) ?? ["OPTIONS"], method])
     })
 })

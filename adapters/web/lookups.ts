@@ -5,7 +5,7 @@
 import { Effect } from "effect"
 import { exactMs } from "../../src/util/clocks.ts"
 
-/** How long a look-up may wait for its turn. */
+/** How long the lookup of a name may wait for the rate limit before it is rejected. */
 const MAX_WAIT_MS = 2000
 
 /**

@@ -4,25 +4,31 @@ import type { Dispatch } from "../../src/Dispatch.ts"
 
 /** Tracks the nodes that a web server's routes depend on. */
 export class ServedNodes {
-  /** A node has a separate entry for each layer that uses it, because those layers close independently. */
-  readonly #uses = new Set<{ readonly isReady: () => boolean }>()
+  /**
+   * The readiness checks of the nodes. A node has a separate entry for each layer that uses the node, because those
+   * layers close independently.
+   */
+  readonly #nodeChecks = new Set<{ readonly isReady: () => boolean }>()
 
   /** Whether each node has joined its cluster, and is known to the other members. */
   get areReady(): boolean {
-    return [...this.#uses].every(({ isReady }) => isReady())
+    return [...this.#nodeChecks].every(({ isReady }) => isReady())
   }
 
-  /** Adds the node of a dispatcher until the scope closes. A mock has no node. */
+  /**
+   * Tracks the node behind a `Dispatch` service until the scope closes. A mocked service has no node, and is ignored.
+   */
   add(dispatch: Dispatch | undefined): Effect.Effect<void, never, Scope.Scope> {
     const isReady = dispatch?.isNodeReady
     if (isReady === undefined) return Effect.void
-    const use = { isReady }
+    const nodeCheck = { isReady }
     const begin = Effect.sync(() => {
-      this.#uses.add(use)
-      // The first check makes the node announce itself, which shouldn't wait for the first probe.
+      this.#nodeChecks.add(nodeCheck)
+      // `isReady` is called once now, because its first call makes the node announce itself to the cluster. That
+      // announcement shouldn't wait for a load balancer's first probe.
       isReady()
     })
-    return Effect.acquireRelease(begin, () => Effect.sync(() => this.#uses.delete(use)))
+    return Effect.acquireRelease(begin, () => Effect.sync(() => this.#nodeChecks.delete(nodeCheck)))
   }
 }
 

@@ -57,22 +57,23 @@ const serveSocket = Effect.fnUntraced(function* (
 ): Effect.fn.Return<void, Socket.SocketError, Scope.Scope> {
   const writer = yield* socket.writer
   const close = (code: number, reason: string) => Effect.ignore(writer.write(new Socket.CloseEvent(code, reason)))
-  const paced = new PacedWriter(writer)
-  const connection = yield* connections.open(paced, headers)
-  const restart = (isAnswered: boolean) => isAnswered ? close(RESTARTING.code, RESTARTING.reason) : Effect.void
-  yield* leaving?.join(Effect.flatMap(connection.leave, restart)) ?? Effect.void
+  const pacedWriter = new PacedWriter(writer)
+  const connection = yield* connections.open(pacedWriter, headers)
+  const closeForRestart = (areAllRequestsAnswered: boolean) =>
+    areAllRequestsAnswered ? close(RESTARTING.code, RESTARTING.reason) : Effect.void
+  yield* leaving?.join(Effect.flatMap(connection.leave, closeForRestart)) ?? Effect.void
   const { pull } = yield* socket.reader
   while (true) {
     for (const frame of yield* pull) {
       const message = typeof frame === "string" ? parse(frame) : undefined
-      const tooDeep = nestingOfJson(message, frame.length)
-      if (tooDeep !== undefined) return yield* close(1009, `a message ${tooDeep}`)
-      const tooLarge = rejectIfTooLarge(frame, message, maxBytesOf(message))
-      const isValid = yield* tooLarge === undefined
+      const nestingProblem = nestingOfJson(message, frame.length)
+      if (nestingProblem !== undefined) return yield* close(1009, `a message ${nestingProblem}`)
+      const sizeErrorResponse = rejectIfTooLarge(frame, message, maxBytesOf(message))
+      const isValid = yield* sizeErrorResponse === undefined
         ? connection.receive(message)
-        : Effect.as(paced.send(tooLarge), true)
+        : Effect.as(pacedWriter.send(sizeErrorResponse), true)
       if (!isValid) return yield* close(1007, "not a message of Remote.connect")
-      paced.negotiateFeatures(message, connection)
+      pacedWriter.negotiateFeatures(message, connection)
     }
   }
 })
@@ -127,7 +128,8 @@ export const serveHttp = (
     if (hasHeartbeats && isStream) yield* exchange.heartbeat()
     const connection = yield* exchange.begin(connections, message, callerHeaders(request.headers))
     if (hasHeartbeats) connection.startHeartbeats()
-    // A call needs a streamed response only if a heartbeat is due before its reply.
+    // The server waits for a call's first event. If that event is the reply, the response is sent whole. If a heartbeat
+    // comes first, the response must be streamed.
     const firstEvent = isStream ? undefined : yield* exchange.peek()
     if (firstEvent?._tag !== "Exit") return HttpServerResponse.stream(exchange.body(lineOf), NDJSON)
     return HttpServerResponse.text((hasHeartbeats ? `${HEARTBEAT}\n` : "") + lineOf(firstEvent), NDJSON)

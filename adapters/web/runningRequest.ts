@@ -26,28 +26,31 @@ export interface CallHandler {
   readonly run: (payload: unknown, request: RunningRequest) => Effect.Effect<unknown, object>
 }
 
-/** The connection of a request. */
+/** The client connection to which a request belongs, and through which its responses are sent. */
 export interface RequestOwner {
   readonly id: number
   send(response: FromServer): Effect.Effect<void>
-  /** Sends a response that is already JSON, and calls `done` once it is written. Returns `false` over HTTP, and sends nothing. */
+  /**
+   * Sends a response that is already JSON, and calls `done` once it is written. If the connection uses HTTP instead of
+   * a WebSocket, the method sends nothing and returns `false`.
+   */
   sendText(text: string, done: () => void): boolean
   streamAdmitted(): void
-  /** Called after the final response. */
+  /** Runs after the request's final response has been sent. */
   finished(request: RunningRequest): void
 }
 
 const encodeExit = Schema.encodeSync(Schema.toCodecJson(Schema.Exit(Schema.Any, Schema.Any, Schema.Defect())))
 
 /**
- * Wraps an effect that runs once, and drops the reference when the effect starts. A waiting fiber keeps the effects that
- * enclose its wait, so an open stream would otherwise keep all that was needed to begin it.
+ * Wraps an effect that runs once, and drops the reference to that effect when it starts. A waiting fiber retains all
+ * effects that enclose its wait, so an open stream would otherwise retain everything that was needed to begin it.
  */
 export const releasingOnStart = <A, E>(effect: Effect.Effect<A, E> | undefined): Effect.Effect<A, E> =>
   Effect.suspend(() => {
-    const started = effect!
+    const startedEffect = effect!
     effect = undefined
-    return started
+    return startedEffect
   })
 
 const clientSpanOf = ({ sampled, spanId, traceId }: RpcMessage.RequestEncoded): Tracer.ExternalSpan | undefined =>
@@ -55,7 +58,9 @@ const clientSpanOf = ({ sampled, spanId, traceId }: RpcMessage.RequestEncoded): 
     ? Tracer.externalSpan({ traceId, spanId, sampled: sampled === true })
     : undefined
 
-/** The span is a child of the client's span, and is linked to the span of the HTTP request. */
+/**
+ * Runs an effect in a server span, which is a child of the client's span and is linked to the span of the HTTP request.
+ */
 const withServerSpan = <A, E>(
   effect: Effect.Effect<A, E>,
   method: string,
@@ -93,8 +98,8 @@ export class RunningRequest {
 
   start(message: RpcMessage.RequestEncoded, services: Context.Context<never>, isTraced: boolean): void {
     const { payload } = message
-    const handled = Effect.interruptible(Effect.suspend(() => this.handler.run(payload, this)))
-    let effect = Effect.flatMap(Effect.exit(handled), (exit) => this.#finish(this.#failure ?? exit))
+    const handlerEffect = Effect.interruptible(Effect.suspend(() => this.handler.run(payload, this)))
+    let effect = Effect.flatMap(Effect.exit(handlerEffect), (exit) => this.#finish(this.#failure ?? exit))
     const parent = clientSpanOf(message)
     if (isTraced) effect = withServerSpan(effect, this.handler.method, parent)
     // A server without a tracer passes the client's span on to the node of the process.
@@ -102,7 +107,10 @@ export class RunningRequest {
     this.#fork(effect, services)
   }
 
-  /** Only the handler can be interrupted, so every request gets its final response. */
+  /**
+   * Runs the request in a new fiber. The fiber is uninterruptible except while the handler runs, so that every request
+   * gets its final response.
+   */
   #fork(effect: Effect.Effect<unknown, object>, services: Context.Context<never>): void {
     Effect.runForkWith(services)(Effect.withFiber((fiber) => (this.fiber = fiber, effect)), { uninterruptible: true })
   }
@@ -141,9 +149,9 @@ export class RunningRequest {
   }
 
   #finish(exit: Exit.Exit<unknown, object>): Effect.Effect<unknown, object> {
-    // Sending dies if the reply can't be written as JSON.
-    const sent = Effect.catchDefect(this.#sendExit(exit), (defect) => this.#sendExit(Exit.die(defect)))
-    return Effect.flatMap(Effect.exit(sent), () => {
+    // If the reply can't be converted to JSON, sending it dies, and the client gets that defect instead.
+    const sendResponse = Effect.catchDefect(this.#sendExit(exit), (defect) => this.#sendExit(Exit.die(defect)))
+    return Effect.flatMap(Effect.exit(sendResponse), () => {
       this.connection.finished(this)
       return exit._tag === "Success" ? exit : Effect.andThen(ErrorReporter.report(exit.cause), exit)
     })

@@ -137,7 +137,8 @@ export const serveCalls = <Self>(
       const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
       const rules = { ...options, awaitLookup, recheckEvery, services, warnAbout, turns: new CallTurns() } as CallRules
       const client = (yield* sworm) as CalledSworm
-      // The layer of a sworm may hide its node from the server.
+      // The sworm's node is added to the readiness check here, because the sworm's layer may not expose that node to
+      // the server.
       yield* (yield* CurrentNodes)?.add(dispatchOf(client)) ?? Effect.void
       for (const [rpc, run] of makeHandlers(client, exposed, rules)) {
         const qualifiedTag = withTypePrefix(exposed.type.name, rpc._tag)

@@ -77,13 +77,14 @@ const makeServer = Effect.fnUntraced(function* (
     throw new InvalidInput({ what: "option silenceTimeout of Web.layerServer", detail: "give a duration above 0" })
   }
   const nodes = new ServedNodes()
-  // Routes that don't come from `Web.layer` depend on the node, too.
+  // The node in the server's own context, if any, is added to the readiness check, because routes that don't come from
+  // `Web.layer` depend on that node too.
   yield* nodes.add(Option.getOrUndefined(yield* Effect.serviceOption(Dispatch)))
-  let hasBalancer = false
+  let hasLoadBalancer = false
 
-  const screen = (request: HttpRequest, isServing: boolean): HttpRequest | HttpResponse => {
+  const screenRequest = (request: HttpRequest, isServing: boolean): HttpRequest | HttpResponse => {
     if (request.url === readyPath) {
-      hasBalancer = true
+      hasLoadBalancer = true
       const isReady = isServing && !leaving.isLeaving && nodes.areReady
       return isReady ? HttpServerResponse.empty({ status: 200 }) : notServingResponse(request)
     }
@@ -103,13 +104,13 @@ const makeServer = Effect.fnUntraced(function* (
     // The timeout for headers is at least the idle timeout, because it starts with the connection, and load balancers
     // open connections in advance.
     receiveMs: { head: Math.max(IDLE_MS, idleMs), all: Math.max(RECEIVE_TIMEOUT_MS, idleMs) },
-    screen,
+    screen: screenRequest,
     isLeaving: () => leaving.isLeaving,
     webSockets: makeSockets(options.maxMessageBytes, silenceMs)
   })
 
-  const leave = Effect.gen(function* () {
-    if (hasBalancer && Duration.toMillis(notice) > 0) {
+  const shutDown = Effect.gen(function* () {
+    if (hasLoadBalancer && Duration.toMillis(notice) > 0) {
       leaving.announce()
       yield* Effect.sleep(notice)
     }
@@ -122,7 +123,7 @@ const makeServer = Effect.fnUntraced(function* (
   })
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>
-    Effect.andThen(server.serve(app, middleware as never), Effect.addFinalizer(() => withClosingClock(leave)))
+    Effect.andThen(server.serve(app, middleware as never), Effect.addFinalizer(() => withClosingClock(shutDown)))
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(
     Context.add(CurrentLeaving, leaving),

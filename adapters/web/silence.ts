@@ -7,7 +7,7 @@
 import type { Socket as NetSocket } from "node:net"
 import type { WebSocket } from "ws"
 
-/** Each socket is checked this many times within the limit. */
+/** Each socket is checked this many times within the silence timeout. */
 const CHECKS_PER_TIMEOUT = 4
 
 /** The sockets are checked in this many groups, one after another, so that thousands of pings don't block the event loop. */
@@ -77,15 +77,16 @@ export class SilenceWatch {
 
 const check = (socket: WebSocket, watched: WatchedSocket): void => {
   const { bytesRead } = watched.stream
-  // A paused socket counts as alive, because its pong isn't read until the server has caught up with the earlier
-  // messages.
+  // A socket that the server has paused counts as alive, because the client's pong isn't read until the server has
+  // caught up with the earlier messages.
   const isPausedByServer = socket.isPaused && socket.bufferedAmount === 0
-  // On a slow link, a pong waits behind a large message, so any byte from the client counts.
+  // Any byte from the client counts as a sign of life, because on a slow link a pong can wait behind a large message.
   const isAlive = watched.hasReceived || isPausedByServer || bytesRead !== watched.bytesRead
   watched.bytesRead = bytesRead
   watched.hasReceived = false
   watched.silentChecks = isAlive ? 0 : watched.silentChecks + 1
-  // The silence began up to one interval before the last check that found a sign of life.
+  // The socket is terminated one check before the full timeout, because the silence may have begun up to one interval
+  // before the last check that found a sign of life.
   if (watched.silentChecks >= CHECKS_PER_TIMEOUT - 1) socket.terminate()
   else if (!isAlive) socket.ping()
 }

@@ -17,7 +17,7 @@ type SocketMessage = string | Uint8Array
 /** Buffers the messages of one WebSocket until they are pulled, and pauses the socket while its buffer is full. */
 export class SocketReader implements Socket.Reader {
   readonly #socket: WebSocket
-  #unread: Array<SocketMessage> = []
+  #unreadMessages: Array<SocketMessage> = []
   #unreadBytes = 0
   /** Why the socket has ended. `pull` fails with this error after it has returned the unread messages. */
   #error: Socket.SocketError | undefined
@@ -39,7 +39,7 @@ export class SocketReader implements Socket.Reader {
   readonly pull: Effect.Effect<Arr.NonEmptyReadonlyArray<SocketMessage>, Socket.SocketError> = Effect.callback(
     (resume) => {
       this.#resumePull = resume
-      this.#settlePull()
+      this.#resumePullIfReady()
       return Effect.sync(() => {
         if (this.#resumePull === resume) this.#resumePull = undefined
       })
@@ -55,25 +55,25 @@ export class SocketReader implements Socket.Reader {
   #add(data: Buffer, isBinary: boolean): void {
     if (this.#error !== undefined) return
     // The bytes are copied, since a `Buffer` can be a view of other messages, too.
-    this.#unread.push(isBinary ? new Uint8Array(data) : data.toString())
-    // An empty message takes memory, too.
+    this.#unreadMessages.push(isBinary ? new Uint8Array(data) : data.toString())
+    // An empty message counts as one byte, so that a flood of empty messages also pauses the socket.
     this.#unreadBytes += data.length || 1
-    this.#settlePull()
+    this.#resumePullIfReady()
     // Bun's replacement for `ws` has no `pause`.
     if (this.#unreadBytes >= MAX_UNREAD_BYTES) this.#socket.pause?.()
   }
 
   #fail(reason: Socket.SocketError["reason"]): void {
     this.#error ??= new Socket.SocketError({ reason })
-    this.#settlePull()
+    this.#resumePullIfReady()
   }
 
-  #settlePull(): void {
-    const [resume, messages] = [this.#resumePull, this.#unread]
+  #resumePullIfReady(): void {
+    const [resume, messages] = [this.#resumePull, this.#unreadMessages]
     if (resume === undefined || (messages.length === 0 && this.#error === undefined)) return
     this.#resumePull = undefined
     if (messages.length === 0) return resume(Effect.fail(this.#error!))
-    this.#unread = []
+    this.#unreadMessages = []
     this.#unreadBytes = 0
     if (this.#socket.isPaused) this.#socket.resume()
     resume(Effect.succeed(messages as Arr.NonEmptyArray<SocketMessage>))

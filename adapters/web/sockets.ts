@@ -21,7 +21,7 @@ export const NeededMessageBytes: Context.Reference<number> = Context.Reference<n
   { defaultValue: () => 0 }
 )
 
-/** Lets all messages of this tick share one system call. */
+/** Buffers the writes to a stream until the next tick, so that all messages of this tick share one system call. */
 const corkUntilNextTick = (stream: Duplex): void => {
   if (stream.writableCorked > 0) return
   stream.cork()
@@ -46,8 +46,9 @@ const sendAndWait = (
         corkUntilNextTick(stream)
         return socket.send(data, done)
       }
-      // The server may destroy the connection after this close, so buffered messages must be flushed first. Only a
-      // write reports when it is flushed, so a ping is written, which the client's code never sees.
+      // If messages are still buffered, the close waits until they are flushed, because the server may destroy the
+      // connection afterwards. Only a write reports when it is flushed, so a ping is written for that purpose. The
+      // client's code never sees the ping.
       const hasUnsent = socket.readyState === socket.OPEN && socket.bufferedAmount > 0
       if (hasUnsent) socket.ping("", false, done)
       socket.close(data.code, data.reason)
@@ -64,8 +65,8 @@ const sendAndWait = (
 const MAX_UNAWAITED_BYTES = 16 * 1024
 
 /**
- * Sends data. A short string is sent without suspending the fiber, because a suspension costs a tenth of a call on
- * Deno.
+ * Sends data. A short string is sent without suspending the fiber, because on Deno a suspension adds a tenth to the
+ * time of a call.
  */
 const send: typeof sendAndWait = (socket, stream, data) =>
   Effect.suspend(() => {
@@ -123,10 +124,13 @@ const GOING_AWAY = 1001
 const closeCode = (exit: Exit.Exit<unknown, unknown>): number =>
   Exit.isSuccess(exit) ? 1000 : Cause.hasInterruptsOnly(exit.cause) ? GOING_AWAY : 1011
 
-/** A socket that opens with its reader or its first write, and closes with its reader or its request. */
+/**
+ * The server's side of one WebSocket. The handshake begins when the socket's reader is opened, or with the first write.
+ * The socket closes when the scope of its reader or of its HTTP request closes.
+ */
 class ServerSocket implements DirectWriter {
   readonly #stream: Duplex
-  readonly #silence: SilenceWatch
+  readonly #silenceWatch: SilenceWatch
   /** The upgrade request, which is dropped when the handshake begins, to free its memory. */
   #request: UpgradeRequest | undefined
   /** The `ws` server whose message size limit suits the route that has requested this socket. */
@@ -137,10 +141,10 @@ class ServerSocket implements DirectWriter {
   #reader: SocketReader | undefined
   #closeCode: number | undefined
 
-  constructor(request: UpgradeRequest, silence: SilenceWatch) {
+  constructor(request: UpgradeRequest, silenceWatch: SilenceWatch) {
     this.#request = request
     this.#stream = request.stream
-    this.#silence = silence
+    this.#silenceWatch = silenceWatch
     Effect.runSync(Scope.addFinalizerExit(request.scope, this.#close))
   }
 
@@ -173,7 +177,7 @@ class ServerSocket implements DirectWriter {
     this.#server!.handleUpgrade(incoming, stream, head as Buffer, (socket) => {
       stream.off("close", fail)
       onOpen()
-      this.#silence.add(socket, stream as NetSocket)
+      this.#silenceWatch.add(socket, stream as NetSocket)
       this.#socket = socket
       this.#reader = new SocketReader(socket)
       this.#closeIfDue()
@@ -208,7 +212,7 @@ class ServerSocket implements DirectWriter {
 
 /** Returns the acceptor that upgrades requests to WebSockets, and terminates the sockets of silent clients. */
 export const makeSockets = (maxMessageBytes: number | undefined, silenceMs: number): WebSocketAcceptor => {
-  const silence = new SilenceWatch(silenceMs)
+  const silenceWatch = new SilenceWatch(silenceMs)
   /** A `ws` server for each message size limit, because `ws` can't set that limit for a single connection. */
   const servers = new Map<number, WebSocketServer>()
   const serverFor = (neededBytes: number): WebSocketServer => {
@@ -220,7 +224,7 @@ export const makeSockets = (maxMessageBytes: number | undefined, silenceMs: numb
   }
   return {
     accept: (request) => {
-      const socket = new ServerSocket(request, silence)
+      const socket = new ServerSocket(request, silenceWatch)
       return Effect.map(NeededMessageBytes, (neededBytes) => socket.acceptBy(serverFor(neededBytes)))
     },
     closeAll: () => {

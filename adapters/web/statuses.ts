@@ -68,13 +68,15 @@ export const errorOf = (response: FromServer): EncodedError | undefined => {
 
 /** Returns a function that converts each error of a message to an HTTP response. */
 export const makeErrorResponder = (rpc: Rpc.AnyWithProps): (error: EncodedError) => HttpResponse => {
-  // A handler that declares `NotAllowed` can fail with it after it has run.
+  // A `NotAllowed` error proves that the call has not begun only if the message doesn't declare that error. A handler
+  // that declares `NotAllowed` can fail with it after it has run.
   const isDeclared = Schema.is(Schema.toEncoded(plainSchema(Schema.Union(declaredErrorsOf(rpc)))))
   return (error) => {
     const status = statusOf(error)
     const isRejected = error._tag === "CallError" && error.mayHaveRun === false
     const headers = isRejected || (status === NOT_ALLOWED_STATUS && !isDeclared(error)) ? NOT_BEGUN_HEADERS : {}
-    // The connection is closed if memory is short, because thousands of idle connections would use up the rest.
+    // The connection is closed if memory is short, because thousands of idle connections would use up the remaining
+    // memory.
     const closeHeader = error.detail === SHORT_OF_MEMORY && { connection: "close" }
     return HttpServerResponse.jsonUnsafe(error, { status, headers: { ...headers, ...closeHeader } })
   }

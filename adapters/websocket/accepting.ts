@@ -69,8 +69,8 @@ export const greetDialler = (socket: WebSocket, from: string, node: AcceptContex
       const sendHello = (): void =>
         socket.send(JSON.stringify([JSON.stringify(localHello), ...proveEach(secretsFor(parsed), parsed, localHello)]))
       if (rejection !== undefined) {
-        // Another run with the same id needs this node's hello to decide which of the two runs stays outside the
-        // cluster.
+        // A dialler with this node's id gets the hello despite the rejection. The dialler needs the hello to decide
+        // which of the two nodes must withdraw from the cluster.
         if (parsed.id === localHello.id) sendHello()
         return reject(rejection)
       }

@@ -3,9 +3,9 @@
  * namespace.
  *
  * Clones of a virtual machine have the same kernel and namespace ids. Each node therefore also creates a _marker_,
- * which is an empty file in the kernel's memory, and the proof requires that file. A node that closes removes its
- * marker before it releases its port, because its program keeps running. A node also removes its marker when another
- * node of the same program gets its port, as happens under `bun --hot`.
+ * which is an empty file in the kernel's memory, and a node's death counts as proven only while its marker exists. A
+ * node that closes removes its marker before it releases its port, because its program keeps running. A node also
+ * removes its marker when another node of the same program gets its port, as happens under `bun --hot`.
  */
 import { Effect, type Scope } from "effect"
 import { existsSync, readFileSync, readlinkSync, unlinkSync, writeFileSync } from "node:fs"
@@ -27,8 +27,9 @@ const markerPath = (marker: string): string => `/dev/shm/sworm-${marker}`
 const removeMarker = (marker: string): void => orUndefined(() => unlinkSync(markerPath(marker)))
 
 /**
- * Only an IP address identifies a port. Older versions of Bun report the configured name instead, and `localhost` may
- * have two addresses, of which a live node holds only one.
+ * Whether `host` is an IP address. A host name doesn't identify a port, because a name such as `localhost` may have two
+ * addresses, of which a live node holds only one. Older versions of Bun report the configured name instead of the
+ * address.
  */
 const isIpAddress = (host: string): boolean => isIP(host) !== 0
 
@@ -53,25 +54,29 @@ const ownNamespace = (): string | undefined =>
 
 interface PortHolder {
   readonly address: string
-  /** Removes the marker of the node, so that its port can't prove its death. */
+  /** Removes the node's marker file, so that other nodes don't take its free port as proof of its death. */
   readonly withdraw: () => void
 }
 
 const PORT_HOLDERS_KEY = Symbol.for("sworm/websocket/portHolders")
 
 /**
- * Records the port of a living node, and returns the function that removes the record. Under `bun --hot`, a new node gets the server
- * of the old node, and either node releases the port of both when it closes. Both nodes therefore withdraw their proofs.
+ * Registers the port of a live node in this program, and returns a function that removes the registration. Under `bun
+ * --hot`, a new node gets the server of the old node, and either node releases the shared port when it closes. If two
+ * nodes have the same port, both therefore remove their marker files, so that the free port proves neither node dead.
  */
-const holdPort = (holder: PortHolder): () => void => {
+const registerPort = (holder: PortHolder): () => void => {
   // The set is global, since a reload evaluates this module again.
   const holders = (globalThis as { [PORT_HOLDERS_KEY]?: Set<PortHolder> })[PORT_HOLDERS_KEY] ??= new Set()
   const holdersOfAddress = [...holders.add(holder)].filter(({ address }) => address === holder.address)
-  if (holdersOfAddress.length > 1) holdersOfAddress.forEach(({ withdraw }) => withdraw())
+  if (holdersOfAddress.length > 1) holdersOfAddress.forEach(({ withdraw: removeOwnMarker }) => removeOwnMarker())
   return () => holders.delete(holder)
 }
 
-/** All nodes of a program share one listener, since the runtime warns about more than ten. */
+/**
+ * The functions to run when the program exits. All nodes of a program share one `exit` listener, because the runtime
+ * warns about more than ten listeners.
+ */
 const exitListeners = new Set<() => void>()
 const runExitListeners = (): void => exitListeners.forEach((listener) => orUndefined(listener))
 
@@ -85,8 +90,9 @@ const onExit = (listener: () => void): () => void => {
 }
 
 /**
- * Creates the death proofs for a node. The scope must close before the port `bound` is released. `flush` must write all
- * queued frames synchronously.
+ * Creates the `DeathProofs` service, which proves that another node on this machine is dead by binding that node's
+ * port. The scope must close before this node's port `bound` is released. `flush` must write all queued frames
+ * synchronously.
  */
 export const makeDeathProofs = Effect.fnUntraced(function* (
   bound: Address | undefined,
@@ -95,20 +101,20 @@ export const makeDeathProofs = Effect.fnUntraced(function* (
   const [namespace, marker] = [ownNamespace(), crypto.randomUUID()]
   let heldAddress = namespace !== undefined && bound !== undefined && isIpAddress(bound.host) ? bound : undefined
   let description: string | undefined
-  const withdraw = (): void => {
+  const removeOwnMarker = (): void => {
     heldAddress = undefined
     if (description !== undefined) removeMarker(marker)
   }
-  const release = heldAddress && holdPort({ address: formatAddress(heldAddress), withdraw })
+  const unregisterPort = heldAddress && registerPort({ address: formatAddress(heldAddress), withdraw: removeOwnMarker })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      withdraw()
-      release?.()
+      removeOwnMarker()
+      unregisterPort?.()
     })
   )
   const parseLocalPeerPort = (text: string): DescribedPort | undefined => {
-    const other = parsePort(text)
-    return other?.namespace === namespace && other?.marker !== marker ? other : undefined
+    const otherPort = parsePort(text)
+    return otherPort?.namespace === namespace && otherPort?.marker !== marker ? otherPort : undefined
   }
   return {
     describePort: () =>
@@ -118,15 +124,16 @@ export const makeDeathProofs = Effect.fnUntraced(function* (
         return `${namespace} ${marker} ${heldAddress.host} ${heldAddress.port}`
       }),
     isAbandoned: Effect.fnUntraced(function* (text) {
-      const other = parseLocalPeerPort(text)
-      if (other === undefined || !existsSync(markerPath(other.marker))) return false
-      const hasBound = other.host === heldAddress?.host && other.port === heldAddress.port && !sharesPorts()
-      // The marker is checked again, because the other node may have closed normally in the meantime.
-      return (hasBound || (yield* canBind(other))) && existsSync(markerPath(other.marker))
+      const otherPort = parseLocalPeerPort(text)
+      if (otherPort === undefined || !existsSync(markerPath(otherPort.marker))) return false
+      const hasBound = otherPort.host === heldAddress?.host && otherPort.port === heldAddress.port && !sharesPorts()
+      // The other node's marker file is checked again, because that node may have closed normally and removed the file
+      // in the meantime.
+      return (hasBound || (yield* canBind(otherPort))) && existsSync(markerPath(otherPort.marker))
     }),
     forget: (text) => {
-      const other = parseLocalPeerPort(text)
-      if (other !== undefined) removeMarker(other.marker)
+      const otherPort = parseLocalPeerPort(text)
+      if (otherPort !== undefined) removeMarker(otherPort.marker)
     },
     onExit: (listener) =>
       onExit(() => {

@@ -38,7 +38,10 @@ export class LentFrames {
     return frame.byteLength >= MIN_BYTES && this.#bufferByFrame.has(frame)
   }
 
-  /** Returns the buffer of a lent frame. The caller must pass the buffer to `release` once the frame is sent. */
+  /**
+   * Returns the buffer of a frame that `lend` has returned. The caller must pass the buffer to `release` once the frame
+   * is sent.
+   */
   take(frame: Uint8Array): Buffer {
     const buffer = this.#bufferByFrame.get(frame)!
     this.#bufferByFrame.delete(frame)

@@ -15,7 +15,7 @@ const YOUNG_SPACES = new Set(["new_space", "new_large_object_space"])
  */
 const DENO_YOUNG_BYTES = 96 * MIB
 /** By default, a semi-space is a 64th of the old space. */
-const NODE_OLD_SHARE = 64 / 67
+const NODE_OLD_SPACE_FRACTION = 64 / 67
 
 /**
  * Young objects are mostly garbage, so they count only once the old space exceeds this fraction of the limit. By then
@@ -41,7 +41,7 @@ export const oldSpaceLimit = (
 ): number => {
   if (isDeno) return Math.max(heapSizeLimit - DENO_YOUNG_BYTES, heapSizeLimit / 2)
   const configuredMib = [...flags.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1)?.[1]
-  return configuredMib === undefined ? heapSizeLimit * NODE_OLD_SHARE : Number(configuredMib) * MIB
+  return configuredMib === undefined ? heapSizeLimit * NODE_OLD_SPACE_FRACTION : Number(configuredMib) * MIB
 }
 
 const makeHeapReader = (): (() => MemoryUse) | undefined => {

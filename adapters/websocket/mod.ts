@@ -147,7 +147,8 @@ const make = Effect.fnUntraced(function* (
   }
   yield* listenToCommand
   const server = listenAddress === undefined ? undefined : yield* listen(listenAddress, limits)
-  // This step precedes any step that can fail, since the failure would release a port that another node may share.
+  // The death proofs are set up before any step that can fail. A failure releases the port, which another node of this
+  // program may share, and that node must have removed its marker file by then (see `deathProofs.ts`).
   const deathProofs = yield* makeDeathProofs(server?.bound, () => sockets.flush())
   if (server !== undefined) yield* info(`"${node.id}" listens on ${formatAddress(server.address)}`)
   const reachableAddress = server === undefined ? undefined : yield* ownAddress(options.advertise, server.address)

@@ -12,17 +12,17 @@
 /** The result of checking a connection. */
 export type Verdict = "well" | "ping" | "doubted" | "silent"
 
-/** A side pings after this fraction of the timeout if it has sent data and received nothing. */
+/** A node pings its peer after this fraction of `silenceTimeout` if it has sent data and received nothing. */
 const PING_AFTER_FRACTION = 1 / 8
-/** A side pings after this fraction of the timeout if the connection is idle. */
+/** A node pings its peer after this fraction of `silenceTimeout` if the connection is idle. */
 const IDLE_PING_FRACTION = 3 / 4
-/** A connection is suspected when a pong has been overdue for this fraction of the timeout. */
+/** A connection is suspected when a pong has been overdue for this fraction of `silenceTimeout`. */
 const SUSPECT_AFTER_FRACTION = 3 / 16
-/** A connection is closed when a pong has been overdue for this fraction of the timeout. */
+/** A connection is closed when a pong has been overdue for this fraction of `silenceTimeout`. */
 const CLOSE_AFTER_FRACTION = 3 / 4
-/** A new connection is assumed to work for this fraction of the timeout. */
+/** A new connection is assumed to work for this fraction of `silenceTimeout`. */
 const NEW_CONNECTION_FRACTION = 1 / 2
-/** After a pong, a connection is assumed to work for this fraction of the timeout. */
+/** After a pong, a connection is assumed to work for this fraction of `silenceTimeout`. */
 const AFTER_PONG_FRACTION = 1 / 8
 
 /** Links slower than this (1 Mbit/s) count as silent while a large frame is being transferred. */
@@ -40,9 +40,9 @@ interface PendingPing {
 export class Pulse {
   readonly #timeoutMs: number
   readonly #intervalMs: number
-  readonly #idleMs: number
+  readonly #idlePingIntervalMs: number
   #tickedAtMs: number
-  #provenAtMs: number
+  #knownToWorkAtMs: number
   #pingedAtMs: number
   /**
    * The number of ticks since this side sent data without receiving any. Data that is sent right after receiving is
@@ -59,7 +59,7 @@ export class Pulse {
   #hasSent = false
   #hasReceived = false
   #hasNewPong = false
-  #isDoubted = false
+  #isSuspected = false
   #wasPinged = false
 
   /**
@@ -70,14 +70,14 @@ export class Pulse {
   constructor(timeoutMs: number, intervalMs: number, nowMs: number, pingsFirst: boolean) {
     this.#timeoutMs = timeoutMs
     this.#intervalMs = intervalMs
-    this.#idleMs = timeoutMs * IDLE_PING_FRACTION + (pingsFirst ? 0 : 2 * intervalMs)
+    this.#idlePingIntervalMs = timeoutMs * IDLE_PING_FRACTION + (pingsFirst ? 0 : 2 * intervalMs)
     this.#tickedAtMs = this.#pingedAtMs = nowMs
-    this.#provenAtMs = nowMs + timeoutMs * (NEW_CONNECTION_FRACTION - AFTER_PONG_FRACTION)
+    this.#knownToWorkAtMs = nowMs + timeoutMs * (NEW_CONNECTION_FRACTION - AFTER_PONG_FRACTION)
   }
 
   /** Whether the connection is known to work, because data has recently travelled in both directions. */
   isProven(nowMs: number): boolean {
-    return this.#hasNewPong || nowMs - this.#provenAtMs < this.#timeoutMs * AFTER_PONG_FRACTION
+    return this.#hasNewPong || nowMs - this.#knownToWorkAtMs < this.#timeoutMs * AFTER_PONG_FRACTION
   }
 
   /**
@@ -85,7 +85,7 @@ export class Pulse {
    * the suspicion.
    */
   get isDoubted(): boolean {
-    return this.#isDoubted && !this.#hasNewPong && this.#overdueMs() >= this.#timeoutMs * SUSPECT_AFTER_FRACTION
+    return this.#isSuspected && !this.#hasNewPong && this.#overdueMs() >= this.#timeoutMs * SUSPECT_AFTER_FRACTION
   }
 
   /**
@@ -156,8 +156,8 @@ export class Pulse {
     const lagMs = Math.max(0, nowMs - this.#tickedAtMs - this.#intervalMs)
     this.#tickedAtMs = nowMs
     if (this.#hasNewPong) {
-      this.#hasNewPong = this.#isDoubted = false
-      this.#provenAtMs = this.#pendingSinceMs = nowMs
+      this.#hasNewPong = this.#isSuspected = false
+      this.#knownToWorkAtMs = this.#pendingSinceMs = nowMs
       this.#bytesArriving = 0
     } else {
       this.#pendingSinceMs += lagMs
@@ -171,12 +171,12 @@ export class Pulse {
     this.#hasReceived = this.#hasSent = false
     if (this.#pendingPings.length === 0) {
       const isUnanswered = this.#ticksWithoutReply * this.#intervalMs >= this.#timeoutMs * PING_AFTER_FRACTION
-      return isUnanswered || nowMs - this.#pingedAtMs >= this.#idleMs ? "ping" : "well"
+      return isUnanswered || nowMs - this.#pingedAtMs >= this.#idlePingIntervalMs ? "ping" : "well"
     }
     const overdueMs = this.#overdueMs()
     if (overdueMs >= this.#timeoutMs * CLOSE_AFTER_FRACTION) return "silent"
-    const wasDoubted = this.#isDoubted
-    this.#isDoubted = overdueMs >= this.#timeoutMs * SUSPECT_AFTER_FRACTION
-    return this.#isDoubted && !wasDoubted ? "doubted" : "well"
+    const wasSuspected = this.#isSuspected
+    this.#isSuspected = overdueMs >= this.#timeoutMs * SUSPECT_AFTER_FRACTION
+    return this.#isSuspected && !wasSuspected ? "doubted" : "well"
   }
 }

@@ -17,7 +17,10 @@ export type RejectionKind = "handshake" | "frame" | "connection"
 
 export class RejectionLog {
   readonly #context: Context.Context<never>
-  /** Unauthenticated peers can cause any number of different messages, so the rate is limited for each kind as well. */
+  /**
+   * Limits the rate of log lines for each kind of rejection. The limit for each message is not enough, because
+   * unauthenticated peers can cause any number of different messages.
+   */
   readonly #limitByKind = new RateLimit(KIND_LOG_INTERVAL_MS, () => performance.now())
   readonly #limitByCause = new RateLimit(CAUSE_LOG_INTERVAL_MS, () => performance.now())
   /** The number of lines of each kind that were suppressed since the last logged line. */

@@ -8,7 +8,10 @@ import { Redacted } from "effect"
 import { TransportError } from "../../src/SwormError.ts"
 import { type Hello, isProof, prove } from "./handshake.ts"
 
-/** The number of secrets is limited because each proof takes 47 of the 4,096 bytes that a hello may have. */
+/**
+ * The number of secrets is limited because the HMAC proof of each secret takes 47 of the 4,096 bytes that a handshake
+ * message may have.
+ */
 const MAX_SECRETS = 8
 
 /** A secret of the cluster, as a string, or redacted so that logs don't show it. */
@@ -30,30 +33,30 @@ export const isBlank = (secret: string): boolean => secret !== "" && secret.trim
 export const secretsOf = (
   option: Secret | ReadonlyArray<Secret> | undefined
 ): ReadonlyArray<string> | TransportError => {
-  const configured = option === undefined
+  const configuredSecrets = option === undefined
     ? []
     : typeof option === "string" || Redacted.isRedacted(option)
     ? [option]
     : option
-  if (configured.length > MAX_SECRETS) {
+  if (configuredSecrets.length > MAX_SECRETS) {
     const detail =
-      `a node can have ${MAX_SECRETS} secrets, not ${configured.length}: remove those that no node uses any more`
+      `a node can have ${MAX_SECRETS} secrets, not ${configuredSecrets.length}: remove those that no node uses any more`
     return new TransportError({ reason: "Configuration", address: "", detail })
   }
-  if (configured.length === 0) return [""]
-  const plainSecrets = configured.map((secret) => typeof secret === "string" ? secret : Redacted.value(secret))
-  const secrets = [...new Set(plainSecrets.flatMap(newlineVariants))]
-  return secrets.length <= MAX_SECRETS ? secrets : plainSecrets
+  if (configuredSecrets.length === 0) return [""]
+  const secretStrings = configuredSecrets.map((secret) => typeof secret === "string" ? secret : Redacted.value(secret))
+  const secrets = [...new Set(secretStrings.flatMap(newlineVariants))]
+  return secrets.length <= MAX_SECRETS ? secrets : secretStrings
 }
 
 /**
- * Returns the acceptor's proofs, one for each secret. The order is reversed because a node of the first release reads
- * only the first proof, and has the oldest secret.
+ * Returns the HMAC proofs that the accepting node sends in the handshake, one for each secret. The order is reversed
+ * because a node of the first release reads only the first proof, and has the oldest secret.
  */
 export const proveEach = (secrets: ReadonlyArray<string>, dialler: Hello, acceptor: Hello): ReadonlyArray<string> =>
   secrets.toReversed().map((secret) => prove(secret, "acceptor", dialler, acceptor))
 
-/** Returns the first of the dialler's secrets that the acceptor has also proved. */
+/** Returns the first of the dialling node's secrets for which the accepting node has sent a valid proof. */
 export const findSharedSecret = (
   secrets: ReadonlyArray<string>,
   proofs: ReadonlyArray<unknown>,

@@ -94,7 +94,7 @@ const closeIdleConnections = (
     string,
     { readonly socket: Socket; readonly timer: ReturnType<typeof startTimeout> }
   >()
-  const exempt = (remoteEnd: string): void => {
+  const stopWaitingForUpgrade = (remoteEnd: string): void => {
     clearTimeout(awaitingUpgrade.get(remoteEnd)?.timer)
     awaitingUpgrade.delete(remoteEnd)
   }
@@ -103,7 +103,7 @@ const closeIdleConnections = (
     if (awaitingUpgrade.size >= limits.maxConnections) awaitingUpgrade.values().next().value!.socket.destroy()
     const remoteEnd = remoteEndOf(socket)
     awaitingUpgrade.set(remoteEnd, { socket, timer: startTimeout(limits.handshakeTimeoutMs, () => socket.destroy()) })
-    socket.once("close", () => exempt(remoteEnd))
+    socket.once("close", () => stopWaitingForUpgrade(remoteEnd))
   })
-  return (socket) => exempt(remoteEndOf(socket))
+  return (socket) => stopWaitingForUpgrade(remoteEndOf(socket))
 }

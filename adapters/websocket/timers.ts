@@ -1,7 +1,7 @@
 /** Provides timeouts for sockets. These timers don't prevent the program from exiting. */
 import { clearInterval, setInterval } from "node:timers"
 
-const STEPS = 4
+const STEPS_PER_TIMEOUT = 4
 
 /**
  * Calls `run` after `millis`, unless `clearTimeout` cancels the timer. The time is counted in four steps, and a stall
@@ -9,11 +9,11 @@ const STEPS = 4
  * fires.
  */
 export const startTimeout = (millis: number, run: () => void): ReturnType<typeof setInterval> => {
-  let remainingSteps = STEPS
+  let remainingSteps = STEPS_PER_TIMEOUT
   const timer = setInterval(() => {
     if (--remainingSteps > 0) return
     clearInterval(timer)
     run()
-  }, millis / STEPS).unref()
+  }, millis / STEPS_PER_TIMEOUT).unref()
   return timer
 }

@@ -181,36 +181,37 @@ export const watchTls = (
       Effect.zipWith(Clock.currentTimeMillis, check),
       Effect.catchCause((cause) => Effect.succeed(`it can't be read: ${asLine(String(Cause.squash(cause)))}`))
     )
-    const initial = yield* load
-    if (typeof initial === "string") {
-      return yield* new TransportError({ reason: "Configuration", address: "", detail: `tls: ${initial}` })
+    const initialTls = yield* load
+    if (typeof initialTls === "string") {
+      return yield* new TransportError({ reason: "Configuration", address: "", detail: `tls: ${initialTls}` })
     }
-    let current = initial
+    let currentTls = initialTls
     const lastLogged = { problem: "", expiry: "" }
-    const update = Effect.gen(function* () {
-      const next = yield* load
-      const problem = typeof next === "string" ? next : ""
-      if (typeof next !== "string" && !isSameTls(next, current)) {
-        current = next
+    const reloadAndWarn = Effect.gen(function* () {
+      const reloadedTls = yield* load
+      const problem = typeof reloadedTls === "string" ? reloadedTls : ""
+      if (typeof reloadedTls !== "string" && !isSameTls(reloadedTls, currentTls)) {
+        currentTls = reloadedTls
         yield* info(
           `The certificate of this node was renewed: it is valid until ${
-            new Date(next.firstExpiring.untilMs).toISOString()
+            new Date(reloadedTls.firstExpiring.untilMs).toISOString()
           }`
         )
       }
       const now = yield* Clock.currentTimeMillis
-      yield* Metric.update(secondsLeftGauge, Math.floor((current.firstExpiring.untilMs - now) / 1000))
-      const expiryMessage = expiryWarning(current.firstExpiring, now) ?? ""
+      yield* Metric.update(secondsLeftGauge, Math.floor((currentTls.firstExpiring.untilMs - now) / 1000))
+      const expiryMessage = expiryWarning(currentTls.firstExpiring, now) ?? ""
       if (expiryMessage !== "" && expiryMessage !== lastLogged.expiry) yield* warn(expiryMessage)
-      // Fixed settings can fail only by expiring, which has been logged above.
+      // An unusable certificate is reported only if the settings are reloaded from an effect. Constant settings can
+      // become unusable only by expiring, which has been logged above.
       if (problem !== "" && problem !== lastLogged.problem && Effect.isEffect(source)) {
         yield* warn(`The new certificate is not used, and the one before stays: ${problem}`)
       }
       lastLogged.problem = problem
       lastLogged.expiry = expiryMessage
     })
-    yield* Effect.forkScoped(Effect.forever(Effect.andThen(update, Effect.sleep(RELOAD_INTERVAL))))
-    return () => current
+    yield* Effect.forkScoped(Effect.forever(Effect.andThen(reloadAndWarn, Effect.sleep(RELOAD_INTERVAL))))
+    return () => currentTls
   })
 
 const isSameTls = (a: CheckedTls, b: CheckedTls): boolean =>

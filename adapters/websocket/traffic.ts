@@ -40,7 +40,7 @@ export class Traffic {
     this.#receivedBytes += bytes
   }
 
-  /** Publishes what has changed since the last update. */
+  /** Publishes the byte counts that have changed since the last update. */
   publish(connections: Iterable<PeerBacklog>): void {
     for (const lane of ["protocol", "user"] as const) {
       const bytes = this.#sentBytes[lane]

@@ -32,7 +32,10 @@ export interface VisitorKind {
   readonly secrets: ReadonlyArray<string>
 }
 
-/** The number of secrets is limited because each proof takes 47 of the 4,096 bytes that a hello may have. */
+/**
+ * The number of secrets is limited because the HMAC proof of each secret takes 47 of the 4,096 bytes that a handshake
+ * message may have.
+ */
 const MAX_SECRETS = 32
 
 /** A visitor that uses the cluster's own secret. */
@@ -69,7 +72,7 @@ export const resolveVisitorKinds = (
   })
 }
 
-/** Returns the kind of visitor whose secret has produced this proof. */
+/** Returns the kind of visitor whose secret has produced this HMAC proof in the handshake. */
 export const visitorForProof = (
   proof: string,
   visitorKinds: ReadonlyArray<VisitorKind>,

@@ -200,8 +200,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R11",
     edits: edit(
       "adapters/gossip/swim/roster.ts",
-      "else this.#goneAt.set(member.id, now - goneMs)",
-      "else this.#goneAt.set(member.id, now)"
+      "else this.#goneAtMsById.set(member.id, now - goneMs)",
+      "else this.#goneAtMsById.set(member.id, now)"
     ),
     test: [
       "test/gossip/swim.test.ts",
@@ -263,8 +263,8 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     rule: "R14",
     edits: edit(
       "adapters/websocket/dialling.ts",
-      "existing.peer.boot === boot && !existing.pulse.isDoubted",
-      "existing.peer.boot > boot && !existing.pulse.isDoubted"
+      "existingConnection.peer.boot === boot",
+      "existingConnection.peer.boot > boot"
     ),
     test: ["test/websocket/dials.real.portable.test.ts", "have one connection each time, which isn't replaced"]
   },

@@ -20,7 +20,7 @@ export const originMutants: ReadonlyArray<Mutant> = [
     id: "star-past-middleware",
     what: "such a page gets in although a middleware has seen those cookies",
     rule: "access",
-    edits: edit("adapters/web/guard.ts", " || isUnfiltered", ""),
+    edits: edit("adapters/web/guard.ts", " || hasUnfilteredCredentials", ""),
     test: ["test/web/origins.test.ts", "or the request is refused"]
   },
   {

@@ -122,10 +122,10 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     edits: [
       ...edit(
         replication,
-        "this.replica.sweep(Math.min(this.#seenByAll.version, ...peerVersions))",
+        "this.replica.sweep(Math.min(this.#versionStoredByAll.version, ...peerVersions))",
         "this.replica.sweep(Math.max(this.replica.version(ownSection), ...peerVersions))"
       ),
-      ...edit(replication, "    if (nowMs - this.#seenByAll.sinceMs < SWEEP_AFTER_MS) return\n", "")
+      ...edit(replication, "    if (nowMs - this.#versionStoredByAll.sinceMs < SWEEP_AFTER_MS) return\n", "")
     ],
     test: ["test/engine/registry/whenTombsGo.test.ts", "[R12] [H11]"]
   },
@@ -135,7 +135,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R12",
     edits: edit(
       replication,
-      "this.replica.sweep(Math.min(this.#seenByAll.version, ...peerVersions))",
+      "this.replica.sweep(Math.min(this.#versionStoredByAll.version, ...peerVersions))",
       "this.replica.sweep(Math.min(0, ...peerVersions))"
     ),
     test: ["test/engine/registry/endedNames.long.test.ts", "other names are registered and unregistered"]
@@ -345,7 +345,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "forgotten-by-few",
     what: "the smaller part of the members evicts the others",
     rule: "R11",
-    edits: edit("adapters/gossip/swim/roster.ts", "this.present().length < dead.length || ", ""),
+    edits: edit("adapters/gossip/swim/roster.ts", "this.present().length < deadMembers.length || ", ""),
     test: ["test/engine/registry/tombstoneLimit.long.test.ts", "[R11] [H20]"]
   },
   {
@@ -365,7 +365,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     rule: "R11",
     edits: edit(
       "adapters/gossip/swim/reunion.ts",
-      "if (known !== undefined && known.boot >= sender.boot && known.synced) return false",
+      "if (knownMember !== undefined && knownMember.boot >= sender.boot && knownMember.synced) return false",
       "if (now >= 0) return false"
     ),
     test: [

@@ -8,7 +8,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     id: "resume-skips-event",
     what: "a client that resumes its connection doesn't get the first entry that it has missed",
     rule: "rooms: 1",
-    edits: edit(host, "(missed ?? []).filter(", "(missed ?? []).slice(1).filter("),
+    edits: edit(host, "(missedItems ?? []).filter(", "(missedItems ?? []).slice(1).filter("),
     rooms: true,
     seeds: [2]
   },

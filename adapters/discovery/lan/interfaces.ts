@@ -9,7 +9,7 @@ export interface Interface {
   readonly broadcast: string
 }
 
-/** The limit matters on machines with hundreds of interfaces, such as container hosts. */
+/** The maximum number of network interfaces that are used. Container hosts can have hundreds of interfaces. */
 const MAX_INTERFACES = 16
 
 /**
@@ -25,21 +25,21 @@ export const chooseInterfaces = (
   const ipv4Interfaces = Object.entries(allInterfaces).flatMap(([name, infos = []]) =>
     infos.filter(({ address }) => isIPv4(address)).map((info) => ({ ...info, name }))
   )
-  const external = ipv4Interfaces.filter(({ internal }) => !internal)
-  const chosen = selected !== undefined
+  const externalInterfaces = ipv4Interfaces.filter(({ internal }) => !internal)
+  const chosenInterfaces = selected !== undefined
     ? ipv4Interfaces.filter(({ address, name }) => name === selected || address === selected)
-    : listensOnLoopback || external.length === 0
+    : listensOnLoopback || externalInterfaces.length === 0
     ? ipv4Interfaces.filter(({ internal }) => internal)
-    : external
-  if (chosen.length === 0) {
+    : externalInterfaces
+  if (chosenInterfaces.length === 0) {
     return `there is no network interface ${selected === undefined ? "with an IPv4 address" : `"${selected}"`}`
   }
-  if (listensOnLoopback && !chosen.every(({ internal }) => internal)) {
+  if (listensOnLoopback && !chosenInterfaces.every(({ internal }) => internal)) {
     return `this node listens on loopback, which "${selected}" doesn't lead to: set the option listen of its transport`
   }
   // Additional addresses of an interface, which Linux names like "eth0:1", reach the same nodes, so only the first
   // address is used.
-  const firstByName = new Map(chosen.toReversed().map((info) => [info.name.replace(/:\d+$/, ""), info]))
+  const firstByName = new Map(chosenInterfaces.toReversed().map((info) => [info.name.replace(/:\d+$/, ""), info]))
   return [...firstByName.values()].reverse().slice(0, MAX_INTERFACES).map(({ address, name, netmask }) => ({
     name,
     address,

@@ -1,6 +1,7 @@
 /**
  * Tracks the nodes that were found in the local network. An address is accepted only if its announcement contains a
- * recent nonce of this node. Replayed datagrams are therefore useless, and no clocks have to be compared.
+ * recent nonce of this node. An attacker therefore gains nothing by replaying old datagrams, and no clocks have to be
+ * compared.
  */
 import { type LanAnnouncement, MAX_NONCES } from "./datagram.ts"
 
@@ -58,8 +59,8 @@ export class Neighbours {
   }
 
   /**
-   * Remembers a received nonce. At the limit, the nonce replaces a random entry, so that every node is included sooner
-   * or later.
+   * Remembers a received nonce, to repeat it in this node's next announcement. If the list is full, the nonce replaces
+   * a random entry, so that every node gets its nonce back sooner or later.
    */
   #rememberNonce(nonce: string): void {
     if (this.#receivedNonces.includes(nonce)) return

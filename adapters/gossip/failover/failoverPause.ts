@@ -1,8 +1,8 @@
 /**
- * Pauses failover on a node that was wrongly declared dead (protocol rule R14), because other nodes may have taken over
- * names without its knowledge. The pause normally ends when replication has caught up with a synced peer. If no synced
- * peer is left, this module ends the pause. Otherwise the last node of a cluster would never take over the names of the
- * others.
+ * Pauses failover on a node that was wrongly declared dead (rule R14 in protocol.md), because other nodes may have
+ * taken over processes without its knowledge. The pause normally ends when replication has caught up with a synced
+ * peer. If no synced peer is left, this module ends the pause. Otherwise the last node of a cluster would never take
+ * over the processes of the others.
  */
 import type { EngineEvents, Members } from "../../../src/membership/backend.ts"
 import { isGone, type MemberRecord } from "../../../src/protocol/rules/members.ts"
@@ -10,7 +10,10 @@ import type { After } from "../../../src/util/alarms.ts"
 
 export interface FailoverPauseParts extends Pick<EngineEvents, "onCaughtUp" | "thoughtDead"> {
   readonly members: () => Members
-  /** Returns `false` while this node joins or rejoins. In that case the pause ends when the node has joined. */
+  /**
+   * Whether this node has caught up with its cluster. The result is `false` while the node joins or rejoins, and
+   * failover then stays paused until the node has joined.
+   */
   readonly isSynced: () => boolean
   readonly after: After
   /**
@@ -29,7 +32,7 @@ export class FailoverPause {
     this.#parts = parts
   }
 
-  /** Starts a pause when this node learns that it was declared dead. */
+  /** Starts to pause failover when this node learns that it was declared dead. */
   begin(): void {
     const { after, refuteWithinMs, thoughtDead } = this.#parts
     const pauseId = ++this.#latestPauseId

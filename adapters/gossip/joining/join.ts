@@ -1,6 +1,6 @@
 /**
- * Joins the cluster (protocol rule R13). A new node looks for other nodes and exchanges its full state with a synced
- * node. If it finds no synced node, it forms a new cluster.
+ * Joins the cluster (rule R13 in protocol.md). A new node looks for other nodes and exchanges its full state with a
+ * synced node. If it finds no synced node, it forms a new cluster.
  */
 import { Clock, Effect, Latch } from "effect"
 import { compareText } from "../../../src/protocol/rules/ids.ts"
@@ -12,11 +12,11 @@ import type { Replication } from "../replication/replication.ts"
 
 const POLL_INTERVAL_MS = 5
 /**
- * The maximum time that one step of the loop counts towards `formDelay`, because a stalled node can't receive the
- * responses of its seeds.
+ * The maximum time that one iteration of the loop in `catchUp` counts towards `formDelay`, because a stalled node can't
+ * receive the responses of its seeds.
  */
 const MAX_COUNTED_STEP_MS = 20
-const WARMING_REDIAL_MS = 1000
+const REDIAL_WHILE_JOINING_MS = 1000
 const EXCHANGE_INTERVAL_MS = 200
 const DISCOVERY_DEBOUNCE_MS = 200
 /** How long a node waits before it logs why it is still not synced. */
@@ -29,7 +29,7 @@ export const join = Effect.fnUntraced(function* (
   isVisitor = false
 ) {
   const clock = yield* Clock.Clock
-  const hasDialled = Latch.makeUnsafe(false)
+  const firstDialRoundLatch = Latch.makeUnsafe(false)
   yield* Effect.forkScoped(
     Effect.gen(function* () {
       while (true) {
@@ -38,26 +38,27 @@ export const join = Effect.fnUntraced(function* (
           members.dial,
           (cause) => warn("Discovery failed; it is asked again", cause)
         )
-        hasDialled.openUnsafe()
-        const untilNextRound = replication.synced
+        firstDialRoundLatch.openUnsafe()
+        const awaitNextRound = replication.synced
           ? Effect.raceFirst(Effect.sleep(options.redialIntervalMs), members.steppedOut)
-          : Effect.sleep(WARMING_REDIAL_MS)
-        // The short sleep after a change limits how often a busy discovery source can cause a new round.
+          : Effect.sleep(REDIAL_WHILE_JOINING_MS)
+        // The loop sleeps briefly after discovery reports new addresses, so that a busy discovery source can't cause
+        // rounds of dials without a pause.
         const { discoveryChanged } = members
         yield* discoveryChanged === undefined
-          ? untilNextRound
-          : Effect.raceFirst(untilNextRound, Effect.andThen(discoveryChanged, Effect.sleep(DISCOVERY_DEBOUNCE_MS)))
+          ? awaitNextRound
+          : Effect.raceFirst(awaitNextRound, Effect.andThen(discoveryChanged, Effect.sleep(DISCOVERY_DEBOUNCE_MS)))
       }
     })
   )
   if (isVisitor) yield* Effect.forkScoped(logWaitingVisitor(replication))
   else if (options.expect !== 1) yield* Effect.forkScoped(logWaiting(members, replication, options))
-  yield* catchUp(members, replication, options, clock, hasDialled)
+  yield* catchUp(members, replication, options, clock, firstDialRoundLatch)
 })
 
 /**
- * Logs what this node is waiting for if it may not form a cluster alone, and after a while warns with the nodes that
- * are present.
+ * Logs what this node is waiting for if it may not form a cluster alone. If the node is still waiting after a while,
+ * the function logs a warning that lists the nodes that are present.
  */
 const logWaiting = Effect.fnUntraced(function* (
   members: GossipMembers,
@@ -93,14 +94,14 @@ export const catchUp = Effect.fnUntraced(function* (
   replication: Replication,
   options: ResolvedGossipOptions,
   clock: Clock.Clock,
-  hasDialled: Latch.Latch = Latch.makeUnsafe(true)
+  firstDialRoundLatch: Latch.Latch = Latch.makeUnsafe(true)
 ) {
   const now = steadyMs(clock)
-  // Without a `formDelay`, a step ends as soon as the first round of dials has finished. Sleeping would be wrong,
-  // because a test's clock may stand still, or the next node may already be starting.
+  // Without a `formDelay`, the loop continues as soon as the first round of dials has finished, instead of sleeping
+  // until the next poll. A test's clock may stand still, or the next node may already be starting.
   const awaitNextStep = Effect.suspend(() =>
-    options.formDelayMs === 0 && !hasDialled.isOpen()
-      ? Effect.raceFirst(hasDialled.await, Effect.sleep(POLL_INTERVAL_MS))
+    options.formDelayMs === 0 && !firstDialRoundLatch.isOpen()
+      ? Effect.raceFirst(firstDialRoundLatch.await, Effect.sleep(POLL_INTERVAL_MS))
       : Effect.sleep(POLL_INTERVAL_MS)
   )
   let previousOtherCount = 0
@@ -109,7 +110,7 @@ export const catchUp = Effect.fnUntraced(function* (
   let exchangeCount = 0
   while (!replication.synced) {
     const others = members.view().present.filter(({ id }) => id !== members.self().id)
-    const hasSearched = hasDialled.isOpen() && !members.isOutside()
+    const hasSearched = firstDialRoundLatch.isOpen() && !members.isOutside()
     if (others.length !== previousOtherCount || !hasSearched) {
       previousOtherCount = others.length
       stableSinceMs = now()

@@ -1,6 +1,6 @@
 /**
  * Tracks when members have rejoined, so that a rejoining node can tell whether any member still has the cluster's data
- * (protocol rule R11).
+ * (rule R11 in protocol.md).
  */
 import { lifeOf, type MemberRecord } from "../../../src/protocol/rules/members.ts"
 
@@ -10,23 +10,23 @@ const MAX_MEMBERS = 1000
 interface Rejoin {
   readonly boot: number
   readonly life: number
-  /** When this node learned of the rejoin. */
+  /** When this node learned of the member's rejoin. */
   readonly atMs: number
 }
 
 export class Rejoins {
   readonly #nowMs: () => number
-  readonly #reunionWindowMs: number
+  readonly #recentRejoinWindowMs: number
   /** The latest rejoin of each member, ordered from oldest to newest. */
   readonly #latestRejoins = new Map<string, Rejoin>()
 
   /**
-   * Another node's rejoin counts as part of the same reunion if it happened at most `recentMs` before this node's
-   * rejoin.
+   * `recentMs` is how long before this node's rejoin another node may have rejoined, for both rejoins to count as the
+   * result of the same healed network partition.
    */
   constructor(nowMs: () => number, recentMs: number) {
     this.#nowMs = nowMs
-    this.#reunionWindowMs = recentMs
+    this.#recentRejoinWindowMs = recentMs
   }
 
   record(member: MemberRecord): void {
@@ -40,13 +40,14 @@ export class Rejoins {
   }
 
   /**
-   * Whether at least one of these members has rejoined around the time `sinceMs`, and all synced members have. In that
-   * case no other member can still have the cluster's data.
+   * Whether at least one of `others` has rejoined the cluster around the time `sinceMs`, and every synced member among
+   * them has rejoined too. A node drops its copy of other nodes' data when it rejoins, so no member can then still have
+   * the cluster's data.
    */
   haveAllRejoined(others: ReadonlyArray<MemberRecord>, sinceMs: number): boolean {
     const hasRejoined = ({ boot, id }: MemberRecord): boolean => {
       const rejoin = this.#latestRejoins.get(id)
-      return rejoin?.boot === boot && rejoin.atMs > sinceMs - this.#reunionWindowMs
+      return rejoin?.boot === boot && rejoin.atMs > sinceMs - this.#recentRejoinWindowMs
     }
     const members = others.filter(({ forgotten, status }) => status !== "left" && forgotten !== true)
     return members.some(hasRejoined) && members.every((member) => !member.synced || hasRejoined(member))

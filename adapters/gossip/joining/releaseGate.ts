@@ -23,8 +23,8 @@ export const makeReleaseGate = (
   transport: Transport
 ): ReleaseGate => {
   if (releases === undefined) return { mayJoin: () => true, outside: () => undefined }
-  const others = () => members().view().present.filter(({ id }) => id !== members().self().id)
-  const findOlder = () => others().find((member) => releases.verdictOn(member) === "older")
+  const otherMembers = () => members().view().present.filter(({ id }) => id !== members().self().id)
+  const findMemberOfOlderRelease = () => otherMembers().find((member) => releases.verdictOn(member) === "older")
   return {
     mayJoin: (peer) => {
       if (releases.isCurrent(peer)) return true
@@ -33,12 +33,12 @@ export const makeReleaseGate = (
       const isCompatible = releases.verdictOn(member) === "compatible"
       if (members().self().synced) return isCompatible || member.synced
       // A peer of the previous release may have even older nodes in its cluster, so every member must be checked.
-      return isCompatible && findOlder() === undefined &&
-        others().every((other) => releases.verdictOn(other) !== undefined)
+      return isCompatible && findMemberOfOlderRelease() === undefined &&
+        otherMembers().every((other) => releases.verdictOn(other) !== undefined)
     },
     outside: () => {
-      const older = members().self().synced ? undefined : findOlder()
-      return older && olderReleaseReason(older.id)
+      const olderMember = members().self().synced ? undefined : findMemberOfOlderRelease()
+      return olderMember && olderReleaseReason(olderMember.id)
     }
   }
 }

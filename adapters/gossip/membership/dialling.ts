@@ -23,7 +23,7 @@ export interface DiallingParts {
   readonly now: () => number
   readonly redialIntervalMs: number
   readonly members: () => ReadonlyArray<MemberRecord>
-  /** Each round of dials calls this for every peer that is already connected. */
+  /** Each round of dials calls this function for every peer that is already connected. */
   readonly onConnectedPeer: (peer: string) => void
 }
 

@@ -1,6 +1,7 @@
 /**
- * Ensures that only one run of a node id takes part in the cluster (protocol rule R15). This node stays outside its
- * cluster while another run with its id is alive. This module drives the `Contest` state machine over a transport.
+ * Ensures that only one node with a given id takes part in the cluster (rule R15 in protocol.md). A _run_ is one boot
+ * of a node id. While another run with its id is alive, this node stays _outside_ the cluster, which means that it
+ * sends nothing to members. This module drives the `Contest` state machine over a transport.
  */
 import { Effect, Latch, type Scope } from "effect"
 import { ALIVE_MS, Contest, type ContestOutput, type RunProbeResult } from "../../../src/protocol/rules/runs.ts"
@@ -9,8 +10,8 @@ import type { Transport } from "../../../src/Transport.ts"
 import { info, warn } from "../../../src/util/log.ts"
 
 /**
- * How long a run that is outside the cluster stays connected to a member, in order to receive the member's record of
- * the id.
+ * How long a node that may not join because its id is in use stays connected to a member. During this time, the node
+ * receives the member's information about the other node with that id.
  */
 const STAY_CONNECTED_MS = 300
 
@@ -23,33 +24,36 @@ export interface ContestingParts {
   /** Whether this node is connected to at least one member. */
   readonly isConnected: () => boolean
   /**
-   * Runs when this node yields its place to another run of its id. `isDisplaced` is `true` if this node was already a
-   * member.
+   * Runs when this node withdraws from the cluster in favour of another node with the same id. `isDisplaced` is `true`
+   * if this node was already a member.
    */
   readonly onStepOut: (isDisplaced: boolean) => void
   /**
-   * Runs when no other run is alive, so that this node may join. If `above` is given, the node needs a higher boot than
-   * that.
+   * Runs when no other node with this node's id is alive, so that this node may join. If `above` is given, this node
+   * needs a boot number higher than `above`.
    */
   readonly onComeIn: (above: number | undefined) => void
 }
 
 export interface Contesting {
-  /** Whether this node has yielded to another run of its id, and therefore sends nothing to members. */
+  /**
+   * Whether this node has withdrawn in favour of another node with the same id, and therefore sends nothing to members.
+   */
   readonly isOutside: () => boolean
-  /** Explains why this node is outside the cluster, or returns `undefined` if it is inside. */
+  /** Explains why this node may not take part in the cluster, or returns `undefined` if it may. */
   readonly outside: () => string | undefined
-  /** Handles a member's report of a later run of this node's id. */
+  /** Handles a member's report that a node with this node's id and a later boot exists. */
   readonly onOtherRun: (run: Update) => void
   /**
-   * Completes when this node has yielded to another run. From then on, the node checks whether that run is still alive.
+   * Completes when this node has withdrawn from the cluster in favour of another node with the same id. From then on,
+   * this node checks whether the other node is still alive.
    */
   readonly steppedOut: Effect.Effect<void>
   /** Records that all known addresses have been dialled. */
   readonly onDialRound: () => void
   /** Records that this node has joined a cluster. */
   readonly joined: (boot: number) => void
-  /** Records that this node continues under a new boot. */
+  /** Records that this node continues under a new boot number, as if it had restarted. */
   readonly renewed: (boot: number) => void
 }
 
@@ -60,97 +64,100 @@ export const make = Effect.fnUntraced(function* (
   const scope = yield* Effect.scope
   const fork = (effect: Effect.Effect<unknown>): void =>
     void Effect.runForkWith(context)(Effect.forkIn(effect, scope, { startImmediately: true }))
-  const contest = new Contest(boot)
-  /** The address of the other run, or the empty string if the address is unknown. */
-  let otherRunAddress = ""
-  let isLogged = false
-  const steppedOut = Latch.makeUnsafe(false)
+  const idContest = new Contest(boot)
+  /** The address of the other node that has this node's id, or the empty string if the address is unknown. */
+  let otherNodeAddress = ""
+  let hasLoggedWarning = false
+  const withdrawalLatch = Latch.makeUnsafe(false)
 
-  const outside = (): string | undefined => {
-    if (!contest.isOutside) return undefined
-    const other = `another node runs as "${id}"${otherRunAddress === "" ? "" : ` at ${otherRunAddress}`}`
-    return contest.isDisplaced
+  const explainIdConflict = (): string | undefined => {
+    if (!idContest.isOutside) return undefined
+    const other = `another node runs as "${id}"${otherNodeAddress === "" ? "" : ` at ${otherNodeAddress}`}`
+    return idContest.isDisplaced
       ? `${other} and has taken the place of this one`
       : `${other}, and only one of them can take part`
   }
 
   /**
-   * Logs why this node is outside the cluster. The log waits first, because a run that has just ended may seem alive
-   * for a moment.
+   * Logs that this node can't join because another node has its id. The warning is delayed, because a node that has
+   * just stopped may seem alive for a moment.
    */
-  const warnIfStillOutside = Effect.gen(function* () {
+  const warnIfIdStillInUse = Effect.gen(function* () {
     yield* Effect.sleep(ALIVE_MS)
-    const reason = outside()
-    if (reason === undefined || isLogged) return
-    isLogged = true
+    const reason = explainIdConflict()
+    if (reason === undefined || hasLoggedWarning) return
+    hasLoggedWarning = true
     yield* warn(
       `This node stays outside its cluster: ${reason}. It joins by itself once the other has ended. ` +
         "Stop one of the two, and give each an id of its own"
     )
   })
 
-  /** Dials the other run, only to find out whether it is alive. */
-  const dialOtherRun = (address: string): Effect.Effect<void> =>
+  /** Dials the other node that has this node's id, only to find out whether that node is alive. */
+  const dialNodeWithSameId = (address: string): Effect.Effect<void> =>
     transport.connect(address).pipe(
       Effect.matchEffect({
         onSuccess: () => Effect.succeed<RunProbeResult>("Silent"),
-        // Success means that some other node has the address. If the other run responds, the transport calls
-        // `contested` instead.
+        // A successful dial counts as silence, because it means that a node with a different id now has the address. If
+        // the node with the same id responds, the transport calls `contested` instead.
         onFailure: ({ reason }) => Effect.succeed<RunProbeResult>(reason === "Self" ? "Itself" : "Silent")
       }),
       Effect.timeoutOrElse({ duration: ALIVE_MS, orElse: () => Effect.succeed<RunProbeResult>("Silent") }),
-      Effect.map((result) => applyOutputs(contest.onProbeResult(result)))
+      Effect.map((result) => applyOutputs(idContest.onProbeResult(result)))
     )
 
   const applyOutputs = (outputs: ReadonlyArray<ContestOutput>): void => {
     for (const output of outputs) {
       if (output._tag === "Ask") {
-        fork(dialOtherRun(output.address))
+        fork(dialNodeWithSameId(output.address))
       } else if (output._tag === "StepOut") {
-        transport.present?.({ boot: contest.boot, hasJoined: false })
-        onStepOut(contest.isDisplaced)
-        steppedOut.openUnsafe()
-        fork(warnIfStillOutside)
+        transport.present?.({ boot: idContest.boot, hasJoined: false })
+        onStepOut(idContest.isDisplaced)
+        withdrawalLatch.openUnsafe()
+        fork(warnIfIdStillInUse)
       } else {
-        if (isLogged) fork(info(`The other node that ran as "${id}" has gone: this one joins`))
-        isLogged = false
-        steppedOut.closeUnsafe()
+        if (hasLoggedWarning) fork(info(`The other node that ran as "${id}" has gone: this one joins`))
+        hasLoggedWarning = false
+        withdrawalLatch.closeUnsafe()
         onComeIn(output.above)
       }
     }
-    if (!contest.isOutside) return
+    if (!idContest.isOutside) return
     for (const peer of transport.peers()) transport.disconnect(peer.id, `another run of "${id}" is connected`)
   }
 
   transport.present?.({ boot, hasJoined: false })
   const unsubscribe = transport.subscribe({
     up: () => {
-      contest.onConnected()
-      // This node must disconnect soon, because members reject the other run while this run is connected.
-      if (contest.isOutside) fork(Effect.andThen(Effect.sleep(STAY_CONNECTED_MS), Effect.sync(() => applyOutputs([]))))
+      idContest.onConnected()
+      // A node that may not join disconnects again after a moment. While it is connected, members reject the other node
+      // that has the same id.
+      if (idContest.isOutside) {
+        fork(Effect.andThen(Effect.sleep(STAY_CONNECTED_MS), Effect.sync(() => applyOutputs([]))))
+      }
     },
     down: () => {},
     unreachable: () => {},
     contested: (other) =>
-      applyOutputs(other === undefined ? contest.onRejected(isConnected(), nowMs()) : contest.onRunFound(other))
+      applyOutputs(other === undefined ? idContest.onRejected(isConnected(), nowMs()) : idContest.onRunFound(other))
   })
   yield* Effect.addFinalizer(() => Effect.sync(unsubscribe))
 
   return {
-    isOutside: () => contest.isOutside,
-    outside,
-    steppedOut: steppedOut.await,
+    isOutside: () => idContest.isOutside,
+    outside: explainIdConflict,
+    steppedOut: withdrawalLatch.await,
     onOtherRun: (run) => {
-      otherRunAddress = run.address
-      applyOutputs(contest.onReport(run))
+      otherNodeAddress = run.address
+      applyOutputs(idContest.onReport(run))
     },
-    onDialRound: () => applyOutputs(contest.onDialRoundEnded()),
+    onDialRound: () => applyOutputs(idContest.onDialRoundEnded()),
     joined: (boot) => {
-      contest.onJoined()
+      idContest.onJoined()
       transport.present?.({ boot, hasJoined: true })
     },
     renewed: (boot) => {
-      contest.onRenewed(boot)
+      idContest.onRenewed(boot)
       transport.present?.({ boot, hasJoined: false })
     }
   }

@@ -28,11 +28,14 @@ import type { ResolvedGossipOptions } from "../Options.ts"
 
 /** Membership as the gossip backend uses it. */
 export interface GossipMembers extends Members {
-  /** Whether the run that wrote this section has been evicted. */
+  /**
+   * Whether the node that wrote this section of the replicated data has been evicted. Only the same boot of the node
+   * counts.
+   */
   readonly isForgotten: (section: SectionId) => boolean
   /**
    * Evicts the member that has been dead longest, if it has been dead for at least `minDeadMs`, and returns its id
-   * (protocol rule R11).
+   * (rule R11 in protocol.md).
    */
   readonly forgetLongestDead: (minDeadMs: number) => string | undefined
   /** Evicts a member. Returns `false` if the member is not dead, or is still connected. */
@@ -49,15 +52,19 @@ export interface GossipMembers extends Members {
    * confirmed.
    */
   readonly retainedIds: () => ReadonlyArray<string>
-  /** Whether the node that wrote this section was ever a member, as far as this node knows. */
+  /** Whether the node that wrote this section of the replicated data was ever a member, as far as this node knows. */
   readonly isKnown: (section: SectionId) => boolean
-  /** Whether a member's messages are accepted. An evicted member is ignored until it rejoins (protocol rule R11). */
+  /**
+   * Whether a member's messages are accepted. An evicted member is ignored until it rejoins (rule R11 in protocol.md).
+   */
   readonly isAccepted: (id: string) => boolean
-  /** Whether this node stays outside the cluster because another run has its id (protocol rule R15). */
+  /**
+   * Whether this node has withdrawn from the cluster because another node has the same id (rule R15 in protocol.md).
+   */
   readonly isOutside: () => boolean
-  /** Completes when this node has yielded its place in the cluster to another run of its id. */
+  /** Completes when this node has withdrawn from the cluster in favour of another node with the same id. */
   readonly steppedOut: Effect.Effect<void>
-  /** Makes this node continue under a new boot. */
+  /** Makes this node continue under a new boot number, as if it had restarted. */
   readonly renew: (boot: number) => void
 }
 
@@ -66,9 +73,9 @@ export interface MembersEvents
   extends
     Pick<EngineEvents, "onChange" | "onForgotten" | "onForgets">,
     Pick<Contesting.ContestingParts, "onComeIn" | "onStepOut"> {
-  /** Runs when this node learns that it was declared dead (protocol rule R14). */
+  /** Runs when this node learns that it was declared dead (rule R14 in protocol.md). */
   readonly onDeclaredDead: () => void
-  /** Runs after another member has been evicted (protocol rule R11). */
+  /** Runs after another member has been evicted (rule R11 in protocol.md). */
   readonly onEvicted: () => void
 }
 
@@ -101,7 +108,7 @@ export const make = Effect.fnUntraced(function* (
     transport.send(to, Channel.swim, msgpack.encode(encodeSwim(message)), "protocol")
   }
 
-  /** Sends a member's change to the visitors, which take no part in SWIM. */
+  /** Sends a member's new status to the visitors, which take no part in SWIM. */
   const notifyVisitors = (member: MemberRecord): void => {
     for (const { id, visitor } of transport.peers()) {
       if (visitor !== undefined) send(id, { _tag: "Gossip", updates: [swim.roster.updateFor(member, now())] })
@@ -118,8 +125,8 @@ export const make = Effect.fnUntraced(function* (
     notifyVisitors(member)
     if (member.forgotten === true && before?.status === "dead" && before.forgotten !== true) {
       const deadMs = swim.roster.goneMs(member.id, now())
-      // Only early evictions are reported. The margin exists because, after `forgetAfter`, some members evict a moment
-      // sooner than others.
+      // An eviction is reported only if it happens well before `forgetAfter` has passed. The margin of 10% is needed
+      // because some members reach `forgetAfter` a moment sooner than others.
       if (deadMs < 0.9 * options.swim.forgetAfterMs) hooks.onForgets(member.id, deadMs)
     }
     publish(changes, {
@@ -152,8 +159,9 @@ export const make = Effect.fnUntraced(function* (
           isDeclaredDead = true
           break
         case "Changed":
-          // A connection may outlive the death of its member, for example in a network partition, so it is closed. A
-          // new connection starts with a full exchange, in which a live member refutes its death.
+          // The connection to a member that has just been declared dead is closed below, because it may still be open,
+          // for example in a network partition. A new connection starts with an exchange of member lists, which lets a
+          // live member refute its death.
           if (output.member.status === "dead" && output.before?.status !== "dead") newlyDeadIds.push(output.member.id)
           onChanged(output.member, output.before)
       }
@@ -162,7 +170,8 @@ export const make = Effect.fnUntraced(function* (
       transport.disconnect(deadId, "it was declared dead")
       redialing.recordDeath(deadId)
     }
-    // This hook runs last because it may announce a change, which must not overtake the refutation.
+    // `onDeclaredDead` runs last because it may announce a new status of this node. That announcement must not be sent
+    // before the message in which this node refutes its death.
     if (isDeclaredDead) hooks.onDeclaredDead()
   }
 
@@ -193,10 +202,10 @@ export const make = Effect.fnUntraced(function* (
   })
 
   /**
-   * Skips failure detection while this node is outside the cluster. The node then sends no probes, so the silence of
-   * its peers means nothing.
+   * Skips failure detection while this node has withdrawn from the cluster because another node has its id. The node
+   * then sends no probes, so the silence of its peers means nothing.
    */
-  const detectUnlessOutside = (detect: () => ReadonlyArray<SwimOutput>): void => {
+  const detectUnlessWithdrawn = (detect: () => ReadonlyArray<SwimOutput>): void => {
     if (!idContest.isOutside()) applyOutputs(detect())
   }
 
@@ -206,8 +215,8 @@ export const make = Effect.fnUntraced(function* (
   })
   const unsubscribe = transport.subscribe({
     up: (peer) => applyOutputs(swim.linkUp(peer.id)),
-    down: (peer) => detectUnlessOutside(() => swim.linkDown(peer.id, now())),
-    unreachable: (node, refused) => detectUnlessOutside(() => swim.dialFailed(node, refused, now()))
+    down: (peer) => detectUnlessWithdrawn(() => swim.linkDown(peer.id, now())),
+    unreachable: (node, refused) => detectUnlessWithdrawn(() => swim.dialFailed(node, refused, now()))
   })
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
@@ -218,7 +227,7 @@ export const make = Effect.fnUntraced(function* (
   yield* watchForStrictNodes(transport)
   wakeTicker = yield* ticking({
     everyMs: options.swim.probeTimeoutMs / 2,
-    tick: () => detectUnlessOutside(() => swim.tick(now())),
+    tick: () => detectUnlessWithdrawn(() => swim.tick(now())),
     isIdle: () => swim.members.size === 1,
     onResume: () => swim.resume(now())
   })
@@ -231,8 +240,8 @@ export const make = Effect.fnUntraced(function* (
     now,
     redialIntervalMs: options.redialIntervalMs,
     members: () => [...swim.members.values()],
-    // A connected peer that is unknown or dead is never probed, so a lost exchange of member lists has to be repeated
-    // here.
+    // The member list is sent again to a connected peer that is unknown or considered dead. Such a peer is never
+    // probed, so nothing else would repair a lost exchange of member lists.
     onConnectedPeer: (peer) => {
       if ((swim.members.get(peer)?.status ?? "dead") === "dead") applyOutputs(swim.linkUp(peer))
     }

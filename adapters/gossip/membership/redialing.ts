@@ -9,8 +9,8 @@ import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 
 /**
- * The limits on concurrent dials. Members that a peer can reach have their own limit, so that they don't queue behind
- * the others.
+ * The limits on concurrent dials. Dead members that a peer reports as alive have their own limit, so that they don't
+ * queue behind the unreachable members.
  */
 const MAX_DIALS_TO_UNREACHABLE = 32
 const MAX_DIALS_TO_REACHABLE = 16

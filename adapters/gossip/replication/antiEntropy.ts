@@ -12,8 +12,8 @@ import type { ResolvedGossipOptions } from "../Options.ts"
 import type { Replication } from "./replication.ts"
 
 /**
- * Starts the periodic comparisons, and calls `tend` after each one. An idle `ticker` is woken by writes and new
- * connections.
+ * Starts to compare this node's replicated data with one peer per interval, and calls the maintenance function `tend`
+ * after each comparison. An idle `ticker` is woken by writes and new connections.
  */
 export const runAntiEntropy = Effect.fnUntraced(function* (
   ticker: Ticker,

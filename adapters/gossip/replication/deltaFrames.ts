@@ -40,14 +40,14 @@ const readDeltas = (frame: Uint8Array): SyncMessage => {
     const section = asSection(readValue())
     const from = asCount(readValue())
     const to = asCount(readValue())
-    const swept = asCount(readValue())
+    const sweptVersion = asCount(readValue())
     const itemCount = readArrayLength()
     if (itemCount % 3 !== 0) fail("keys with versions and values")
     const entries = PackedEntries.check(frame.subarray(offset), itemCount / 3, from)
     const lastVersion = entries.count === 0 ? from : entries.versionAt(entries.count - 1)
     if (to < lastVersion) fail("a delta that ends at its last version")
     offset += entries.bytes.length
-    deltas.push({ section, from, to, swept, entries })
+    deltas.push({ section, from, to, swept: sweptVersion, entries })
   }
   const complete = asFlag(readValue())
   const floor = asCount(readValue())
@@ -75,12 +75,12 @@ const packDeltas = (
   writer.writeArrayHeader(5)
   writer.writeValue(DELTAS_TAG)
   writer.writeArrayHeader(deltas.length)
-  // The writer gets only the small fields. The entries are inserted between them below, so that they are copied only
-  // once.
-  const insertions = deltas.map(({ entries, from, section, swept, to }) => {
+  // `writer` encodes only the small fields of each delta. The bytes of the entries are inserted between those fields
+  // below, so that the entries are copied only once.
+  const insertions = deltas.map(({ entries, from, section, swept: sweptVersion, to }) => {
     const { bytes, count } = entries instanceof PackedEntries ? entries : PackedEntries.of(entries)
     writer.writeArrayHeader(5)
-    for (const field of [section, from, to, swept]) writer.writeValue(field)
+    for (const field of [section, from, to, sweptVersion]) writer.writeValue(field)
     writer.writeArrayHeader(3 * count)
     return { at: writer.size, bytes }
   })

@@ -8,7 +8,7 @@ import type { Replica } from "../../../src/protocol/rules/replica.ts"
 import { deltasVisibleTo } from "../../../src/protocol/rules/visitors.ts"
 import type { PeerState } from "./peerKnowledge.ts"
 
-/** The time after which an unacknowledged part counts as lost. */
+/** The time after which a part of the replicated data that the peer has not acknowledged counts as lost. */
 export const IN_FLIGHT_MS = 500
 
 export interface StatePart {
@@ -26,29 +26,29 @@ export const deltasFor = (
   peerVersions: VersionVector,
   maxBytes: number,
   onlySection?: SectionId,
-  buried?: VersionVector
+  droppedVersions?: VersionVector
 ): ReadonlyArray<AnyDelta> =>
   visitor === undefined || typeof visitor.may === "string"
-    ? replica.packedFor(peerVersions, maxBytes, onlySection, buried)
-    : deltasVisibleTo(visitor, replica.deltasFor(peerVersions, maxBytes, onlySection, buried))
+    ? replica.packedFor(peerVersions, maxBytes, onlySection, droppedVersions)
+    : deltasVisibleTo(visitor, replica.deltasFor(peerVersions, maxBytes, onlySection, droppedVersions))
 
 /**
- * Returns the next part for a peer, and records the part as sent. Returns `undefined` if everything that the peer lacks
- * is already in flight.
+ * Returns the next part of the replicated data that a peer lacks, and records the part as sent. Returns `undefined` if
+ * everything that the peer lacks is already in flight.
  */
 export const nextPart = (
   replica: Replica,
   peer: PeerState,
-  { buried, versions }: { readonly versions: VersionVector; readonly buried: VersionVector },
+  { buried: droppedVersions, versions }: { readonly versions: VersionVector; readonly buried: VersionVector },
   maxBytes: number,
   nowMs: number
 ): StatePart | undefined => {
   const peerVersions = expectedVersions(peer, versions, nowMs)
-  const deltas = deltasFor(replica, peer, peerVersions, maxBytes, undefined, buried)
+  const deltas = deltasFor(replica, peer, peerVersions, maxBytes, undefined, droppedVersions)
   if (deltas.length === 0) return undefined
   const complete = deltas.every(({ section, to }) => to >= replica.version(section)) &&
     [...replica.versions()].every(([id, version]) =>
-      (peerVersions.get(id) ?? 0) >= version || (buried.get(id) ?? -1) >= version ||
+      (peerVersions.get(id) ?? 0) >= version || (droppedVersions.get(id) ?? -1) >= version ||
       deltas.some(({ section }) => section === id)
     )
   for (const { section, to } of deltas) peer.inFlight.set(section, to)

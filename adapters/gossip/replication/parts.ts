@@ -6,14 +6,20 @@
 import type { After } from "../../../src/util/alarms.ts"
 
 /**
- * The size of a part. The sender needs about a millisecond for each part, and so does a receiver that already has many
- * names.
+ * The size of the parts in which a node sends its full state. The sender needs about a millisecond for each part, and
+ * so does a receiver that already has many names.
  */
 export const PART_BYTES: number = 64 * 1024
-/** The number of parts in flight at one time, so that the next parts arrive while the first is being merged. */
+/**
+ * The number of parts of the full state that are in flight at one time, so that the next parts arrive while the first
+ * is being merged.
+ */
 export const PARTS_IN_FLIGHT = 4
 
-/** The maximum length of the queue. Beyond this length, parts are merged without yielding to the event loop. */
+/**
+ * The maximum length of the queue of received messages. Beyond this length, parts of the full state are merged without
+ * yielding to the event loop.
+ */
 const MAX_QUEUED = 256
 
 interface QueuedMessage {
@@ -33,8 +39,8 @@ export class PartQueue {
   }
 
   /**
-   * Handles a message immediately, unless the message is a part or an earlier message from the same peer is still
-   * queued.
+   * Handles a message immediately, unless the message is a part of a peer's full state, or an earlier message from the
+   * same peer is still queued.
    */
   receive(from: string, isPart: boolean, handle: QueuedMessage["handle"]): void {
     const queue = this.#queue
@@ -43,7 +49,7 @@ export class PartQueue {
     if (queue.length === 1) this.#after(0, () => this.#drain())
   }
 
-  /** Handles the queued messages up to and including the next part, and schedules the rest. */
+  /** Handles the queued messages up to and including the next part of a full state, and schedules the rest. */
   #drain(): void {
     const queue = this.#queue
     try {

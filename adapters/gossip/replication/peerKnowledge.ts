@@ -1,6 +1,6 @@
 /**
- * Tracks which versions each peer has reported. Garbage collection relies on these reports, so that it deletes nothing
- * that a member may still lack (protocol rules R9 and R10).
+ * Tracks which version of each section (the replicated data of one node) each peer has reported. Garbage collection
+ * relies on these reports, so that it deletes nothing that a member may still lack (rules R9 and R10 in protocol.md).
  */
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { Visitor } from "../../../src/protocol/rules/visitors.ts"
@@ -16,17 +16,20 @@ export interface PeerState {
   versions: Map<SectionId, number> | undefined
   /** When the peer last reported its versions. */
   reportedAtMs: number
-  /** The sections that the peer has dropped, as of its last digest. */
+  /** The replicated data (sections) of dead nodes that the peer has dropped, according to the peer's last digest. */
   buried: VersionVector
-  /** The version up to which this node's section has been sent to the peer. */
+  /** The version up to which this node's own replicated data has been sent to the peer. */
   sentVersion: number
-  /** The version up to which the peer has acknowledged this node's section. */
+  /** The version up to which the peer has acknowledged this node's own replicated data. */
   confirmedVersion: number
   /** The version up to which this node has requested an immediate acknowledgement. */
   ackRequestedVersion: number
   /** Whether the last push was truncated to limit its size. The rest follows after the peer's acknowledgement. */
   isAwaitingAck: boolean
-  /** The recently sent version of each section. These deltas may have arrived after the peer made its last digest. */
+  /**
+   * For each section of the replicated data, the version up to which deltas were recently sent to the peer. The peer's
+   * last digest may not include these deltas yet.
+   */
   inFlight: Map<SectionId, number>
   inFlightSinceMs: number
 }
@@ -37,10 +40,12 @@ export interface ReplicationView {
   /** Returns the ids of all other members for which data is retained, including dead members. */
   readonly everyone: () => ReadonlyArray<string>
   readonly isSyncedPeer: (node: string) => boolean
-  /** Whether the node that wrote this section was ever a member. */
+  /** Whether the node that wrote this section of the replicated data was ever a member. */
   readonly isKnown: (section: SectionId) => boolean
   readonly isGone: (section: SectionId) => boolean
-  /** Whether a member's messages are accepted. An evicted member is ignored until it rejoins (protocol rule R11). */
+  /**
+   * Whether a member's messages are accepted. An evicted member is ignored until it rejoins (rule R11 in protocol.md).
+   */
   readonly isAccepted: (node: string) => boolean
 }
 
@@ -64,8 +69,9 @@ export class PeerKnowledge {
   }
 
   /**
-   * Whether some peer has dropped a dead node's section at this node's version or later. A peer drops a section only
-   * after the sections of live nodes have copies of its tombstones.
+   * Whether some peer has dropped a dead node's replicated data (`section`), at the version that this node has or at a
+   * later version. A peer drops a section only after live nodes have copied the section's tombstones (the markers of
+   * deleted registrations) into their own sections.
    */
   isDischarged(section: SectionId): boolean {
     const version = this.#replica.version(section)
@@ -74,9 +80,9 @@ export class PeerKnowledge {
   }
 
   /**
-   * Whether some peer has dropped a dead node's section at this node's version or later, and this node has all the data
-   * that the peer had at that time. Whatever superseded the section's claims has then reached this node too, or was
-   * erased on purpose.
+   * Whether some peer has dropped a dead node's replicated data (`section`), at the version that this node has or at a
+   * later version, and this node has all the data that the peer had at that time. In that case, every write that
+   * replaced one of the dead node's registry entries has reached this node too, or was erased on purpose.
    */
   isSuperseded(section: SectionId): boolean {
     const replica = this.#replica
@@ -88,7 +94,7 @@ export class PeerKnowledge {
     )
   }
 
-  /** Whether every member has reported that it doesn't have this section. */
+  /** Whether every member has reported that it doesn't have this section of the replicated data. */
   isBuriedByAll(section: SectionId): boolean {
     return this.#view.everyone().every((id) => {
       const versions = this.#peers.get(id)?.versions
@@ -97,9 +103,9 @@ export class PeerKnowledge {
   }
 
   /**
-   * Whether every member has sent a report since `sinceMs` that meets three conditions. The member has the `wanted`
-   * versions of all live sections, it has no data that this node lacks, and it has no section that this node has
-   * dropped.
+   * Whether every member has reported its versions of the replicated data since `sinceMs`, and each report meets three
+   * conditions. The member has the `requiredVersions` of all sections of live nodes, it has no data that this node
+   * lacks, and it has no section that this node has dropped.
    */
   haveAll(requiredVersions: VersionVector, sinceMs: number, isLiving: (section: SectionId) => boolean): boolean {
     return this.#view.everyone().every((id) => {
@@ -109,8 +115,9 @@ export class PeerKnowledge {
         if (isLiving(section) && (peer.versions.get(section) ?? 0) < version) return false
       }
       for (const [section, version] of peer.versions) {
-        // A node that only other members know may become a member here, and its report would then be needed too
-        // (protocol hazard H25).
+        // The check fails if the peer has data that this node has dropped, or data of a node that this node doesn't
+        // know. The unknown node may become a member here, and its report would then be needed too (hazard H25 in
+        // protocol.md).
         if (this.#replica.buried.has(section) || !this.#view.isKnown(section)) return false
         if (isLiving(section) && this.#replica.version(section) < version) return false
       }

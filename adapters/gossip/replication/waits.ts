@@ -12,8 +12,8 @@ export interface WaitTarget {
   /** Identifies the awaited data. Waiters with the same key share one queue and its retries. */
   readonly key: string
   /**
-   * Returns a number that increases with each part that arrives. The number is bounded, so a wait can't be extended
-   * forever.
+   * Returns a number that increases with each part of the awaited data that arrives. The number is bounded, so a wait
+   * can't be extended forever.
    */
   readonly progress: () => number
   readonly isReady: () => boolean

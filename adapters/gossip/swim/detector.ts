@@ -18,9 +18,9 @@ export interface DetectorParts {
   readonly config: SwimConfig
   readonly random: () => number
   readonly send: (to: string, message: SwimMessage) => void
-  /** Returns the recent updates to piggyback on a ping to `target`. */
+  /** Returns the recent membership updates to piggyback on a ping to `target`. */
   readonly gossipFor: (target: string) => ReadonlyArray<Update>
-  /** Applies a change that this node detected, and sends it to all members. */
+  /** Applies a change of a member's status that this node detected, and sends the change to all members. */
   readonly disseminate: (update: Update, now: number) => void
 }
 
@@ -52,8 +52,8 @@ export class Detector {
   }
 
   /**
-   * Restarts the ticks, which pause while this node is alone. The probes continue on the schedule that they had before
-   * the pause.
+   * Resumes failure detection, which pauses while this node is alone. The probes continue on the schedule that they had
+   * before the pause.
    */
   resume(now: number): void {
     this.#health.resume()
@@ -105,8 +105,8 @@ export class Detector {
         else this.#probeIndirectly(seq, probe, now)
       }
     } else {
-      // A reset or a timeout may come from a listener that is closing, or from one that is only busy. The next dial
-      // shows which.
+      // The ping is sent again with the next tick, which causes another dial. A reset or a timeout may come from a
+      // server that is closing or from a server that is only busy, and the next dial shows which is the case.
       for (const [, probe] of this.#probes.of(id)) probe.needsResend = true
     }
   }
@@ -151,7 +151,8 @@ export class Detector {
         return this.#reportToRequester(seq, probe, "silent")
       }
       this.#probes.end(seq)
-      // No helper has responded at all, so the problem may be this node's own network.
+      // This node lengthens its own timeouts if none of the members that it asked to probe the target has responded,
+      // because the problem may be this node's own network.
       if (probe.isIndirect && probe.nackCount === 0 && this.#roster.helpers(probe.target).length > 0) {
         this.#health.adjust(1)
       }
@@ -195,8 +196,8 @@ export class Detector {
     } else if (outcome === "refused" && probe.isRefusedLocally) {
       this.declareDead(probe.target, now)
     } else if (outcome === "refused" && !probe.isRefusedByHelper) {
-      // The port may have closed after this node's ping was sent, so a new dial checks whether this node is refused
-      // too.
+      // The ping is sent again, so that a new dial shows whether the target refuses this node too. The target's port
+      // may have closed after the first ping was sent.
       probe.isRefusedByHelper = true
       this.confirm(probe.target, from, now)
       this.#parts.send(probe.target, { _tag: "Ping", seq, updates: [] })
@@ -207,7 +208,10 @@ export class Detector {
 
   // ---- suspicion
 
-  /** Counts a reported death as one observation, and probes the member. */
+  /**
+   * Handles a report by `observer` that a member is dead. The report counts as one confirmation of the suspicion, and
+   * this node probes the member itself.
+   */
   investigate(id: string, observer: string, now: number): void {
     this.confirm(id, observer, now)
     if (!this.#probes.isProbed(id)) this.#probe(id, now, undefined)
@@ -227,8 +231,8 @@ export class Detector {
   }
 
   #onSuspicionTimeout(id: string, suspicion: MemberSuspicion, now: number): void {
-    // This node's failed probe counts as one of the two observations, unless a later ack has retracted it (protocol
-    // hazard H19).
+    // The member is declared dead if two nodes got no response from it, or if no other node could probe it. This node's
+    // own failed probe counts as one of the two, unless the member has responded since (hazard H19 in protocol.md).
     if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)
     suspicion.deadline = now + this.#config.suspicionMaxMs
     if (!this.#probes.isProbed(id)) {

@@ -3,7 +3,10 @@
  * node itself is slow, and the node's timeouts grow with the score.
  */
 
-/** The maximum score, as in hashicorp/memberlist. At this score, timeouts are nine times their usual length. */
+/**
+ * The maximum local health score, as in hashicorp/memberlist. At this score, timeouts are nine times their usual
+ * length.
+ */
 const MAX_SLOWNESS = 8
 
 export class LocalHealth {
@@ -15,7 +18,7 @@ export class LocalHealth {
     return 1 + this.#slowness
   }
 
-  /** Adjusts the score. A positive `delta` means that this node seems slower. */
+  /** Adjusts the local health score. A positive `delta` means that this node seems slower. */
   adjust(delta: number): void {
     this.#slowness = Math.max(0, Math.min(MAX_SLOWNESS, this.#slowness + delta))
   }

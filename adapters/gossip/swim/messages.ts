@@ -35,15 +35,15 @@ export type SwimOutput =
    * its death.
    */
   | { readonly _tag: "Seen"; readonly id: string }
-  /** A peer knows a later run of this node's id. */
+  /** A peer knows of a node that has this node's id and a later boot. */
   | { readonly _tag: "OtherRun"; readonly run: Update }
-  /** This node was declared dead, so other nodes may have taken over its processes (protocol rule R14). */
+  /** This node was declared dead, so other nodes may have taken over its processes (rule R14 in protocol.md). */
   | { readonly _tag: "DeclaredDead" }
-  /** Another member was evicted, either early or after `forgetAfterMs` (protocol rule R11). */
+  /** Another member was evicted, either early or after `forgetAfterMs` (rule R11 in protocol.md). */
   | { readonly _tag: "Evicted" }
   /**
-   * This node was evicted. Its data about other nodes is outdated, and they don't know its processes (protocol rule
-   * R11).
+   * This node was evicted. Its data about other nodes is outdated, and they don't know its processes (rule R11 in
+   * protocol.md).
    */
   | { readonly _tag: "Forgotten" }
 

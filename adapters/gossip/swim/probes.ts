@@ -13,9 +13,9 @@ export interface Probe {
   isIndirect: boolean
   /** Whether the target has refused a connection from this node. */
   isRefusedLocally: boolean
-  /** Whether the target has refused a connection from a helper. */
+  /** Whether the target has refused a connection from another member that probes it for this node. */
   isRefusedByHelper: boolean
-  /** The number of helpers that have responded. */
+  /** The number of members that were asked to probe the target and have reported their result. */
   nackCount: number
   /** Whether the ping failed to reach the member, and must be sent again with the next tick. */
   needsResend: boolean
@@ -91,7 +91,7 @@ export class PendingProbes {
     for (const [seq] of this.of(target)) this.#probesBySeq.delete(seq)
   }
 
-  /** Extends all deadlines. */
+  /** Extends the deadlines of all pending probes. */
   delay(byMs: number): void {
     for (const probe of this.#probesBySeq.values()) {
       probe.indirectAt += byMs

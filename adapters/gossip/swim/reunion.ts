@@ -1,18 +1,21 @@
 /**
- * Decides which side rejoins when a network partition heals and one side has evicted members of the other (protocol
- * rule R11). Both nodes must reach the same decision, because if both rejoined, the data of both sides would be
+ * Decides which side rejoins when a network partition heals and one side has evicted members of the other (rule R11 in
+ * protocol.md). Both nodes must reach the same decision, because if both rejoined, the data of both sides would be
  * dropped.
  */
 import { compareText } from "../../../src/protocol/rules/ids.ts"
 import { isGone, lifeOf, type Update } from "../../../src/protocol/rules/members.ts"
 import type { Roster } from "./roster.ts"
 
-const isSameLife = (a: Update, b: Update): boolean => a.boot === b.boot && lifeOf(a) === lifeOf(b)
+const hasSameBootAndRejoins = (a: Update, b: Update): boolean => a.boot === b.boot && lifeOf(a) === lifeOf(b)
 
-/** Whether the update is about the current life of a member that this node considers alive. */
+/**
+ * Whether `update` describes a member that this node considers alive, with the same boot and the same number of rejoins
+ * (`life`).
+ */
 const isAliveLocally = (roster: Roster, update: Update): boolean => {
-  const known = roster.living(update.id)
-  return known !== undefined && isSameLife(known, update)
+  const knownMember = roster.living(update.id)
+  return knownMember !== undefined && hasSameBootAndRejoins(knownMember, update)
 }
 
 /**
@@ -22,14 +25,15 @@ export const disputedEvictions = (roster: Roster, updates: ReadonlyArray<Update>
   updates.filter((update) => update.forgotten === true && isAliveLocally(roster, update))
 
 const isEvictedLocally = (roster: Roster, update: Update): boolean => {
-  const evicted = roster.forgotten(update.id)
-  return evicted?.status === "dead" && isSameLife(evicted, update)
+  const evictedMember = roster.forgotten(update.id)
+  return evictedMember?.status === "dead" && hasSameBootAndRejoins(evictedMember, update)
 }
 
 /**
- * Whether this node's side must rejoin, while the peer's side stays. If this node has seen the peer alive all along,
- * the peer wins, because this node must have been stalled or cut off. Otherwise the larger side stays, and a tie goes
- * to the side with the lowest id. Disputed members count only if each side has evicted members of the other.
+ * Whether this node's side of a healed network partition must rejoin the cluster, while the peer's side keeps its data.
+ * If this node has seen the peer alive all along, the peer wins, because this node must have been stalled or cut off.
+ * Otherwise the larger side wins, and a tie goes to the side with the lowest id. Members that the peer has evicted
+ * count for this node's side only if each side has evicted members of the other.
  */
 export const yieldsTo = (roster: Roster, { id }: Update, updates: ReadonlyArray<Update>, now: number): boolean => {
   if (roster.hasStayedAlive(id, now)) return true
@@ -37,9 +41,9 @@ export const yieldsTo = (roster: Roster, { id }: Update, updates: ReadonlyArray<
   const isMutual = theirSide.some((update) => isEvictedLocally(roster, update))
   const excludedIds = new Set(isMutual ? [] : disputedEvictions(roster, updates).map(({ id }) => id))
   const ourSide = roster.present().filter(({ id }) => !excludedIds.has(id))
-  const order = theirSide.length - ourSide.length || compareText(lowestId(ourSide), lowestId(theirSide)) ||
+  const comparison = theirSide.length - ourSide.length || compareText(lowestId(ourSide), lowestId(theirSide)) ||
     compareText(roster.self.id, id)
-  return order > 0
+  return comparison > 0
 }
 
 const lowestId = (members: ReadonlyArray<Update>): string =>
@@ -56,9 +60,10 @@ export const hasDataOfEvictedNode = (
   updates: ReadonlyArray<Update>,
   now: number
 ): boolean => {
-  const known = roster.lastKnown(sender.id)
-  // Only a peer that was already synced is trusted. Any other peer may have got its data from an evicted node.
-  if (known !== undefined && known.boot >= sender.boot && known.synced) return false
+  const knownMember = roster.lastKnown(sender.id)
+  // The check is skipped for a peer that this node already knows as synced. Any other peer may have got its data from
+  // an evicted node.
+  if (knownMember !== undefined && knownMember.boot >= sender.boot && knownMember.synced) return false
   return updates.some((update) => {
     if (update.forgotten === true || !isEvictedLocally(roster, update)) return false
     return !isGone(update.status) || roster.reportsLaterDeath(update, now)

@@ -4,7 +4,7 @@
  *
  * A member is dropped when it has been gone for `forgetAfterMs`, but it can be evicted (`forgotten`) earlier. The last
  * known state of a dropped member is remembered, in order to recognize outdated updates and the member's return. Data
- * for an evicted member is retained until all members have confirmed the eviction (protocol rule R11).
+ * for an evicted member is retained until all members have confirmed the eviction (rule R11 in protocol.md).
  */
 import { hash32 } from "../../../src/protocol/rules/hash.ts"
 import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/rules/ids.ts"
@@ -18,7 +18,7 @@ import {
   updateOf
 } from "../../../src/protocol/rules/members.ts"
 
-const MAX_FORGOTTEN = 4096
+const MAX_DROPPED_MEMBERS = 4096
 /** The maximum number of recent evictions that a full member list includes. */
 const MAX_RECENT_EVICTIONS = 256
 const MAX_SPREAD_MS = 30_000
@@ -32,18 +32,18 @@ export class Roster {
    */
   readonly #nodesWithData: () => Iterable<string>
   readonly #members = new Map<string, MemberRecord>()
-  readonly #goneAt = new Map<string, number>()
+  readonly #goneAtMsById = new Map<string, number>()
   /**
-   * The time since which this node has seen each live member without interruption, and whether the member had been gone
-   * before.
+   * The time since which this node has seen each live member alive without interruption, and whether the member had
+   * been dead or had left before.
    */
   readonly #aliveSince = new Map<string, { readonly atMs: number; readonly hasReturned: boolean }>()
-  /** The last known state of each dropped member (protocol rule R11). */
+  /** The last known state of each dropped member (rule R11 in protocol.md). */
   readonly #droppedMembers = new Map<string, MemberRecord>()
   /** A cache of the most recently evicted ids, which many lookups read. */
   #recentEvictions: ReadonlyArray<string> | undefined
-  /** The `life` counter of each member that has rejoined, as reported by the member itself. */
-  readonly #reportedLives = new Map<string, number>()
+  /** How often each member has rejoined after an eviction (its `life` counter), as reported by the member itself. */
+  readonly #reportedRejoinCounts = new Map<string, number>()
   /** The members whose member list has matched this node's list since the last eviction. */
   readonly #agreeingMembers = new Set<string>()
   /** A cache for `hasGone`, which runs with every lookup of a name. */
@@ -54,7 +54,7 @@ export class Roster {
     this.#self = { ...self, hash: hash32(self.id) }
     this.#forgetAfterMs = forgetAfterMs
     this.#nodesWithData = nodesWithData
-    this.#put(this.#self)
+    this.#putMember(this.#self)
   }
 
   get self(): MemberRecord {
@@ -76,7 +76,7 @@ export class Roster {
 
   /** Returns the time since a member died or left. */
   goneMs(id: string, now: number): number {
-    return Math.max(0, now - (this.#goneAt.get(id) ?? now))
+    return Math.max(0, now - (this.#goneAtMsById.get(id) ?? now))
   }
 
   /**
@@ -123,7 +123,10 @@ export class Roster {
     return this.others().filter(({ id, status }) => id !== target && status !== "suspect")
   }
 
-  /** Whether an update describes the member's current suspicion, rather than an older suspicion that was refuted. */
+  /**
+   * Whether a membership update describes the member's current suspicion, rather than an older suspicion that was
+   * refuted.
+   */
   isCurrentSuspicion({ boot, id, incarnation, status }: Update): boolean {
     const member = this.#members.get(id)
     return status === "suspect" && member?.boot === boot && member.incarnation === incarnation
@@ -131,7 +134,7 @@ export class Roster {
 
   // ---- changes
 
-  #put(member: MemberRecord): void {
+  #putMember(member: MemberRecord): void {
     const before = this.#members.get(member.id)
     if (before !== undefined) this.#digest -= digestOf(before)
     this.#digest = (this.#digest + digestOf(member)) >>> 0
@@ -145,12 +148,14 @@ export class Roster {
   ): { readonly member: MemberRecord; readonly before: MemberRecord | undefined } | undefined {
     const before = this.#members.get(update.id)
     const lastRecord = before ?? this.#droppedMembers.get(update.id)
-    const isSameLife = lastRecord?.boot === update.boot && lifeOf(lastRecord) === lifeOf(update)
+    const hasSameBootAndRejoins = lastRecord?.boot === update.boot && lifeOf(lastRecord) === lifeOf(update)
     if (lastRecord !== undefined && !overrides(update, lastRecord)) {
-      if (before !== undefined && isSameLife && isGone(update.status)) this.#correctGoneAt(update.id, now - goneMs)
+      if (before !== undefined && hasSameBootAndRejoins && isGone(update.status)) {
+        this.#correctGoneAt(update.id, now - goneMs)
+      }
       return undefined
     }
-    if (before === undefined && isSameLife) return undefined
+    if (before === undefined && hasSameBootAndRejoins) return undefined
     if (this.#droppedMembers.delete(update.id)) this.#recentEvictions = undefined
     this.#hasGoneCache.clear()
     const member: MemberRecord = { ...update, hash: before?.hash ?? hash32(update.id) }
@@ -158,14 +163,14 @@ export class Roster {
       this.#rememberDropped(member)
       return undefined
     }
-    this.#put(member)
-    if (lastRecord?.boot !== member.boot) this.#reportedLives.delete(member.id)
+    this.#putMember(member)
+    if (lastRecord?.boot !== member.boot) this.#reportedRejoinCounts.delete(member.id)
     if (member.forgotten === true) this.#agreeingMembers.clear()
-    if (!isGone(member.status)) this.#goneAt.delete(member.id)
+    if (!isGone(member.status)) this.#goneAtMsById.delete(member.id)
     // An eviction is not a new death, so the member's time of death is only corrected, not reset.
-    else if (isSameLife && isGone(lastRecord.status)) this.#correctGoneAt(member.id, now - goneMs)
-    else this.#goneAt.set(member.id, now - goneMs)
-    if (!isSameLife || isGone(lastRecord.status)) {
+    else if (hasSameBootAndRejoins && isGone(lastRecord.status)) this.#correctGoneAt(member.id, now - goneMs)
+    else this.#goneAtMsById.set(member.id, now - goneMs)
+    if (!hasSameBootAndRejoins || isGone(lastRecord.status)) {
       this.#agreeingMembers.delete(member.id)
       this.#aliveSince.set(member.id, { atMs: now, hasReturned: lastRecord?.boot === member.boot })
     }
@@ -174,20 +179,20 @@ export class Roster {
 
   /** Moves a member's time of death forward, because a peer may have seen the member alive after this node last did. */
   #correctGoneAt(id: string, goneAtMs: number): void {
-    const recordedAtMs = this.#goneAt.get(id) ?? goneAtMs
-    // Small differences are ignored. They would accumulate as nodes pass the time on, and the member would never be
-    // evicted.
-    if (goneAtMs > recordedAtMs + this.#spreadMs) this.#goneAt.set(id, goneAtMs)
+    const recordedAtMs = this.#goneAtMsById.get(id) ?? goneAtMs
+    // The time of death is corrected only by large amounts. Small differences would accumulate as nodes pass the time
+    // on, and the member would never be evicted.
+    if (goneAtMs > recordedAtMs + this.#updateSpreadMs) this.#goneAtMsById.set(id, goneAtMs)
   }
 
   /** An upper bound on the time that an update needs to reach all members. */
-  get #spreadMs(): number {
+  get #updateSpreadMs(): number {
     return Math.min(MAX_SPREAD_MS, this.#forgetAfterMs / 4)
   }
 
   /** Whether a member has been alive without interruption for longer than updates take to spread. */
   hasStayedAlive(id: string, now: number): boolean {
-    return this.living(id) !== undefined && now - (this.#aliveSince.get(id)?.atMs ?? now) > this.#spreadMs
+    return this.living(id) !== undefined && now - (this.#aliveSince.get(id)?.atMs ?? now) > this.#updateSpreadMs
   }
 
   /** Replaces this node's own entry, and returns the previous entry. */
@@ -195,11 +200,11 @@ export class Roster {
     const before = this.#self
     this.#hasGoneCache.clear()
     this.#self = self
-    this.#put(self)
+    this.#putMember(self)
     return before
   }
 
-  // ---- eviction (protocol rule R11)
+  // ---- eviction (rule R11 in protocol.md)
 
   /**
    * Returns the members for which data is retained: all live members, and dead members until every live member has
@@ -219,8 +224,8 @@ export class Roster {
   recordAgreement(id: string): void {
     this.#agreeingMembers.add(id)
     const member = this.#members.get(id)
-    // Both lists contain the member itself, so the agreement also confirms the `life` that this node has recorded for
-    // the member.
+    // The member's count of rejoins (`life`) is recorded as confirmed, because the member's own list contains that
+    // count and equals this node's list.
     if (member !== undefined) this.recordLife(member)
   }
 
@@ -228,7 +233,7 @@ export class Roster {
   dropExpired(now: number): boolean {
     this.#hasGoneCache.clear()
     let hasEvicted = false
-    for (const [id, goneAtMs] of this.#goneAt) {
+    for (const [id, goneAtMs] of this.#goneAtMsById) {
       if (now - goneAtMs < this.#forgetAfterMs) continue
       const member = this.#members.get(id)!
       hasEvicted ||= member.status === "dead" && member.forgotten !== true
@@ -248,14 +253,16 @@ export class Roster {
    * member is alive.
    */
   longestDead(minDeadMs: number, now: number): MemberRecord | undefined {
-    const dead = [...this.#members.values()].filter(({ forgotten, status }) => status === "dead" && forgotten !== true)
-    if (this.present().length < dead.length || this.#hasRecentReturn(now)) return undefined
+    const deadMembers = [...this.#members.values()].filter(({ forgotten, status }) =>
+      status === "dead" && forgotten !== true
+    )
+    if (this.present().length < deadMembers.length || this.#hasRecentReturn(now)) return undefined
     const goneMs = ({ id }: MemberRecord): number => this.goneMs(id, now)
-    const [longest] = dead.sort((a, b) => goneMs(b) - goneMs(a))
+    const [longest] = deadMembers.sort((a, b) => goneMs(b) - goneMs(a))
     return longest !== undefined && goneMs(longest) >= minDeadMs ? longest : undefined
   }
 
-  /** Whether a member had been gone before, and returned. */
+  /** Whether a member was dead or had left, and has returned without a restart. */
   hasReturned(id: string): boolean {
     return this.#aliveSince.get(id)?.hasReturned === true
   }
@@ -266,8 +273,8 @@ export class Roster {
 
   #drop(member: MemberRecord): void {
     this.#members.delete(member.id)
-    this.#goneAt.delete(member.id)
-    this.#reportedLives.delete(member.id)
+    this.#goneAtMsById.delete(member.id)
+    this.#reportedRejoinCounts.delete(member.id)
     this.#agreeingMembers.delete(member.id)
     this.#aliveSince.delete(member.id)
     this.#digest = (this.#digest - digestOf(member)) >>> 0
@@ -277,7 +284,7 @@ export class Roster {
   #rememberDropped(member: MemberRecord): void {
     this.#recentEvictions = undefined
     this.#droppedMembers.set(member.id, member.status === "dead" ? { ...member, forgotten: true } : member)
-    if (this.#droppedMembers.size > MAX_FORGOTTEN) {
+    if (this.#droppedMembers.size > MAX_DROPPED_MEMBERS) {
       this.#droppedMembers.delete(this.#droppedMembers.keys().next().value!)
     }
   }
@@ -290,7 +297,7 @@ export class Roster {
   /** Whether an update about an evicted member reports a clearly later time of death than this node has recorded. */
   reportsLaterDeath({ goneMs = 0, id }: Update, now: number): boolean {
     const localGoneMs = this.#members.has(id) ? this.goneMs(id, now) : this.#forgetAfterMs
-    return goneMs < localGoneMs - Math.min(this.#spreadMs, localGoneMs / 4)
+    return goneMs < localGoneMs - Math.min(this.#updateSpreadMs, localGoneMs / 4)
   }
 
   /** Returns the last known state of a member that was evicted or dropped, and `undefined` for any other member. */
@@ -299,19 +306,19 @@ export class Roster {
     return member === undefined ? this.#droppedMembers.get(id) : member.forgotten === true ? member : undefined
   }
 
-  /** Records the `life` counter that a member has reported about itself. */
+  /** Records how often a member has rejoined after an eviction (`life`), as reported by the member itself. */
   recordLife(update: Update): void {
-    if (lifeOf(update) > 0) this.#reportedLives.set(update.id, lifeOf(update))
+    if (lifeOf(update) > 0) this.#reportedRejoinCounts.set(update.id, lifeOf(update))
   }
 
   /**
    * Whether a member's gossip is accepted. An evicted member is ignored until it has announced its rejoin itself,
-   * because all of its earlier messages were sent in its previous life.
+   * because all of its earlier messages are based on its outdated data.
    */
   isAccepted(id: string): boolean {
     if (this.forgotten(id) !== undefined) return false
     const member = this.#members.get(id)
-    return member === undefined || (this.#reportedLives.get(id) ?? 0) >= lifeOf(member)
+    return member === undefined || (this.#reportedRejoinCounts.get(id) ?? 0) >= lifeOf(member)
   }
 
   /** Returns the last known state of a member, even if the member was dropped. */
@@ -319,17 +326,20 @@ export class Roster {
     return this.#members.get(id) ?? this.#droppedMembers.get(id)
   }
 
-  /** Whether the run that wrote a section has ended. The result is `false` for an unknown node. */
+  /**
+   * Whether the node that wrote a section of the replicated data has died, left or restarted since. The result is
+   * `false` for an unknown node.
+   */
   hasGone(section: SectionId): boolean {
-    const cached = this.#hasGoneCache.get(section)
-    if (cached !== undefined) return cached
+    const cachedResult = this.#hasGoneCache.get(section)
+    if (cachedResult !== undefined) return cachedResult
     const member = this.lastKnown(nodeOf(section))
     const boot = bootOf(section)
     const hasGone = member !== undefined &&
       (member.boot > boot || (member.boot === boot && isGone(member.status)))
     // The cache is bounded because the section ids come from peers, which could otherwise fill the memory with invented
     // ids.
-    if (this.#hasGoneCache.size >= MAX_FORGOTTEN) this.#hasGoneCache.clear()
+    if (this.#hasGoneCache.size >= MAX_DROPPED_MEMBERS) this.#hasGoneCache.clear()
     this.#hasGoneCache.set(section, hasGone)
     return hasGone
   }

@@ -8,11 +8,11 @@ import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 const MAX_UPDATES = 16
 
 export class Rumours {
-  readonly #retransmit: number
+  readonly #retransmitFactor: number
   readonly #sendCounts = new Map<string, number>()
 
   constructor(retransmit: number) {
-    this.#retransmit = retransmit
+    this.#retransmitFactor = retransmit
   }
 
   /** Queues the update of a member that has changed, and resets the update's send count. */
@@ -25,17 +25,17 @@ export class Rumours {
    * suspected target always gets its own entry, so that it can refute the suspicion (Lifeguard's buddy system).
    */
   pick(members: ReadonlyMap<string, MemberRecord>, target: string): Array<MemberRecord> {
-    const maxSends = this.#retransmit * Math.ceil(Math.log2(members.size + 1))
-    const picked = new Map<string, MemberRecord>()
-    const suspected = members.get(target)
-    if (suspected !== undefined && suspected.status !== "alive") picked.set(target, suspected)
+    const maxSends = this.#retransmitFactor * Math.ceil(Math.log2(members.size + 1))
+    const pickedMembers = new Map<string, MemberRecord>()
+    const targetMember = members.get(target)
+    if (targetMember !== undefined && targetMember.status !== "alive") pickedMembers.set(target, targetMember)
     for (const [id, sendCount] of [...this.#sendCounts].sort((a, b) => a[1] - b[1])) {
-      if (picked.size >= MAX_UPDATES) break
+      if (pickedMembers.size >= MAX_UPDATES) break
       const member = members.get(id)
-      if (member !== undefined) picked.set(id, member)
+      if (member !== undefined) pickedMembers.set(id, member)
       if (member === undefined || sendCount + 1 >= maxSends) this.#sendCounts.delete(id)
       else this.#sendCounts.set(id, sendCount + 1)
     }
-    return [...picked.values()]
+    return [...pickedMembers.values()]
   }
 }

@@ -33,7 +33,7 @@ export class Suspicions {
     for (const entry of this.#suspicions) if (now >= entry[1].deadline) yield entry
   }
 
-  /** Extends all deadlines. */
+  /** Extends the deadlines of all suspicions. */
   delay(byMs: number): void {
     for (const suspicion of this.#suspicions.values()) suspicion.deadline += byMs
   }
@@ -48,8 +48,8 @@ export class Suspicions {
   }
 
   /**
-   * Records a confirmation by `observer`. `helperCount` is the number of members that could have confirmed the
-   * suspicion.
+   * Records that `observer` got no response from the suspected member `id`, which shortens the suspicion's timeout.
+   * `helperCount` is the number of members that could have confirmed the suspicion.
    */
   confirm(id: string, observer: string, helperCount: number, now: number): void {
     const suspicion = this.#suspicions.get(id)
@@ -64,7 +64,7 @@ export class Suspicions {
     suspicion.deadline = Math.max(now, suspicion.since + max - (max - min) * confirmedFraction)
   }
 
-  /** Removes a confirmation. */
+  /** Removes `observer` from the members that have confirmed the suspicion of the member `id`. */
   retract(id: string, observer: string): void {
     this.#suspicions.get(id)?.observers.delete(observer)
   }

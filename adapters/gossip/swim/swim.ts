@@ -12,11 +12,11 @@
  * Failures:
  * - A member that does not ack is pinged through `indirectProbes` other members, and then suspected. The member either
  *   refutes the suspicion with a higher incarnation, or is declared dead. Each confirmation by another member shortens
- *   the timeout. A death needs two observers, unless there is no second observer (protocol hazard H19).
+ *   the timeout. A death needs two observers, unless there is no second observer (hazard H19 in protocol.md).
  * - A member whose port refuses connections is declared dead as soon as a second observer is refused as well.
  * - A member that stays dead is evicted (`forgotten`). No data is retained for that member, and its messages are
- *   ignored until it rejoins with a higher `life` (protocol rule R11). If the sides of a network partition have evicted
- *   each other, `reunion.ts` picks the side that rejoins.
+ *   ignored until it rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have
+ *   evicted each other, `reunion.ts` picks the side that rejoins.
  */
 import { Detector } from "./detector.ts"
 import {
@@ -35,7 +35,7 @@ import type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
 
 export type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
 
-/** The minimum time between two full exchanges that a node starts, in probe intervals. */
+/** The minimum time between two exchanges of full member lists that a node starts, in probe intervals. */
 const MIN_PROBE_INTERVALS_PER_EXCHANGE = 2
 
 export class Swim {
@@ -44,11 +44,11 @@ export class Swim {
   readonly #detector: Detector
   readonly #rumours: Rumours
   #nextExchangeAtMs = 0
-  /** The time of the last input. */
+  /** The time of the last tick or received message. */
   #now = 0
   #firstTickAtMs = Infinity
   #outputs: Array<SwimOutput> = []
-  /** The highest incarnation at which this run was declared dead. */
+  /** The highest incarnation at which this boot of the node was declared dead. */
   #lastDeathIncarnation = -1
 
   /** `nodesWithData` returns the ids of the nodes whose data is replicated on this node. */
@@ -161,13 +161,13 @@ export class Swim {
     return this.#takeOutputs()
   }
 
-  /** Updates this node's own entry and sends it to all members. */
+  /** Updates this node's own entry in the member list, and sends it to all members. */
   announce(change: Announcement): Array<SwimOutput> {
     this.#updateSelf({ ...this.self, ...change, incarnation: this.self.incarnation + 1 })
     return this.#takeOutputs()
   }
 
-  /** Continues under a new boot, so that updates about the previous run don't apply to this node. */
+  /** Continues under a new boot number, so that updates about the previous boot don't apply to this node. */
   renew(boot: number): Array<SwimOutput> {
     this.#lastDeathIncarnation = -1
     this.#updateSelf({ ...this.self, boot, life: undefined, incarnation: 0, synced: false })
@@ -201,10 +201,11 @@ export class Swim {
       if (update.id !== from && !this.roster.isAccepted(from)) continue
       const isRejectedEviction = update.forgotten === true && !acceptsEvictions &&
         this.roster.living(update.id) !== undefined
-      const reported = isRejectedEviction ? { ...update, forgotten: undefined } : update
-      const allegedlyDead = this.#unconfirmedDeath(from, reported)
-      if (allegedlyDead !== undefined) this.#investigate(from, allegedlyDead, reported.incarnation, now)
-      else if (this.#apply(reported, now)) this.#rumours.enqueue(reported.id)
+      const reportedUpdate = isRejectedEviction ? { ...update, forgotten: undefined } : update
+      const allegedlyDeadMember = this.#unconfirmedDeath(from, reportedUpdate)
+      if (allegedlyDeadMember !== undefined) {
+        this.#investigate(from, allegedlyDeadMember, reportedUpdate.incarnation, now)
+      } else if (this.#apply(reportedUpdate, now)) this.#rumours.enqueue(reportedUpdate.id)
       if (update === senderUpdate) this.roster.recordLife(senderUpdate)
     }
   }
@@ -212,7 +213,7 @@ export class Swim {
   /**
    * Returns the live member that an update reports as dead, if the reporter is the only observer so far. A node that
    * was cut off considers all other nodes dead when it returns. Its report therefore counts as only one observation,
-   * and a death needs two (protocol hazard H19).
+   * and a death needs two (hazard H19 in protocol.md).
    */
   #unconfirmedDeath(from: string, update: Update): MemberRecord | undefined {
     const member = this.roster.living(update.id)
@@ -243,20 +244,21 @@ export class Swim {
   }
 
   /**
-   * Handles an update about this node itself. A suspicion or a death of this run is refuted with a higher incarnation
-   * (protocol rule R14).
+   * Handles an update about this node itself. A suspicion or a reported death of this node's current boot is refuted
+   * with a higher incarnation (rule R14 in protocol.md).
    */
   #onOwnUpdate(from: string, update: Update): void {
     const self = this.self
     if (update.boot > self.boot && self.status !== "left") this.#outputs.push({ _tag: "OtherRun", run: update })
     if (update.boot !== self.boot || self.status === "left") return
-    // A reported eviction leads to a full exchange, which decides which of the two sides rejoins.
+    // If a peer reports that this node was evicted, the two nodes exchange their full member lists, from which they
+    // decide which side must rejoin. A report from before this node's last rejoin is ignored.
     if (update.forgotten === true) {
       return lifeOf(update) < lifeOf(self) ? undefined : this.#startFullExchange(from, this.#now)
     }
     if (isGone(update.status) && update.incarnation > this.#lastDeathIncarnation) {
-      // The death counts even if the suspicion was already refuted, because members that applied it may have taken over
-      // processes.
+      // `DeclaredDead` is emitted even if this node has already refuted the suspicion, because members that believed in
+      // the death may have taken over its processes.
       this.#lastDeathIncarnation = update.incarnation
       this.#outputs.push({ _tag: "DeclaredDead" })
     }
@@ -279,18 +281,19 @@ export class Swim {
 
   /**
    * Applies the full member list of a peer. The method first decides whether either node was evicted by the other, and
-   * which node must rejoin (protocol rule R11).
+   * which node must rejoin (rule R11 in protocol.md).
    */
   #applyState(from: string, updates: ReadonlyArray<Update>, now: number): void {
     const senderUpdate = updates.find(({ id }) => id === from)
-    // A peer that is rejoining can't evict other members, and neither can a list that the peer sent before its rejoin.
+    // The list is applied without accepting its evictions if the sender is not synced, or if the sender has rejoined
+    // since it sent the list.
     if (senderUpdate?.synced !== true || lifeOf(senderUpdate) < lifeOf(this.roster.lastKnown(from) ?? senderUpdate)) {
       return this.#applyAll(from, updates, now)
     }
     const disputedMembers = disputedEvictions(this.roster, updates)
     const acceptsEvictions = disputedMembers.length > 0 && yieldsTo(this.roster, senderUpdate, updates, now)
-    // This node has joined the evicted side if it has always seen a member alive that the other side lost before this
-    // node started.
+    // This function tells whether this node has joined the evicted side of a network partition. That is the case if the
+    // peer's side lost a member before this node started, and this node has seen that member alive ever since.
     const joinedEvictedSide = ({ goneMs = 0, id }: Update): boolean =>
       goneMs > now - this.#firstTickAtMs && !this.roster.hasReturned(id)
     if (acceptsEvictions && disputedMembers.some((update) => update.id === this.self.id || joinedEvictedSide(update))) {
@@ -301,7 +304,10 @@ export class Swim {
     this.#applyAll(from, updates, now, acceptsEvictions)
   }
 
-  /** Rejoins after an eviction. This node adopts the member list of `from`, and increments its own `life`. */
+  /**
+   * Rejoins after an eviction. This node adopts the member list of `from`, and increments its own count of rejoins
+   * (`life`).
+   */
   #rejoin(from: string, updates: ReadonlyArray<Update>, now: number): void {
     const self = this.self
     const ourSide = [...this.members.values()].filter(({ id, status }) => id !== self.id && status !== "left")
@@ -309,8 +315,8 @@ export class Swim {
     this.roster.clearDead()
     this.#outputs.push({ _tag: "Forgotten" })
     this.#applyAll(from, updates.filter(({ id }) => id !== self.id), now, true)
-    // The members of this node's side, including dead members, must rejoin as well. Otherwise their outdated data could
-    // spread through this node.
+    // The members on this node's side of the network partition, including dead members, are marked as evicted, so that
+    // they must rejoin as well. Otherwise their outdated data could spread through this node.
     const theirBoots = new Map(updates.map(({ boot, id }) => [id, boot]))
     for (const other of ourSide) {
       if ((theirBoots.get(other.id) ?? 0) < other.boot) this.#apply({ ...other, status: "dead", forgotten: true }, now)
@@ -319,16 +325,19 @@ export class Swim {
   }
 
   #apply(update: Update, now: number): boolean {
-    const applied = this.roster.apply(update, now)
-    if (applied === undefined) return false
-    const { before, member } = applied
+    const memberChange = this.roster.apply(update, now)
+    if (memberChange === undefined) return false
+    const { before, member } = memberChange
     this.#detector.onMemberChanged(member, now)
     this.#outputs.push({ _tag: "Changed", member, before })
     if (member.forgotten === true && before?.forgotten !== true) this.#outputs.push({ _tag: "Evicted" })
     return true
   }
 
-  /** Applies a change that this node detected, and sends the change to all members, including the affected member. */
+  /**
+   * Applies a change of a member's status that this node detected, and sends the change to all members, including the
+   * affected member.
+   */
   #disseminate(update: Update, now: number): void {
     if (this.#apply(update, now)) this.#broadcast(this.members.get(update.id)!, update.id)
   }

@@ -25,9 +25,10 @@ export interface TlsOptions {
 type Fetch = (...args: Parameters<typeof globalThis.fetch>) => Promise<Response>
 
 /**
- * Deno retries a request if a reused connection breaks, so a request that must not be retried gets a new connection.
+ * Whether the runtime resends a request by itself if a reused connection breaks, as Deno does. A request that must not
+ * be resent then gets a new connection.
  */
-const runtimeRetries = "Deno" in globalThis
+const doesRuntimeResend = "Deno" in globalThis
 
 /** Prevents an agent from using the proxy in the environment. */
 const NO_PROXY = { proxyEnv: {} }
@@ -49,7 +50,8 @@ export const fetchPastProxies: Fetch = async (input, init = {}) => {
 }
 
 export const makeFetch = (tls: TlsOptions): Effect.Effect<Fetch, never, Scope.Scope> => {
-  // Without a `ca`, this option would make the agent read the runtime's certificate authorities for each connection.
+  // `allowPartialTrustChain` is set only together with a `ca`. Otherwise the option would make the agent read the
+  // runtime's certificate authorities for each connection.
   const partialChainOption = tls.ca === undefined ? {} : { allowPartialTrustChain: true }
   const openAgent = (keepAlive: boolean) =>
     Effect.acquireRelease(
@@ -70,7 +72,12 @@ export const makeFetch = (tls: TlsOptions): Effect.Effect<Fetch, never, Scope.Sc
     ([keepAliveAgent, singleUseAgent]): Fetch => async (input, init = {}) => {
       const mustNotRetry = init.body instanceof ReadableStream
       const body = new Uint8Array(await new Response(init.body).arrayBuffer())
-      return send(mustNotRetry && runtimeRetries ? singleUseAgent : keepAliveAgent, new URL(String(input)), init, body)
+      return send(
+        mustNotRetry && doesRuntimeResend ? singleUseAgent : keepAliveAgent,
+        new URL(String(input)),
+        init,
+        body
+      )
     }
   )
 }
@@ -105,15 +112,15 @@ const send = (agent: http.Agent, url: URL, init: RequestInit, body: Uint8Array):
   })
 
 const bodyOf = (incoming: http.IncomingMessage): ReadableStream<Uint8Array> => {
-  let isOver = false
+  let hasEnded = false
   const once = (end: () => void) => (): void => {
-    if (!isOver) end()
-    isOver = true
+    if (!hasEnded) end()
+    hasEnded = true
   }
   return new ReadableStream<Uint8Array>({
     start: (controller) => {
       incoming.on("data", (chunk: Uint8Array) => {
-        if (isOver) return
+        if (hasEnded) return
         controller.enqueue(new Uint8Array(chunk))
         if ((controller.desiredSize ?? 0) <= 0) incoming.pause()
       })
@@ -124,7 +131,7 @@ const bodyOf = (incoming: http.IncomingMessage): ReadableStream<Uint8Array> => {
     },
     pull: () => void incoming.resume(),
     cancel: () => {
-      isOver = true
+      hasEnded = true
       incoming.destroy()
     }
   })

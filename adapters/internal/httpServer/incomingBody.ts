@@ -2,7 +2,10 @@
 import { Cause, Effect, Stream } from "effect"
 import type { IncomingMessage } from "node:http"
 
-/** An unread remainder up to this size is discarded, so that the connection can serve the next request. */
+/**
+ * The unread remainder of a request body up to this size is discarded, so that the connection can serve the next
+ * request.
+ */
 const MAX_DISCARDED_BYTES = 256 * 1024
 
 /**

@@ -14,17 +14,17 @@ import { Buffer } from "node:buffer"
 import type { IncomingMessage } from "node:http"
 import type { IncomingBody } from "./incomingBody.ts"
 
-type Contract = HttpServerRequest.HttpServerRequest
+type EffectRequest = HttpServerRequest.HttpServerRequest
 type RequestFailure = HttpServerError.HttpServerError
-type Overrides = Parameters<Contract["modify"]>[0]
+type Overrides = Parameters<EffectRequest["modify"]>[0]
 
 /** The parts of a request that its modified copies share, so that the body is read once. */
 interface SharedParts {
   readonly body: IncomingBody
-  /** This field is `undefined` unless the request asks for a WebSocket. */
+  /** The effect that accepts the request's WebSocket, or `undefined` if the request doesn't ask for a WebSocket. */
   readonly webSocket: Effect.Effect<Socket.Socket> | undefined
   bytes?: Effect.Effect<ArrayBuffer, RequestFailure>
-  multipart?: Contract["multipart"]
+  multipart?: EffectRequest["multipart"]
 }
 
 const memoize = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
@@ -32,7 +32,7 @@ const memoize = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R
 
 const decoder = new TextDecoder()
 
-class NodeRequest extends Inspectable.Class implements Contract {
+class NodeRequest extends Inspectable.Class implements EffectRequest {
   readonly [HttpServerRequest.TypeId]: typeof HttpServerRequest.TypeId = HttpServerRequest.TypeId
   readonly [HttpIncomingMessage.TypeId]: typeof HttpIncomingMessage.TypeId = HttpIncomingMessage.TypeId
   readonly source: IncomingMessage
@@ -41,8 +41,8 @@ class NodeRequest extends Inspectable.Class implements Contract {
   readonly headers: Headers.Headers
   readonly remoteAddress: Option.Option<string>
   readonly peerAddress: Option.Option<string>
-  readonly protocol: Contract["protocol"]
-  readonly #shared: SharedParts
+  readonly protocol: EffectRequest["protocol"]
+  readonly #sharedParts: SharedParts
   readonly #overrides: Overrides
 
   constructor(source: IncomingMessage, shared: SharedParts, overrides: Overrides) {
@@ -54,13 +54,16 @@ class NodeRequest extends Inspectable.Class implements Contract {
     this.remoteAddress = overrides.remoteAddress ?? Option.fromNullishOr(source.socket?.remoteAddress)
     this.peerAddress = overrides.peerAddress ?? this.remoteAddress
     this.protocol = overrides.protocol
-    this.#shared = shared
+    this.#sharedParts = shared
     this.#overrides = overrides
   }
 
-  modify(overrides: Overrides): Contract {
+  modify(overrides: Overrides): EffectRequest {
     const definedOverrides = Object.entries(overrides).filter(([, value]) => value !== undefined)
-    return new NodeRequest(this.source, this.#shared, { ...this.#overrides, ...Object.fromEntries(definedOverrides) })
+    return new NodeRequest(this.source, this.#sharedParts, {
+      ...this.#overrides,
+      ...Object.fromEntries(definedOverrides)
+    })
   }
 
   get originalUrl(): string {
@@ -68,7 +71,7 @@ class NodeRequest extends Inspectable.Class implements Contract {
     return url.startsWith("/") && host !== undefined ? `http://${host}${url}` : url
   }
 
-  get cookies(): Contract["cookies"] {
+  get cookies(): EffectRequest["cookies"] {
     return Cookies.parseHeader(this.headers["cookie"] ?? "")
   }
 
@@ -80,21 +83,21 @@ class NodeRequest extends Inspectable.Class implements Contract {
   }
 
   get stream(): Stream.Stream<Uint8Array, RequestFailure> {
-    return Stream.mapError(this.#shared.body.chunks, (cause) => this.#parseError({ cause }))
+    return Stream.mapError(this.#sharedParts.body.chunks, (cause) => this.#parseError({ cause }))
   }
 
   get arrayBuffer(): Effect.Effect<ArrayBuffer, RequestFailure> {
-    return this.#shared.bytes ??= memoize(Effect.gen({ self: this }, function* () {
+    return this.#sharedParts.bytes ??= memoize(Effect.gen({ self: this }, function* () {
       const maxBytes = Number((yield* HttpIncomingMessage.MaxBodySize) ?? Infinity)
-      const tooLarge = Effect.failSync(() =>
+      const failAsTooLarge = Effect.failSync(() =>
         this.#parseError({ reason: "BodyTooLarge", description: `the body has more than ${maxBytes} bytes` })
       )
-      if ((this.#shared.body.length ?? 0) > maxBytes) return yield* tooLarge
+      if ((this.#sharedParts.body.length ?? 0) > maxBytes) return yield* failAsTooLarge
       const chunks: Array<Uint8Array> = []
       let bytes = 0
       yield* Stream.runForEach(this.stream, (chunk) => {
         chunks.push(chunk)
-        return (bytes += chunk.length) > maxBytes ? tooLarge : Effect.void
+        return (bytes += chunk.length) > maxBytes ? failAsTooLarge : Effect.void
       })
       // The bytes are copied, since a small `Buffer` is a view of a shared pool.
       return new Uint8Array(Buffer.concat(chunks)).buffer
@@ -114,27 +117,28 @@ class NodeRequest extends Inspectable.Class implements Contract {
   }
 
   get urlParamsBody(): Effect.Effect<UrlParams.UrlParams, RequestFailure> {
-    // `URLSearchParams` drops one leading "?". The added "?" protects one that belongs to the body.
+    // A "?" is prepended because `URLSearchParams` drops one leading "?", which could otherwise be a character of the
+    // body.
     return Effect.map(this.text, (text) => UrlParams.fromInput(new URLSearchParams(`?${text}`)))
   }
 
-  get multipartStream(): Contract["multipartStream"] {
+  get multipartStream(): EffectRequest["multipartStream"] {
     return Stream.pipeThroughChannel(
       Stream.mapError(this.stream, (cause) => Multipart.MultipartError.fromReason("InternalError", cause)),
       Multipart.makeChannel(this.headers)
     )
   }
 
-  get multipart(): Contract["multipart"] {
-    return this.#shared.multipart ??= memoize(Multipart.toPersisted(this.multipartStream))
+  get multipart(): EffectRequest["multipart"] {
+    return this.#sharedParts.multipart ??= memoize(Multipart.toPersisted(this.multipartStream))
   }
 
   get upgrade(): Effect.Effect<Socket.Socket, RequestFailure> {
     return this.upgradeWith({})
   }
 
-  upgradeWith({ headers }: Parameters<Contract["upgradeWith"]>[0]): Effect.Effect<Socket.Socket, RequestFailure> {
-    const { webSocket } = this.#shared
+  upgradeWith({ headers }: Parameters<EffectRequest["upgradeWith"]>[0]): Effect.Effect<Socket.Socket, RequestFailure> {
+    const { webSocket } = this.#sharedParts
     if (webSocket === undefined) return Effect.fail(this.#parseError({ description: "it asks for no WebSocket" }))
     if (Object.keys(Headers.fromInput(headers)).length === 0) return webSocket
     const description = "the response that opens a WebSocket can't have headers of its own"
@@ -153,7 +157,7 @@ export const makeRequest = (
   incoming: IncomingMessage,
   body: IncomingBody,
   webSocket?: Effect.Effect<Socket.Socket>
-): Contract => {
+): EffectRequest => {
   const { headers, url = "/" } = incoming
   // A request target in absolute form overrides the `host` header (RFC 9112, 3.2.2).
   const target = /^https?:\/\//iu.test(url) && URL.canParse(url) ? new URL(url) : undefined

@@ -44,7 +44,8 @@ const contentOf = (body: HttpBody.HttpBody): WireResponse["content"] | undefined
 const toWire = (response: AppResponse): WireResponse => {
   const content = contentOf(response.body)
   if (content === undefined) {
-    // Forms, blobs and web responses add their own headers, which `toWeb` computes.
+    // A body that is a form, a blob or a web response is converted with `toWeb`, which also computes the headers that
+    // such a body needs.
     const { body, headers, status, statusText } = HttpServerResponse.toWeb(response)
     const fields = { ...Object.fromEntries(headers), "set-cookie": headers.getSetCookie() }
     return { status, statusText, headers: fields, content: fromWeb(body) }
@@ -57,7 +58,7 @@ const toWire = (response: AppResponse): WireResponse => {
 /**
  * Throws if the status or the headers are invalid. `writeHead` would also throw, but would leave the response unusable.
  */
-const validated = (response: WireResponse): WireResponse => {
+const validateResponse = (response: WireResponse): WireResponse => {
   const { content, headers, status, statusText } = response
   if (!(status >= 200 && status <= 599)) throw new RangeError(`${status} is not the status of a final response`)
   validateHeaderValue("status text", statusText)
@@ -71,7 +72,7 @@ const validated = (response: WireResponse): WireResponse => {
 }
 
 /** Releases the source of a body, which would leak if the body is not read to its end. */
-const release = (body: HttpBody.HttpBody): Effect.Effect<void> =>
+const releaseBody = (body: HttpBody.HttpBody): Effect.Effect<void> =>
   Effect.sync(() => {
     const raw = body._tag !== "Raw" ? undefined : body.body instanceof Response ? body.body.body : body.body
     if (raw instanceof Readable) raw.destroy()
@@ -91,16 +92,22 @@ const write = (outgoing: ServerResponse, chunk: string | Uint8Array): Effect.Eff
  */
 const writeContent = (outgoing: ServerResponse, { content, headers }: WireResponse): Effect.Effect<void> => {
   const length = headers["content-length"] === undefined ? undefined : Number(headers["content-length"])
-  const mismatch = Effect.suspend(() => Effect.die(new Error(`The body does not have its content-length of ${length}`)))
+  const dieOfLengthMismatch = Effect.suspend(() =>
+    Effect.die(new Error(`The body does not have its content-length of ${length}`))
+  )
   if (!Stream.isStream(content)) {
     const hasRightLength = length === undefined || length === Buffer.byteLength(content)
-    return hasRightLength ? Effect.sync(() => void outgoing.write(content)) : mismatch
+    return hasRightLength ? Effect.sync(() => void outgoing.write(content)) : dieOfLengthMismatch
   }
   let bytes = 0
   return Stream.runForEach(content, (chunk) => {
     bytes += Buffer.byteLength(chunk)
-    return bytes > (length ?? Infinity) ? mismatch : write(outgoing, chunk)
-  }).pipe(Effect.orDie, Effect.andThen(() => bytes < (length ?? 0) ? mismatch : Effect.void), Effect.interruptible)
+    return bytes > (length ?? Infinity) ? dieOfLengthMismatch : write(outgoing, chunk)
+  }).pipe(
+    Effect.orDie,
+    Effect.andThen(() => bytes < (length ?? 0) ? dieOfLengthMismatch : Effect.void),
+    Effect.interruptible
+  )
 }
 
 const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireResponse): Effect.Effect<void> => {
@@ -109,7 +116,8 @@ const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireRespo
   const mustClose = isLast || body.blocksConnection(hasContent && Stream.isStream(content))
   const fields: HeaderFields = mustClose ? { ...headers, connection: "close" } : { ...headers }
   if (status === 205) fields["content-length"] = "0"
-  // A 304 may have a `content-length`, which is that of the cached body.
+  // `content-length` is removed from a 204, and from an empty 304. A 304 may have that header only with the length of
+  // the cached body.
   else if (status === 204 || status === 304 && content === "") delete fields["content-length"]
   if (fields["set-cookie"]?.length === 0) delete fields["set-cookie"]
   outgoing.writeHead(status, statusText || (STATUS_CODES[status] ?? ""), fields)
@@ -119,15 +127,19 @@ const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireRespo
       outgoing.end()
       body.discard()
     }),
-    // The connection is destroyed, since a regular end would make a partial body look complete.
+    // After an error the connection is destroyed, because a regular end would make a partial body look complete.
     Effect.onError(() => Effect.sync(() => outgoing.destroy()))
   )
 }
 
 /** Sends a response. An invalid response is replaced with a 500, and its defect is passed to the app's middleware. */
 export const respond = (recipient: Recipient, response: AppResponse): Effect.Effect<void> =>
-  recipient.outgoing.destroyed ? release(response.body) : Effect.sync(() => validated(toWire(response))).pipe(
-    Effect.onError(() => send(recipient, validated({ status: 500, statusText: "", headers: {}, content: "" }))),
-    Effect.flatMap((wire) => send(recipient, wire)),
-    Effect.ensuring(release(response.body))
-  )
+  recipient.outgoing.destroyed
+    ? releaseBody(response.body)
+    : Effect.sync(() => validateResponse(toWire(response))).pipe(
+      Effect.onError(() =>
+        send(recipient, validateResponse({ status: 500, statusText: "", headers: {}, content: "" }))
+      ),
+      Effect.flatMap((wireResponse) => send(recipient, wireResponse)),
+      Effect.ensuring(releaseBody(response.body))
+    )

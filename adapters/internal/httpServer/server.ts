@@ -22,16 +22,16 @@ import { withClosingClock } from "../../../src/util/closingClock.ts"
 type AppRequest = HttpServerRequest.HttpServerRequest
 
 /**
- * Load balancers reuse idle connections for 60 seconds. The server waits longer, since a request fails if the server
- * closes its connection at the same moment.
+ * How long an idle connection stays open. Load balancers reuse idle connections for 60 seconds. The server waits
+ * longer, because a request fails if the server closes its connection at the same moment.
  */
 export const IDLE_MS = 75_000
 
 /** How long interrupted handlers get for their finalizers when the server stops. */
-const FINALIZERS_MS = 1000
+const FINALIZER_TIMEOUT_MS = 1000
 
 /** The maximum time for which a closing port stays open while connections are still arriving. */
-const BACKLOG_MS = 1000
+const MAX_BACKLOG_WAIT_MS = 1000
 
 export interface PortOptions {
   readonly address: Address
@@ -68,7 +68,7 @@ type RunApp = (request: AppRequest, reply: SendResponse) => Fiber.Fiber<unknown>
 const unavailableResponse = HttpServerResponse.empty({ status: 503 })
 const switchingProtocolsResponse = HttpServerResponse.empty({ status: 101 })
 
-/** A client may reset its connection at any time, which must not crash the program. */
+/** Ignores the errors of a socket. A client may reset its connection at any time, which must not crash the program. */
 const ignoreError = (): void => {}
 
 const abort = (fiber: Fiber.Fiber<unknown>): void =>
@@ -95,7 +95,7 @@ const whenClosed = ({ socket }: IncomingMessage, outgoing: ServerResponse, onClo
  */
 const closePort = (server: Server): Effect.Effect<void> =>
   Effect.callback((resume) => {
-    const untilMs = performance.now() + BACKLOG_MS
+    const untilMs = performance.now() + MAX_BACKLOG_WAIT_MS
     let hasAccepted = true
     server.on("connection", () => hasAccepted = true)
     const checkBacklog = (): void => {
@@ -104,8 +104,8 @@ const closePort = (server: Server): Effect.Effect<void> =>
         return resume(Effect.void)
       }
       hasAccepted = false
-      // Deno accepts no connections between two immediates, and Node runs timers before it polls for connections, so
-      // both are needed.
+      // The next check waits for both a timer and an immediate, so that the runtime can accept connections in between.
+      // Deno accepts none between two immediates, and Node runs timers before it polls for connections.
       setTimeout(() => setImmediate(checkBacklog), 1)
     }
     checkBacklog()
@@ -120,14 +120,14 @@ export const openServer = Effect.fnUntraced(function* (
   const upgradedStreams = new Set<Duplex>()
 
   const handle: RunApp = (request, reply) => {
-    const screened = screen?.(request, runApp !== undefined) ?? request
-    if (HttpServerResponse.isHttpServerResponse(screened)) return Effect.runFork(reply(screened))
-    return runApp === undefined ? Effect.runFork(reply(unavailableResponse)) : runApp(screened, reply)
+    const screeningResult = screen?.(request, runApp !== undefined) ?? request
+    if (HttpServerResponse.isHttpServerResponse(screeningResult)) return Effect.runFork(reply(screeningResult))
+    return runApp === undefined ? Effect.runFork(reply(unavailableResponse)) : runApp(screeningResult, reply)
   }
 
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void => {
     incoming.on("error", ignoreError)
-    const end = requestsInFlight.begin()
+    const markResponded = requestsInFlight.begin()
     const body = new IncomingBody(incoming, sendContinue)
     const isHead = incoming.method === "HEAD"
     const fiber = handle(
@@ -135,7 +135,7 @@ export const openServer = Effect.fnUntraced(function* (
       (response) => respond({ outgoing, body, isHead, isLast: isLeaving() }, response)
     )
     whenClosed(incoming, outgoing, () => {
-      end()
+      markResponded()
       if (!outgoing.writableEnded) abort(fiber)
     })
   }
@@ -143,13 +143,13 @@ export const openServer = Effect.fnUntraced(function* (
   const onUpgrade = (incoming: IncomingMessage, stream: Duplex, head: Uint8Array): void => {
     stream.on("error", ignoreError)
     upgradedStreams.add(stream)
-    const end = requestsInFlight.begin()
+    const markResponded = requestsInFlight.begin()
     const scope = Scope.makeUnsafe()
     const body = new IncomingBody(incoming)
     let isOpen = false
     const onOpen = (): void => {
       isOpen = true
-      end()
+      markResponded()
     }
     const socket = webSockets!.accept({ incoming, stream, head, scope, onOpen })
     const fiber = handle(makeRequest(incoming, body, socket), (response) => {
@@ -163,7 +163,7 @@ export const openServer = Effect.fnUntraced(function* (
     stream.on("end", () => isOpen || stream.destroy())
     stream.on("close", () => {
       upgradedStreams.delete(stream)
-      end()
+      markResponded()
       if (!stream.writableEnded) abort(fiber)
     })
   }
@@ -178,28 +178,36 @@ export const openServer = Effect.fnUntraced(function* (
   server.keepAliveTimeout = idleMs
   server.headersTimeout = receiveMs.head
   server.requestTimeout = receiveMs.all
-  // `close` calls this method, which would cut the connections whose first request is still in transit.
+  // `closeIdleConnections` is disabled, because `close` calls it and would cut the connections whose first request is
+  // still in transit.
   server.closeIdleConnections = () => {}
   yield* Effect.acquireRelease(openPort(server, address), () =>
     Effect.callback<void>((resume) => {
       if (server.listening) server.close(() => resume(Effect.void))
       else resume(Effect.void)
       server.closeAllConnections()
-      // `closeAllConnections` skips upgraded connections, but `close` waits for them.
+      // WebSocket connections are destroyed here, because `closeAllConnections` skips them although `close` waits for
+      // them.
       for (const stream of upgradedStreams) stream.destroy()
-    }).pipe(Effect.timeoutOption(FINALIZERS_MS), withClosingClock))
+    }).pipe(Effect.timeoutOption(FINALIZER_TIMEOUT_MS), withClosingClock))
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = Effect.fnUntraced(function* (app, middleware) {
     const context = yield* Effect.context<never>()
-    const running = new Set<Fiber.Fiber<unknown>>()
+    const runningFibers = new Set<Fiber.Fiber<unknown>>()
     const replies = new WeakMap<object, SendResponse>()
-    const handled = HttpEffect.toHandled(app, ({ source }, response) => replies.get(source)!(response), middleware)
-    // A later app replaces an earlier app.
+    const handleRequest = HttpEffect.toHandled(
+      app,
+      ({ source }, response) => replies.get(source)!(response),
+      middleware
+    )
+    // This app becomes the server's current app, and replaces any app that was served earlier.
     const run: RunApp = runApp = (request, reply) => {
       replies.set(request.source, reply)
-      const fiber = Effect.runForkWith(Context.add(context, HttpServerRequest.HttpServerRequest, request))(handled)
-      running.add(fiber)
-      fiber.addObserver(() => running.delete(fiber))
+      const fiber = Effect.runForkWith(Context.add(context, HttpServerRequest.HttpServerRequest, request))(
+        handleRequest
+      )
+      runningFibers.add(fiber)
+      fiber.addObserver(() => runningFibers.delete(fiber))
       return fiber
     }
     yield* Effect.addFinalizer(() => {
@@ -207,7 +215,7 @@ export const openServer = Effect.fnUntraced(function* (
         runApp = undefined
         webSockets?.closeAll()
       }
-      return withClosingClock(Effect.timeoutOption(Fiber.interruptAll([...running]), FINALIZERS_MS))
+      return withClosingClock(Effect.timeoutOption(Fiber.interruptAll([...runningFibers]), FINALIZER_TIMEOUT_MS))
     })
   })
 

@@ -5,15 +5,15 @@ import { Deferred, Effect } from "effect"
 const IN_FLIGHT_MS = 100
 
 /**
- * This wait replaces `IN_FLIGHT_MS` while requests keep arriving. A proxy is then using up its idle connections, and
- * none of them may be cut.
+ * How long `untilIdle` waits for another request, instead of `IN_FLIGHT_MS`, if requests are still arriving. A proxy is
+ * then using up its idle connections, and none of those connections may be cut.
  */
-const BUSY_MS = 500
+const BUSY_WAIT_MS = 500
 
 export class RequestsUnderWay {
   #activeCount = 0
   #startedCount = 0
-  #idle: Deferred.Deferred<void> | undefined
+  #idleSignal: Deferred.Deferred<void> | undefined
 
   get isIdle(): boolean {
     return this.#activeCount === 0
@@ -23,11 +23,13 @@ export class RequestsUnderWay {
   begin(): () => void {
     this.#activeCount++
     this.#startedCount++
-    let isOver = false
+    let hasEnded = false
     return () => {
-      if (isOver) return
-      isOver = true
-      if (--this.#activeCount === 0 && this.#idle !== undefined) Deferred.doneUnsafe(this.#idle, Effect.void)
+      if (hasEnded) return
+      hasEnded = true
+      if (--this.#activeCount === 0 && this.#idleSignal !== undefined) {
+        Deferred.doneUnsafe(this.#idleSignal, Effect.void)
+      }
     }
   }
 
@@ -40,8 +42,8 @@ export class RequestsUnderWay {
     let previousCount: number
     do {
       previousCount = this.#startedCount
-      if (this.#activeCount > 0) yield* Deferred.await(this.#idle = Deferred.makeUnsafe())
-      yield* Effect.sleep(this.#startedCount > initialCount ? BUSY_MS : IN_FLIGHT_MS)
+      if (this.#activeCount > 0) yield* Deferred.await(this.#idleSignal = Deferred.makeUnsafe())
+      yield* Effect.sleep(this.#startedCount > initialCount ? BUSY_WAIT_MS : IN_FLIGHT_MS)
     } while (this.#activeCount > 0 || this.#startedCount > previousCount)
   })
 }

@@ -15,7 +15,7 @@ export interface UpgradeRequest {
   readonly stream: Duplex
   /** The bytes that have arrived after the request's headers. */
   readonly head: Uint8Array
-  /** Closes when the app is done with the request. */
+  /** The scope of the request, which closes when the app has finished handling the request. */
   readonly scope: Scope.Scope
   /** Called when the handshake has been sent. */
   readonly onOpen: () => void
@@ -36,7 +36,10 @@ const asksForWebSocket = ({ headers, method }: IncomingMessage): boolean =>
 
 const HAS_UPGRADE = Symbol("hasUpgrade")
 
-/** Node 20 has no `shouldUpgradeCallback`, and instead reads the `upgrade` property, which its parser sets. */
+/**
+ * A request class that lets only WebSocket and `CONNECT` requests be upgraded. Node 20 has no `shouldUpgradeCallback`,
+ * and instead reads the request's `upgrade` property, which its parser sets.
+ */
 class SelectiveMessage extends IncomingMessage {
   declare [HAS_UPGRADE]: boolean | null
 

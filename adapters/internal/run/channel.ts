@@ -9,64 +9,76 @@ import process from "node:process"
 import { variable } from "../../../src/util/environment.ts"
 import { orUndefined } from "../../../src/util/orUndefined.ts"
 
-const LISTENS = "sworm:listens"
-const STOPS_LISTENING = "sworm:stops-listening"
-const LEAVE = "sworm:leave"
+const LISTENING_MESSAGE = "sworm:listens"
+const STOPPED_LISTENING_MESSAGE = "sworm:stops-listening"
+const LEAVE_MESSAGE = "sworm:leave"
 
-/** Ignores a closed channel, since the other program has then ended. */
+/** Sends a message over an IPC channel. A closed channel is ignored, because the other program has then exited. */
 const send = (to: Partial<Pick<ChildProcess, "send">>, message: string): void =>
   void orUndefined(() => to.send?.(message, () => {}))
 
 /**
- * Returns the command's function that asks a child to leave. A child that doesn't listen has no node and thus no
- * processes to hand over, so it gets SIGTERM.
+ * Returns the function with which `sworm run` asks a child program to shut down. A child that doesn't listen for this
+ * request has no node, and thus no processes to hand over, so it gets SIGTERM instead.
  */
 export const leaveRequestOf = (child: ChildProcess): () => void => {
   let isListening = false
   child.on("message", (message) => {
-    if (message === LISTENS || message === STOPS_LISTENING) isListening = message === LISTENS
+    if (message === LISTENING_MESSAGE || message === STOPPED_LISTENING_MESSAGE) {
+      isListening = message === LISTENING_MESSAGE
+    }
   })
   child.on("disconnect", () => void (isListening = false))
-  return () => isListening ? send(child, LEAVE) : void child.kill("SIGTERM")
+  return () => isListening ? send(child, LEAVE_MESSAGE) : void child.kill("SIGTERM")
 }
 
 /**
- * On Windows, a program can't even signal itself, so this function calls the listeners. Those of SIGINT come first,
- * because Ctrl+C is how programs are stopped there.
+ * Sends SIGTERM to this program. On Windows, a program can't signal itself, so this function calls the signal listeners
+ * directly. The listeners of SIGINT are preferred there, because programs on Windows are stopped with Ctrl+C.
  */
 const raiseSignal = (): void => {
   const signal = process.platform === "win32"
     ? (["SIGINT", "SIGTERM"] as const).find((name) => process.listenerCount(name) > 0)
     : undefined
   if (signal === undefined) process.kill(process.pid, "SIGTERM")
-  // Older versions of Deno turn `process.emit` into a real signal.
+  // The listeners are called directly, because older versions of Deno turn `process.emit` into a real signal.
   else for (const listener of process.rawListeners(signal)) listener.call(process, signal)
 }
 
 const onMessage = (message: unknown): void => {
-  if (message === LEAVE) raiseSignal()
+  if (message === LEAVE_MESSAGE) raiseSignal()
 }
 
-/** A program that a node has forked inherits the command's variables, but its channel leads to that node. */
+/**
+ * Whether `sworm run` has started this program directly. The parent's pid is compared, because a program that a node
+ * has forked inherits the same environment variables, but its IPC channel leads to that node.
+ */
 const isChildOfCommand = (): boolean => process.send !== undefined && variable("SWORM_RUN_PID") === `${process.ppid}`
 
-/** The number of open scopes of `listenToCommand`. They share one listener, so that a request raises one signal. */
+/**
+ * The number of open scopes of `listenToCommand`. They share one listener, so that one shutdown request raises only one
+ * signal.
+ */
 let openScopeCount = 0
 
-/** Under `sworm run`, accepts the command's request while the scope is open. The listener keeps the program alive. */
+/**
+ * Listens for the shutdown request of `sworm run` while the scope is open, if that command has started this program.
+ * The listener keeps the program alive.
+ */
 export const listenToCommand: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() =>
   !isChildOfCommand() ? Effect.void : Effect.acquireRelease(
     Effect.sync(() => {
       if (++openScopeCount > 1) return
       process.on("message", onMessage)
-      send(process, LISTENS)
+      send(process, LISTENING_MESSAGE)
     }),
     () =>
       Effect.sync(() => {
         if (--openScopeCount > 0) return
-        send(process, STOPS_LISTENING)
+        send(process, STOPPED_LISTENING_MESSAGE)
         process.off("message", onMessage)
-        // A listener that the program has for a process manager, such as pm2, would keep the program alive through the channel.
+        // The IPC channel is unreferenced so that the program can exit, even if the program has its own listener for a
+        // process manager such as pm2.
         process.channel?.unref()
       })
   )
