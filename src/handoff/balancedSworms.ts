@@ -8,7 +8,7 @@ import type { Core } from "../node/core.ts"
 
 export class BalancedSworms {
   readonly #core: Core
-  /** For each balanced sworm, everything besides names that its placement depends on. */
+  /** For each balanced sworm, the serialized inputs of its placement other than process names, such as its hosts. */
   readonly #placementInputs = new Map<string, string>()
 
   constructor(core: Core) {
@@ -16,9 +16,9 @@ export class BalancedSworms {
   }
 
   /**
-   * Begins a round, and returns the sworms that it may skip. All other sworms count as balanced until a misplaced
-   * process is found or their hosts change. Their inputs are recorded now, so that a change during the round is
-   * noticed, too.
+   * Begins a round of rebalancing, and returns the ids of the sworms that the round may skip. Every other sworm counts
+   * as balanced until the round finds a misplaced process, or the sworm's hosts change. The placement inputs are
+   * recorded now, so that a change of hosts during the round is noticed, too.
    */
   beginRound(): ReadonlySet<string> {
     this.dropChanged()
@@ -37,7 +37,7 @@ export class BalancedSworms {
     this.#placementInputs.clear()
   }
 
-  /** Drops the sworms whose hosts or quorum have changed. */
+  /** Stops counting a sworm as balanced if its hosts or its quorum have changed. */
   dropChanged(): void {
     for (const [sworm, inputs] of this.#placementInputs) {
       const hosted = this.#core.parts.processes.hosted(sworm)

@@ -32,7 +32,7 @@ export class Budget {
     return this.#core.parts.options.movesPerSecond !== Infinity
   }
 
-  /** Waits until the rate limit allows the next move. An interrupted wait does not count. */
+  /** Waits until the rate limit allows the next move. An interrupted wait doesn't use up a move. */
   readonly awaitNextMove: Effect.Effect<void> = this.#mutex.withPermits(1)(Effect.suspend(() => {
     const { nowMs, options } = this.#core.parts
     return later(Math.max(0, this.#nextMoveMs - nowMs()), () => {

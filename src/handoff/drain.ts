@@ -12,7 +12,7 @@ import { declinedMove } from "./refusals.ts"
 /** Backoff between rounds in which nothing could be moved. */
 const RETRY_MIN_MS = 50
 const RETRY_MAX_MS = 1000
-const MAX_LISTED_STAYS = 100
+const MAX_LISTED_STAYING_PROCESSES = 100
 
 /** The state of one drain. */
 class Drain {
@@ -23,6 +23,7 @@ class Drain {
   finalProgress: DrainProgress | undefined
 }
 
+/** Runs the drains of this node, one at a time, and reports the progress of the latest drain. */
 export class Draining {
   readonly #core: Core
   readonly #mover: Mover
@@ -48,7 +49,7 @@ export class Draining {
     ))
   }
 
-  /** Ends the running drain. The remaining processes stay. */
+  /** Ends the running drain. The processes that have not moved yet stay on this node. */
   cancel(): void {
     if (this.#latestDrain !== undefined) this.#end(this.#latestDrain, "the node was uncordoned")
   }
@@ -61,8 +62,8 @@ export class Draining {
     return Effect.suspend(() => {
       const drain = this.#latestDrain
       if (drain === undefined) return Effect.succeed(undefined)
-      const waited = Effect.raceFirst(Deferred.await(drain.ended), Effect.sleep(waitMs))
-      return Effect.map(waited, () => drain.finalProgress ?? this.#readProgress(drain, undefined))
+      const awaitEndOrTimeout = Effect.raceFirst(Deferred.await(drain.ended), Effect.sleep(waitMs))
+      return Effect.map(awaitEndOrTimeout, () => drain.finalProgress ?? this.#readProgress(drain, undefined))
     })
   }
 
@@ -72,7 +73,10 @@ export class Draining {
     Deferred.doneUnsafe(drain.ended, Effect.void)
   }
 
-  /** Reads the progress. `why` is the reason given for processes that were not tried, once the drain has ended. */
+  /**
+   * Returns the progress of a drain. `why` is `undefined` while the drain runs. Afterwards, `why` is reported as the
+   * reason for each remaining process that has no failure of its own.
+   */
   #readProgress(drain: Drain, why: string | undefined): DrainProgress {
     const { node, processes } = this.#core.parts
     const stays: Array<Stay> = []
@@ -80,10 +84,10 @@ export class Draining {
     let failed = 0
     for (const process of processes.all()) {
       left++
-      const failure = drain.failures.get(process) ?? this.#whyNeverMoves(process)
+      const failure = drain.failures.get(process) ?? this.#reasonToNeverMove(process)
       if (failure !== undefined) failed++
       const detail = failure ?? why
-      if (detail !== undefined && stays.length < MAX_LISTED_STAYS) {
+      if (detail !== undefined && stays.length < MAX_LISTED_STAYING_PROCESSES) {
         stays.push({ sworm: process.sworm, name: process.name, detail })
       }
     }
@@ -91,7 +95,7 @@ export class Draining {
   }
 
   /** The reason why a process never moves, if there is one. */
-  #whyNeverMoves(process: LocalProcess): string | undefined {
+  #reasonToNeverMove(process: LocalProcess): string | undefined {
     return declinedMove.has(process) ? "its process type answered ignore" : undefined
   }
 
@@ -108,7 +112,7 @@ export class Draining {
       if (movable.length === 0 && !isWaiting) return this.#end(drain, "placement accepts no other node for it")
       const movedBefore = drain.moved
       const pace = { concurrency: options.concurrentMoves }
-      const targetOf = (process: LocalProcess): string | undefined => this.#target(drain, process)
+      const targetOf = (process: LocalProcess): string | undefined => this.#pickTarget(drain, process)
       yield* forEachBatch(MOVE_BATCH_SIZE, this.#core, movable, pace, targetOf, (batch) => this.#move(drain, batch))
       waitMs = drain.moved > movedBefore ? RETRY_MIN_MS : Math.min(RETRY_MAX_MS, 2 * waitMs)
       if (drain.moved === movedBefore) yield* Effect.sleep(waitMs)
@@ -116,20 +120,23 @@ export class Draining {
     this.#end(drain, "the node leaves")
   })
 
-  /** Returns the processes that can move now, and whether more may follow because they are still starting or moving. */
+  /**
+   * Returns the processes that can move now. `isWaiting` is true if other processes may become movable later, for
+   * example because they are still starting.
+   */
   #findMovable(drain: Drain): { readonly movable: ReadonlyArray<LocalProcess>; readonly isWaiting: boolean } {
     const movable: Array<LocalProcess> = []
     let isWaiting = false
     for (const process of this.#core.parts.processes.all()) {
       if (!process.isMovable && !process.isPaused) isWaiting = true
-      else if (this.#whyNeverMoves(process) === undefined && this.#target(drain, process) !== undefined) {
+      else if (this.#reasonToNeverMove(process) === undefined && this.#pickTarget(drain, process) !== undefined) {
         movable.push(process)
       }
     }
     return { movable, isWaiting }
   }
 
-  #target(drain: Drain, process: LocalProcess): string | undefined {
+  #pickTarget(drain: Drain, process: LocalProcess): string | undefined {
     const { hosted, name, type } = process
     const { refusals } = this.#mover
     const to = refusals.pickTarget(
@@ -149,7 +156,7 @@ export class Draining {
 
   #move(drain: Drain, batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> {
     const targetOf = (process: LocalProcess): string | undefined =>
-      this.#shouldContinue() ? this.#target(drain, process) : undefined
+      this.#shouldContinue() ? this.#pickTarget(drain, process) : undefined
     return moveGrouped(this.#core, this.#mover, batch, targetOf, {
       moved: () => void drain.moved++,
       failed: (process, _, { detail }) => Effect.sync(() => void drain.failures.set(process, detail))

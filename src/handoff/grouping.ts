@@ -13,7 +13,7 @@ import { getOrInsert } from "../util/getOrInsert.ts"
 export const MOVE_BATCH_SIZE = 32
 
 /** The maximum number of concurrent moves of large states. A state is in memory twice while it moves. */
-const LARGE_MOVES = 4
+const MAX_CONCURRENT_LARGE_MOVES = 4
 
 type TargetOf = (process: LocalProcess) => string | undefined
 
@@ -23,8 +23,8 @@ interface MoveListener {
 }
 
 /**
- * Calls `move` with batches of the processes. A process that is large, or would delay the others, gets a batch of its
- * own.
+ * Splits the processes into batches, and calls `move` for each batch. A process that has a large state, or that would
+ * delay the other processes of a batch, gets a batch of its own.
  */
 export const forEachBatch = (
   size: number,
@@ -34,23 +34,32 @@ export const forEachBatch = (
   targetOf: TargetOf,
   move: (batch: ReadonlyArray<LocalProcess>) => Effect.Effect<void>
 ): Effect.Effect<void> => {
-  const batchable: Array<LocalProcess> = []
-  const slow: Array<LocalProcess> = []
-  const large: Array<LocalProcess> = []
+  const batchableProcesses: Array<LocalProcess> = []
+  const slowProcesses: Array<LocalProcess> = []
+  const largeProcesses: Array<LocalProcess> = []
   for (const process of processes) {
-    const kind = isLarge(core, process) ? large : isBatchable(core, process) ? batchable : slow
+    const kind = isLarge(core, process)
+      ? largeProcesses
+      : isBatchable(core, process)
+      ? batchableProcesses
+      : slowProcesses
     kind.push(process)
   }
   const batchSize = Math.min(size, pace.concurrency)
   return Effect.all([
-    forEachPaced(inBatches(batchable, batchSize, targetOf), paceForBatches(pace, batchSize), move),
-    forEachPaced(inGroups(large, 1), { concurrency: Math.min(LARGE_MOVES, pace.concurrency) }, move),
-    forEachPaced(inGroups(slow, 1), pace, move)
-    // A low concurrency limit applies to the three kinds together, so they run one after another.
+    forEachPaced(inBatches(batchableProcesses, batchSize, targetOf), paceForBatches(pace, batchSize), move),
+    forEachPaced(
+      inGroups(largeProcesses, 1),
+      { concurrency: Math.min(MAX_CONCURRENT_LARGE_MOVES, pace.concurrency) },
+      move
+    ),
+    forEachPaced(inGroups(slowProcesses, 1), pace, move)
+    // Under a low concurrency limit, the batchable, large and slow processes move one kind after another, so that the
+    // limit holds for all kinds together.
   ], { concurrency: pace.concurrency < MOVE_BATCH_SIZE ? 1 : "unbounded", discard: true })
 }
 
-/** Moves each process to its `targetOf`, if there is one, and reports the outcome. */
+/** Moves each process to the node that `targetOf` returns, if any, and reports each outcome to the listener. */
 export const moveGrouped = (
   core: Core,
   mover: Mover,
@@ -70,14 +79,14 @@ export const moveGrouped = (
       const section = core.hosts.at(process.sworm, to)?.section
       if (section !== undefined) arrivalCallbacks.push(core.hosts.expect(process.sworm, section))
     }
-    const onEndedAt = (to: string) => (process: LocalProcess, exit: Exit.Exit<unknown, HandoffError>) =>
+    const outcomeHandlerFor = (to: string) => (process: LocalProcess, exit: Exit.Exit<unknown, HandoffError>) =>
       exit._tag === "Success"
         ? Exit.succeed(moved())
         : Effect.catch(Effect.asVoid(exit), (error) => failed(process, to, error))
-    const moving = Effect.forEach(
+    const moveAllGroups = Effect.forEach(
       groups.values(),
-      ({ processes, to }) => mover.moveAll(processes, to, onEndedAt(to)),
+      ({ processes, to }) => mover.moveAll(processes, to, outcomeHandlerFor(to)),
       { concurrency: "unbounded", discard: true }
     )
-    return Effect.ensuring(moving, Effect.sync(() => arrivalCallbacks.forEach((callback) => callback())))
+    return Effect.ensuring(moveAllGroups, Effect.sync(() => arrivalCallbacks.forEach((callback) => callback())))
   })

@@ -6,9 +6,15 @@
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
 
-/** The manual asks for 10 seconds between `shutdownTimeout` and a kill. */
+/**
+ * How long a leaving node may exceed `shutdownTimeout`. The manual tells operators to allow 10 seconds between that
+ * timeout and killing the node.
+ */
 export const OVERTIME_MS = 9000
-/** The minimum time for a step, which last commits get even after the overtime is used up. */
+/**
+ * The minimum time limit for a step of a shutdown, so that processes can store their states even after `OVERTIME_MS` is
+ * used up.
+ */
 export const MIN_STEP_MS = 100
 
 /**

@@ -16,29 +16,41 @@ import { backupOf } from "../storage/snapshots/backups.ts"
 import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import { declinedDuringRun, declinedMove, forcedToLeave } from "./refusals.ts"
 
-/** The number of concurrent moves. More moves would freeze each process for longer, and would hardly finish sooner. */
-const LEAVING_MOVES = 64
+/**
+ * The number of concurrent moves while a node leaves. More moves would freeze each process for longer, and would hardly
+ * finish sooner.
+ */
+const CONCURRENT_MOVES = 64
 
 /**
- * After this fraction of the available time, the concurrency rises to `LATE_MOVES`. On an overloaded machine, each
- * round trip is slow, and a node with ten thousand processes would otherwise not finish in time.
+ * After this fraction of the available time, the concurrency rises to `LATE_CONCURRENT_MOVES`. On an overloaded
+ * machine, each round trip is slow, and a node with ten thousand processes would otherwise not finish in time.
  */
-const LATE_FRACTION = 0.25
-const LATE_MOVES = 1024
-/** Memory use above which the concurrency does not rise: a moving process has its state in memory twice. */
+const LATE_TIME_FRACTION = 0.25
+const LATE_CONCURRENT_MOVES = 1024
+/**
+ * The fraction of the memory limit above which the concurrency doesn't rise to `LATE_CONCURRENT_MOVES`, because a
+ * moving process has its state in memory twice.
+ */
 const MAX_MEMORY_FULLNESS = 0.7
 
 /** How long the node waits for a joining member if no other member can take the processes. */
 const TARGET_WAIT_MS = 5000
 
-/** How far moves may exceed `shutdownTimeout`: less than other steps, so that time is left for closing. */
+/**
+ * How long the moves of a leaving node may exceed `shutdownTimeout`. The other steps of a shutdown get more overtime,
+ * so that time is left to close the processes that have not moved.
+ */
 const MOVES_OVERTIME_MS = 3000
 
 /** The other members that are not leaving. */
 export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArray<MemberRecord> =>
   members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
 
-/** Whether a member is warming, or was until a moment ago (`joinGrace`): its hosted sworms may not be known here yet. */
+/**
+ * Whether another member is warming, or has synced within `joinGrace`. This node may not know yet which sworms such a
+ * member hosts.
+ */
 const hasNewMember = (core: Core): boolean => {
   const before = core.parts.members.previous()
   return stayingMembers(core).some((member) =>
@@ -48,13 +60,13 @@ const hasNewMember = (core: Core): boolean => {
 }
 
 /**
- * Returns the priority of a move. A state that exists only here comes first, and then a state whose snapshot may be
- * outdated.
+ * Returns the priority with which a process leaves this node; the highest moves first. A process without snapshots has
+ * priority 2, because its state exists only here. A process whose snapshot may be outdated has priority 1.
  */
 const movePriority = ({ snapshots, type }: LocalProcess): number =>
   !type.hasState || snapshots?.isAtomic === true ? 0 : snapshots === undefined ? 2 : 1
 
-/** Hands off all processes of one sworm, or of all. Limited by `shutdownTimeout`. */
+/** Hands off all processes of one sworm, or of all sworms if `sworm` is omitted. `shutdownTimeout` limits the time. */
 export type HandOffAll = (sworm?: string) => Effect.Effect<void>
 
 interface HandoffDependencies {
@@ -62,12 +74,15 @@ interface HandoffDependencies {
   /** Sworms that are being handed off. */
   readonly swormsInHandoff: Set<string>
   readonly moveAll: (moving: ReadonlyArray<LocalProcess>, how: MoveOptions) => Effect.Effect<number>
-  /** The target for a process that can't stay. */
+  /** Returns the id of the next node to try for a process that can't stay on this node. */
   readonly nextTarget: (process: LocalProcess) => string | undefined
 }
 
-/** Marks a process that can't stay. If the process declined a move while `run` was active, it is asked again. */
-const evict = (process: LocalProcess): void => {
+/**
+ * Records that a process can't stay on this node. If its `beginHandoff` hook declined a move while `run` was active,
+ * the next move calls the hook again.
+ */
+const markAsForcedToLeave = (process: LocalProcess): void => {
   if (process.type.implementation?.beginHandoff === undefined) return
   forcedToLeave.add(process)
   if (declinedDuringRun.delete(process)) declinedMove.delete(process)
@@ -80,61 +95,75 @@ export const makeHandOffAll = (
   dependencies: HandoffDependencies
 ): HandOffAll => {
   const { finalStates, swormsInHandoff, moveAll, nextTarget } = dependencies
-  /** Whether a move would save a state that has no backup. */
+  /** Whether the state of the process would be lost unless the process moves, because the state has no backup. */
   const wouldLoseState = (process: LocalProcess): boolean =>
     process.options.handoff && backupOf(core, process) === "none"
   const { memory, nowMs, options, processes } = core.parts
   return Effect.fnUntraced(function* (sworm?: string) {
     const unmovable = new Map<LocalProcess, string>()
-    /** A paused process is offered only once. If no node can start it, it fails over from its snapshot. */
-    const triedInPause = new Set<LocalProcess>()
+    /**
+     * The paused processes for which a move has been tried. Each gets only one attempt: if no node can start the
+     * process, it fails over from its snapshot.
+     */
+    const triedPausedProcesses = new Set<LocalProcess>()
     const remainingProcesses = (): Array<
       LocalProcess
     > => [...(sworm === undefined ? processes.all() : processes.of(sworm))]
-    const movable = (): Array<LocalProcess> =>
+    const movableProcesses = (): Array<LocalProcess> =>
       remainingProcesses().filter((process) =>
         !declinedMove.has(process) && !unmovable.has(process) && nextTarget(process) !== undefined
       )
-        .filter((process) => !process.isPaused || !triedInPause.has(process))
+        .filter((process) => !process.isPaused || !triedPausedProcesses.has(process))
         .sort((a, b) => movePriority(b) - movePriority(a))
-    /** Whether a joining node might still save a state that would be lost otherwise. */
+    /**
+     * Whether this node should wait for a joining node, which might take a process whose state would be lost otherwise.
+     */
     const awaitsTarget = (): boolean =>
       hasNewMember(core) &&
       remainingProcesses().some((process) =>
         !declinedMove.has(process) && !unmovable.has(process) && wouldLoseState(process)
       )
-    const rounds = Effect.fnUntraced(function* (limitMs: number) {
-      // A move can't be abandoned while it waits for the `stop` hook, so no move begins once the overtime is used up.
+    const moveInRounds = Effect.fnUntraced(function* (limitMs: number) {
+      // No move begins once the shutdown's overtime is used up, because a move can't be abandoned while it waits for
+      // the `stop` hook.
       if (limitMs === MIN_STEP_MS && limitMs < options.shutdownTimeoutMs) return
-      const lateAtMs = nowMs() + LATE_FRACTION * Math.min(limitMs, options.standstillMs)
+      const lateAtMs = nowMs() + LATE_TIME_FRACTION * Math.min(limitMs, options.standstillMs)
       const targetUntilMs = nowMs() + TARGET_WAIT_MS
       while (true) {
-        for (const process of remainingProcesses()) evict(process)
-        const moving = movable()
+        for (const process of remainingProcesses()) markAsForcedToLeave(process)
+        const moving = movableProcesses()
         if (moving.length === 0) {
-          // The source of a prepared instance is about to drop its own image, so that instance must serve before it can
-          // close.
+          // This node waits for instances that are still moving here (status "prepared"). Their source node is about to
+          // drop its copy of the state, so they must serve before they can close.
           const awaitsSource = remainingProcesses().some(({ status }) => status === "prepared")
           if (!awaitsSource && (nowMs() >= targetUntilMs || !awaitsTarget())) return
           yield* Effect.sleep(SETTLE_MS)
           continue
         }
-        for (const process of moving) if (process.isPaused && !wouldLoseState(process)) triedInPause.add(process)
-        const concurrency = Math.max(LEAVING_MOVES, options.concurrentMoves)
-        const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_MOVES }
+        for (const process of moving) {
+          if (process.isPaused && !wouldLoseState(process)) triedPausedProcesses.add(process)
+        }
+        const concurrency = Math.max(CONCURRENT_MOVES, options.concurrentMoves)
+        const late = { afterMs: Math.max(0, lateAtMs - nowMs()), concurrency: LATE_CONCURRENT_MOVES }
         const pace = memory.fullness() < MAX_MEMORY_FULLNESS ? { concurrency, late } : { concurrency }
         if ((yield* moveAll(moving, { pace, unmovable })) === 0) yield* Effect.sleep(SETTLE_MS)
       }
     })
-    /** Whether an offer is pending or has got no response, and another node might take the process instead. */
+    /**
+     * Whether an offer to move a process is pending or has got no response, and another node might take the process
+     * instead.
+     */
     const hasSecondTarget = (): boolean =>
       stayingMembers(core).length > 1 &&
       (refusals.unresponsiveMembers().length > 0 || remainingProcesses().some(({ lifecycle }) => lifecycle.isStopped))
-    /** Whether one of these members has gone. It may have blocked an offer that a remaining member would accept. */
+    /**
+     * Whether one of the members in `before` has gone, while other members remain. An offer may have been waiting for
+     * the lost member, and a remaining member may accept that offer.
+     */
     const hasLostTarget = (before: ReadonlyArray<MemberRecord>): boolean =>
       stayingMembers(core).length > 0 && before.some((member) => core.parts.members.isGone(sectionOf(member)))
-    /** Ends when nothing has been moved for `standstillMs`, unless another target is worth waiting for. */
-    const standstill = Effect.gen(function* () {
+    /** Completes when no process has moved for `standstillMs`, unless another target node is worth waiting for. */
+    const awaitStandstill = Effect.gen(function* () {
       let before = { left: Infinity, members: stayingMembers(core) }
       while (remainingProcesses().length < before.left || hasSecondTarget() || hasLostTarget(before.members)) {
         before = { left: remainingProcesses().length, members: stayingMembers(core) }
@@ -142,21 +171,24 @@ export const makeHandOffAll = (
       }
     })
     if (sworm !== undefined) swormsInHandoff.add(sworm)
-    const moves = withinBudget((limitMs) => Effect.raceFirst(rounds(limitMs), standstill), MOVES_OVERTIME_MS)
+    const moves = withinBudget((limitMs) => Effect.raceFirst(moveInRounds(limitMs), awaitStandstill), MOVES_OVERTIME_MS)
     yield* Effect.ensuring(moves, Effect.sync(() => sworm !== undefined && swormsInHandoff.delete(sworm)))
-    const leftBehind = remainingProcesses()
+    const unmovedProcesses = remainingProcesses()
     const isLastNode = stayingMembers(core).length === 0
     const obstacles = new Map<string, { readonly why: string }>([...unmovable].map(([{ key }, why]) => [key, { why }]))
-    for (const process of leftBehind) if (declinedMove.has(process)) obstacles.set(process.key, DECLINED)
-    const willingProcesses = leftBehind.filter((process) => !declinedMove.has(process))
-    const undecodable = willingProcesses.filter((process) => refusals.permanentReason(process) !== undefined)
+    for (const process of unmovedProcesses) if (declinedMove.has(process)) obstacles.set(process.key, DECLINED)
+    const willingProcesses = unmovedProcesses.filter((process) => !declinedMove.has(process))
+    const undecodableProcesses = willingProcesses.filter((process) => refusals.permanentReason(process) !== undefined)
     yield* isLastNode
       ? warnOfUnencodableState(willingProcesses)
-      : withinBudget(() => replicateFinalStates(core, undecodable))
-    // The wait is limited here, because a process may have no time limit of its own for closing.
-    const closed = Effect.andThen(closeInOrder(core, finalStates, leftBehind), core.closings.awaitAllClosed(sworm))
+      : withinBudget(() => replicateFinalStates(core, undecodableProcesses))
+    // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
+    const closed = Effect.andThen(
+      closeInOrder(core, finalStates, unmovedProcesses),
+      core.closings.awaitAllClosed(sworm)
+    )
     yield* withinBudget(() => Effect.timeoutOption(closed, options.standstillMs))
-    const count = leftBehind.filter((process) => isLastNode || !obstacles.has(process.key)).length
+    const count = unmovedProcesses.filter((process) => isLastNode || !obstacles.has(process.key)).length
     yield* reportLosses(core, finalStates.abandon(sworm), { count, isLast: isLastNode, obstacles })
   })
 }

@@ -1,4 +1,6 @@
-/** Reports the processes and states that end with a leaving node, because no other node has taken them. */
+/**
+ * Reports the processes that a leaving node closes because no other node has taken them, and the states that are lost.
+ */
 import { Effect, Ref } from "effect"
 import type { Core } from "../node/core.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -10,19 +12,20 @@ import { about, warn } from "../util/log.ts"
 import { inSlices } from "../util/slices.ts"
 
 const MAX_NAMES_IN_LOG = 3
-/** Maximum number of states that are checked when the last node ends. */
+/** The maximum number of states that are checked against their schemas when the last node of a cluster leaves. */
 const MAX_CHECKED_STATES = 100
 
-const LAST_NODE_LEFT = { why: "the last node of its cluster has left, and no store has its latest state" }
+const LAST_NODE_LEFT_OBSTACLE = { why: "the last node of its cluster has left, and no store has its latest state" }
 
 export const DECLINED = { why: "its node leaves, and its beginHandoff answered ignore", isDeliberate: true }
 
-/** Why a process can't move, by its key. */
+/** The reason why a process can't move, by the key of the process. */
 export type Obstacles = ReadonlyMap<string, Pick<Loss, "isDeliberate" | "why">>
 
 /**
- * Emits an event for each lost state. A state gets a log line of its own if it was parked, or if an obstacle prevented
- * its move. A single line summarizes the other states and the `count` of processes that were not handed over.
+ * Emits an event for each state that a leaving node loses. A state gets a log line of its own if it belongs to an
+ * instance that had closed earlier, or if `obstacles` says why its process couldn't move. A single line summarizes the
+ * other states and the `count` of processes that were not handed over.
  */
 export const reportLosses = Effect.fnUntraced(function* (
   core: Core,
@@ -33,7 +36,7 @@ export const reportLosses = Effect.fnUntraced(function* (
   const lost: Array<Loss> = []
   yield* inSlices(states, (state) => {
     const { name, sworm } = state.ref
-    const loss = { ...state, ...isLast ? LAST_NODE_LEFT : obstacles.get(keyOf(sworm, name)) }
+    const loss = { ...state, ...isLast ? LAST_NODE_LEFT_OBSTACLE : obstacles.get(keyOf(sworm, name)) }
     const isSummarized = loss.backup === "none" && (isLast || loss.why === NODE_LEFT_REASON)
     if (isSummarized) lost.push(loss)
     const isExpected = isLast && (isOneProgram || processes.hosted(sworm)?.durable === false)
@@ -45,23 +48,25 @@ export const reportLosses = Effect.fnUntraced(function* (
   })
   core.shutdownLosses.processes += count
   core.shutdownLosses.states += lost.length
-  if (!isLast) return count === 0 ? undefined : yield* warn(lossLine(count, lost))
-  const unexpected = lost.filter(({ ref }) => processes.hosted(ref.sworm)?.durable !== false)
-  if (unexpected.length === 0 || isOneProgram) return
-  const advice = unexpected.every(({ ref }) => processes.hosted(ref.sworm)?.durable === true)
+  if (!isLast) return count === 0 ? undefined : yield* warn(formatLossSummary(count, lost))
+  const unexpectedLosses = lost.filter(({ ref }) => processes.hosted(ref.sworm)?.durable !== false)
+  if (unexpectedLosses.length === 0 || isOneProgram) return
+  const advice = unexpectedLosses.every(({ ref }) => processes.hosted(ref.sworm)?.durable === true)
     ? "Their first snapshots were not stored: stop nodes only while the store is available"
     : "If other nodes run, they are in another cluster. Declare the sworm with durable: true to keep its states, " +
       "or with durable: false if this loss is expected"
-  yield* warn(`The last node of this cluster leaves, and ${describeLostStates(unexpected)}. ${advice}`)
+  yield* warn(`The last node of this cluster leaves, and ${describeLostStates(unexpectedLosses)}. ${advice}`)
 })
 
 const describeLostStates = (lost: ReadonlyArray<Loss>): string => {
-  const named = lost.slice(-MAX_NAMES_IN_LOG).reverse().map(({ ref }) => `"${ref.name}" of "${ref.sworm}"`).join(", ")
+  const namesText = lost.slice(-MAX_NAMES_IN_LOG).reverse().map(({ ref }) => `"${ref.name}" of "${ref.sworm}"`).join(
+    ", "
+  )
   const more = lost.length > MAX_NAMES_IN_LOG ? ` and ${lost.length - MAX_NAMES_IN_LOG} more` : ""
-  return `${lost.length} states are lost: ${named}${more}`
+  return `${lost.length} states are lost: ${namesText}${more}`
 }
 
-const lossLine = (count: number, lost: ReadonlyArray<Loss>): string => {
+const formatLossSummary = (count: number, lost: ReadonlyArray<Loss>): string => {
   const summary = `${count} processes could not be handed over`
   if (lost.length === 0) return `${summary}: other nodes start them from their snapshots or args`
   const advice = "Stop a node only when another one that hosts its sworms is ready"
@@ -73,10 +78,10 @@ const lossLine = (count: number, lost: ReadonlyArray<Loss>): string => {
  * the problem.
  */
 export const warnOfUnencodableState = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
-  const withState = processes.filter(({ image, lifecycle, type }) =>
+  const statefulProcesses = processes.filter(({ image, lifecycle, type }) =>
     type.hasState && lifecycle.hasServed && !image.awaitsInit
   )
-  for (const process of withState.slice(0, MAX_CHECKED_STATES)) {
+  for (const process of statefulProcesses.slice(0, MAX_CHECKED_STATES)) {
     const encoded = process.type.state.encode(Ref.getUnsafe(process.state))
     if (encoded._tag === "Success") continue
     const text = `The state of "${process.name}" of "${process.sworm}" could not move to another node`

@@ -27,7 +27,8 @@ export const moveOn = (core: Core, mover: Mover, process: LocalProcess, deferred
   const untilMs = deferredStart.untilMs ?? nowMs() + options.handoffTimeoutMs
   process.arrival.recordFailedStart(tried, untilMs)
   const onMoveFailed = ({ message, reason }: HandoffError): Effect.Effect<void> => {
-    // A busy node is tried again until the deadline, because the previous move may not have finished there.
+    // The target node is ruled out unless it was only busy. A busy node is tried again until the deadline, because the
+    // previous move may not have finished there.
     const isTargetRuledOut = reason !== "Busy" || nowMs() >= untilMs
     if (isTargetRuledOut) process.arrival.recordFailedStart([...tried, to], untilMs)
     process.lifecycle.resume()

@@ -13,10 +13,10 @@ export interface MovePace {
 export interface MoveOptions {
   /** Evaluated before each batch. If the result is `false`, the batch is skipped. */
   readonly mayProceed?: Effect.Effect<boolean>
-  /** The processes move because this node has more than its share. */
+  /** Whether the processes move because this node runs more than its share of their sworm. */
   readonly isExcess?: boolean
   readonly pace?: MovePace
-  /** The move adds the processes for which a retry is useless to this map, each with the reason. */
+  /** Collects the processes whose moves have failed in a way that a retry can't fix, each with the reason. */
   readonly unmovable?: Map<LocalProcess, string>
 }
 

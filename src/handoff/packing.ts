@@ -19,7 +19,7 @@ import { declinedDuringRun, declinedMove, forcedToLeave } from "./refusals.ts"
 export interface Packed {
   readonly withState: boolean
   readonly state: unknown
-  /** The version of the image from which the state was encoded. */
+  /** The version that the process's in-memory data had when `state` was encoded. */
   readonly version: number
 }
 
@@ -46,7 +46,7 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
     ? attempted(begin)
     : Effect.timeoutOrElse(withOwnServices(inContext(inLayer, Effect.suspend(begin)), context), {
       duration: core.parts.options.handoffTimeoutMs,
-      orElse: () => Effect.fail(handoffError(process, target, "Busy", `${awaitedCode(process)} took too long`))
+      orElse: () => Effect.fail(handoffError(process, target, "Busy", `${describeAwaitedCode(process)} took too long`))
     })
   if (isDone(packed)) return packed
   const failedStep = usableHandoffHook(process) === undefined ? "encoding its state failed" : "beginHandoff died"
@@ -58,22 +58,22 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
   )
 }
 
-const awaitedCode = ({ lifecycle }: LocalProcess): string =>
+const describeAwaitedCode = ({ lifecycle }: LocalProcess): string =>
   lifecycle.step === "run" ? "the end of its run" : "its current message"
 
 /**
- * Calls `beginHandoff` early if the move would end the process's `run` or streams. Returns the answer only if it may be
- * final.
+ * Calls the `beginHandoff` hook before the move interrupts the process's `run` or streams, so that the hook can decline
+ * without that interruption. Returns `undefined` if the hook wasn't called, or has to be called again afterwards.
  */
 const consultDuringRun = (core: Core, process: LocalProcess): Effect.Effect<HandoffAnswer<unknown> | undefined> => {
   const { lifecycle } = process
   const hook = lifecycle.endsBackgroundWork(freezeCauseOf(core, process)) ? usableHandoffHook(process) : undefined
   if (hook === undefined || forcedToLeave.has(process)) return Effect.undefined
   const answer = () => getEarlyAnswer(process, hook, core.parts.options.handoffTimeoutMs)
-  return Effect.flatMap(lifecycle.freeze("consult"), () => isReady(process) ? answer() : Effect.undefined)
+  return Effect.flatMap(lifecycle.freeze("consult"), () => isReadyToPack(process) ? answer() : Effect.undefined)
 }
 
-const isReady = ({ isEnding, lifecycle }: LocalProcess): boolean => lifecycle.isStopped && !isEnding
+const isReadyToPack = ({ isEnding, lifecycle }: LocalProcess): boolean => lifecycle.isStopped && !isEnding
 
 const freezeAndEncode = (
   core: Core,
@@ -81,24 +81,25 @@ const freezeAndEncode = (
   target: string,
   earlyAnswer: HandoffAnswer<unknown> | undefined
 ): Effect.Effect<Packed, HandoffError> => {
-  const frozen = process.lifecycle.step === "cancelled"
+  const freezeProcess = process.lifecycle.step === "cancelled"
     ? Exit.void
     : process.lifecycle.freeze(freezeCauseOf(core, process))
-  return Effect.flatMapEager(frozen, (): Effect.Effect<Packed, HandoffError> => {
+  return Effect.flatMapEager(freezeProcess, (): Effect.Effect<Packed, HandoffError> => {
     const whyNotRunning = process.isFrozen ? "it ends" : "it crashed with its current message"
-    if (!isReady(process)) return Exit.fail(handoffError(process, target, "NotRunning", whyNotRunning))
+    if (!isReadyToPack(process)) return Exit.fail(handoffError(process, target, "NotRunning", whyNotRunning))
     if (process.snapshots?.isStoreUnread === true) {
       return Exit.fail(
         handoffError(process, target, "Busy", "it has yet to read the snapshot store, which was unavailable")
       )
     }
-    // Streams continue during `beginHandoff`, which may answer with the state as it is now.
+    // The process's data is recorded as final before `beginHandoff` runs. Streams may change the state while the hook
+    // runs, but the hook may return the state as it is now.
     process.lifecycle.noteFinalImage()
     const isStillValid = earlyAnswer?._tag === "Resume" &&
       Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))
     if (isStillValid) return encode(core, process, target, earlyAnswer)
-    const answered = usableHandoffHook(process)?.(process.self) ?? Exit.succeed(defaultAnswer(process))
-    return Effect.flatMapEager(answered, (answer) => encode(core, process, target, answer))
+    const getAnswer = usableHandoffHook(process)?.(process.self) ?? Exit.succeed(defaultAnswer(process))
+    return Effect.flatMapEager(getAnswer, (answer) => encode(core, process, target, answer))
   })
 }
 
@@ -113,7 +114,8 @@ const encode = (
     declinedMove.add(process)
     return Exit.fail(handoffError(process, target, "Ignored", "its process type answered ignore"))
   }
-  // StoreRequestFailure collection entries are not part of the image, so a move would lose them.
+  // The move fails while a stream's writes to collections are not stored. A move doesn't carry collection entries, so
+  // those writes would be lost.
   if (answer._tag === "Resume" && isPending(process.image.parts.lastWrite)) {
     return Exit.fail(handoffError(process, target, "Busy", "a stream has unstored writes"))
   }
@@ -133,16 +135,22 @@ const encode = (
   return Exit.succeed({ withState: true, state: encoded.value, version })
 }
 
-/** Whether the process can move in a batch: a message being handled, or a slow `init`, would delay the others. */
+/**
+ * Whether the process can move in a batch. A process that is handling a message, or has a slow `init`, would delay the
+ * other processes of the batch.
+ */
 export const isBatchable = (core: Core, process: LocalProcess): boolean =>
   process.isMovable && packsSynchronously(core, process) && process.lifecycle.closesImmediately &&
   !core.launcher.asyncInitTypes.has(process.type)
 
-/** Whether the state is too large for a batch. This is an estimate, made without encoding it. */
+/** Whether the process's state is too large to move in a batch. The size is estimated without encoding the state. */
 export const isLarge = ({ parts: { options } }: Core, { state, type }: LocalProcess): boolean =>
   type.hasState && weigh(Ref.getUnsafe(state)) > options.deltaBytes
 
-/** Whether packing has nothing to wait for, and so needs no timer and no fiber. That is true of most processes. */
+/**
+ * Whether the process can be frozen and encoded without waiting, and so without a timer or a fiber. That is true of
+ * most processes.
+ */
 const packsSynchronously = (core: Core, process: LocalProcess): boolean =>
   usableHandoffHook(process) === undefined && process.lifecycle.freezesImmediately(freezeCauseOf(core, process))
 
@@ -165,18 +173,21 @@ const defaultAnswer = ({ deferredStart, options, state, type }: LocalProcess): H
 //
 // `beginHandoff` is first called while `run` is still active, so that a declined move doesn't interrupt `run`.
 //
-// A move carries the state as it is after `run` has ended. So this first answer is final in two cases only: it declines
-// the move, or it resumes with the process's own state, and the end of `run` doesn't replace that. In all other cases
-// it is discarded, like the answer for a move that fails, and `beginHandoff` is asked again after `run` has ended.
+// A move carries the state as it is after `run` has ended. The first answer is therefore final in only two cases: the
+// hook declines the move, or the hook returns the process's own state and `run` doesn't replace that state as it ends.
+// In all other cases, the first answer is discarded, and `beginHandoff` is called again after `run` has ended.
 
 /**
- * The time limit for the first answer, in milliseconds and as a fraction of `handoffTimeout`. The limit is needed
- * because `beginHandoff` may wait for `run` to end.
+ * The time limit for calling `beginHandoff` while `run` is active, in milliseconds and as a fraction of
+ * `handoffTimeout`. The limit is needed because `beginHandoff` may wait for `run` to end.
  */
 const EARLY_ANSWER_MS = 1000
 const EARLY_ANSWER_FRACTION = 1 / 4
 
-/** Returns the answer if it may be final. `beginHandoff` gets a `Ref` of its own, so a discarded answer changes no state. */
+/**
+ * Calls `beginHandoff` while `run` is active, and returns its answer if the hook declines the move or returns the
+ * process's unchanged state. The hook gets a `Ref` of its own, so that a discarded answer changes no state.
+ */
 const getEarlyAnswer = (
   process: LocalProcess,
   beginHandoff: NonNullable<ErasedImplementation["beginHandoff"]>,

@@ -21,7 +21,7 @@ import type { Mover } from "./source.ts"
 import { minorityOf, SETTLE_MS } from "./stopping.ts"
 import { declinedMove } from "./refusals.ts"
 
-/** The delay before a process that has a second live instance is checked again. */
+/** The delay before rebalancing checks a process again that has a second live instance on another node. */
 const CONFLICT_RECHECK_MS = 100
 /** Backoff between rounds that could not move everything. A change of the cluster resets it. */
 const RETRY_MIN_MS = 1000
@@ -32,15 +32,21 @@ const CHUNK_SIZE = 4000
 const PERMANENT_FAILURES: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
 
 export interface Redistribution {
-  /** Runs the rounds until the scope closes. */
+  /** Runs the rounds of rebalancing until the scope closes. */
   readonly runRounds: Effect.Effect<void, never, Scope.Scope>
-  /** Schedules a round after a change of members, hosts or quorum. */
+  /** Schedules a round of rebalancing after a change of members, hosts or quorum. */
   readonly clusterChanged: () => void
-  /** Schedules a round that checks all processes, even in sworms that count as balanced. */
+  /** Schedules a round of rebalancing that checks all processes, even in sworms that count as balanced. */
   readonly recheckAll: () => void
-  /** Called when a process begins to serve here: its placement may have changed while it could not be moved. */
+  /**
+   * Checks the placement of a process that has started on this node or moved here, because its home may have changed
+   * while the process could not be moved.
+   */
   readonly onArrived: (process: LocalProcess, how: "started" | "moved") => void
-  /** Called whenever a process begins to serve. A move that had to be postponed is due now. */
+  /**
+   * Called whenever a process begins to serve. Schedules a round of rebalancing if an earlier round had to skip the
+   * process.
+   */
   readonly onServing: (process: LocalProcess) => void
   readonly handOffAll: HandOffAll
   /** The node to which a process is about to move, if any. */
@@ -55,8 +61,8 @@ export const makeRedistribution = (
   finalStates: FinalStates
 ): Redistribution => {
   const { members, node, options, processes } = core.parts
-  const roundRequested = Latch.makeUnsafe(false)
-  const clusterChange = Latch.makeUnsafe(false)
+  const roundRequestLatch = Latch.makeUnsafe(false)
+  const clusterChangeLatch = Latch.makeUnsafe(false)
 
   /** Returns the node to which placement would move a process, or `undefined` if the process should stay. */
   const target = (
@@ -66,8 +72,8 @@ export const makeRedistribution = (
   ): string | undefined => {
     const { hosted, name, type } = process
     const ownHost = core.hosts.own(process.sworm, type.name)
-    // A cordoned node retains its processes. `ownHost` is undefined if the node is leaving or has stopped hosting the
-    // sworm.
+    // Rebalancing moves no process away from a cordoned node. `ownHost` is undefined if this node is leaving or has
+    // stopped hosting the sworm.
     if (ownHost?.isCordoned === true) return undefined
     const mayStay = ownHost !== undefined && core.placing.mayHave(hosted, name, ownHost)
     // A process that may stay moves only to its home, and waits while the home is full. Any other process moves to the
@@ -91,17 +97,19 @@ export const makeRedistribution = (
       ? mover.refusals.pickTarget(process, (excludedNodes) => target(process, isExcess, excludedNodes))
       : target(process, isExcess)
 
-  /** Whether the target has no room; checked before the process is frozen. */
+  /**
+   * Whether the node `to` has no room for another process of this sworm. This is checked before the process is frozen.
+   */
   const isFull = ({ sworm }: LocalProcess, to: string): boolean => core.hosts.at(sworm, to)?.hasRoom === false
 
   /**
-   * Waits for the rate limit. Returns `false` if rebalancing is paused, or if the cluster has changed meanwhile, which
-   * restarts the round.
+   * Waits until the rate limit allows a move, and returns whether the move may proceed. The result is `false` if
+   * rebalancing is paused, or if the cluster has changed meanwhile, which starts a new round.
    */
-  const turn: Effect.Effect<boolean> = Effect.suspend(() =>
+  const awaitMovePermission: Effect.Effect<boolean> = Effect.suspend(() =>
     !budget.isRateLimited ? Effect.succeed(!budget.isPaused) : Effect.map(
-      Effect.raceFirst(budget.awaitNextMove, roundRequested.await),
-      () => !budget.isPaused && !roundRequested.isOpen()
+      Effect.raceFirst(budget.awaitNextMove, roundRequestLatch.await),
+      () => !budget.isPaused && !roundRequestLatch.isOpen()
     )
   )
 
@@ -136,7 +144,10 @@ export const makeRedistribution = (
     return Effect.map(forEachBatch(size, core, moving, pace, targetOf, move), () => moved)
   }
 
-  /** Sworms that are being handed off. Rounds skip them, or two moves of one process would compete. */
+  /**
+   * The sworms whose processes are all being handed off. Rebalancing skips these sworms, so that two moves of one
+   * process don't compete.
+   */
   const swormsInHandoff = new Set<string>()
 
   const mayMove = (process: LocalProcess): boolean =>
@@ -144,15 +155,18 @@ export const makeRedistribution = (
     process.isMovable && !swormsInHandoff.has(process.sworm) &&
     process.hosted.redistribution === "active" && !declinedMove.has(process)
 
-  /** Misplaced processes that the last round has skipped, since they were starting, restarting or frozen. */
+  /**
+   * The misplaced processes that the last round of rebalancing skipped, because they were starting, restarting or
+   * frozen.
+   */
   const skippedProcesses = new WeakSet<LocalProcess>()
 
-  const balanced = new BalancedSworms(core)
+  const balancedSwormCache = new BalancedSworms(core)
 
   const checkMisplaced = (process: LocalProcess): boolean => {
     if (process.hosted.redistribution !== "active" || target(process) === undefined) return false
     // The sworm counts as unbalanced even if the process can't move now, because a later round has to find the process.
-    balanced.delete(process.sworm)
+    balancedSwormCache.delete(process.sworm)
     if (!process.isMovable) skippedProcesses.add(process)
     return mayMove(process)
   }
@@ -166,45 +180,51 @@ export const makeRedistribution = (
    * stays until a later round, because its source may have had a newer view of the cluster than this node.
    */
   const onArrived: Redistribution["onArrived"] = (process, how) => {
-    // An instance that has waited for its source or its claim may have outlasted the quorum, and has to stop now.
-    if (!core.quorum.holds(process.hosted)) return void clusterChange.openUnsafe()
+    // If the quorum was lost while the instance waited for its move or its registration to finish, the latch wakes the
+    // loop that stops such instances.
+    if (!core.quorum.holds(process.hosted)) return void clusterChangeLatch.openUnsafe()
     if (isOnlyHost(process.sworm) || process.hosted.redistribution !== "active") return
     const to = target(process)
-    if (to !== undefined || how === "moved") balanced.delete(process.sworm)
+    if (to !== undefined || how === "moved") balancedSwormCache.delete(process.sworm)
     if (to !== undefined && how === "moved") return scheduleLateRound()
     if (to === undefined || !mayMove(process)) return
     if (isFull(process, to)) scheduleLateRound()
-    else roundRequested.openUnsafe()
+    else roundRequestLatch.openUnsafe()
   }
 
   const onServing = (process: LocalProcess): void =>
-    void (skippedProcesses.delete(process) && roundRequested.openUnsafe())
+    void (skippedProcesses.delete(process) && roundRequestLatch.openUnsafe())
 
   let isLateRoundScheduled = false
-  /** Schedules a round for processes whose home is full, or that have just arrived away from it. */
+  /**
+   * Schedules a delayed round of rebalancing, for processes whose home is full, or that have just moved to a node other
+   * than their home.
+   */
   const scheduleLateRound = (): void => {
     if (isLateRoundScheduled) return
     isLateRoundScheduled = true
     const wake = Effect.sync(() => {
       isLateRoundScheduled = false
-      roundRequested.openUnsafe()
+      roundRequestLatch.openUnsafe()
     })
     core.parts.fork(Effect.delay(wake, RETRY_MAX_MS))
   }
 
-  /** For placements by load: the number of a sworm's processes above this node's share. */
-  const excessOf = (hosted: Hosted): number => {
+  /** Returns how many processes of a sworm this node runs above its share. Only placements by load define a share. */
+  const excessCountOf = (hosted: Hosted): number => {
     const candidates = core.hosts.candidates(hosted.id)
     const ownHost = candidates.find(({ id }) => id === node.id)
     const limit = ownHost === undefined ? Infinity : hosted.placement.limit?.(ownHost, candidates) ?? Infinity
     return candidates.length > 1 ? processes.count(hosted.id) - limit : 0
   }
 
-  /** For placements by load: the processes above this node's share, taken from the newest processes of each sworm. */
-  const surplus = Effect.gen(function* () {
+  /**
+   * Selects the newest processes of each sworm, as many as this node runs above its share under a placement by load.
+   */
+  const selectExcessProcesses = Effect.gen(function* () {
     let all: ReadonlyArray<LocalProcess> = []
     for (const hosted of [...processes.sworms()]) {
-      const count = excessOf(hosted)
+      const count = excessCountOf(hosted)
       if (count <= 0) continue
       const movable: Array<LocalProcess> = []
       yield* inSlices(processes.of(hosted.id), (process) => {
@@ -217,8 +237,8 @@ export const makeRedistribution = (
   })
 
   /**
-   * Whether a partition has left another live instance. The two states are about to be merged, so this instance must
-   * not move.
+   * Whether a network partition has left another live instance of the process. The two states are about to be merged,
+   * so this node's instance must not move.
    */
   const isContested = ({ name, sworm }: LocalProcess): boolean => {
     const claims = core.parts.directory.view(sworm, name).claims
@@ -230,25 +250,25 @@ export const makeRedistribution = (
    * Returns the processes that may move now, and the milliseconds until the next process may move, or `Infinity` if no
    * process waits.
    */
-  const readyToMove = (
+  const selectReadyToMove = (
     moving: ReadonlyArray<LocalProcess>
   ): Effect.Effect<readonly [Array<LocalProcess>, waitMs: number]> => {
     const now: Array<LocalProcess> = []
     let waitMs = Infinity
-    const recheckAll = inSlices(moving, (process) => {
-      const rest = Math.max(budget.remainingResidenceMs(process), isContested(process) ? CONFLICT_RECHECK_MS : 0)
-      if (rest === 0) now.push(process)
-      else waitMs = Math.min(waitMs, rest)
+    const checkEach = inSlices(moving, (process) => {
+      const remainingMs = Math.max(budget.remainingResidenceMs(process), isContested(process) ? CONFLICT_RECHECK_MS : 0)
+      if (remainingMs === 0) now.push(process)
+      else waitMs = Math.min(waitMs, remainingMs)
     })
-    return Effect.map(recheckAll, () => [now, waitMs])
+    return Effect.map(checkEach, () => [now, waitMs])
   }
 
   /** Moves the processes in chunks, because choosing their targets blocks the event loop. */
   const moveInChunks = Effect.fnUntraced(function* (moving: ReadonlyArray<LocalProcess>, how: MoveOptions) {
     let moved = 0
-    for (const [turn, batch] of inGroups(moving, CHUNK_SIZE).entries()) {
+    for (const [chunkIndex, batch] of inGroups(moving, CHUNK_SIZE).entries()) {
       // The earlier chunks may have taken a long time, so the processes of later chunks are checked again.
-      moved += yield* moveAll(turn === 0 ? batch : batch.filter(mayMove), how)
+      moved += yield* moveAll(chunkIndex === 0 ? batch : batch.filter(mayMove), how)
     }
     return moved
   })
@@ -258,57 +278,58 @@ export const makeRedistribution = (
   let failures = 0
   const clusterChanged = (): void => {
     failures = 0
-    balanced.dropChanged()
-    // The processes stop immediately, because the store has given their names away, even if it accepts this node again
-    // a moment later.
+    balancedSwormCache.dropChanged()
+    // If this node has lost its lease, its processes close immediately. The strict backend has given their names to
+    // other nodes, even if this node gets a new lease a moment later.
     if (core.parts.authority?.holds() === false) closeReassigned()
     abandonLastCommits()
-    clusterChange.openUnsafe()
-    roundRequested.openUnsafe()
+    clusterChangeLatch.openUnsafe()
+    roundRequestLatch.openUnsafe()
   }
 
   const recheckAll = (): void => {
-    balanced.clear()
+    balancedSwormCache.clear()
     clusterChanged()
   }
 
-  /** The processes that have to move, of the sworms that are not known to be balanced. */
-  const allMisplaced: Effect.Effect<ReadonlyArray<LocalProcess>> = Effect.suspend(() => {
-    const skipped = balanced.beginRound()
+  /** Finds the processes that have to move. Sworms that are known to be balanced are skipped. */
+  const findMisplacedProcesses: Effect.Effect<ReadonlyArray<LocalProcess>> = Effect.suspend(() => {
+    const skipped = balancedSwormCache.beginRound()
     const all: Array<LocalProcess> = []
     const search = inSlices(processes.all((sworm) => skipped.has(sworm) || isOnlyHost(sworm)), (process) => {
       if (checkMisplaced(process)) all.push(process)
     })
     return Effect.as(search, all)
-  }).pipe(Effect.onError(() => Effect.sync(() => balanced.clear())))
+  }).pipe(Effect.onError(() => Effect.sync(() => balancedSwormCache.clear())))
 
-  const round = Effect.gen(function* () {
-    yield* roundRequested.await
-    // The delay lets one round handle several changes in a row.
+  const runRound = Effect.gen(function* () {
+    yield* roundRequestLatch.await
+    // The delay lets one round of rebalancing handle several consecutive changes of the cluster.
     yield* Effect.sleep(options.redistributeAfterMs)
-    yield* roundRequested.close
+    yield* roundRequestLatch.close
     yield* stopMinority
     if (members.self().status !== "alive" || budget.isPaused) return
-    const all = yield* allMisplaced
-    const [moving, restMs] = yield* readyToMove(all)
-    const [excess, excessRestMs] = yield* readyToMove(all.length > 0 ? [] : yield* surplus)
-    const moved = (yield* moveInChunks(moving, { mayProceed: turn })) +
-      (yield* moveInChunks(excess, { mayProceed: turn, isExcess: true }))
+    const all = yield* findMisplacedProcesses
+    const [moving, residenceWaitMs] = yield* selectReadyToMove(all)
+    const [excess, excessWaitMs] = yield* selectReadyToMove(all.length > 0 ? [] : yield* selectExcessProcesses)
+    const moved = (yield* moveInChunks(moving, { mayProceed: awaitMovePermission })) +
+      (yield* moveInChunks(excess, { mayProceed: awaitMovePermission, isExcess: true }))
     const retryMs = moved >= moving.length + excess.length
       ? Infinity
       : Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** Math.min(failures++, 8))
-    const waitMs = Math.min(retryMs, restMs, excessRestMs)
-    // The surplus has had to wait for the misplaced processes.
-    const isSurplusDue = all.length > 0 && [...processes.sworms()].some((hosted) => excessOf(hosted) > 0)
-    if (waitMs === Infinity) return void (isSurplusDue && roundRequested.openUnsafe())
-    yield* Effect.raceFirst(Effect.sleep(waitMs), roundRequested.await)
-    yield* roundRequested.open
+    const waitMs = Math.min(retryMs, residenceWaitMs, excessWaitMs)
+    // Another round follows if this node runs more than its share, because a round with misplaced processes moves no
+    // excess processes.
+    const hasExcessToMove = all.length > 0 && [...processes.sworms()].some((hosted) => excessCountOf(hosted) > 0)
+    if (waitMs === Infinity) return void (hasExcessToMove && roundRequestLatch.openUnsafe())
+    yield* Effect.raceFirst(Effect.sleep(waitMs), roundRequestLatch.await)
+    yield* roundRequestLatch.open
   })
-  // This loop stops processes without a quorum immediately, however long a round takes. Its second pass stops the
-  // processes that have started meanwhile.
+  // This loop stops the processes of sworms without a quorum immediately, however long a round of rebalancing takes.
+  // The second `stopMinority` stops the processes that have started meanwhile.
   const stopWithoutQuorum = Effect.gen(function* () {
-    yield* clusterChange.await
-    yield* clusterChange.close
+    yield* clusterChangeLatch.await
+    yield* clusterChangeLatch.close
     yield* stopMinority
     yield* Effect.sleep(SETTLE_MS)
     yield* stopMinority
@@ -321,7 +342,7 @@ export const makeRedistribution = (
       )
     ))
 
-  const runRounds = Effect.forEach([round, stopWithoutQuorum], forkLoop, { discard: true })
+  const runRounds = Effect.forEach([runRound, stopWithoutQuorum], forkLoop, { discard: true })
   const handOffAll = makeHandOffAll(core, mover, withinBudget, {
     finalStates,
     swormsInHandoff,

@@ -1,6 +1,6 @@
 /**
- * Rejected offers. Other nodes are tried before a node that has rejected a process. One rejection says nothing about other nodes:
- * that node may run another version of the program, which can't read the state.
+ * Rejected offers. Other nodes are tried before a node that has rejected a process. One rejection says nothing about
+ * other nodes: that node may run another version of the program, which can't read the state.
  *
  * A node that doesn't respond to an offer is avoided for all processes, because a leaving node can't afford one timeout
  * for each process.
@@ -12,7 +12,7 @@ import type { Core } from "../node/core.ts"
 import { sectionOf } from "../membership/views.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
-/** Reasons that last as long as the target runs. */
+/** The reasons for rejecting a move that won't change until the target node restarts. */
 const PERMANENT_REASONS: ReadonlyArray<HandoffFailure> = ["Encoding", "StateTooLarge"]
 const TEMPORARY_REASONS: ReadonlyArray<HandoffFailure> = ["Refused", "Unreachable"]
 
@@ -30,17 +30,18 @@ const NO_MEMBERS: ReadonlyArray<string> = []
 export const declinedMove: WeakSet<LocalProcess> = new WeakSet()
 /** The processes that have declined a move while their `run` was active. They may agree once `run` has ended. */
 export const declinedDuringRun: WeakSet<LocalProcess> = new WeakSet()
-/** Processes that end here unless they move, so their `run` is interrupted before they are asked. */
+/** The processes that will be closed unless they move. Their `run` is interrupted before `beginHandoff` is called. */
 export const forcedToLeave: WeakSet<LocalProcess> = new WeakSet()
 
+/** Remembers which nodes have rejected or not answered an offer to take a process, and picks targets accordingly. */
 export class Refusals {
   readonly #core: Core
   /** The time until which each node that has not answered an offer is avoided. */
   readonly #unresponsiveUntil = new Map<SectionId, number>()
   #rejections = new WeakMap<LocalProcess, Map<SectionId, MoveRefusal>>()
   /**
-   * The nodes that could not acquire the resource of a process. Another attempt would needlessly close the resource on
-   * this node, where it works.
+   * For each process, the nodes on which its `acquire` hook has failed. Another move to such a node would needlessly
+   * release the resource on this node, where the resource works.
    */
   readonly #acquireFailures = new WeakMap<LocalProcess, ReadonlyArray<SectionId>>()
 
@@ -48,7 +49,7 @@ export class Refusals {
     this.#core = core
   }
 
-  /** Returns the ids of the members whose current incarnations match. */
+  /** Returns the ids of the members for whose current boot `matches` returns `true`. */
   #memberIds(matches: (section: SectionId) => boolean): ReadonlyArray<string> {
     return this.#core.parts.members.view().present.filter((member) => matches(sectionOf(member))).map(({ id }) => id)
   }
@@ -83,7 +84,7 @@ export class Refusals {
     if (members.length > 0) this.#acquireFailures.set(process, members.map(sectionOf))
   }
 
-  /** Whether that member, in its current incarnation, could not acquire the resource of the process. */
+  /** Whether the process's `acquire` hook has failed on the member `id`, since that member last started. */
   hasFailedToAcquire(process: LocalProcess, id: string): boolean {
     const failedSections = this.#acquireFailures.get(process)
     return failedSections !== undefined && this.#memberIds((section) => failedSections.includes(section)).includes(id)
@@ -104,9 +105,9 @@ export class Refusals {
   }
 
   /**
-   * Picks a target. Members that have rejected the process for a temporary reason are tried again if there is no other
-   * member. If the other members are merely full, a drain retries only the unresponsive members, because its process
-   * can stay here.
+   * Picks the node to which a process moves, preferring nodes that have not rejected the process. If no such node
+   * exists, the nodes that rejected it for a temporary reason are tried again. If such nodes exist but are full, a
+   * drain retries only the nodes that didn't respond, because a drained process can stay here.
    */
   pickTarget(
     process: LocalProcess,
@@ -115,17 +116,17 @@ export class Refusals {
     const hasRoom = (id: string | undefined): boolean =>
       id !== undefined && this.#core.hosts.at(process.sworm, id)?.hasRoom !== false
     const unresponsive = this.unresponsiveMembers()
-    const responsive = unresponsive.length === 0
+    const responsiveTarget = unresponsive.length === 0
       ? undefined
       : pick([...this.rejectingMembers(process), ...unresponsive])
-    if (hasRoom(responsive)) return responsive
+    if (hasRoom(responsiveTarget)) return responsiveTarget
     const to = pick(this.rejectingMembers(process))
     const rejections = this.#rejections.get(process)
     if (rejections === undefined || hasRoom(to)) return to
-    const triesAll = to === undefined || this.#core.hosts.own(process.sworm, process.type.name) === undefined
+    const shouldRetryAll = to === undefined || this.#core.hosts.own(process.sworm, process.type.name) === undefined
     const sizeBefore = rejections.size
     for (const [section, { isPermanent }] of rejections) {
-      if (!isPermanent && (triesAll || this.#isUnresponsive(section))) rejections.delete(section)
+      if (!isPermanent && (shouldRetryAll || this.#isUnresponsive(section))) rejections.delete(section)
     }
     return rejections.size === sizeBefore ? to : pick(this.rejectingMembers(process))
   }

@@ -13,40 +13,45 @@ type Processes = ReadonlyArray<LocalProcess>
 export const SETTLE_MS = 50
 
 /**
- * How long a last commit continues without a quorum after a node has joined. That node counts towards the quorum only
- * once it has responded.
+ * How long a closing process may still store its state without a quorum after a node has joined. The new node counts
+ * towards the quorum only once it has responded.
  */
-const FIRST_CONTACT_MS = 250
+const NEW_NODE_GRACE_MS = 250
 
 /**
  * The maximum number of unused processes whose initial state is stored at shutdown. More writes would delay the commits
  * of processes with real changes.
  */
-const MAX_FIRST_WRITES = 1000
+const MAX_STORED_INITIAL_STATES = 1000
 
-/** Returns the processes that get no last commit: those beyond the limit which have only the state of `init`. */
-const skipFirstWrites = (processes: Processes): ReadonlySet<LocalProcess> => {
+/**
+ * Returns the processes whose states are not stored at shutdown, and logs a warning. These are the processes beyond
+ * `MAX_STORED_INITIAL_STATES` that have only the state from `init`.
+ */
+const selectProcessesNotToStore = (processes: Processes): ReadonlySet<LocalProcess> => {
   const skipped = processes.filter(({ isAtomic, isFree, snapshots, type }) =>
     isAtomic && isFree && snapshots!.packed === undefined && type.implementation?.run === undefined
-  ).slice(MAX_FIRST_WRITES)
+  ).slice(MAX_STORED_INITIAL_STATES)
   const text =
     `The states of ${skipped.length} processes that have had no turn are not stored: init will create them again`
   skipped[0]?.warn(text, "first writes")
   return new Set(skipped)
 }
 
+/** The operations that stop this node's processes when their sworm has no quorum, or the node has lost its lease. */
 interface Minority {
-  /** Begins to close processes whose names the store has given to other nodes, in the background. */
+  /** Begins to close, in the background, the processes whose names a strict backend has given to other nodes. */
   readonly closeReassigned: () => void
   /**
-   * Abandons the last commits in sworms that are no longer deserted. A commit is abandoned if another side of a
-   * partition could start the name, or if the returning quorum would commit a turn whose calls were rejected.
+   * Closes processes that are still storing their final states, if their sworm is no longer deserted (without a quorum
+   * only because nodes have left gracefully). Such a commit is abandoned if another side of a network partition could
+   * start the process, or if the returning quorum would commit a turn whose calls were rejected.
    */
   readonly abandonLastCommits: () => void
   readonly stopMinority: Effect.Effect<void>
 }
 
-/** Stops the processes of sworms without a quorum. */
+/** Returns the operations that stop the processes of sworms without a quorum. */
 export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
   const { parts: { authority, fork, processes }, quorum } = core
 
@@ -55,27 +60,29 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
     [...processes.sworms()].filter((hosted) => !quorum.holds(hosted))
 
   /**
-   * Yields the processes that can close now. A prepared instance may have the only image of its process, so it serves
-   * before it closes, provided that no other side can start its name.
+   * Yields the processes that can close now. An instance that is still moving here may have the only copy of its state.
+   * That instance therefore serves before it closes, provided that no other side of a network partition can start the
+   * process.
    */
   function* closableProcesses(hosted: Hosted): Generator<LocalProcess> {
-    const awaitsSources = quorum.isDeserted(hosted)
+    const shouldAwaitMoveSources = quorum.isDeserted(hosted)
     for (const process of processes.of(hosted.id)) {
-      if (process.status !== "starting" && !(awaitsSources && process.status === "prepared")) yield process
+      if (process.status !== "starting" && !(shouldAwaitMoveSources && process.status === "prepared")) yield process
     }
   }
 
   /**
-   * The processes that are closing. They don't wait for running operations on their names, because other nodes are
-   * about to start them.
+   * The processes that are closing for lack of a quorum. Closing doesn't wait for running operations on their names,
+   * because other nodes are about to start these processes.
    */
   const endingProcesses = new WeakSet<LocalProcess>()
-  /** The ending processes that wait for their last commits. */
+  /** The closing processes that are still storing their final states. */
   const committingProcesses = new Set<LocalProcess>()
 
   /**
-   * If leaving nodes have ended the quorum, no other side can start the names yet, so stored processes get a last commit. Linked
-   * processes don't wait for each other, since new nodes may form another side meanwhile.
+   * Stores the states of a sworm's processes and closes them, if the quorum was lost only because nodes have left
+   * gracefully. No other side of a network partition can start the processes yet. Linked processes don't wait for each
+   * other, since new nodes may form such a side meanwhile.
    */
   const shutDownIfDeserted = (hosted: Hosted): void => {
     if (!core.parts.hasSnapshotStore || !quorum.isDeserted(hosted)) return
@@ -86,7 +93,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
       endingProcesses.add(process)
       committingProcesses.add(process)
     }
-    const skipped = skipFirstWrites(stored)
+    const skipped = selectProcessesNotToStore(stored)
     const shutDown = (process: LocalProcess): Effect.Effect<void> =>
       Effect.map(
         finalStates.exitWhenFree(process, "deserted", !skipped.has(process)),
@@ -104,29 +111,33 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
         void (committingProcesses.delete(process) && fork(finalStates.close(process, "deserted")))
       waiting.filter(({ isAtomic, isFree }) => authority?.holds() === false || (isAtomic && !isFree)).forEach(close)
       const closeIfNoQuorum = (): void => void (quorum.holds(hosted) || waiting.forEach(close))
-      if (!quorum.holds(hosted)) fork(Effect.map(Effect.sleep(FIRST_CONTACT_MS), closeIfNoQuorum))
+      if (!quorum.holds(hosted)) fork(Effect.map(Effect.sleep(NEW_NODE_GRACE_MS), closeIfNoQuorum))
     }
   }
 
-  /** Marks a process as ending without a last commit. Returns `false` if it is ending already. */
+  /** Records that a process is closing without storing its state. Returns `false` if the process is closing already. */
   const markAsEnding = (process: LocalProcess): boolean =>
     !endingProcesses.has(process) && endingProcesses.add(process) !== undefined
 
-  const cause = () => authority?.holds() === false ? "noLease" : "noQuorum"
-  const exit = (process: LocalProcess): Effect.Effect<void> => finalStates.exitWhenFree(process, cause())
+  const exitCause = () => authority?.holds() === false ? "noLease" : "noQuorum"
+  const exit = (process: LocalProcess): Effect.Effect<void> => finalStates.exitWhenFree(process, exitCause())
 
   /**
-   * Closes all processes without yielding, because no process may still respond when the store accepts this node again.
+   * Closes all processes of sworms without a quorum, without yielding, because none of them may still respond when this
+   * node gets a new lease.
    */
   const closeReassigned = (): void => {
     const sworms = swormsWithoutQuorum()
     sworms.forEach(shutDownIfDeserted)
     for (const process of sworms.flatMap((hosted) => [...closableProcesses(hosted)])) {
-      if (markAsEnding(process)) fork(Effect.andThen(finalStates.close(process, cause()), exit(process)))
+      if (markAsEnding(process)) fork(Effect.andThen(finalStates.close(process, exitCause()), exit(process)))
     }
   }
 
-  /** If the quorum returns meanwhile, it counts only once all processes are closing: other nodes may have started them. */
+  /**
+   * Stops the processes of a sworm that has lost its quorum. If the quorum returns meanwhile, this node ignores it
+   * until all processes are closing, because other nodes may have started them.
+   */
   const stop = (hosted: Hosted): Effect.Effect<void> =>
     Effect.suspend(() => {
       shutDownIfDeserted(hosted)
@@ -157,7 +168,7 @@ export const closeInOrder = (core: Core, finalStates: FinalStates, processes: Pr
   }
   const abandon = (sequence: Processes): Effect.Effect<void> =>
     Effect.sync(() => sequence.forEach((process) => finalStates.exit(process, "outOfTime")))
-  const skipped = skipFirstWrites(processes)
+  const skipped = selectProcessesNotToStore(processes)
   const leave = (process: LocalProcess) => finalStates.exitWhenFree(process, "leaving", !skipped.has(process))
   const closeSequence = (sequence: Processes): Effect.Effect<void> =>
     Effect.onInterrupt(Effect.forEach(sequence, leave, { discard: true }), () => abandon(sequence))
@@ -168,9 +179,10 @@ export const closeInOrder = (core: Core, finalStates: FinalStates, processes: Pr
 }
 
 /**
- * Interrupts the turns that can be rolled back. This precedes every close, since a turn would otherwise commit with the
- * error of a callee that has closed first. The later processes of a sequence still accept calls and casts, because the
- * hooks of the earlier processes may need them.
+ * Interrupts the running turns that can be rolled back, in a sequence of processes that close one after another. This
+ * must precede every close, since a turn would otherwise commit with the error of a callee that has closed first. The
+ * later processes of the sequence still accept calls and casts, because the hooks of the earlier processes may need
+ * them.
  */
 const interruptTurns = (sequence: Processes): void => {
   for (const process of sequence.slice(1)) if (process.isAtomic) process.ending.announceShutdown()

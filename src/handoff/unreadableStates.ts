@@ -1,7 +1,7 @@
 /**
  * Saves the states that no other node can decode. When their node leaves, it replicates them to other nodes in encoded
- * form. The node that takes over the name resumes from such a state, or waits for a node that can decode it (PROTOCOL
- * R4).
+ * form. The node that takes over the name resumes from such a state, or waits for a node that can decode it (rule R4 in
+ * protocol.md).
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
@@ -15,7 +15,7 @@ import { SnapshotSender } from "../storage/snapshots/sending.ts"
 
 const CONCURRENCY = 16
 
-/** Replicates the state of a process to other nodes, and lists those nodes in its claim. */
+/** Replicates the state of a process to other nodes, and lists those nodes in the process's registry entry (claim). */
 const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
   const { node } = core.parts
   const { name, snapshots, sworm } = process
@@ -30,7 +30,7 @@ const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalP
     const encoded = encodeState(process.type, image)
     if (!process.lifecycle.isStopped || claim?.mode !== "live" || encoded._tag === "Failure") return
     process.lifecycle.noteFinalImage()
-    // The new epoch is above the epoch of the claim, so this snapshot supersedes every earlier snapshot.
+    // The snapshot gets an epoch above that of the running instance, so that it supersedes every earlier snapshot.
     const epoch = core.names.nextEpoch(sworm, name)
     const id = { epoch, continuity: claim.continuity, holder: node.section }
     const snapshot = finalSnapshot(core, process, "entrusted", packImage(encoded.value, image), id)
@@ -43,8 +43,8 @@ const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalP
       if (nodes.length < replicaCount && (yield* replicateTo(section, snapshot))) nodes.push(section)
     }
     if (nodes.length === 0 || core.names.entry(sworm, name)?.claim?.mode !== "live") return
-    // If the type takes no snapshots, the claim lists this snapshot as superseded now, because no later snapshot would
-    // do so.
+    // If the process type takes no snapshots, the registry entry lists this snapshot as superseded now, because no
+    // later snapshot would do so.
     const superseded = snapshots === undefined ? [claimId(epoch, node.section)] : snapshot.after
     const change = { _tag: "Replicated", replicas: { epoch, seq: snapshot.seq, nodes, after: superseded } } as const
     core.names.apply(sworm, name, { _tag: "Change", change })

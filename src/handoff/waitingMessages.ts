@@ -4,13 +4,16 @@ import type { Forwarded } from "../protocol/wire/callFrames.ts"
 import type { Envelope } from "../process/envelope.ts"
 import type { MovedMessage } from "../messaging/requests/messages/images.ts"
 
-/** The messages of one commit. */
+/** The waiting messages that one commit request of a move carries. */
 export interface Part {
   readonly messages: ReadonlyArray<Forwarded>
   readonly isLast: boolean
 }
 
-/** Splits waiting messages into parts that fit a frame each. There is at least one part, so that there is a commit. */
+/**
+ * Splits waiting messages into parts that each fit a network frame. There is always at least one part, because a move
+ * needs a commit request even without messages.
+ */
 export const splitIntoParts = (
   messages: ReadonlyArray<Forwarded>,
   maxBytes: number
@@ -46,7 +49,10 @@ export const fromMovedMessage = ({ cast, remainingMs, ...message }: MovedMessage
   isHanded: cast?.isHanded
 })
 
-/** Prepares the waiting messages of a process for its target: those in the mailbox, then casts that arrived too early. */
+/**
+ * Lists the waiting messages of a moving process for the target node: first those in the mailbox, then the casts that
+ * have arrived out of order.
+ */
 export const forwardedOf = (waiting: ReadonlyArray<Envelope>, early: ReadonlyArray<Forwarded>): Array<Forwarded> => [
   ...waiting.map((envelope) => ({ ...envelope.forward(), isHanded: true })),
   ...early

@@ -1,7 +1,7 @@
 /**
- * Searches cold storage, which has nearly all names of a dead node, for the names whose home is this node. Those names
- * are loaded so that the reconciler can decide about them. The other names stay in cold storage, because only the home
- * acts on a name.
+ * Searches the compactly encoded part of the registry (cold storage), which has nearly all names of a dead node, for
+ * the names whose home is this node. Those names are decoded so that the reconciler can restart their processes. The
+ * other names stay in cold storage, because only the home acts on a name.
  */
 import { Effect } from "effect"
 import type { SectionId } from "../protocol/rules/ids.ts"
@@ -9,7 +9,8 @@ import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 
 /**
- * The number of names in one batch. Between batches, the node reads messages and its new processes respond to calls.
+ * The number of a dead node's names that are searched in one batch. Between batches, this node reads messages, and its
+ * new processes respond to calls.
  */
 const BATCH_SIZE = 500
 
@@ -17,7 +18,7 @@ const BATCH_SIZE = 500
 type IsHome = (sworm: string, name: string, type: string) => boolean
 
 interface OrphanSearch {
-  /** The search has examined the names up to this version. */
+  /** The search has examined the dead node's registry entries up to this version. */
   afterVersion: number
   /**
    * Whether members or hosts have changed since the search began. If so, the search runs again, because homes may have
@@ -26,6 +27,7 @@ interface OrphanSearch {
   isOutdated: boolean
 }
 
+/** Finds the names of dead nodes that this node must take over, among the registry's compactly encoded entries. */
 export class ColdOrphans {
   readonly #core: Core
   readonly #isHome: IsHome
@@ -62,7 +64,7 @@ export class ColdOrphans {
     }
   }
 
-  /** Searches the next batch of a section, and returns whether more names may follow. */
+  /** Searches the next batch of a dead node's names, and returns whether more names may follow. */
   #searchBatch(section: SectionId, search: OrphanSearch): boolean {
     const { directory, members, sections: { replica } } = this.#core.parts
     const keys = members.isGone(section) ? replica.coldKeys(section, search.afterVersion, BATCH_SIZE) : []

@@ -1,7 +1,8 @@
 /**
- * Conflict resolution (PROTOCOL R7). After a network partition, two instances of a name can be running. The instance
- * whose claim is first in the order of `compareClaims` survives, and merges the state of the other. This file
- * implements the side of the superseded instance, and `merging.ts` implements the side of the survivor.
+ * Conflict resolution (rule R7 in protocol.md). After a network partition, two instances of a process can be running.
+ * The instance whose registry entry (claim) is first in the order of `compareClaims` survives, and merges the state of
+ * the other. This file implements the side of the superseded instance, and `merging.ts` implements the side of the
+ * survivor.
  *
  * ```text
  *   superseded instance                 surviving instance
@@ -13,7 +14,7 @@
  *
  * Failures:
  * - The response is lost: the state is sent again, and merged once.
- * - The nodes can't connect: a third node relays the state (H18).
+ * - The nodes can't connect: a third node relays the state (hazard H18 in protocol.md).
  * - The survivor can't decode the state: the superseded instance raises its epoch, and survives instead.
  * - The superseded instance has stored sends, and the survivor runs on a node without durable names: the superseded
  *   instance survives instead, too.
@@ -50,8 +51,9 @@ const RETRY_MAX_MS = 200
 /** The maximum size of a batch. A larger batch would delay other messages at the receiving node. */
 const MAX_BATCH_SIZE = 64
 /**
- * The timeout of a batch, as a fraction of `handoffTimeout`. It is short because a reachable node responds immediately,
- * and a third node relays only single instances to an unreachable node.
+ * The timeout for sending a batch of states, as a fraction of `handoffTimeout`. The timeout is short because a
+ * reachable node responds immediately. For an unreachable node, the instances must be retried singly, since a third
+ * node relays no batches.
  */
 const BATCH_TIMEOUT_FRACTION = 1 / 10
 
@@ -61,7 +63,7 @@ const BATCH_TIMEOUT_FRACTION = 1 / 10
  */
 const RESPONSES_TIME_FRACTION = 1 / 2
 
-/** An instance that has lost a conflict. An adopted name has no process. */
+/** An instance that has lost a conflict. `process` is `undefined` for an adopted name. */
 interface SupersededInstance {
   readonly slot: Slot
   readonly process: LocalProcess | undefined
@@ -81,44 +83,46 @@ interface SupersededState extends SupersededInstance {
  */
 const hasState = ({ image, type }: LocalProcess): boolean => type.hasState && !image.awaitsInit
 
+/** Sends the states of this node's instances that have lost a conflict to the surviving instances. */
 export class ConflictResolver {
   readonly #core: Core
   /** The superseded instances that wait for the next microtask, grouped by the node of their survivor. */
-  readonly #superseded = new Map<SectionId, Array<SupersededInstance>>()
+  readonly #supersededBySurvivorNode = new Map<SectionId, Array<SupersededInstance>>()
   /**
    * When conflict resolution began for each instance. An entry is valid only for its epoch: an instance with a higher
    * epoch has served again since.
    */
   readonly #firstAttempts = new WeakMap<LocalProcess, { readonly epoch: number; readonly atMs: number }>()
-  readonly #raisedAbove = new WeakMap<LocalProcess, Set<SectionId>>()
+  readonly #outrankedNodes = new WeakMap<LocalProcess, Set<SectionId>>()
   /** The instances whose last request carried no state, because the state failed to encode. */
-  readonly #unencodable = new WeakSet<LocalProcess>()
+  readonly #unencodableInstances = new WeakSet<LocalProcess>()
 
   constructor(core: Core, merger: SnapshotMerger, sharing: StoreSharing) {
     this.#core = core
     const { options, requests } = core.parts
-    // This node relays the request of an instance that can't reach its survivor directly (H18).
+    // This node relays the request of an instance that can't reach the surviving instance directly (hazard H18 in
+    // protocol.md).
     requests.answer(
       Method.relaySettle,
       ({ survivor, ...instance }) =>
         Effect.orElseSucceed(requests.ask(survivor, Method.settle, instance, options.handoffTimeoutMs), () => undefined)
     )
-    new ConflictMerger(core, this.#raisedAbove, merger, sharing)
+    new ConflictMerger(core, this.#outrankedNodes, merger, sharing)
   }
 
   /** Begins to resolve a conflict in which this node's instance is superseded. */
   resolve(slot: Slot, { section }: Held, process: LocalProcess | undefined): void {
     if (!this.#core.operations.begin(slot.sworm, slot.name)) return
-    if (this.#superseded.size === 0) queueMicrotask(() => this.#resolveAll())
-    const instances = this.#superseded.get(section) ?? []
-    this.#superseded.set(section, instances)
+    if (this.#supersededBySurvivorNode.size === 0) queueMicrotask(() => this.#resolveAll())
+    const instances = this.#supersededBySurvivorNode.get(section) ?? []
+    this.#supersededBySurvivorNode.set(section, instances)
     instances.push({ slot, process })
   }
 
   #resolveAll(): void {
     const { fork } = this.#core.parts
-    const all = [...this.#superseded]
-    this.#superseded.clear()
+    const all = [...this.#supersededBySurvivorNode]
+    this.#supersededBySurvivorNode.clear()
     for (const [survivor, instances] of all) {
       const batchable: Array<SupersededInstance> = []
       for (const instance of instances) {
@@ -196,14 +200,20 @@ export class ConflictResolver {
     })
   }
 
-  /** Whether an instance has stored sends or records of senders, which the survivor's node would erase. */
+  /**
+   * Whether an instance has pending sends or remembered senders that would be erased, because the surviving instance's
+   * node doesn't support sends.
+   */
   #wouldLoseSends({ image, sworm }: LocalProcess, survivor: SectionId): boolean {
     const { directory, node } = this.#core.parts
     return isInUse(image.stored?.image.ledger) && takesSends(directory, sworm, node.section) &&
       directory.offer(sworm, survivor) !== undefined && !takesSends(directory, sworm, survivor)
   }
 
-  /** Sends a single instance directly, or through a third node if the direct request fails. */
+  /**
+   * Sends the state of a single instance to the surviving instance's node, directly or, if that fails, through a third
+   * node.
+   */
   #send(survivor: string, instance: SupersededImage): Effect.Effect<MergeReply, NoAnswer> {
     const { members, node, options, random, requests } = this.#core.parts
     return Effect.catch(requests.ask(survivor, Method.settle, instance, options.handoffTimeoutMs / 3), (error) => {
@@ -218,8 +228,8 @@ export class ConflictResolver {
   }
 
   /**
-   * Whether `settleTimeout` has passed, in which case the instance closes and its state is reported as lost. The first
-   * call starts the clock.
+   * Whether `settleTimeout` has passed since conflict resolution began for this instance, in which case the instance
+   * closes and its state is reported as lost. The first call of this method records the beginning.
    */
   #hasTimedOut(process: LocalProcess | undefined): boolean {
     if (process === undefined) return false
@@ -247,8 +257,9 @@ export class ConflictResolver {
   }
 
   /**
-   * Handles a reply, and returns the version of the survivor's section that lists this instance as merged. Returns 0 if
-   * this instance has become the survivor, and `undefined` if its state has to be sent again.
+   * Handles the surviving node's reply, and returns the version of that node's registry data in which this instance is
+   * listed as merged. Returns 0 if this instance has become the survivor, and `undefined` if its state has to be sent
+   * again.
    */
   #handleReply(
     { hasTimedOut, process }: SupersededState,
@@ -270,7 +281,7 @@ export class ConflictResolver {
    */
   #finish(process: LocalProcess, hasTimedOut: boolean, isRecalled: boolean): void {
     this.#firstAttempts.delete(process)
-    if (!hasState(process) || (!hasTimedOut && !this.#unencodable.has(process))) return
+    if (!hasState(process) || (!hasTimedOut && !this.#unencodableInstances.has(process))) return
     if (isRecalled && process.snapshots?.current !== undefined) return
     const { ref } = process
     const why = hasTimedOut
@@ -283,7 +294,10 @@ export class ConflictResolver {
     )
   }
 
-  /** Returns the request for one instance, or `undefined` while the instance can't be sent. */
+  /**
+   * Returns the request that carries one instance's state to the surviving instance, or `undefined` while that state
+   * can't be sent.
+   */
   #pack(
     { hasTimedOut, process, slot: { name, sworm } }: SupersededState,
     survivor: SectionId,
@@ -292,15 +306,15 @@ export class ConflictResolver {
     const { names, parts } = this.#core
     const claim = names.entry(sworm, name)?.claim
     if (claim === undefined) return undefined
-    // The state is not final while the instance restarts or wakes.
+    // Nothing is sent while the instance restarts or wakes, because its state is not final.
     if (process !== undefined && !process.lifecycle.isStopped) return undefined
     const encoded = process !== undefined && hasState(process) && !hasTimedOut
       ? encodeState(process.type, process.image.capture())
       : undefined
     const isEncoded = encoded?._tag === "Success"
     if (process !== undefined) {
-      if (encoded?._tag === "Failure") this.#unencodable.add(process)
-      else this.#unencodable.delete(process)
+      if (encoded?._tag === "Failure") this.#unencodableInstances.add(process)
+      else this.#unencodableInstances.delete(process)
     }
     if (isEncoded && bytesAbove(encoded.value, parts.options.maxStateBytes) !== undefined) return undefined
     const handled = encodeHandled(parts, sworm, name, process, { floors })
@@ -313,7 +327,8 @@ export class ConflictResolver {
       sworm,
       name,
       section: parts.node.section,
-      // A blank instance must not count as the older lineage, or its state would replace what the survivor has
+      // An instance that has acknowledged nothing reports a state history (`continuity`) that is no older than the
+      // survivor's. The older history wins, so its initial state would otherwise replace what the survivor has
       // acknowledged.
       claim: { ...claim, continuity: Math.max(claim.continuity, survivorClaim?.continuity ?? 0) },
       withState: isEncoded,
@@ -326,9 +341,10 @@ export class ConflictResolver {
   }
 
   /**
-   * Whether the request includes the remembered responses to calls with idempotency keys. These responses may be why
-   * the request fails, and a relay doesn't pass on the cause, so the last attempts omit them. An `"eachCall"` image is
-   * always sent whole, because it also has timers and sends. If that image doesn't arrive, its last snapshot is merged.
+   * Whether the request to the surviving instance includes the remembered responses to calls with idempotency keys.
+   * These responses may be why the request fails, and a relay doesn't pass on the cause, so the last attempts omit
+   * them. An `"eachCall"` process always sends them, because they travel with its timers and sends. If that request
+   * doesn't arrive, the process's last snapshot is merged.
    */
   #includesResponses(process: LocalProcess): boolean {
     const { nowMs, options } = this.#core.parts
@@ -337,15 +353,15 @@ export class ConflictResolver {
   }
 
   /**
-   * Makes this instance the survivor by raising its epoch. The other node can't take this instance's image, but this
-   * node may be able to take the other's.
+   * Makes this instance the winner of a conflict by raising its epoch. The other node can't accept this instance's
+   * data, but this node may be able to accept the other instance's data.
    */
   #becomeSurvivor(process: LocalProcess, survivor: SectionId): void {
     const { name, sworm } = process
     const { names } = this.#core
     const claim = names.entry(sworm, name)?.claim
     if (claim?.mode !== "live" || !process.lifecycle.isStopped) return
-    this.#raisedAbove.set(process, (this.#raisedAbove.get(process) ?? new Set()).add(survivor))
+    this.#outrankedNodes.set(process, (this.#outrankedNodes.get(process) ?? new Set()).add(survivor))
     const epoch = names.nextEpoch(sworm, name)
     names.apply(sworm, name, { _tag: "Rise", epoch })
   }

@@ -12,12 +12,19 @@ import type { GivenUp } from "../Supervisor.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 
-/** The maximum number of records on one node, for all its sworms together. The oldest records are dropped first. */
+/**
+ * The maximum number of permanently failed processes that one node remembers, for all its sworms together. The oldest
+ * failures are dropped first.
+ */
 const MAX_RECORDS = 1000
 
+/** Publishes and lists the records of processes that have failed permanently. */
 export class PermanentFailures {
   readonly #core: Core
-  /** The epochs of the records in this node's section, oldest first. They include the records that it has copied from dead nodes. */
+  /**
+   * The epochs of the permanent failures that this node publishes, oldest first. They include the failures that this
+   * node has copied from dead nodes.
+   */
   readonly #ownRecordEpochs = new Map<string, number>()
 
   constructor(core: Core) {
@@ -34,7 +41,7 @@ export class PermanentFailures {
     while (this.#ownRecordEpochs.size > MAX_RECORDS) this.#deleteRecord(this.#ownRecordEpochs.keys().next().value!)
   }
 
-  /** Called when any node has written or dropped a record of the name. */
+  /** Called when any node has published or withdrawn a permanent failure of this name. */
   recordChanged(sworm: string, name: string): void {
     const { directory, sections } = this.#core.parts
     const key = givenUpKey(sworm, name)
@@ -52,7 +59,7 @@ export class PermanentFailures {
     return this.#ownRecordEpochs.has(givenUpKey(sworm, name))
   }
 
-  /** Drops the record of a name that has been registered again or unregistered since. */
+  /** Withdraws the record of a permanent failure if the name has been registered again or unregistered since. */
   dropIfObsolete(slot: Slot): void {
     if (this.#ownRecordEpochs.size === 0) return
     const key = givenUpKey(slot.sworm, slot.name)

@@ -1,7 +1,7 @@
 /**
- * Linked processes restart and fail together, on whichever nodes they run. Each node watches the claims that its own
- * processes depend on, and compares the stamps in those claims. The check is level-triggered, so a lost message can't
- * cause a missed restart.
+ * Linked processes restart and fail together, on whichever nodes they run. Each node watches the registry entries
+ * (claims) of the processes that its own processes are linked to, and compares the timestamps of their failures. The
+ * check looks at the current entries instead of at events, so a lost message can't cause a missed restart.
  */
 import type { Link } from "../protocol/rules/claims.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -10,9 +10,13 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 import { reportFailure } from "../storage/snapshots/backups.ts"
 import { keyOf } from "../util/keyOf.ts"
 
+/** Restarts or deletes this node's processes when a process that they are linked to has failed. */
 export class Links {
   readonly #core: Core
-  /** The names to check, by sworm. The check runs after all changes that arrived together have been applied. */
+  /**
+   * The linked processes that may have to restart, by sworm. They are checked after all registry changes that arrived
+   * together have been applied.
+   */
   readonly #namesToCheck = new Map<string, Set<string>>()
   readonly #undecidedFailures = new Map<string, Pick<Slot, "name" | "sworm">>()
 
@@ -20,7 +24,10 @@ export class Links {
     this.#core = core
   }
 
-  /** Restarts processes that are linked to a name whose claim has changed. */
+  /**
+   * Restarts the processes that are linked to a name whose registry entry (claim) has changed, if that change shows a
+   * failure.
+   */
   onClaimChanged({ sworm, view }: Slot): void {
     const link = view.claims[0]?.claim.extras?.link
     if (link !== undefined) this.#scheduleCheck(sworm, link.names)
@@ -31,7 +38,10 @@ export class Links {
     if (this.#linkOf(process) !== undefined) this.#scheduleCheck(process.sworm, [process.name])
   }
 
-  /** Called when a process on any node has exceeded its restart limit. The processes that are linked to it end, too. */
+  /**
+   * Called when a process on any node has exceeded its restart limit. The processes that are linked to it fail
+   * permanently, too.
+   */
   onPermanentFailure(sworm: string, name: string): void {
     if (this.#core.parts.directory.mayContinue(sworm, name)) {
       return void this.#undecidedFailures.set(keyOf(sworm, name), { sworm, name })
@@ -43,8 +53,8 @@ export class Links {
   }
 
   /**
-   * Checks again a name that failed permanently while another instance could still continue. Without an argument,
-   * checks all such names.
+   * Checks the links of a permanently failed process again, if the check was postponed because another instance could
+   * still continue. Without an argument, checks all such processes.
    */
   recheckUndecided(changed?: Pick<Slot, "name" | "sworm">): void {
     if (
@@ -56,7 +66,10 @@ export class Links {
     }
   }
 
-  /** Defers the check, so that failures which arrive together, as after the loss of a node, cause only one restart. */
+  /**
+   * Schedules a check whether these linked processes must restart. The check is deferred, so that failures which arrive
+   * together, as after the loss of a node, cause only one restart.
+   */
   #scheduleCheck(sworm: string, names: ReadonlyArray<string>): void {
     if (this.#namesToCheck.size === 0) {
       queueMicrotask(() => {

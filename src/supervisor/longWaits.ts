@@ -1,9 +1,9 @@
 /**
- * Logs names that no node has run for a minute: each sworm gets one line, with the number of such names and the reason
- * why one of them waits.
+ * Logs the processes that no node has run for a minute: each sworm gets one line, with the number of such processes and
+ * the reason why one of them waits.
  *
- * Released and prepared names are tracked one by one. The names of a dead node are only counted, because there may be
- * millions of them in cold storage.
+ * Processes that are between two nodes (released or prepared) are tracked one by one. The processes of a dead node are
+ * only counted, because there may be millions of them.
  */
 import type { Claim } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -17,7 +17,7 @@ import { whyWaiting } from "./whyWaiting.ts"
 
 const LONG_WAIT_MS = 60_000
 const LOG_INTERVAL_MS = 300_000
-/** Names that have begun to wait within this time of each other are reported in the same log line. */
+/** Processes that have begun to wait for a node within this time of each other are reported in the same log line. */
 const GROUPING_WINDOW_MS = 5000
 
 interface Wait {
@@ -29,21 +29,22 @@ interface NameWait extends Wait {
   readonly name: string
 }
 
-interface SectionWait extends Wait {
+interface DeadNodeWait extends Wait {
   readonly section: SectionId
   readonly count: number
 }
 
 const isBetweenNodes = (claim: Claim | undefined): boolean => claim?.mode === "released" || claim?.mode === "prepared"
 
+/** Tracks the registered processes that no node runs, and logs those that have waited for too long. */
 export class LongWaits {
   readonly #core: Core
   readonly #takeovers: Takeovers
   readonly #logLimit: RateLimit
-  /** Released and prepared names, the longest wait first. */
+  /** The names whose processes are between two nodes (released or prepared), the longest wait first. */
   readonly #nameWaits = new Map<string, NameWait>()
-  /** Dead nodes that still hold names, by sworm and section. */
-  #sectionWaits = new Map<string, SectionWait>()
+  /** The dead nodes whose processes have not all been taken over, by sworm and boot of the node. */
+  #deadNodeWaits = new Map<string, DeadNodeWait>()
 
   constructor(core: Core, takeovers: Takeovers) {
     this.#core = core
@@ -52,10 +53,10 @@ export class LongWaits {
   }
 
   get hasWaits(): boolean {
-    return this.#nameWaits.size > 0 || this.#sectionWaits.size > 0
+    return this.#nameWaits.size > 0 || this.#deadNodeWaits.size > 0
   }
 
-  /** Starts or stops tracking a name after its claims have changed. */
+  /** Starts or stops tracking a name as waiting for a node, after its registry entries have changed. */
   track({ first, name, sworm }: Slot): void {
     if (!isBetweenNodes(first)) {
       if (this.#nameWaits.size > 0) this.#nameWaits.delete(keyOf(sworm, name))
@@ -67,9 +68,9 @@ export class LongWaits {
 
   /** Logs the waits that have become too long. Called periodically. */
   logOverdue(): void {
-    this.#countOrphans()
+    this.#countNamesOfDeadNodes()
     const cutoffMs = this.#core.parts.nowMs() - LONG_WAIT_MS
-    for (const waits of [this.#nameWaits, this.#sectionWaits]) {
+    for (const waits of [this.#nameWaits, this.#deadNodeWaits]) {
       for (const { sinceMs, sworm } of waits.values()) {
         if (sinceMs > cutoffMs - GROUPING_WINDOW_MS) break
         if (this.#logLimit.isDue(sworm)) this.#report(sworm)
@@ -82,20 +83,20 @@ export class LongWaits {
     if (text !== undefined && this.#logLimit.take(sworm)) this.#core.reports.warn(text, `long wait ${sworm}`)
   }
 
-  #countOrphans(): void {
+  #countNamesOfDeadNodes(): void {
     const { directory, nowMs } = this.#core.parts
-    const found: Array<readonly [string, SectionWait]> = []
+    const found: Array<readonly [string, DeadNodeWait]> = []
     for (const sworm of directory.sworms()) {
       for (const [section, count] of directory.counts(sworm)) {
         if (!directory.isGone(section)) continue
         const key = keyOf(sworm, section)
-        found.push([key, { sworm, section, count, sinceMs: this.#sectionWaits.get(key)?.sinceMs ?? nowMs() }])
+        found.push([key, { sworm, section, count, sinceMs: this.#deadNodeWaits.get(key)?.sinceMs ?? nowMs() }])
       }
     }
-    this.#sectionWaits = new Map(found.sort(([, a], [, b]) => a.sinceMs - b.sinceMs))
+    this.#deadNodeWaits = new Map(found.sort(([, a], [, b]) => a.sinceMs - b.sinceMs))
   }
 
-  /** Describes the names of a sworm that have waited for long, if any have. */
+  /** Describes the processes of a sworm that no node has run for a long time, if there are any. */
   describe(sworm: string): string | undefined {
     const { directory, nowMs } = this.#core.parts
     const cutoffMs = nowMs() - LONG_WAIT_MS
@@ -106,13 +107,14 @@ export class LongWaits {
       if (!isLong(wait)) continue
       const top = directory.view(sworm, wait.name).claims[0]
       if (top === undefined || !isBetweenNodes(top.claim)) this.#nameWaits.delete(key)
-      // A name that is prepared on a dead node is already counted with that node's section.
+      // A process that was moving to a dead node is skipped here, because it is already counted with that node's other
+      // processes.
       else if (top.claim.mode === "released" || !directory.isGone(top.section)) {
         count++
         example ??= wait.name
       }
     }
-    for (const wait of this.#sectionWaits.values()) {
+    for (const wait of this.#deadNodeWaits.values()) {
       if (!isLong(wait)) continue
       count += wait.count
       example ??= this.#exampleName(wait)
@@ -130,8 +132,8 @@ export class LongWaits {
       : whyWaiting(this.#core, this.#takeovers, sworm, name)
   }
 
-  /** Returns any name of the sworm that the dead node still holds. */
-  #exampleName({ section, sworm }: SectionWait): string | undefined {
+  /** Returns any name of the sworm that is still registered on the dead node. */
+  #exampleName({ section, sworm }: DeadNodeWait): string | undefined {
     const { directory, sections: { replica } } = this.#core.parts
     for (const key of replica.keysOf(section)) {
       const parsed = parseKey(key)

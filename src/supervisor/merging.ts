@@ -1,7 +1,7 @@
 /**
- * Conflict resolution (PROTOCOL R7) on the node of the surviving instance, which merges the state of the superseded
- * instance. `conflict.ts` describes the whole exchange. A request can arrive several times, so a claim that is already
- * listed as merged is not merged again.
+ * Conflict resolution (rule R7 in protocol.md) on the node of the surviving instance, which merges the state of the
+ * superseded instance. `conflict.ts` describes the whole exchange. A request can arrive several times, so an instance
+ * that the survivor's registry entry (claim) already lists as merged is not merged again.
  */
 import { Effect, Exit, Metric } from "effect"
 import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
@@ -33,8 +33,8 @@ export const resolvedConflicts = Metric.counter("sworm_conflicts_settled", {
 })
 
 /**
- * The maximum length of a claim's list of merged claims. A superseded instance finds itself in that list long before so
- * many later merges have pushed it out.
+ * The maximum number of merged instances that a registry entry lists. A superseded instance finds itself in that list
+ * long before so many later merges have pushed it out.
  */
 const MAX_MERGED = 64
 
@@ -42,18 +42,20 @@ const MAX_MERGED = 64
 const RETRY_LATER: MergeReply = { ok: false, version: 0 }
 
 /**
- * The instances that survive because other nodes could not decode their state, each with the sections of those nodes.
+ * The instances that have become the winners of conflicts because other nodes could not decode their state, each with
+ * the ids of those nodes.
  */
 export type RaisedInstances = WeakMap<LocalProcess, Set<SectionId>>
 
+/** Merges the states that the losers of conflicts send into the surviving instances on this node. */
 export class ConflictMerger {
   readonly #core: Core
-  readonly #raisedAbove: RaisedInstances
+  readonly #outrankedNodes: RaisedInstances
   readonly #merger: SnapshotMerger
   readonly #sharing: StoreSharing
   /**
-   * For each process, the claims that sent no state and whose snapshots were searched for. The value says whether a
-   * snapshot was merged.
+   * For each process, the superseded instances that sent no state, and whose snapshots were searched for instead. The
+   * value says whether a snapshot was merged.
    */
   readonly #snapshotSearches = new WeakMap<LocalProcess, Map<ClaimId, boolean>>()
 
@@ -61,14 +63,14 @@ export class ConflictMerger {
     this.#sharing = sharing
     this.#merger = merger
     this.#core = core
-    this.#raisedAbove = raised
+    this.#outrankedNodes = raised
     core.parts.requests.answer(Method.settle, (request) => this.#merge(request))
     core.parts.requests.answer(Method.settleAll, ({ copies: requests, floors }) => this.#mergeAll(requests, floors))
   }
 
   /**
-   * Merges a batch. A merge that has to wait continues in the background, and the superseded instance sends the request
-   * again.
+   * Merges a batch of states from superseded instances. A merge that can't finish immediately continues in the
+   * background, and the reply makes that instance send its request again.
    */
   #mergeAll(
     requests: ReadonlyArray<SupersededImage | BadFrame>,
@@ -84,7 +86,10 @@ export class ConflictMerger {
     return Exit.succeed(merged)
   }
 
-  /** Merges one state. `batchFloors` are the call floors that all requests of a batch share. */
+  /**
+   * Merges the state of one superseded instance. `batchFloors` are the watermarks for deduplicating calls that all
+   * requests of a batch share.
+   */
   #merge(request: SupersededImage, batchFloors: Floors = []): Effect.Effect<MergeReply> {
     const { name, snapshot, state, sworm, withState } = request
     const theirs: Held = { section: request.section, claim: request.claim }
@@ -98,28 +103,33 @@ export class ConflictMerger {
       const process = core.parts.processes.get(sworm, name)
       const id = claimId(theirs.claim.epoch, theirs.section)
       if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) return Exit.succeed(RETRY_LATER)
-      // An adopted name yields to a process as soon as the claim of that process arrives here.
+      // A process is not merged into an adopted name. The adopted name gives way as soon as the process's registry
+      // entry arrives here.
       if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(RETRY_LATER)
-      // A deferred start would replace the merged state.
+      // The merge waits while the process has yet to run its `init` after a move, because that `init` would replace the
+      // merged state.
       const mayFreeze = process === undefined || process.isMovable ||
         (process.isFrozen && process.deferredStart === undefined)
-      // Instances of different lives are not merged: the claim of the later life ends the other instance.
-      const isOtherLife = hasLife(claim) && hasLife(theirs.claim) &&
+      // Instances of different registrations (lives) of a durable name are not merged: the later registration makes the
+      // other instance stop.
+      const isOtherRegistration = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)
-      if (!mayFreeze || isOtherLife) return Exit.succeed(RETRY_LATER)
+      if (!mayFreeze || isOtherRegistration) return Exit.succeed(RETRY_LATER)
       if (claim.merged.includes(id)) return this.#commitMerge(process, id)
       if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(RETRY_LATER)
-      // The row of a cached process already has every change that either instance has acknowledged.
+      // If the stored row is the process's source of truth, the sent state is ignored, because the row already has
+      // every change that either instance has acknowledged.
       const isCached = process !== undefined && this.#sharing.isCached(process)
-      const recalling = (withState && !isCached) || process === undefined
+      const mergeLastSnapshot = (withState && !isCached) || process === undefined
         ? undefined
         : this.#mergeLastSnapshot(process, theirs)
-      if (recalling !== undefined) return Effect.as(recalling, RETRY_LATER)
+      if (mergeLastSnapshot !== undefined) return Effect.as(mergeLastSnapshot, RETRY_LATER)
       const undecodable = withState && process !== undefined && !isCached
         ? this.#whyUndecodable(process, claim, theirs, state)
         : undefined
-      const isRaised = process !== undefined && this.#raisedAbove.get(process)?.has(theirs.section) === true
-      if (undecodable !== undefined && !isRaised) return Exit.succeed({ ...RETRY_LATER, undecodable })
+      const hasOutrankedSender = process !== undefined &&
+        this.#outrankedNodes.get(process)?.has(theirs.section) === true
+      if (undecodable !== undefined && !hasOutrankedSender) return Exit.succeed({ ...RETRY_LATER, undecodable })
       if (undecodable !== undefined) {
         const detail = `this instance continues without the state from "${
           nodeOf(theirs.section)
@@ -127,7 +137,8 @@ export class ConflictMerger {
         core.reports.emit({ _tag: "StateLost", ref: process!.ref, detail: detail + undecodable })
       }
       return Effect.flatMapEager(process?.lifecycle.freeze("merge") ?? Exit.void, (): Effect.Effect<MergeReply> => {
-        // The claim is read again, because a handler may have changed or ended it before the process froze.
+        // The registry entry is read again, because a handler may have changed the entry or deleted the process before
+        // it froze.
         const claim = core.names.entry(sworm, name)?.claim
         if (claim === undefined || (process !== undefined && !process.lifecycle.isStopped)) {
           return Exit.succeed(RETRY_LATER)
@@ -136,9 +147,10 @@ export class ConflictMerger {
         const merged = hasImage && !isCached && !isAlreadyMerged(process, claim, theirs.section, snapshot)
           ? this.#mergeImages(process, claim, theirs, state, attachments)
           : "mine"
-        // The timers of an `"eachCall"` instance are part of its image, so they were merged with the image.
-        const isInImage = process?.isAtomic === true && (hasImage || this.#hasSnapshotOf(process, theirs))
-        if (process !== undefined && !isInImage) reportClaimedTimers(core, process, claim, theirs)
+        // No dropped timers are reported for an `"eachCall"` instance here, because its timers were merged together
+        // with its state.
+        const areTimersMerged = process?.isAtomic === true && (hasImage || this.#hasSnapshotOf(process, theirs))
+        if (process !== undefined && !areTimersMerged) reportClaimedTimers(core, process, claim, theirs)
         const isRecalled = process !== undefined && !withState && this.#hasSnapshotOf(process, theirs)
         if (isRecalled) this.#snapshotSearches.get(process)?.set(id, true)
         process?.snapshots?.ancestry.recordMergeOfInstance(theirs.section, theirs.claim, merged !== "mine")
@@ -149,7 +161,7 @@ export class ConflictMerger {
           includesResponses: merged !== "mine"
         })
         const epoch = Math.max(core.names.nextEpoch(sworm, name), theirs.claim.epoch + 1)
-        if (process !== undefined) this.#raisedAbove.get(process)?.delete(theirs.section)
+        if (process !== undefined) this.#outrankedNodes.get(process)?.delete(theirs.section)
         core.parts.fork(Metric.update(resolvedConflicts, 1))
         core.reports.log.add("Conflict", sworm, name, nodeOf(theirs.section))
         const combinedClaim = isCached && hasDetailsInRow(process, claim, theirs.claim)
@@ -166,7 +178,8 @@ export class ConflictMerger {
             groups,
             extras,
             metadata,
-            // The other instance's state contains every state that was merged into it.
+            // The instances that were merged into the other instance count as merged here, too, if that instance has
+            // sent its state.
             merged: union(withState ? theirs.claim.merged : [], claim.merged, [id]).slice(-MAX_MERGED)
           }
         })
@@ -224,13 +237,14 @@ export class ConflictMerger {
     const confirmation = (version: number): MergeReply => ({ ok: true, version, isRecalled: isRecalled || undefined })
     return Effect.flatMapEager(
       process?.snapshots?.commit ?? Exit.succeed(STORED),
-      (kept) => Exit.succeed(kept === STORED ? confirmation(replica.version(replica.own)) : RETRY_LATER)
+      (commitOutcome) =>
+        Exit.succeed(commitOutcome === STORED ? confirmation(replica.version(replica.own)) : RETRY_LATER)
     )
   }
 
   /**
    * Merges the other instance's state into the process. Returns whose state the process now has, which decides whose
-   * state lineage continues.
+   * state history (`continuity`) continues.
    */
   #mergeImages(
     process: LocalProcess,
@@ -245,7 +259,7 @@ export class ConflictMerger {
       : Exit.succeed({ ...attachments, state: undefined })
     const { claim, section } = theirs
     if (decoded._tag === "Failure") {
-      // If the merge needed the state, its loss has been reported already.
+      // The dropped state is reported only if the merge didn't need it. Otherwise, its loss has been reported already.
       if (!this.#needsOtherState(process, mine, theirs)) {
         reportUndecoded(this.#core, process, mine, { section, ...claim })
       }
@@ -267,7 +281,7 @@ const isAlreadyMerged = (
   { snapshots }: LocalProcess,
   { merged }: Claim,
   holder: SectionId,
-  kept: SnapshotId | undefined
+  snapshotId: SnapshotId | undefined
 ): boolean =>
-  snapshots !== undefined && kept !== undefined &&
-  includesState([...snapshots.ancestry.after, ...merged], { holder, ...kept })
+  snapshots !== undefined && snapshotId !== undefined &&
+  includesState([...snapshots.ancestry.after, ...merged], { holder, ...snapshotId })

@@ -1,7 +1,7 @@
 /**
- * Handles instances whose writes a store has rejected, because another instance has written its claim or snapshot
- * first, or at a higher epoch. This happens when the other side of a network partition runs the process, or has run it.
- * The changes of a rejected instance are not acknowledged.
+ * Handles instances whose writes a store has rejected, because another instance has written the name's record or a
+ * snapshot first, or at a higher epoch. This happens when the other side of a network partition runs the process, or
+ * has run it. The changes of a rejected instance are not acknowledged.
  *
  * Normally the partition heals, both claims meet in the registry, and conflict resolution raises the survivor's epoch
  * above both. But the other instance may have left memory meanwhile, or may have been lost with its side. Only the
@@ -31,10 +31,12 @@ import type { NamedProcess } from "../storage/snapshots/storedAnswers.ts"
 import { polling } from "../util/loops.ts"
 
 const POLL_MS = 1000
-/** The pause between attempts to close an instance that has ended. */
-const END_RETRY_MS = 100
-/** How long the other instance must store nothing before this instance overtakes it while a member is dead. */
-const QUIET_MS = 15_000
+/** The pause between attempts to close an instance whose process has been deleted elsewhere. */
+const CLOSE_RETRY_MS = 100
+/**
+ * How long another instance must have stored nothing before this node's instance supersedes it, while a member is dead.
+ */
+const OTHER_INSTANCE_IDLE_MS = 15_000
 
 interface OutdatedInstance {
   readonly sworm: string
@@ -45,27 +47,35 @@ interface OutdatedInstance {
    */
   readonly stored: DurableName
   readonly isRecord: boolean
-  /** The registrations of the claim that was rejected. The name may have ended and been registered again since. */
+  /**
+   * The registrations of this node's instance when its write was rejected. The process may have been deleted and
+   * registered again since.
+   */
   readonly registrations: ReadonlyArray<string>
   /** The other instance's last snapshot, and when this node first saw that snapshot. */
   otherSnapshot: { readonly snapshot: string; readonly sinceMs: number } | undefined
 }
 
 /**
- * Returns the stored claim if it is a rival: a claim that was registered concurrently with `claim`, and stored first.
+ * Returns the registry entry (claim) from the name store if it is a rival of `claim`: another node has registered the
+ * same name concurrently, and its write was stored first.
  */
 const rivalOf = ({ registrations, stored }: OutdatedInstance, claim: Claim | undefined): Claim | undefined =>
   claim !== undefined && includesAll(claim.registrations, registrations) && isRival(stored.claim, claim)
     ? stored.claim
     : undefined
 
+/**
+ * Tracks this node's instances whose writes a store has rejected, and closes them or lets them supersede the other
+ * instance.
+ */
 export class OutdatedInstances {
   readonly #core: Core
   readonly #ends: Ends
   readonly #merger: SnapshotParts["merger"]
   readonly #finalStates: SnapshotParts["finalStates"]
   readonly #rows: SnapshotParts["rows"]
-  /** Processes that are about to close, since a store has the end of their registration. */
+  /** The processes that are about to close, since a store shows that they have been deleted. */
   readonly #endingProcesses = new WeakSet<LocalProcess>()
   readonly #durable: DurableNames
   readonly #instances = new Map<string, OutdatedInstance>()
@@ -79,7 +89,7 @@ export class OutdatedInstances {
     this.#finalStates = finalStates
   }
 
-  /** Called when the name store has rejected this node's claim in favour of `stored`. */
+  /** Called when the name store has rejected this node's write of a name, because the store has the record `stored`. */
   onClaimRejected(sworm: string, name: string, outcome: Exclude<WriteOutcome, "written">, stored: DurableName): void {
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined) return
@@ -93,12 +103,12 @@ export class OutdatedInstances {
     if (process === undefined) return fork(this.#ends.endHere(sworm, name))
     if (this.#endingProcesses.has(process)) return
     this.#endingProcesses.add(process)
-    // The attempt repeats, because an operation on the name can delay the end. A process that is already ending is
-    // skipped once, so that it can commit its end with its own reason.
+    // The attempt to close the instance repeats, because another operation on the name can delay it. The first attempt
+    // skips a process that is already stopping, so that the process can commit its deletion with its own reason.
     const attempt = (tries: number): Effect.Effect<void> =>
       processes.get(sworm, name) !== process ? Effect.void : Effect.andThen(
         tries === 0 && process.isEnding ? Effect.void : this.#ends.endHere(sworm, name),
-        Effect.flatMap(Effect.sleep(END_RETRY_MS), () => attempt(tries + 1))
+        Effect.flatMap(Effect.sleep(CLOSE_RETRY_MS), () => attempt(tries + 1))
       )
     fork(attempt(0))
   }
@@ -122,7 +132,8 @@ export class OutdatedInstances {
   refusedByRow({ name, sworm }: NamedProcess, row: ProcessRow): void {
     const { authority, members, node, processes } = this.#core.parts
     const { epoch, holder } = row
-    // An unknown writer suggests a second cluster with the same name, which `StoreUse` can't detect.
+    // A warning is logged if the row's writer is not a member. That suggests a second cluster with the same name, which
+    // `StoreUse` can't detect.
     if (members.member(nodeOf(holder)) === undefined) {
       const text =
         `The snapshot store has a newer state of "${name}", from "${nodeOf(holder)}", which is no node of this ` +
@@ -130,7 +141,8 @@ export class OutdatedInstances {
       this.#core.reports.warnAbout({ sworm, name }, text, "unknown holder")
     }
     if (authority !== undefined || isEmptyRow(row) || this.#claimOf(sworm, name) === undefined) return
-    // Without durable names, a writer that is not a member belongs to a second cluster, which must not be overtaken.
+    // An unknown writer counts as lost only if the names are durable. Otherwise, that writer belongs to a second
+    // cluster, whose instance must not be superseded.
     const isLost = members.member(nodeOf(holder)) === undefined
       ? processes.hosted(sworm)?.names === "durable"
       : members.isGone(holder)
@@ -153,7 +165,8 @@ export class OutdatedInstances {
   }
 
   /**
-   * Whether the name store records another instance, in which case the changes of this instance would be lost with it.
+   * Whether the name store has recorded another instance of the process, or its deletion, so that any changes of this
+   * instance would be lost.
    */
   has(process: LocalProcess): boolean {
     const { epoch, name, sworm } = process
@@ -172,10 +185,10 @@ export class OutdatedInstances {
   readonly #poll = polling(
     POLL_MS,
     () => this.#instances.size > 0,
-    () => Effect.forEach([...this.#instances], (entry) => this.#tryToOvertake(...entry), { discard: true })
+    () => Effect.forEach([...this.#instances], (entry) => this.#tryToSupersedeOther(...entry), { discard: true })
   )
 
-  #tryToOvertake(key: string, instance: OutdatedInstance): Effect.Effect<void> {
+  #tryToSupersedeOther(key: string, instance: OutdatedInstance): Effect.Effect<void> {
     const { name, stored, sworm } = instance
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined || (claim.epoch > stored.epoch && rivalOf(instance, claim) === undefined)) {
@@ -191,20 +204,21 @@ export class OutdatedInstances {
           () => this.#raiseEpoch(latest)
         )
     ))
-    // Conflict resolution merges an instance that is in the registry. A released claim doesn't count, because it has no
-    // instance and remains for as long as a member is dead.
+    // If the other instance is in the registry, conflict resolution merges the two, so nothing is done here. A released
+    // registry entry doesn't count, because it has no instance and remains for as long as a member is dead.
     const isOtherInRegistry = directory.view(sworm, name).claims.some(({ claim: { mode }, section }) =>
       section !== node.section && mode !== "released" && !directory.isGone(section)
     )
-    // A paused instance can't merge the row, and would overwrite the record without the other instance's timers.
+    // A paused instance doesn't supersede the other instance either: it can't merge the stored state, and would
+    // overwrite the name's record without the other instance's timers.
     if (isOtherInRegistry || this.#core.parts.processes.get(sworm, name)?.isPaused === true) return Effect.void
     if (authority !== undefined || isClusterWhole(this.#core.parts.members)) return overtake
-    return Effect.flatMap(this.#isOtherQuiet(instance), (isQuiet) => isQuiet ? overtake : Effect.void)
+    return Effect.flatMap(this.#isOtherInstanceIdle(instance), (isQuiet) => isQuiet ? overtake : Effect.void)
   }
 
   /**
-   * Reads the record again, because the other instance may have changed its metadata, groups or aliases since the
-   * rejection.
+   * Reads the name's record from the name store again, because the other instance may have changed its metadata, groups
+   * or aliases since this node's write was rejected.
    */
   #withLatestClaim(instance: OutdatedInstance): Effect.Effect<OutdatedInstance, string> {
     const { name, registrations, stored, sworm } = instance
@@ -217,21 +231,21 @@ export class OutdatedInstances {
     })
   }
 
-  #isOtherQuiet(instance: OutdatedInstance): Effect.Effect<boolean> {
+  #isOtherInstanceIdle(instance: OutdatedInstance): Effect.Effect<boolean> {
     const { name, otherSnapshot, sworm } = instance
     const { node, nowMs, processes } = this.#core.parts
     const isSafe = this.#rows?.isFenced === true && processes.get(sworm, name)?.isAtomic === true
-    if (!isSafe || (otherSnapshot !== undefined && nowMs() - otherSnapshot.sinceMs < QUIET_MS)) {
+    if (!isSafe || (otherSnapshot !== undefined && nowMs() - otherSnapshot.sinceMs < OTHER_INSTANCE_IDLE_MS)) {
       return Effect.succeed(false)
     }
     return Effect.match(this.#rows!.read(instance), {
       onFailure: () => false,
       onSuccess: (last) => {
-        // If only the name store rejects this instance, it continues to write snapshots, which must not count as
-        // activity of the other instance.
+        // This node's own snapshots don't count as activity of the other instance. If only the name store rejects this
+        // instance, the instance continues to write snapshots.
         const snapshot = last?.holder === node.section ? "own" : `${last?.holder} ${last?.epoch} ${last?.seq}`
         if (snapshot === otherSnapshot?.snapshot) return true
-        // The entry is looked up again, because each rejection replaces it.
+        // The entry in `#instances` is looked up again, because each rejected write replaces that entry.
         const current = this.#instances.get(keyOf(sworm, name))
         if (current !== undefined) current.otherSnapshot = { snapshot, sinceMs: nowMs() }
         return false
@@ -239,7 +253,10 @@ export class OutdatedInstances {
     })
   }
 
-  /** Raises this node's epoch above the stored claim, and inherits that claim's registrations and details. */
+  /**
+   * Raises the epoch of this node's instance above that of the instance in the store, and inherits that instance's
+   * registrations, groups, aliases and metadata.
+   */
   #raiseEpoch(instance: OutdatedInstance): void {
     const { name, stored: { claim: other, epoch, holder }, sworm } = instance
     const { names, operations } = this.#core
@@ -255,8 +272,8 @@ export class OutdatedInstances {
     names.attempt(sworm, name, {
       _tag: "Merge",
       epoch: Math.max(epoch + 1, names.nextEpoch(sworm, name)),
-      // An instance that has stored nothing joins the lineage of its rival, and then takes the rival's state from the
-      // store.
+      // If another node has registered the name first, this instance adopts that rival's state history (`continuity`),
+      // and then takes the rival's state from the store.
       continuity: (rivalOf(instance, claim) ?? claim).continuity,
       ...other === undefined ? {} : {
         other: {
@@ -266,8 +283,8 @@ export class OutdatedInstances {
             extras: mergedExtras(claim, other),
             metadata: this.#durable.mergedMetadata(process, claim, other)
           },
-          // The other claim is not listed as merged, because its instance may have acknowledged more changes since the
-          // merged snapshot.
+          // The other instance is not listed as merged, because it may have acknowledged more changes since the
+          // snapshot that was merged.
           merged: claim.merged
         }
       }

@@ -1,7 +1,7 @@
 /**
- * Detects processes that kill their nodes. After a takeover, the process is on probation under the rules of
- * `protocol/rules/suspicion.ts`: each attempt at its work is marked in its claim first, so that the next node can tell
- * which work was running if this node dies.
+ * Detects processes that kill their nodes. After a failover, the process is on probation under the rules of
+ * `protocol/rules/suspicion.ts`: each attempt at its work (a timer, a send or `run`) is first recorded in its registry
+ * entry. If this node dies, that record, the _mark_, tells the next node which work was running.
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
@@ -18,27 +18,34 @@ import { within } from "../util/timeLimit.ts"
 import { type Suspect, SuspectQueue } from "./suspectLine.ts"
 
 /**
- * Attempts are marked for at most this long after a takeover. That is enough, because overdue work is retried
- * immediately.
+ * For at most this long after a failover, a process records each attempt at its work in the registry before the attempt
+ * begins. That is long enough, because overdue work is retried immediately.
  */
 const WATCH_MS = 60_000
 /**
- * The longest time that an attempt waits for its mark to be stored. While the store is unavailable, doing the work
- * matters more than collecting evidence.
+ * The longest time that a suspected process's work waits until the record of that attempt is stored. While the store is
+ * unavailable, doing the work matters more than collecting evidence.
  */
 const MARK_TIMEOUT_MS = 5000
-/** An endless `run` is active whenever its node dies, so only a death within this time counts against it. */
-const ENDLESS_TRIAL_MS = 15_000
+/**
+ * A `run` that never returns is active whenever its node dies, so the process is blamed only if the node dies within
+ * this time after `run` began.
+ */
+const ENDLESS_RUN_TRIAL_MS = 15_000
 
 /**
- * Whether the store has been unavailable since the last takeover or mark, for a reason other than a stall of this node.
+ * Whether the database has been unavailable since the process's last failover or recorded attempt, for a reason other
+ * than a stall of this node.
  */
 const followsOutage = ({ parts }: Core, { atMs }: Rules.Suspicion): boolean => {
   const isSince = (steadyMs = -Infinity): boolean => parts.nowMs() - steadyMs <= parts.wallMs() - atMs
   return isSince(parts.authority?.failedMs) && !isSince(parts.workload.stallEndedMs)
 }
 
-/** Counts a takeover in its claim, if the process may have work that is repeated. */
+/**
+ * Returns the registry entry (claim) with one more failover counted against the process, if the process may have work
+ * that a new node repeats, such as timers, sends or `run`.
+ */
 export const countTakeover = (core: Core, process: LocalProcess, claim: Claim): Claim => {
   const { suspicion, timers } = extrasOf(claim)
   if (suspicion !== undefined && followsOutage(core, suspicion)) {
@@ -58,7 +65,10 @@ interface ProbationParts {
   readonly alarms: Alarms
 }
 
-/** Returns a function that begins the probation of a process, if its claim records a suspicion. */
+/**
+ * Returns a function that begins the probation of a process, if its registry entry says that the process is suspected
+ * of killing nodes.
+ */
 export const makeProbations = (
   core: Core,
   durable: DurableNames
@@ -78,8 +88,8 @@ export const makeProbations = (
 }
 
 /**
- * A trial: the time during which a process is marked. Attempts that run concurrently with `run` share the trial of
- * `run`.
+ * A trial: the time during which a suspected process's registry entry records an attempt at its work, so that a death
+ * of the node is blamed on that attempt. Attempts that run concurrently with `run` share the trial of `run`.
  */
 interface ProbationTrial extends Suspect {
   readonly firstAttempt: Attempt
@@ -88,12 +98,15 @@ interface ProbationTrial extends Suspect {
   endAlarm: Alarm | undefined
 }
 
+/** The probation of one process that is suspected of killing nodes: delays its work until each attempt is recorded. */
 class ProcessProbation implements Probation {
   readonly #parts: ProbationParts
   readonly #process: LocalProcess
   #suspicion: Rules.Suspicion
   readonly #watchedUntilMs: number
-  /** The attempts that wait for a trial, for the stored claim, or for the end of the quarantine. */
+  /**
+   * The attempts at work that wait for their trial, for the registry entry to be stored, or for the quarantine to end.
+   */
   #waitingAttempts: ReadonlyArray<Attempt> = []
   #claimStatus: "unknown" | "awaited" | "stored" = "unknown"
   #trial: ProbationTrial | undefined
@@ -129,14 +142,16 @@ class ProcessProbation implements Probation {
   attempt(attempt: Attempt): void {
     const why = this.quarantine
     if (why !== undefined && attempt.quarantined !== undefined) return attempt.quarantined(why, () => this.release())
-    const isMarked = this.#isWatched(attempt)
-    const isBesideRun = this.#trial?.endAlarm !== undefined && this.#trial.firstAttempt.isOver !== undefined
-    if (why === undefined && (isMarked ? isBesideRun : this.#claimStatus === "stored")) return attempt.begin(() => {})
+    const needsTrial = this.#isWatched(attempt)
+    const isRunOnTrial = this.#trial?.endAlarm !== undefined && this.#trial.firstAttempt.isOver !== undefined
+    if (why === undefined && (needsTrial ? isRunOnTrial : this.#claimStatus === "stored")) {
+      return attempt.begin(() => {})
+    }
     const replaced = this.#waitingAttempts.find(({ label }) => label === attempt.label)
     this.#waitingAttempts = [...this.#waitingAttempts.filter((other) => other !== replaced), attempt]
     replaced?.dropped?.()
-    if (why !== undefined) this.#awaitRelease()
-    else if (isMarked) this.#awaitTrial(attempt)
+    if (why !== undefined) this.#awaitQuarantineEnd()
+    else if (needsTrial) this.#awaitTrial(attempt)
     else this.#awaitClaim()
   }
 
@@ -156,7 +171,10 @@ class ProcessProbation implements Probation {
     for (const attempt of this.#takeWaiting()) this.attempt(attempt)
   }
 
-  /** Waits until the claim is stored, because the takeover count in the claim must survive the death of this node. */
+  /**
+   * Waits until the process's registry entry (claim) is stored, because its count of failovers must survive the death
+   * of this node.
+   */
   #awaitClaim(): void {
     if (this.#claimStatus !== "unknown") return
     this.#claimStatus = "awaited"
@@ -177,7 +195,7 @@ class ProcessProbation implements Probation {
     fork(Effect.map(within(this.#parts.alarms, MARK_TIMEOUT_MS, stored, Effect.void), onStored))
   }
 
-  #awaitRelease(): void {
+  #awaitQuarantineEnd(): void {
     this.#quarantineAlarm ??= this.#parts.alarms.in(this.#suspicion.untilMs - this.#process.wallMs(), () => {
       this.#quarantineAlarm = undefined
       this.#retryWaiting()
@@ -193,7 +211,8 @@ class ProcessProbation implements Probation {
   #awaitTrial(firstAttempt: Attempt): void {
     if (this.#trial !== undefined) return
     const { core, suspectQueue } = this.#parts
-    // The trial begins after a yield, because the previous trial may end in the middle of a change to its claim.
+    // The trial begins after a yield, because the previous trial may end while its process's registry entry is being
+    // changed.
     const begin = (isApart: boolean): void =>
       core.parts.fork(Effect.map(Effect.yieldNow, () => this.#markAndBegin(trial, isApart)))
     const trial: ProbationTrial = this.#trial = { firstAttempt, begin, markedMs: undefined, endAlarm: undefined }
@@ -218,7 +237,7 @@ class ProcessProbation implements Probation {
       if (this.#trial !== trial) return
       const pass = (isUntried?: boolean): void => this.#passTrial(trial, isUntried === true)
       trial.endAlarm = this.#parts.alarms.in(
-        Math.min(this.#suspicion.trialMs, isEndless ? ENDLESS_TRIAL_MS : Infinity),
+        Math.min(this.#suspicion.trialMs, isEndless ? ENDLESS_RUN_TRIAL_MS : Infinity),
         pass
       )
       const markedAttempt = this.#waitingAttempts.find((attempt) => attempt.label === label)
@@ -242,8 +261,8 @@ class ProcessProbation implements Probation {
     this.#trial = undefined
     if (trial.endAlarm !== undefined) alarms.cancel(trial.endAlarm)
     const { markedMs } = trial
-    // A stall that has cost the node its lease counts as a death, so the mark stays. An outage of the store doesn't
-    // count.
+    // If this node has stalled and lost its lease during the trial, that counts as a death, so the attempt stays
+    // recorded in the registry. A lease that was lost through an outage of the database doesn't count.
     const hasStalled = authority?.holds() === false && workload.stallEndedMs > (markedMs ?? 0)
     if (markedMs !== undefined && !hasStalled) this.#writeSuspicion(suspicion)
     suspectQueue.leave(trial)
@@ -259,7 +278,8 @@ class ProcessProbation implements Probation {
     this.#quarantineAlarm = undefined
     if (this.#trial !== undefined) this.#endTrial(this.#trial, { ...this.#suspicion, mark: undefined })
     const waiting = this.#takeWaiting()
-    // `run` survives a failed move, so its attempt continues to wait.
+    // A waiting attempt to start `run` stays queued, because `run` survives a failed move. All other attempts are
+    // dropped.
     this.#waitingAttempts = waiting.filter(({ isOver }) => isOver !== undefined)
     for (const attempt of waiting) attempt.dropped?.()
   }

@@ -29,16 +29,20 @@ export interface ResetParts
 
 type Reset = Effect.Effect<ProcessRef, NotRegistered | RegisterError>
 
-/** How long the holder waits until the new state is stored. */
+/** How long the node that runs a reset process waits until the new state is stored. */
 const STORE_TIMEOUT_MS = 10_000
 const POLL_MS = 20
 
-/** The holder's response. `"running"` means that the process was not paused, and retains its state. */
+/**
+ * The response of the process's node to a reset. `"running"` means that the process was not paused, and retains its
+ * state.
+ */
 type ResetResponse = ReplyOf<typeof Method.reset>
 
+/** Implements `reset`, both on the calling node and on the node that runs the process. */
 export class Resetting {
   readonly #parts: ResetParts
-  /** The number of resets that wait for the commit of a process. */
+  /** For each process, the number of resets that wait until its new state is stored. */
   readonly #pendingResets = new WeakMap<LocalProcess, number>()
 
   constructor(parts: ResetParts) {
@@ -53,10 +57,11 @@ export class Resetting {
     const { core, givenUps, takeovers } = this.#parts
     const { directory } = core.parts
     const isFreed = !directory.isClaimed(sworm, name) && givenUps.find(sworm, name) !== undefined
-    // A permanent failure doesn't free a durable name, so such a process can only be woken from its record.
+    // A durable name without a registry entry may be asleep: a permanent failure doesn't free such a name, so its
+    // process must be woken from the name store.
     const maySleep = directory.isStored(sworm) && !directory.isClaimed(sworm, name)
-    const needsResume = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
-    return needsResume
+    const shouldResume = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
+    return shouldResume
       ? this.#resume(sworm, name, dropState)
       : takeovers.reset(sworm, name) ?? this.#register(sworm, name, dropState)
   }
@@ -92,7 +97,7 @@ export class Resetting {
     const notRegistered = Effect.fail(new NotRegistered({ sworm, name: nameOrAlias }))
     const awaitRunning = (last: ProcessRef, aboveEpoch: number): Reset =>
       retrying(core, operation, START_TIMEOUT_MS, () => {
-        // The process has ended or fallen asleep since it was reset.
+        // The wait ends if the process has been deleted or has fallen asleep since it was reset.
         if (!directory.isClaimed(sworm, last.name)) return Exit.succeed(last)
         const ref = directory.ref(sworm, last.name)
         return ref !== undefined && ref.epoch > aboveEpoch ? Exit.succeed(ref) : again
@@ -101,8 +106,11 @@ export class Resetting {
       const name = directory.resolve(sworm, nameOrAlias)?.name ?? nameOrAlias
       if (!directory.isClaimed(sworm, name)) {
         const retry = () => directory.isClaimed(sworm, name) ? attempt() : again
-        const awake = Effect.flatMap(untilAwake(core, sworm, name), retry)
-        return Effect.flatMap(waking.wake(sworm, name), (woken) => woken === "absent" ? notRegistered : awake)
+        const awaitWakeAndRetry = Effect.flatMap(untilAwake(core, sworm, name), retry)
+        return Effect.flatMap(
+          waking.wake(sworm, name),
+          (woken) => woken === "absent" ? notRegistered : awaitWakeAndRetry
+        )
       }
       const ref = directory.ref(sworm, name)
       const type = directory.view(sworm, name).claims[0]?.claim.spec?.type
@@ -144,10 +152,12 @@ export class Resetting {
     dropsState: boolean
   ): Effect.fn.Return<ResetResponse> {
     const { core: { names, parts: { directory, processes } }, takeovers } = this.#parts
-    // The request may be meant for an earlier run of this node, or may have arrived while the node is leaving.
+    // The response is "busy" if this node doesn't host the sworm. The request may be meant for an earlier boot of this
+    // node, or may have arrived while the node is leaving.
     if (processes.hosted(sworm) === undefined && names.entry(sworm, name)?.claim?.mode !== "adopted") return "busy"
     const isDurable = processes.hosted(sworm)?.names === "durable"
-    // A process whose name is not durable pauses if it has failed to start after a move.
+    // A process whose name is not durable is reset here only if it is paused, which happens if it has failed to start
+    // after a move.
     if (!isDurable && processes.get(sworm, name)?.isPaused !== true) return "not durable"
     if (isDurable && dropsState && this.#mayForgetSenders(sworm, name)) {
       if (!(yield* Effect.isSuccess(this.#parts.durable.dropSenders(sworm, name)))) return "busy"
@@ -155,34 +165,36 @@ export class Resetting {
     const before = processes.get(sworm, name)
     const registrations = registrationsOf(directory.view(sworm, name).claims)
     if (!dropsState) return before === undefined ? "busy" : before.lifecycle.endPause() ? "restarts" : "running"
-    const isBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.lifecycle.reset()
+    const hasResetBegun = before === undefined ? yield* takeovers.startFromArgs(sworm, name) : before.lifecycle.reset()
     const process = processes.get(sworm, name)
-    if (!isBegun || process === undefined) return "busy"
+    if (!hasResetBegun || process === undefined) return "busy"
     this.#reportDrop(process.ref)
     const { snapshots } = process
     if (snapshots === undefined) return "restarts"
-    // The flag also discards a stored state that the process has not read yet.
+    // Setting `isReset` also discards a stored state that the process has not read yet.
     snapshots.row.isReset = true
-    const countPending = (delta: number): void => {
+    const changePendingCount = (delta: number): void => {
       this.#pendingResets.set(process, (this.#pendingResets.get(process) ?? 0) + delta)
       if (this.#pendingResets.get(process) === 0) snapshots.row.isReset = false
     }
-    countPending(1)
+    changePendingCount(1)
     const isStored = (): boolean => {
       snapshots.schedule(0)
-      // A process that calls `stop` or is unregistered may end without another snapshot.
+      // A deletion also ends the wait, because a process that calls `stop` or is unregistered may never store another
+      // snapshot.
       return snapshots.isStored || areEnded(registrations, directory.view(sworm, name).tombed)
     }
     const stored = yield* Effect.repeat(Effect.sleep(POLL_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),
-      Effect.ensuring(Effect.sync(() => countPending(-1)))
+      Effect.ensuring(Effect.sync(() => changePendingCount(-1)))
     )
     return stored._tag === "Some" ? "restarts" : "not stored"
   })
 
   /**
-   * Whether the reset may discard what the process remembers of its senders. Without a process, or while another
-   * instance may be running, only the mark in the name's record can answer that, so the result is `true`.
+   * Whether the reset may discard the process's memory of the sends that it has received. If the process doesn't run
+   * here, or another instance may be running, only the name store knows whether there is such data, so the result is
+   * `true`.
    */
   #mayForgetSenders(sworm: string, name: string): boolean {
     const { authority, directory, members, processes } = this.#parts.core.parts

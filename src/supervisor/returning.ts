@@ -1,7 +1,8 @@
 /**
- * Rejoining after an eviction (PROTOCOL R11). This node was unreachable for longer than the other nodes retain
- * tombstones for it, so its view may contain registrations that have ended since. The node drops that view and syncs
- * again. Each of its own processes is registered again if the name is free, and stopped if another node holds the name.
+ * Rejoining after an eviction (rule R11 in protocol.md). This node was unreachable for longer than the other nodes
+ * remember deletions for it, so its registry may contain processes that have been deleted since. The node drops its
+ * registry and syncs again. Each of its own processes is registered again if the name is free, and stopped if another
+ * node holds the name.
  *
  * If three sides of a partition meet at the same time, each may yield to another. The last node to rejoin then has no
  * cluster to return to, so it preserves all names that it knew, regardless of `onReturn`.
@@ -29,27 +30,28 @@ interface OwnName {
   readonly sworm: string
   readonly name: string
   readonly claim: Claim
-  /** The process that had the name before. */
+  /** The instance that ran under this name before this node began to rejoin. */
   readonly process: LocalProcess | undefined
   readonly adopted?: Adopted | undefined
 }
 
 type OwnNames = ReadonlyArray<OwnName>
 
-/** The last known state of a name. */
+/** What this node's registry said about a name before the node dropped that registry to rejoin. */
 interface LastKnownName {
   readonly sworm: string
   readonly name: string
   readonly epoch: number
   readonly top: Held | undefined
-  /** Registrations that have ended. */
+  /** The ids of the name's registrations that have been deleted. */
   readonly ended: ReadonlyArray<string>
   readonly reason: EndReason
 }
 
 /**
- * What happens to this node's processes. `"merge"` applies if another run with the same id had replaced this node for a
- * while (R15). Other nodes may have restarted the processes then, so duplicates are merged as after a partition.
+ * What happens to this node's processes when it rejoins. `"merge"` applies if another boot with the same node id had
+ * replaced this node for a while (rule R15 in protocol.md). Other nodes may have restarted the processes then, so
+ * duplicates are merged as after a network partition.
  */
 export type ReturnMode = "register" | "stop" | "merge"
 
@@ -64,14 +66,14 @@ export const rejoinCluster = (
     const knownNames = knownNamesOf(core, convergence)
     const own = ownNamesOf(core)
     core.names.clear()
-    // The sources of these instances will never commit their moves.
+    // Instances that were still moving here are closed, because their source nodes will never commit these moves.
     for (const process of [...processes.all()]) {
       if (process.status === "prepared") finalStates.exit(process, "superseded")
     }
     return Effect.flatMap(convergence.rejoin(), ({ isLast }) => {
-      publishEnds(core, knownNames)
-      // The last node resumes its processes under their old registrations, so that the ends which other nodes have
-      // published still apply.
+      publishDeletions(core, knownNames)
+      // The last node to rejoin resumes its processes under their old registrations, so that the deletions which other
+      // nodes have published still apply.
       const restoration = restoreOwnNames(core, finalStates, own, isLast && mode === "stop" ? "merge" : mode)
       if (isLast) preserveNamesOfOthers(core, knownNames, () => true)
       else if (mode === "register") preserveNamesOfOthers(core, knownNames, convergence.isForgotten)
@@ -91,8 +93,8 @@ const ownNamesOf = (core: Core): OwnNames => {
     if (claim === undefined) continue
     const process = processes.get(sworm, name)
     if (isServing(claim)) own.push({ sworm, name, claim, process, adopted: core.adopted.get(keyOf(sworm, name)) })
-    // A released name belongs to its successor only if the successor serves it, because prepared instances are dropped,
-    // too.
+    // A name that this node has handed over is still restored here unless some instance serves it, because rejoining
+    // nodes drop the instances of unfinished moves.
     else if (claim.mode === "released" && !directory.view(sworm, name).claims.some((held) => isServing(held.claim))) {
       own.push({ sworm, name, claim: { ...claim, successor: undefined }, process })
     }
@@ -103,9 +105,9 @@ const ownNamesOf = (core: Core): OwnNames => {
 const isServing = ({ mode }: Claim): boolean => mode === "live" || mode === "adopted"
 
 /**
- * Preserves the names that other nodes on this side of the partition held, and that the cluster doesn't know. If those
- * nodes are dead, any host can then start the processes. `hasLostClaims` says whether the cluster lacks the claims of a
- * section.
+ * Publishes the names that other nodes on this side of the network partition held, and that the cluster doesn't know.
+ * If those nodes are dead, any host can then start the processes. `hasLostClaims` says whether the cluster lacks the
+ * registry entries of a node.
  */
 const preserveNamesOfOthers = (
   core: Core,
@@ -123,7 +125,7 @@ const preserveNamesOfOthers = (
   }
 }
 
-/** Whether a name waits for any host, or for `holder`. */
+/** Whether a registry entry says that its process waits to be started, by any host or by the node `holder`. */
 const isWaiting = ({ mode, successor }: Claim, holder?: SectionId): boolean =>
   mode === "released" && (successor === undefined || successor === holder)
 
@@ -139,10 +141,11 @@ const knownNamesOf = (core: Core, convergence: Convergence): ReadonlyArray<LastK
 }
 
 /**
- * Publishes what ended in this node's partition (R2). Other nodes may also have seen epochs that were used there, so an
- * empty tombstone makes the holder continue above them (H5).
+ * Publishes the deletions that happened on this node's side of the network partition (rule R2 in protocol.md). For
+ * other names, a tombstone without registrations makes the running instance continue above the epochs that were used on
+ * this side, which other nodes may have seen (hazard H5 in protocol.md).
  */
-const publishEnds = (core: Core, knownNames: ReadonlyArray<LastKnownName>): void => {
+const publishDeletions = (core: Core, knownNames: ReadonlyArray<LastKnownName>): void => {
   for (const { ended, epoch, name, reason, sworm, top: before } of knownNames) {
     const { claims } = core.parts.directory.view(sworm, name)
     const [top] = claims
@@ -168,24 +171,28 @@ const restoreOwnNames = (
   const closing: Array<Effect.Effect<void>> = []
   for (const ownName of own) {
     const { claim, name, process, sworm } = ownName
-    // The process may have ended while the node was rejoining.
+    // A process that was deleted while the node was rejoining is skipped.
     if (process !== undefined && processes.get(sworm, name) !== process) continue
     if (claim.mode === "adopted" && core.adopted.get(keyOf(sworm, name)) !== ownName.adopted) continue
     const others = directory.view(sworm, name).claims
     const currentClaim = core.names.entry(sworm, name)?.claim
-    // The other nodes have reserved the name for this node, and the process has resumed already.
+    // Nothing is left to do if the process has resumed already, because the other nodes had reserved its name for this
+    // node.
     if (currentClaim !== undefined && isServing(currentClaim)) kept++
     else if (mode === "merge") {
       writeClaim(core, finalStates, withOldRegistrations(core, ownName))
       kept++
     } else if (mode === "register" && others.every((other) => isWaiting(other.claim, node.section))) {
-      // A durable process may be asleep or deleted, and its record shows that only under the old registrations.
+      // A durable process keeps its old registrations. The process may be asleep or deleted, and the name store shows
+      // that only under those registrations.
       const isAlone = others.length === 0 || areDifferentLives(claim.registrations, registrationsOf(others))
-      const resumes = hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)
+      const keepsRegistrations = hasLife(claim) || (processes.hosted(sworm)?.names === "durable" && isAlone)
       writeClaim(
         core,
         finalStates,
-        resumes ? withOldRegistrations(core, ownName) : withNewRegistration(core, ownName, registrationsOf(others))
+        keepsRegistrations
+          ? withOldRegistrations(core, ownName)
+          : withNewRegistration(core, ownName, registrationsOf(others))
       )
       kept++
     } else if (!isWaiting(claim)) {
@@ -202,9 +209,11 @@ const withNewRegistration = (core: Core, own: OwnName, waitingRegistrations: Rea
   const { node, stamps, wallMs } = core.parts
   const epoch = core.names.nextEpoch(sworm, name)
   const start = stamps.next(wallMs())
-  // A row records the end of its process under the old registrations, so a process with a row retains them.
+  // If the stored row records the process's deletion, the process keeps its old registrations, because such a deletion
+  // refers to them.
   const hasRow = process?.snapshots?.storage.storesOrders(process) === true
-  // The new registration is numbered by a stamp, which is far above the numbers of this node's ordinary registrations.
+  // The new registration gets a timestamp as its number, which is far above the numbers of this node's ordinary
+  // registrations.
   const registrations = union(
     hasRow ? claim.registrations : [registrationId(start, node.section)],
     waitingRegistrations
@@ -213,16 +222,17 @@ const withNewRegistration = (core: Core, own: OwnName, waitingRegistrations: Rea
 }
 
 /**
- * Resumes a process under its old registrations. If those have ended, or a duplicate exists, the reconciler handles that.
+ * Returns the registry entry with which a process resumes under its old registrations. If those have been deleted, or a
+ * duplicate instance exists, the reconciler handles that later.
  */
 const withOldRegistrations = (core: Core, own: OwnName): OwnName => {
   const { claim, name, sworm } = own
   const { directory, members } = core.parts
-  const isElsewhere = directory.view(sworm, name).claims
+  const isServedElsewhere = directory.view(sworm, name).claims
     .some((other) => isServing(other.claim) && !members.isGone(other.section))
-  // The epoch must rise, because the replaced run's claim has the same epoch, which others have seen as a fencing
-  // token.
-  const epoch = isElsewhere ? claim.epoch : core.names.nextEpoch(sworm, name)
+  // Unless another node serves the name, the epoch rises. The boot that replaced this node used the same epoch, which
+  // other nodes have seen as a fencing token.
+  const epoch = isServedElsewhere ? claim.epoch : core.names.nextEpoch(sworm, name)
   return { ...own, claim: { ...claim, epoch } }
 }
 
@@ -232,7 +242,8 @@ const writeClaim = (core: Core, finalStates: FinalStates, { claim: newClaim, nam
     return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarlyChanges(process, newClaim) })
   }
   if (newClaim.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: newClaim })
-  // A crashed process could not restart while it had no claim, so the name is released for its home to start.
+  // A crashed process could not restart while it had no registry entry, so the name is released, and its home node
+  // starts the process.
   if (process !== undefined) finalStates.exit(process, "superseded")
   const { epoch, registrations } = newClaim
   core.names.apply(sworm, name, { _tag: "Decline", from: newClaim, epoch, registrations, successor: undefined })

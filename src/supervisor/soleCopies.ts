@@ -1,7 +1,7 @@
 /**
- * Raises the epoch of an instance that a fenced store has rejected although no other instance exists (PROTOCOL H5).
- * That happens if all nodes that knew the stored epoch are lost: after a restart of the whole cluster, or with one side
- * of a partition.
+ * Raises the epoch of an instance that a fenced store has rejected although no other instance exists (hazard H5 in
+ * protocol.md). That happens if all nodes that knew the stored epoch are lost: after a restart of the whole cluster, or
+ * with one side of a network partition.
  *
  * An instance rises above the stored token only if
  * 1. the token's writer is a member, or began before all members: such a writer belongs to an earlier cluster. Of two
@@ -18,34 +18,42 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import { MAX_PLAUSIBLE_EPOCH } from "../protocol/rules/claims.ts"
 import { about, info } from "../util/log.ts"
 
-/** The timeout for the members' responses. The rejected write waits meanwhile. */
+/**
+ * How long this node waits for the other members to confirm that it runs the process. The rejected write waits
+ * meanwhile.
+ */
 const CONFIRM_TIMEOUT_MS = 1000
 /**
- * A node's `boot` is its start time. Programs may also give `Fenced.make` tokens of their own, with a counter as
- * `boot`. Such a writer is not a node of an earlier cluster, and may be alive, so it is never overtaken.
+ * The maximum age of a fencing token's `boot` for the token to count as a node's. A node's `boot` is its start time,
+ * but programs may give `Fenced.make` tokens of their own, with a counter as `boot`. Such a writer may be alive, so it
+ * is never superseded.
  */
-const MAX_AGE_MS = 1e12
+const MAX_BOOT_AGE_MS = 1e12
 
-/** Returns whether the process has an epoch above the stored token afterwards. */
+/**
+ * Raises the process's epoch above the stored fencing token if that is safe. Returns whether the epoch is above the
+ * token afterwards.
+ */
 export const overtake = (core: Core, process: LocalProcess, stored: FencingToken): Effect.Effect<boolean> =>
   Effect.gen(function* () {
     const { members, node, wallMs } = core.parts
     const { name, sworm } = process
-    const mayRise = (): boolean =>
+    const mayRaiseEpoch = (): boolean =>
       isSoleHolder(core, process) && isFromThisOrEarlierCluster(core, stored) && isOnlySide(core, process.hosted)
     // A corrupt token must not raise the epoch so far that no room is left for later epochs.
     const isPlausible = Number.isSafeInteger(stored.epoch) && stored.epoch < MAX_PLAUSIBLE_EPOCH
-    if (!isPlausible || wallMs() - stored.boot > MAX_AGE_MS || !mayRise()) return false
+    if (!isPlausible || wallMs() - stored.boot > MAX_BOOT_AGE_MS || !mayRaiseEpoch()) return false
     const otherMemberIds = (): ReadonlyArray<string> =>
       members.view().present.map(({ id }) => id).filter((id) => id !== node.id)
     const queriedIds = otherMemberIds()
     const confirmations = yield* Effect.forEach(queriedIds, (id) => confirmsHolder(core, process, id), {
       concurrency: "unbounded"
     })
-    if (confirmations.includes(false) || otherMemberIds().some((id) => !queriedIds.includes(id)) || !mayRise()) {
+    if (confirmations.includes(false) || otherMemberIds().some((id) => !queriedIds.includes(id)) || !mayRaiseEpoch()) {
       return false
     }
-    // A write to another key may have raised the epoch meanwhile.
+    // The epoch may be high enough already, because a write to another key of the fenced store may have raised it
+    // meanwhile.
     if (process.epoch > stored.epoch) return true
     const epoch = Math.max(stored.epoch + 1, core.names.nextEpoch(sworm, name))
     core.names.apply(sworm, name, { _tag: "Rise", epoch, isRunning: true })
@@ -69,7 +77,7 @@ const isSoleHolder = ({ names, operations, parts }: Core, process: LocalProcess)
     section !== node.section && claim.mode !== "released" && !directory.isGone(section)
   )
   if (hasRival) return false
-  // A move or a merge chooses the next epoch itself.
+  // The epoch isn't raised during a move or a merge, which chooses the next epoch itself.
   if (status === "closed" || status === "frozen" || operations.isUnderWay(sworm, name)) return false
   return claims[0]?.section === node.section && names.entry(sworm, name)?.claim?.mode === "live"
 }
@@ -87,7 +95,7 @@ const isOnlySide = ({ parts: { authority, members }, quorum }: Core, hosted: Hos
   return hosted.placement.survives !== undefined || 2 * (hosted.placement.quorum ?? 0) > all.length
 }
 
-/** Whether a member knows this node as the holder. */
+/** Asks the member `id` whether, according to its registry, the process runs on this node. */
 const confirmsHolder = (
   { parts: { node, requests } }: Core,
   { name, sworm }: LocalProcess,

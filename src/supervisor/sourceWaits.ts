@@ -1,13 +1,14 @@
 /**
- * Tracks prepared instances that have seen a serving instance with a higher epoch, but not yet the claim of their
- * source (PROTOCOL R6). They wait up to `handoffTimeout` for that claim, because the source may have released the only
- * state to them.
+ * Tracks instances that are moving to this node, and have seen a serving instance with a higher epoch, but not yet the
+ * registry entry (claim) of their source node (rule R6 in protocol.md). They wait up to `handoffTimeout` for that
+ * entry, because the source may have handed the only copy of the state to them.
  */
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { later } from "../util/alarms.ts"
 
+/** Limits how long an instance that is moving here waits for the registry entry of its source node. */
 export class SourceWaits {
   readonly #core: Core
   readonly #onTimeout: (process: LocalProcess) => void
@@ -18,10 +19,14 @@ export class SourceWaits {
     this.#onTimeout = onTimeout
   }
 
-  /** Starts the wait of an instance on the first call, and returns whether the instance has time left. */
+  /**
+   * Returns whether an instance should keep waiting for the registry entry of its source node. The first call starts
+   * the timeout.
+   */
   awaits(process: LocalProcess): boolean {
     const { authority, fork, nowMs, options } = this.#core.parts
-    // A strict store delivers all claims in order, so a missing claim was erased and will never arrive.
+    // An instance doesn't wait on a strict backend, which delivers all registry entries in order, so a missing entry
+    // was erased and will never arrive.
     if (authority !== undefined) return false
     if (this.#waits.has(process)) return this.#waits.get(process) === "running"
     const remainingMs = process.arrival.preparedMs + options.handoffTimeoutMs - nowMs()
@@ -35,8 +40,8 @@ export class SourceWaits {
   }
 
   /**
-   * Whether an instance has waited in vain. It then closes even if the instance with the higher epoch has died, because
-   * it would block the failover.
+   * Whether an instance that is moving here has waited in vain for the registry entry of its source node. The instance
+   * then closes even if the instance with the higher epoch has died, because it would block the failover.
    */
   isOverdue({ name, sworm, view }: Slot): boolean {
     const process = this.#core.parts.processes.get(sworm, name)

@@ -1,7 +1,7 @@
 /**
- * Decides which processes that are suspected of killing nodes run their trials concurrently. The suspects with the most
- * deaths go first, an eighth of them at a time. So each further death narrows the search, and no suspect waits for more
- * than eight trials of its own rank.
+ * Decides which processes that are suspected of killing nodes try their work (their trials) concurrently. A suspect's
+ * rank is the number of node deaths blamed on it. The highest rank goes first, an eighth of its suspects at a time. So
+ * each further death narrows the search, and no suspect waits for more than eight trials of its own rank.
  */
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 
@@ -21,15 +21,19 @@ interface Rank {
   peak: number
 }
 
+/** Queues the processes that are suspected of killing nodes, so that only a few try their work at the same time. */
 export class SuspectQueue {
   readonly #ranks = new Map<number, Rank>()
   readonly #running = new Set<Suspect>()
-  /** The rank of the running suspects, or `undefined` if a suspect runs in isolation. */
+  /**
+   * The number of node deaths that are blamed on each of the running suspects, or `undefined` if a suspect runs in
+   * isolation.
+   */
   #runningRank: number | undefined
 
   /**
-   * Queues a suspect, and returns whether its trial begins immediately. `rank` is its number of deaths, or `Infinity`
-   * if it must run in isolation.
+   * Queues a suspected process, and returns whether its trial begins immediately. `rank` is the number of node deaths
+   * that are blamed on the process, or `Infinity` if it must run in isolation.
    */
   join(suspect: Suspect, rank: number): boolean {
     const peers = this.#ranks.get(rank) ?? { waiting: new OrderedMap<Suspect, void>(), peak: 0 }

@@ -1,10 +1,11 @@
 /**
- * Failover (PROTOCOL R4): restarts processes whose node is dead.
+ * Failover (rule R4 in protocol.md): restarts processes whose node is dead.
  *
  * 1. The reconciler of the name's home finds that the holder is dead, and that no other instance is alive.
  * 2. Placement selects the node that starts the process: usually the home itself, and otherwise another node at the
  *    home's request.
- * 3. That node restores the latest snapshot (`storage/snapshots/recall.ts`); without one, the process starts from its args.
+ * 3. That node restores the latest snapshot (`storage/snapshots/recall.ts`); without one, the process starts from its
+ *    args.
  * 4. That node claims the name above all known epochs.
  *
  * Failures:
@@ -51,8 +52,8 @@ import { storeOutageReason, UndecodableNames } from "./unreadable.ts"
 const RETRY_MIN_MS = 200
 export const RETRY_MAX_MS = 10_000
 /**
- * The longest backoff of a name that waits for the store. It is short, so that calls succeed within their timeout once
- * the store is back.
+ * The longest backoff of a failover that waits for the store. The backoff is short, so that calls succeed within their
+ * timeout once the store is back.
  */
 const STORE_RETRY_MAX_MS = 2000
 /** The retry interval for a state that no node can decode. A new host is tried immediately. */
@@ -62,11 +63,11 @@ const UNDECODABLE_RETRY_MS = 60_000
 const RESET_TIMEOUT_MS = 30_000
 
 /**
- * The number of epochs that a takeover skips in a sworm with a quorum. The last holder may have restarted the process
+ * The number of epochs that a failover skips in a sworm with a quorum. The previous node may have restarted the process
  * behind a network partition before it had to stop, and the next instance must begin above those unseen epochs. A
  * strict backend skips epochs itself.
  */
-const UNSEEN_RESTARTS = 100_000
+const SKIPPED_EPOCHS = 100_000
 
 export type TakeOver = Decision & { readonly _tag: "TakeOver" }
 
@@ -75,7 +76,7 @@ export interface TakeoverParts extends Pick<SnapshotParts, "recall" | "rows"> {
   readonly core: Core
   readonly decide: (slot: Slot, isHome?: () => boolean) => Decision | undefined
   readonly mayStart: () => boolean
-  /** Schedules another decision about the name. */
+  /** Makes the reconciler check again whether the name needs any action. */
   readonly scheduleDecision: (slot: Slot) => void
   readonly durable: DurableNames
 }
@@ -85,40 +86,47 @@ interface Backoff {
   readonly untilMs: number
   /** The hosts that failed to decode the state. A change of hosts ends the backoff, because a new host may succeed. */
   readonly hosts?: ReadonlyArray<Host> | undefined
-  /** The error of the start on this node. */
+  /** The error with which the process last failed to start on this node. */
   readonly failure?: string | undefined
 }
 
 interface TakeoverOptions {
-  /** Replaces the check for the home. Set if another node is the home, and has asked this node to start the process. */
+  /**
+   * Replaces the check whether this node is the name's home. The field is set if another node is the home, and has
+   * asked this node to start the process.
+   */
   readonly isHome?: () => boolean
-  /** Set by `reset`, which discards a state that can't be decoded. */
+  /** Whether a state that can't be decoded is discarded. `reset` sets this flag. */
   readonly isAnew?: boolean
-  /** Set by `reset` with `dropState`, which discards any state. */
+  /** Whether any existing state is discarded. `reset` with `dropState` sets this flag. */
   readonly dropsState?: boolean
   /** The state that an unfinished move has left in a strict backend. */
   readonly moved?: Acquired["state"]
 }
 
-/** Why a process starts from its args although it had a state: only these nodes had it, or `reset` has discarded it. */
+/**
+ * Why a process starts from its args although it had a state: only the unreachable nodes in `stateHolders` had the
+ * state, or `reset` has discarded it as undecodable.
+ */
 type MissingState = { readonly stateHolders: ReadonlyArray<SectionId> } | UndecodableSnapshot
 
-/** The decoding error, if that is why the process did not start. */
+/** The error from decoding a process's state, if that error is why the process did not start. */
 type DecodingError = string | undefined
 
+/** Starts the processes of dead nodes, and woken processes, and retries failed starts with a backoff. */
 export class Takeovers {
   readonly #core: Core
   readonly #parts: TakeoverParts
-  readonly #undecodable: UndecodableNames
-  readonly #unreachable: UnreachableStates
+  readonly #undecodableNames: UndecodableNames
+  readonly #unreachableStates: UnreachableStates
   /** Backoff of names that could not be started. */
   readonly #backoffs = new Map<string, Backoff>()
 
   constructor(reconcilerParts: TakeoverParts) {
     const core = this.#core = reconcilerParts.core
     this.#parts = reconcilerParts
-    this.#undecodable = new UndecodableNames(core)
-    this.#unreachable = new UnreachableStates(core)
+    this.#undecodableNames = new UndecodableNames(core)
+    this.#unreachableStates = new UnreachableStates(core)
     const { requests } = core.parts
     requests.answer(
       Method.takeOver,
@@ -133,15 +141,15 @@ export class Takeovers {
     return backoff.hosts !== undefined && backoff.hosts !== this.#core.hosts.of(sworm, from.spec?.type)
   }
 
-  /** Returns the error of the last attempt, while this node is still trying to start the name. */
+  /** Returns the error of the last attempt to start a process, while this node is still retrying. */
   lastFailure(sworm: string, name: string): string | undefined {
     return this.#backoffs.get(keyOf(sworm, name))?.failure
   }
 
-  /** Clears the backoff of a name that this node need not start any more. */
+  /** Clears the backoff of a process that this node no longer needs to start. */
   clearBackoff(slot: Slot): void {
     if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(slot.sworm, slot.name))
-    this.#undecodable.withdrawIfResolved(slot)
+    this.#undecodableNames.withdrawIfResolved(slot)
   }
 
   /** Schedules a retry with exponential backoff. The name can be unregistered meanwhile. */
@@ -171,8 +179,8 @@ export class Takeovers {
   }
 
   /**
-   * Starts the process on the node that placement selects: here, or elsewhere if the placement is sticky or this node is
-   * full.
+   * Starts the process on the node that placement selects: here, or elsewhere if the placement is sticky or this node
+   * is full.
    */
   takeOver(slot: Slot, decision: TakeOver): Effect.Effect<void> {
     const { name, sworm } = slot
@@ -188,7 +196,8 @@ export class Takeovers {
           (why) => why === undefined ? Exit.void : this.#startElsewhere(slot, decision, why)
         )
       }
-      // The next retry tries the nodes again that have rejected the request or are full.
+      // If no node is left or the selected node is full, the failover is retried later, including the nodes that have
+      // rejected the request.
       const isFull = target !== undefined && this.#core.hosts.at(sworm, target)?.isFull === true
       if (target === undefined || isFull) return this.#retryLater(slot)
       return requests.ask(target, Method.takeOver, { sworm, name }, startTimeoutMillis(decision.from.spec)).pipe(
@@ -200,14 +209,16 @@ export class Takeovers {
   }
 
   /**
-   * Asks other nodes to start a process whose state this node can't decode: they may run another version of the program.
+   * Asks other nodes to start a process whose state this node can't decode: they may run another version of the
+   * program.
    */
   #startElsewhere(slot: Slot, { from }: TakeOver, why: string): Effect.Effect<void> {
     const { name, sworm } = slot
     const { node, processes, requests } = this.#core.parts
     const type = from.spec!.type
     const hosts = this.#core.hosts.of(sworm, type)
-    // A host that was busy, or had not seen the release yet, may still be able to decode the state.
+    // This flag records that a host has not tried to decode the state, because it was busy or had not yet seen that the
+    // name is released. Such a host may succeed later.
     let hasUntriedHost = false
     const timeoutMs = startTimeoutMillis(from.spec)
     const resume = (host: string) =>
@@ -227,12 +238,15 @@ export class Takeovers {
       })
     return Effect.flatMap(tryNextHost([node.id]), (isTaken) => {
       if (isTaken) return this.#awaitNewClaim(slot)
-      this.#undecodable.publishUndecodable(slot, why)
+      this.#undecodableNames.publishUndecodable(slot, why)
       return this.#retryLater(slot, undefined, RETRY_MAX_MS, hasUntriedHost ? undefined : hosts)
     })
   }
 
-  /** Waits for the new holder's claim, so that nothing is decided without it. */
+  /**
+   * Waits briefly for the registry entry (claim) of the node that has started the process, so that the reconciler
+   * doesn't act on outdated data.
+   */
   #awaitNewClaim({ name, sworm }: Slot): Effect.Effect<void> {
     const { directory } = this.#core.parts
     return Effect.raceFirst(directory.changed(sworm, name), Effect.sleep(RETRY_MIN_MS))
@@ -262,14 +276,17 @@ export class Takeovers {
     return retrying(this.#core, `reset "${name}"`, RESET_TIMEOUT_MS, () => attempt)
   }
 
-  /** Starts a name that has no process here from its args, whatever state it has; returns whether it runs here now. */
+  /**
+   * Starts a process that doesn't run here from its args, and discards any state that it has. Returns whether the
+   * process runs here now.
+   */
   startFromArgs(sworm: string, name: string): Effect.Effect<boolean> {
     return Effect.map(this.#onTakeOver(sworm, name, true, true), (result) => result === true)
   }
 
   /**
-   * Handles a request from the name's home, which has selected this node. Returns whether the process now runs here, or
-   * the decoding error.
+   * Handles a request to start a process, from the name's home, which has selected this node. Returns whether the
+   * process now runs here, or the error from decoding its state.
    */
   #onTakeOver(sworm: string, name: string, isAnew: boolean, dropsState = false): Effect.Effect<boolean | string> {
     const slot = this.#core.parts.directory.slot(sworm, name)
@@ -284,8 +301,8 @@ export class Takeovers {
   }
 
   /**
-   * Takes a name over. On a strict backend this node owns the name first, so that no other node can run the process after its state
-   * was read here.
+   * Starts a process on this node in a failover. On a strict backend, this node acquires the name first, so that no
+   * other node can run the process after its state was read here.
    */
   #takeOverHere(slot: Slot, decision: TakeOver, options: TakeoverOptions = {}): Effect.Effect<DecodingError> {
     const { name, sworm } = slot
@@ -299,21 +316,29 @@ export class Takeovers {
         ? this.#startHere(currentSlot!, currentDecision, { ...options, moved })
         : Effect.undefined
     })
-    // If the stale claim is replaced, that change makes the reconciler decide again.
-    const unlessStale = Effect.matchEffect(Effect.suspend(() => replaceStale(this.#core, this.#parts.durable, slot)), {
-      onFailure: (why) => this.#retryLater(slot, why, STORE_RETRY_MAX_MS),
-      onSuccess: (isReplaced) => isReplaced ? Effect.undefined : start
-    })
+    // If the registry entry is older than the name store's record, the entry is replaced and nothing starts. That
+    // change makes the reconciler check the name again.
+    const startUnlessStale = Effect.matchEffect(
+      Effect.suspend(() => replaceStale(this.#core, this.#parts.durable, slot)),
+      {
+        onFailure: (why) => this.#retryLater(slot, why, STORE_RETRY_MAX_MS),
+        onSuccess: (isReplaced) => isReplaced ? Effect.undefined : start
+      }
+    )
     return Effect.catch(
-      authority.owning(sworm, name, epoch, directory.isStored(sworm) ? unlessStale : start),
+      authority.owning(sworm, name, epoch, directory.isStored(sworm) ? startUnlessStale : start),
       (error) => this.#retryLater(slot, error._tag === "Refused" ? undefined : error.message)
     )
   }
 
-  /** Starts a name that this node has locked, owns, and has just woken. If that fails, it is released for a failover. */
+  /**
+   * Starts a sleeping process whose name this node has locked and acquired. If the start fails, the name is released
+   * for a failover.
+   */
   startWoken(sworm: string, name: string): Effect.Effect<unknown> {
     const { names, parts: { directory, isTraced, node, processes } } = this.#core
-    // A sticky placement may select a node other than the home.
+    // With a sticky placement, the check for the home is skipped, because that placement may select a node other than
+    // the home.
     const options = processes.hosted(sworm)?.placement.isSticky === true ? { isHome: this.#parts.mayStart } : {}
     const slot = directory.slot(sworm, name)
     const decision = slot && this.#parts.decide(slot, options.isHome)
@@ -332,10 +357,10 @@ export class Takeovers {
     const spec = decision.from.spec!
     const hosted = core.parts.processes.hosted(sworm)
     const isOnGossip = core.parts.authority === undefined
-    const skippedEpochs = isOnGossip && hosted !== undefined && Quorum.usesQuorum(hosted) ? UNSEEN_RESTARTS : 0
+    const skippedEpochs = isOnGossip && hosted !== undefined && Quorum.usesQuorum(hosted) ? SKIPPED_EPOCHS : 0
     const epoch = Math.max(decision.epoch, core.names.nextEpoch(sworm, name)) + skippedEpochs
-    // The decision must still concern the same registration, or a later registration would get this one's args or
-    // state.
+    // `decideAgain` returns nothing if the name has a different registration now, because that registration would
+    // otherwise get this one's args or state.
     const decideAgain = (): TakeOver | undefined => {
       const currentDecision = this.#parts.decide(slot, isHome)
       return currentDecision?._tag === "TakeOver" && overlap(currentDecision.registrations, decision.registrations)
@@ -348,7 +373,8 @@ export class Takeovers {
       const taken = (process: LocalProcess, latest: TakeOver): Effect.Effect<undefined> => {
         if (this.#backoffs.size > 0) this.#backoffs.delete(keyOf(sworm, name))
         const minEpoch = Math.max(epoch, latest.epoch, process.epoch, (dropped?.epoch ?? 0) + 1)
-        // A dropped state counts as merged. Otherwise it would come back as the state of a dead duplicate.
+        // A dropped state is recorded as merged. Otherwise it would later be merged in, as the state of a duplicate
+        // instance on a dead node.
         if (dropped !== undefined) process.snapshots?.ancestry.recordMerge(dropped.after, true)
         if (stored?.base !== undefined) process.snapshots?.row.advance(stored.base)
         // A reset doesn't cancel a `stop`, because the caller may have received its response already.
@@ -363,24 +389,26 @@ export class Takeovers {
         return Effect.undefined
       }
       const { changes } = slot
-      // A reset keeps the timers of the row. The claim of a lost node may have earlier ones, which would make the record overdue.
+      // A reset keeps the timers from the stored row. The registry entry of a lost node may have earlier timers, which
+      // would make the name's record overdue.
       const timersOf = ({ from }: TakeOver): TimerList =>
         extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOf(stored?.row, from) : from).timers
       const timers = timersOf(decided)
       const starting = core.launcher.start(sworm, name, spec, epoch, recalled, timers)
-      // If `init` was synchronous, nothing can have changed since the decision.
+      // If `init` was synchronous and the registry is unchanged, the failover needn't be checked again.
       if (isDone(starting) && slot.changes === changes) return taken(starting.value, decided)
       return Effect.matchEffect(starting, {
         onFailure: (error): Effect.Effect<DecodingError> => {
-          // The failure is expected if another holder's claim is about to arrive, or if this node has lost its lease.
+          // The failure isn't reported if it is expected, because another node has just taken the name, or this node
+          // has lost its lease.
           const isExpected = error._tag === "Refused" || core.parts.authority?.holds() === false
           if (!isExpected) core.reports.emit({ _tag: "StartFailed", sworm, name, detail: error.message })
           return this.#retryLater(slot, error._tag === "Refused" ? undefined : error.message)
         },
         onSuccess: (process) => {
           const currentDecision = decideAgain()
-          // During `init`, a live instance may have appeared, the registration may have ended, or a later claim may
-          // have arrived.
+          // The failover is checked again: during `init`, a live instance may have appeared, the process may have been
+          // deleted, or a newer registry entry may have arrived.
           const isStillValid = currentDecision !== undefined && areSameTimers(timers, timersOf(currentDecision))
           return isStillValid ? taken(process, currentDecision) : Effect.as(core.launcher.abandon(process), undefined)
         }
@@ -388,7 +416,7 @@ export class Takeovers {
     }
     const recalled = moved !== undefined || this.#parts.recall.mayFind(slot, spec)
       ? this.#parts.recall.recall(slot, spec, epoch, isAnew, moved)
-      : this.#lastRow(slot, decision.from)
+      : this.#readTimersFromRow(slot, decision.from)
     if (recalled === undefined) return start(decision)
     const recovering = isAnew && !dropsState
       ? Effect.flatMap(recalled, (recovery) => this.#parts.recall.setAside(slot, recovery))
@@ -396,16 +424,18 @@ export class Takeovers {
     return Effect.flatMap(recovering, (recovery): Effect.Effect<DecodingError> => {
       const { base, found } = stored = recovery
       const currentDecision = decideAgain()
-      // If the name has changed meanwhile, that change makes the reconciler decide again.
+      // Nothing starts if the name's registry entries have changed meanwhile, because that change makes the reconciler
+      // check the name again.
       if (currentDecision === undefined) return Effect.undefined
       const { registrations } = currentDecision
-      // The last holder was lost after it committed the end of the process, but before it wrote the tombstone.
+      // If the stored row shows that the process was deleted, this node writes the deletion to the registry. The
+      // previous node was lost before it could do so.
       if (base !== undefined && hasEndOf(base.head, registrations)) {
         core.names.apply(sworm, name, { _tag: "End", registrations, epoch: slot.view.highestEpoch, reason: "Ended" })
         return Effect.undefined
       }
       if (isUnread(found)) {
-        this.#undecodable.publishStoreOutage(slot, found.unread)
+        this.#undecodableNames.publishStoreOutage(slot, found.unread)
         return this.#retryLater(slot, found.unread, STORE_RETRY_MAX_MS)
       }
       if (isAnew && isUndecodable(found)) dropped = found.found
@@ -424,10 +454,10 @@ export class Takeovers {
   }
 
   /**
-   * Reads the row of a durable process whose type no longer has a snapshot option, because the row may have later
-   * timers than the claim.
+   * Reads the stored row of a durable process whose type no longer has a snapshot option, because the row may have
+   * later timers than the registry entry (claim).
    */
-  #lastRow(slot: Slot, claim: Claim): Effect.Effect<Recovery> | undefined {
+  #readTimersFromRow(slot: Slot, claim: Claim): Effect.Effect<Recovery> | undefined {
     const { durable, rows } = this.#parts
     if (rows === undefined || !durable.storesNamesOf(slot.sworm) || !hasLife(claim) || isUnstored(claim)) {
       return undefined
@@ -441,7 +471,7 @@ export class Takeovers {
     )
   }
 
-  /** Writes the claim of a process that has started from a snapshot or from its args. */
+  /** Writes the registry entry (claim) of a process that has started from a snapshot or from its args. */
   #writeClaim(
     process: LocalProcess,
     { epoch: minEpoch, from, registrations }: TakeOver,
@@ -455,11 +485,11 @@ export class Takeovers {
     // Other nodes may have used higher epochs during `init`.
     const epoch = Math.max(minEpoch, (recalled?.epoch ?? 0) + 1, core.names.nextEpoch(sworm, name))
     if (recalled !== undefined) process.snapshots?.ancestry.recordMerge(recalled.after, true)
-    // The former holder may have rolled back the last turn, so this instance counts as having changes that the former
-    // holder lacks.
+    // If the state came from a replica and is ahead of the store, this instance counts as having changes of its own,
+    // because the previous instance may have rolled that last turn back.
     if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
-    // With a snapshot after each call, nothing was acknowledged before the first snapshot. A reset begins a new
-    // lineage.
+    // Without a snapshot, the state history continues only for an `"eachCall"` process that never stored one, because
+    // that process has acknowledged nothing. A reset begins a new history.
     const continuesLineage = recalled?.isComplete ??
       (!isAnew && process.isAtomic && extrasOf(from).replicas === undefined)
     const claim: Claim = {
@@ -468,8 +498,8 @@ export class Takeovers {
       registrations,
       mode: "live",
       merged: recalled?.merged ?? [],
-      // A complete snapshot contains every acknowledged call, so the lineage continues, and callers without a response
-      // may retry.
+      // A complete snapshot contains every acknowledged call, so the state history continues, and callers without a
+      // response may retry.
       continuity: continuesLineage ? recalled?.continuity ?? from.continuity : stamps.next(wallMs()),
       spec,
       metadata,
@@ -487,15 +517,15 @@ export class Takeovers {
     }
     if (recalled !== undefined) core.reports.emit({ _tag: "Restored", ref, ageMs: recalled.ageMs })
     if (missing === undefined) return
-    if ("stateHolders" in missing) return this.#unreachable.report(ref, missing.stateHolders)
+    if ("stateHolders" in missing) return this.#unreachableStates.report(ref, missing.stateHolders)
     const detail = `it starts from its args, because it was reset: ${missing.undecodable}`
     core.reports.emit({ _tag: "StateLost", ref, detail })
   }
 }
 
 /**
- * Removes the snapshot from a claim whose row is still empty. The first claim of a life lists a snapshot before
- * anything is stored, but no state has been lost or needs merging.
+ * Removes the listed snapshot from a registry entry (claim) if the process's stored row is still empty. A registration
+ * made by a transaction lists a snapshot before anything is stored, but no state has been lost or needs merging.
  */
 const withoutSnapshotIfEmpty = (process: LocalProcess, claim: Claim, row: ProcessRow | undefined): Claim => {
   if (row === undefined || !isEmptyRow(row) || !sharesRegistration(row, claim.registrations)) return claim
@@ -504,17 +534,18 @@ const withoutSnapshotIfEmpty = (process: LocalProcess, claim: Claim, row: Proces
 }
 
 /**
- * Returns the claim of a process that was taken over. Its link records a failure, so that the linked processes restart.
+ * Returns the registry entry (claim) of a process after a failover. The entry's link records a failure, so that the
+ * linked processes restart.
  */
 const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, recalled: Recalled | undefined): Claim => {
   const { aliases, link, replicas } = extrasOf(claim)
   const { authority, hasSnapshotStore, isAlone } = core.parts
-  // Another name may have taken an alias while the process slept, and a strict backend would then reject the whole
-  // claim.
+  // Aliases that another process has taken while this process slept are dropped, because a strict backend would reject
+  // the whole registry entry.
   const lostAliases = aliases.filter((alias) => authority?.isOthers(process.sworm, alias, process.name))
   for (const alias of lostAliases) core.reports.emit({ _tag: "AliasLost", ref: process.ref, alias })
-  // A process that wakes from its row lists that snapshot now instead of at its first commit, unless another instance
-  // may have replaced the row.
+  // A process that wakes from its stored row lists that snapshot in its registry entry now instead of at its first
+  // commit, unless another instance may have replaced the row.
   const isFromRow = hasSnapshotStore && replicas?.epoch === LOST_REPLICAS.epoch && recalled?.isAheadOfStore === false &&
     (authority !== undefined || isAlone())
   const after = process.snapshots?.ancestry.after
@@ -522,7 +553,8 @@ const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, rec
     aliases: lostAliases.length === 0 ? aliases : aliases.filter((alias) => !lostAliases.includes(alias)),
     isDown: false,
     link: link === undefined ? undefined : core.linkedFailures.recordRestart(process, link, true),
-    // Without the snapshot option, the replicas were written only for this failover, so the new claim omits them.
+    // If the process type takes no snapshots, the new registry entry omits the replicas, which were written only for
+    // this failover.
     replicas: after && (isFromRow ? { ...LOST_REPLICAS, epoch: claim.epoch, after } : replicas)
   })
 }

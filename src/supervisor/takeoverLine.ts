@@ -23,6 +23,7 @@ const POLL_MS = 500
 
 type Name = readonly [sworm: string, name: string]
 
+/** Queues the failovers that read from the snapshot store, and admits a limited number at a time. */
 export class TakeoverQueue {
   readonly #parts: Pick<CoreParts, "fork" | "nowMs">
   readonly #onTurn: (sworm: string, name: string) => void
@@ -33,7 +34,8 @@ export class TakeoverQueue {
   #isAdvancing = false
 
   /**
-   * `onTurn` is called when a permit is free for a waiting name. It calls `takePermit` if the failover is still due.
+   * `onTurn` is called when a permit is free for a waiting name. The callback must call `takePermit` if the failover is
+   * still needed.
    */
   constructor(parts: Pick<CoreParts, "fork" | "nowMs">, onTurn: (sworm: string, name: string) => void) {
     this.#parts = parts
@@ -53,7 +55,7 @@ export class TakeoverQueue {
     return true
   }
 
-  /** Moves a name to the front, if it waits. */
+  /** Moves a name's failover to the front of the queue, if the name is queued. */
   prioritize(sworm: string, name: string): void {
     const key = keyOf(sworm, name)
     if (!this.#queue.delete(key)) return
@@ -81,7 +83,7 @@ export class TakeoverQueue {
 
   #advance(): void {
     this.#isAdvancing = false
-    // The loop needs its own bound, because a name that is no longer due takes no permit.
+    // The loop needs its own bound, because a name that no longer needs a failover takes no permit.
     for (let turns = 0; turns < PERMITS_WITH_PRIORITY; turns++) {
       const permitsInUse = this.#permits.size
       const next = (permitsInUse < PERMITS_WITH_PRIORITY ? this.#priorityQueue.shift() : undefined) ??

@@ -12,22 +12,26 @@ import type { ProcessRef } from "../SwormError.ts"
 import { inSlices } from "../util/slices.ts"
 
 const POLL_MS = 1000
-/** The maximum number of watched states. Further states are reported as unreachable, but never as lost. */
-const MAX_WATCHED = 100_000
+/**
+ * The maximum number of unreachable states whose nodes are watched. Further states are reported as unreachable, but
+ * never as lost.
+ */
+const MAX_WATCHED_STATES = 100_000
 
 const formatNodes = (sections: ReadonlyArray<SectionId>): string => [...new Set(sections.map(nodeOf))].join(", ")
 
+/** Reports states that only unreachable nodes have, and reports them as lost once those nodes can't return. */
 export class UnreachableStates {
   readonly #core: Core
   /** The watched processes, by the nodes that had their states. */
-  readonly #watched = new Map<string, Array<ProcessRef>>()
+  readonly #watchedProcesses = new Map<string, Array<ProcessRef>>()
   #watchedCount = 0
 
   constructor(core: Core) {
     this.#core = core
   }
 
-  /** Reports a process whose state only these nodes had. */
+  /** Reports that a process has started from its args, because only the nodes in `stateHolders` had its state. */
   report(ref: ProcessRef, stateHolders: ReadonlyArray<SectionId>): void {
     const { fork, members } = this.#core.parts
     const unreachableHolders = stateHolders.filter((section) => mayReturn(members, section))
@@ -38,12 +42,12 @@ export class UnreachableStates {
       }. ` +
       "If one of them returns, the two states are merged"
     this.#core.reports.emit({ _tag: "StateUnreachable", ref, detail })
-    if (this.#watchedCount >= MAX_WATCHED) return
+    if (this.#watchedCount >= MAX_WATCHED_STATES) return
     this.#watchedCount++
     const key = JSON.stringify(stateHolders)
-    const refs = this.#watched.get(key)
+    const refs = this.#watchedProcesses.get(key)
     if (refs !== undefined) return void refs.push(ref)
-    this.#watched.set(key, [ref])
+    this.#watchedProcesses.set(key, [ref])
     fork(this.#watch(key, stateHolders, unreachableHolders))
   }
 
@@ -58,8 +62,8 @@ export class UnreachableStates {
     const isDecided = (): boolean => isBack() || !unreachableHolders.some((section) => mayReturn(members, section))
     return Effect.gen({ self: this }, function* () {
       yield* Effect.repeat(Effect.sleep(POLL_MS), { until: isDecided })
-      const refs = this.#watched.get(key)!
-      this.#watched.delete(key)
+      const refs = this.#watchedProcesses.get(key)!
+      this.#watchedProcesses.delete(key)
       this.#watchedCount -= refs.length
       if (!isBack()) yield* inSlices(refs, (ref) => this.#reportLost(ref, stateHolders))
     })

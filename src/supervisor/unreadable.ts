@@ -1,7 +1,7 @@
 /**
- * Names that wait because no node can decode their state, or because the store that has the state is unavailable. The
- * node that finds the problem publishes the reason until the name runs again or ends, so that callers on any node get
- * it as their error.
+ * Tracks the processes that can't start because no node can decode their state, or because the store that has the state
+ * is unavailable. The node that finds the problem publishes the reason until the process runs again or is deleted, so
+ * that callers on any node get that reason as their error.
  */
 import { undecodableKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
@@ -12,18 +12,19 @@ import type { Slot } from "../node/directory/nameEntries.ts"
  * This prefix is part of the wire format: released nodes publish it, and recognize an outage of the store only by this
  * prefix.
  */
-const STORE_UNAVAILABLE = "its state is in the snapshot store, for which it waits: "
-const REMEDIES =
+const STORE_UNAVAILABLE_PREFIX = "its state is in the snapshot store, for which it waits: "
+const REPAIR_ADVICE =
   "It waits, and its state is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "A reset of the name deletes the state, and starts the process from its args"
 
-/** Returns `why` if it says that the name waits for the store, and otherwise `undefined`. */
+/** Returns `why` if that string says that a process waits for the snapshot store, and otherwise `undefined`. */
 export const storeOutageReason = (why: string | undefined): string | undefined =>
-  why?.startsWith(STORE_UNAVAILABLE) ? why : undefined
+  why?.startsWith(STORE_UNAVAILABLE_PREFIX) ? why : undefined
 
+/** Publishes to all nodes why a process can't start: its state can't be decoded, or its store is unavailable. */
 export class UndecodableNames {
   readonly #core: Core
-  /** The names for which this node has published a reason. */
+  /** The names for which this node has published why their processes can't start. */
   readonly #publishedNames = new Set<string>()
 
   constructor(core: Core) {
@@ -31,14 +32,14 @@ export class UndecodableNames {
   }
 
   publishUndecodable(slot: Slot, why: string): void {
-    this.#publish(slot, `no node can continue "${slot.name}": ${why}. ${REMEDIES}`)
+    this.#publish(slot, `no node can continue "${slot.name}": ${why}. ${REPAIR_ADVICE}`)
   }
 
-  /** Publishes that a name waits for the store, which logs its own failures. */
+  /** Publishes that a process can't start because the snapshot store is unavailable. */
   publishStoreOutage(slot: Slot, why: string): void {
     const { name, sworm } = slot
     if (storeOutageReason(this.#core.parts.directory.whyNot(sworm, name)) !== undefined) return
-    this.#publish(slot, `"${name}" can't start yet: ${STORE_UNAVAILABLE}${why}`, STORE_UNAVAILABLE + why)
+    this.#publish(slot, `"${name}" can't start yet: ${STORE_UNAVAILABLE_PREFIX}${why}`, STORE_UNAVAILABLE_PREFIX + why)
   }
 
   #publish({ name, sworm }: Slot, detail: string, reason = detail): void {
@@ -47,7 +48,7 @@ export class UndecodableNames {
     this.#core.parts.sections.write(undecodableKey(sworm, name), reason)
   }
 
-  /** Withdraws the reason once the name runs again or has ended. */
+  /** Withdraws the published reason why a process can't start, once the process runs again or has been deleted. */
   withdrawIfResolved(slot: Slot): void {
     const { name, sworm } = slot
     if (this.#publishedNames.size === 0 || !this.#publishedNames.has(keyOf(sworm, name))) return

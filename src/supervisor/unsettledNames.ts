@@ -1,12 +1,13 @@
 /**
- * An index of the names that a change of members can affect. Nearly all names have a single live claim and need no
- * decision, and a full scan of millions of names on every change would be too slow.
+ * An index of the names that may need action after a change of members. Nearly all names have a single running instance
+ * and need no action, and a full scan of millions of names on every change would be too slow.
  */
 import type { SectionId } from "../protocol/rules/ids.ts"
 import { parseKey } from "../protocol/wire/wire.ts"
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 
+/** Tracks the names that the reconciler must check again after a change of members. */
 export class UnsettledNames {
   readonly #core: Core
   readonly #slots = new Set<Slot>()
@@ -15,13 +16,13 @@ export class UnsettledNames {
     this.#core = core
   }
 
-  /** Updates the index after a change of the name. */
+  /** Adds a name to this index or removes it, after the name's registry entries have changed. */
   update(slot: Slot): void {
     if (!this.#isSteady(slot)) this.#slots.add(slot)
     else if (this.#slots.size > 0) this.#slots.delete(slot)
   }
 
-  /** Whether only the death of its holder can affect the name. */
+  /** Whether the name needs no action after a change of members, unless the node that runs its process dies. */
   #isSteady(slot: Slot): boolean {
     const { node, processes } = this.#core.parts
     const { name, only, sworm } = slot
@@ -32,7 +33,10 @@ export class UnsettledNames {
     return slot.entryOf(node.section) === undefined || processes.get(sworm, name)?.status === "running"
   }
 
-  /** Yields the names to decide about after a change of members. `coldOrphans.ts` finds those in cold storage. */
+  /**
+   * Yields the names that the reconciler must check after a change of members. `coldOrphans.ts` finds the names whose
+   * registry entries are compactly encoded.
+   */
   *slots(): Generator<Slot> {
     const { members, sections } = this.#core.parts
     for (const slot of this.#slots) if (!this.#isHeldElsewhere(slot)) yield slot
@@ -52,7 +56,7 @@ export class UnsettledNames {
     }
   }
 
-  /** Whether a living node holds the name, and this node has no entry for it. */
+  /** Whether the name is registered on another live node, and this node has no registry entry for it. */
   #isHeldElsewhere(slot: Slot): boolean {
     const { members, node } = this.#core.parts
     const { top } = slot

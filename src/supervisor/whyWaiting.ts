@@ -1,6 +1,6 @@
 /**
- * Explains what a registered name waits for while no node runs its process. Used by `explain` and the log, and changes
- * nothing.
+ * Explains what a registered process waits for while no node runs it. `explain` and the log use this function, which
+ * changes nothing.
  */
 import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
@@ -32,7 +32,7 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
   return `its node is gone or has released it: it waits for ${home === undefined ? "another" : `"${home}"`} to start it`
 }
 
-/** The reason why no node may start the name now, if there is one. */
+/** Returns the reason why no node may start the process now, if there is one. */
 const whyNoNodeMayStart = (
   { hosts, placing, quorum }: Core,
   hosted: Hosted | undefined,

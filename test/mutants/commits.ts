@@ -60,8 +60,8 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     rule: "commits: 6",
     edits: edit(
       "src/storage/commit/rowWriter.ts",
-      "const hasForeignChange =",
-      "if (row === undefined) outdated.endedElsewhere(process)\nconst hasForeignChange ="
+      "const hasChangeByOtherInstance =",
+      "if (row === undefined) outdated.endedElsewhere(process)\nconst hasChangeByOtherInstance ="
     ),
     test: [rules, "Only a stored end"]
   },

@@ -59,7 +59,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "order-kept-forever",
     what: "the order of names is never dropped",
     rule: "lists",
-    edits: edit(listing, "this.#dropUnusedOrders(fork)", ""),
+    edits: edit(listing, "this.#dropUnusedSortOrders(fork)", ""),
     test: [merged, "only while lists need it"]
   },
   {

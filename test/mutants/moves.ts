@@ -350,7 +350,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "deserted-closes-prepared",
     what: "a deserted sworm closes a prepared copy, which alone has the last changes",
     rule: "R6, H20",
-    edits: edit("src/handoff/stopping.ts", "awaitsSources && process", "false && process"),
+    edits: edit("src/handoff/stopping.ts", "shouldAwaitMoveSources && process", "false && process"),
     test: ["test/engine/handoff/quorumEndsInMove.long.test.ts", "keeps its last change"]
   },
   {

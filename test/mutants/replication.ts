@@ -293,7 +293,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "return-epochs",
     what: "a returning node doesn't tell others which epochs were used on its side",
     rule: "R11, H5",
-    edits: edit("src/supervisor/returning.ts", "      publishEnds(core, knownNames)\n", ""),
+    edits: edit("src/supervisor/returning.ts", "      publishDeletions(core, knownNames)\n", ""),
     test: [
       "test/engine/registry/tombstoneLimit.long.test.ts",
       "[H5] lets nobody continue below the epochs that it has used"

@@ -209,7 +209,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-done-unfenced",
     what: "an outdated copy says that it is done with a send",
     rule: "sends: fencing",
-    edits: edit("src/storage/sends/outbox.ts", "if (!this.#hasMade(ledger, query))", "if (false)"),
+    edits: edit("src/storage/sends/outbox.ts", "if (!this.#hasMadeSend(ledger, query))", "if (false)"),
     test: [repeated, "vouches for a send of another copy"]
   },
   {
@@ -347,7 +347,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "send-receipt-written",
     what: "each receipt costs a write",
     rule: "sends: bounds",
-    edits: edit(storedSends, "if (quietMs < WRITE_AFTER_MS) return", ""),
+    edits: edit(storedSends, "if (msSinceLastStore < WRITE_AFTER_MS) return", ""),
     test: [bounds, "costs two writes"]
   },
   {
@@ -435,7 +435,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     id: "busy-sender-unproven",
     what: "a busy sender answers for the sends of another copy without a write",
     rule: "sends: deletion",
-    edits: edit(outbox, "const needsProof = !this.#hasMade(stored(), query)", "const needsProof = false"),
+    edits: edit(outbox, "const needsProof = !this.#hasMadeSend(stored(), query)", "const needsProof = false"),
     test: [busy, "only after a write"]
   },
   {

@@ -132,7 +132,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     rule: "H23, R7",
     edits: edit(
       "src/storage/snapshots/heldReplicas.ts",
-      "? this.#mergeUnmerged(sworm, name, unmerged)",
+      "? this.#mergeSnapshot(sworm, name, unmerged)",
       "? Effect.void"
     ),
     test: [
@@ -169,7 +169,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "failover-ignores-store",
     what: "a failover prefers an outdated copy's snapshot to the stored one",
     rule: "H23",
-    edits: edit(recall, "? storedFirst(usable, stored) :", "? usable :"),
+    edits: edit(recall, "? storedFirst(usableSnapshots, stored)", "? usableSnapshots"),
     test: [catchUp, "finds an outdated snapshot above the stored one"]
   },
   {

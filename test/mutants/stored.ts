@@ -35,7 +35,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "row-timers-lost-by-deploy",
     what: "a type without snapshots takes the timers of a lost node's claim",
     rule: "timers",
-    edits: edit("src/supervisor/takeover.ts", "this.#lastRow(slot, decision.from)", "undefined"),
+    edits: edit("src/supervisor/takeover.ts", "this.#readTimersFromRow(slot, decision.from)", "undefined"),
     test: ["test/engine/storage/lives/timers.long.test.ts", "a deploy without snapshots"]
   },
   {
@@ -168,7 +168,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "src/storage/snapshots/snapshotMerger.ts",
-      "    if (blockingFailure !== undefined) return blockingFailure\n",
+      "    if (decodingFailure !== undefined) return decodingFailure\n",
       ""
     ),
     test: [undecodable, "is merged by a node that can decode it"]
@@ -193,7 +193,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "src/supervisor/merging.ts",
-      "      if (recalling !== undefined) return Effect.as(recalling, RETRY_LATER)\n",
+      "      if (mergeLastSnapshot !== undefined) return Effect.as(mergeLastSnapshot, RETRY_LATER)\n",
       ""
     ),
     test: [reported, "has its last snapshot merged"]

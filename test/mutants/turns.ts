@@ -108,7 +108,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     rule: "rule 2",
     edits: edit(
       "src/supervisor/processOwner.ts",
-      "if (endAccepted !== undefined) acceptedEnds.set(process, endAccepted)",
+      "if (deletionOutcome !== undefined) deletionOutcomes.set(process, deletionOutcome)",
       ""
     ),
     test: ["test/etcd/finalEnds.test.ts", "does not confirm a stop that is not stored"]

@@ -45,37 +45,38 @@ type CommitStep = Effect.Effect<CommitOutcome>
 const storedStep: CommitStep = Effect.succeed(STORED)
 const failedStep: CommitStep = Effect.succeed(FAILED)
 
-/** A snapshot on its way through the first two steps. */
-interface BegunCommit {
+/** A snapshot whose commit has begun, before the name's record in the name store is written. */
+interface CommitInProgress {
   readonly process: LocalProcess
   readonly taken: TakenSnapshot
 }
 
-/** A snapshot on its way to the replicas and the row. */
-interface PreparedCommit extends BegunCommit {
+/** A snapshot that is ready to be sent to the replicas and written to the process's row in the snapshot store. */
+interface PreparedCommit extends CommitInProgress {
   readonly claim: Claim
   readonly snapshot: Snapshot
   readonly replicas: ReadonlyArray<SectionId>
-  /** Whether the record is written in the transaction of the row. */
+  /** Whether the name's record is written in the same transaction as the process's row. */
   readonly withRecord: boolean
-  /** Whether the row is written before the replicas, which swaps steps 3 and 4. */
+  /** Whether the process's row in the snapshot store is written before the snapshot is sent to the replicas. */
   readonly isRowFirst: boolean
 }
 
 /**
- * Returns the replies that a snapshot includes in addition to the node's table: those that wait for this snapshot, for
- * a deletion, or for their handler to finish.
+ * Returns the responses that a snapshot must store in addition to those in the node's deduplication table. These
+ * responses are held back until this snapshot is stored, the process is deleted, or their handler has finished.
  */
 const pendingReplies = (process: LocalProcess, { answered }: TakenSnapshot): ReadonlyArray<MovedCall> => {
   const deletionReply = process.existing.ending?.heldResponse
   const halfDone = process.isFree ? NONE : process.handlers.halfDone
   if (deletionReply === undefined && halfDone.length === 0) return answered
-  return answered.concat(deletionReply ?? [], withoutCalls(halfDone, answered))
+  return answered.concat(deletionReply ?? [], excludeCalls(halfDone, answered))
 }
 
-const withoutCalls = (calls: ReadonlyArray<MovedCall>, others: ReadonlyArray<MovedCall>): ReadonlyArray<MovedCall> =>
+const excludeCalls = (calls: ReadonlyArray<MovedCall>, others: ReadonlyArray<MovedCall>): ReadonlyArray<MovedCall> =>
   calls.filter((call) => !others.some(({ caller, seq }) => caller === call.caller && seq === call.seq))
 
+/** Commits the snapshots of this node's processes to the name store, the replicas and the snapshot store, in order. */
 export class Committer implements StorageOwner<LocalProcess> {
   readonly hasStore: boolean
   readonly logParts: LogParts | undefined
@@ -92,36 +93,41 @@ export class Committer implements StorageOwner<LocalProcess> {
     this.logParts = rows && logPartsIn(rows)
   }
 
-  /** Step 1: if the process uses sends, marks its claim, so that no node drops the sends. */
+  /**
+   * Commits a snapshot. Step 1: if the process uses sends, records that in its registry entry (claim), so that no node
+   * drops the sends.
+   */
   commit(process: LocalProcess, taken: TakenSnapshot): CommitStep {
-    const commit: BegunCommit = { process, taken }
+    const commit: CommitInProgress = { process, taken }
     if (!isInUse(taken.image.ledger)) return this.#writeRecord(true, commit)
     return Plain.andThen(this.#parts.sends.mark(process), this, this.#writeRecord, commit)
   }
 
   /**
-   * Step 2: writes the name's record, so that the process wakes in time. With transactions, step 4 does that instead.
+   * Step 2: writes the name's record to the name store, so that the process wakes in time for its timers and sends. If
+   * the store has transactions, step 4 may write the record together with the state instead.
    */
-  #writeRecord(isMarked: boolean, commit: BegunCommit): CommitStep {
+  #writeRecord(isSendsFlagSet: boolean, commit: CommitInProgress): CommitStep {
     const { process, taken } = commit
-    if (!isMarked) return failedStep
+    if (!isSendsFlagSet) return failedStep
     if (this.#recordWriter.isWrittenWithRow(process, taken)) return this.#store(commit, true)
     return Plain.andThen(this.#recordWriter.writeBefore(process, taken), this, this.#afterRecord, commit)
   }
 
-  #afterRecord(recordOutcome: CommitOutcome, commit: BegunCommit): CommitStep {
+  #afterRecord(recordOutcome: CommitOutcome, commit: CommitInProgress): CommitStep {
     return recordOutcome === STORED ? this.#store(commit, false) : Effect.succeed(recordOutcome)
   }
 
-  #store({ process, taken }: BegunCommit, withRecord: boolean): CommitStep {
+  #store({ process, taken }: CommitInProgress, withRecord: boolean): CommitStep {
     const { core, replication, rows } = this.#parts
     // A side of a network partition that has no quorum acknowledges nothing.
     const claim = core.names.claimOf(process)
     if (claim === undefined || taken.isVoid() || !this.#mayCommit(process)) return failedStep
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
-    // `mergedStatesOverRow` excludes unacknowledged turns from merges only for the row's writer, so any other instance
-    // writes the row first.
+    // An instance that can merge conflicts writes its row before its replicas, unless this instance wrote the previous
+    // row. The reason is that `mergedStatesOverRow` excludes unacknowledged turns from merges only for the row's
+    // writer.
     const { isAtomic, row } = process.snapshots!
     const mergesConflicts = isAtomic && rows?.isFenced === true &&
       process.type.implementation?.resolveConflict !== undefined
@@ -140,7 +146,10 @@ export class Committer implements StorageOwner<LocalProcess> {
       : Effect.succeed(previousOutcome)
   }
 
-  /** Step 4: writes the row and its items, over the row that this instance has read. */
+  /**
+   * Step 4: writes the process's row and its items to the snapshot store, on the condition that the row is still the
+   * one that this instance has read.
+   */
   #writeRow(replicated: CommitOutcome, commit: PreparedCommit): CommitStep {
     if (replicated !== STORED) return Effect.succeed(replicated)
     const { claim, isRowFirst, process, snapshot, taken, withRecord } = commit
@@ -151,19 +160,20 @@ export class Committer implements StorageOwner<LocalProcess> {
     return Plain.andThen(written, this, this.#writeClaim, commit)
   }
 
-  /** Step 5: updates the claim, which tells a failover where the snapshots are. */
+  /** Step 5: updates the process's registry entry (claim), which tells a failover where the snapshots are. */
   #writeClaim(written: RowOutcome, commit: PreparedCommit): CommitStep {
     const { claim, process, taken, withRecord } = commit
     if (written === "without the record") return this.commit(process, taken)
     if (written !== STORED) return Effect.succeed(written)
     const { lives, sharing } = this.#parts
-    const isListed = withRecord ? this.#followRecord(commit) : this.#listReplicas(commit)
+    const isListed = withRecord ? this.#updateClaimAfterRecord(commit) : this.#listReplicas(commit)
     if (!hasLife(claim)) lives.convert(process, claim.epoch)
-    // A cached process succeeds regardless. It must never roll back behind its row, since the row's entries would stay.
+    // If the stored row is the process's source of truth (`isCached`), the commit succeeds even if the registry entry
+    // wasn't updated. A rollback would leave the state behind the collection entries that were just stored.
     return isListed || sharing.isCached(process) ? storedStep : failedStep
   }
 
-  #followRecord(commit: PreparedCommit): boolean {
+  #updateClaimAfterRecord(commit: PreparedCommit): boolean {
     return this.#recordWriter.follow(commit.process, commit.claim, commit.taken, () => this.#listReplicas(commit))
   }
 
@@ -172,8 +182,9 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   /**
-   * Whether the quorum allows a commit. A sworm whose quorum has left gracefully may still store its last changes. It
-   * commits no more turns, since their calls may have been rejected for lack of a quorum.
+   * Whether the quorum allows a commit. If the quorum was lost only because nodes have left gracefully, a closing
+   * process may still store its last changes. Further turns are not committed, since their calls may have been rejected
+   * for lack of a quorum.
    */
   #mayCommit(process: LocalProcess): boolean {
     const { quorum } = this.#parts.core
@@ -206,7 +217,10 @@ export class Committer implements StorageOwner<LocalProcess> {
     this.#parts.snapshotQueue.add(process, inMs)
   }
 
-  /** Whether the row stores changes of the claim. A strict backend needs no such copy, as it stores the only claim. */
+  /**
+   * Whether the process's row in the snapshot store also stores changes of groups, aliases and metadata. A strict
+   * backend needs no such copy, because its database has the only registry entry.
+   */
   storesOrders({ type }: LocalProcess): boolean {
     return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
   }

@@ -1,12 +1,12 @@
 /**
- * Erases the rows of deleted processes. The name counts as closing meanwhile. For a durable name, the deletion is
- * stored in the record first, and the record stays due until the row is erased, so that another node finishes the work
- * after a crash.
+ * Erases the rows of deleted processes from the snapshot store. The name counts as closing meanwhile. For a durable
+ * name, the deletion is first stored in the name's record in the name store. That record stays due until the row is
+ * erased, so that another node finishes the work after a crash.
  *
  * Failures:
  * - The store is unavailable: the erasure is retried with exponential backoff, for an hour.
- * - A write of the last instance arrives late: the empty row makes the store reject it. Without conditional writes, a
- *   second erasure removes it.
+ * - A write of the last instance arrives late: the empty row that the erasure leaves makes the store reject the write.
+ *   Without conditional writes, a second erasure removes the late write.
  */
 import { Effect, Semaphore } from "effect"
 import type { DurableParts } from "../names/parts.ts"
@@ -35,20 +35,21 @@ const MAX_PENDING_RETRIES = 100_000
 /** The delay of the second erasure, which removes a late write from a store without conditional writes. */
 const SECOND_ERASURE_DELAY_MS = 5000
 
-interface PendingEnd extends NamedProcess, RowEnd {
+interface PendingErasure extends NamedProcess, RowEnd {
   /** Whether the deletion is known to be stored everywhere that the name is stored. */
   readonly isFinal: boolean
   readonly untilMs: number
-  /** The row as the last instance knew it, which saves a read. */
+  /** The stored row as the process's last instance knew it, which saves a read. */
   readonly base?: RowBase | undefined
 }
 
+/** Erases the rows of deleted processes from the snapshot store, and retries while the store is unavailable. */
 export class Erasure {
   readonly #core: Core
   readonly #rows: RowStore
   readonly #durable: Pick<DurableParts, "durable" | "storedEnds">
   readonly #permits = Semaphore.makeUnsafe(CONCURRENCY)
-  readonly #runningErasures = new Set<PendingEnd>()
+  readonly #runningErasures = new Set<PendingErasure>()
   #pendingRetryCount = 0
 
   constructor(core: Core, rows: RowStore, durable: Pick<DurableParts, "durable" | "storedEnds">) {
@@ -57,7 +58,10 @@ export class Erasure {
     this.#durable = durable
   }
 
-  /** Starts an erasure. It must be called before the tombstone is written, while this node still lists the process. */
+  /**
+   * Starts to erase the row of a deleted process. This must be called before the deletion is written to the registry,
+   * while this node still lists the process.
+   */
   begin(sworm: string, name: string, { epoch, registrations: namedRegistrations }: RowEnd): void {
     const { names, parts: { nowMs, processes } } = this.#core
     const pending = {
@@ -68,21 +72,24 @@ export class Erasure {
       isFinal: false,
       untilMs: nowMs() + GIVE_UP_MS
     }
-    // The tombstone from a lost node may arrive while a later registration runs here, whose row must stay.
+    // The local instance's row is used only if that instance belongs to the deleted registration. A deletion from a
+    // lost node may arrive while a later registration of the name runs here, whose row must stay.
     const isLocalRegistration = overlap(pending.registrations, names.entry(sworm, name)?.claim?.registrations ?? [])
     const snapshots = isLocalRegistration ? processes.get(sworm, name)?.snapshots : undefined
     this.#attempt({ ...pending, base: snapshots?.row.base }, RETRY_MIN_MS)
     if (!this.#rows.isFenced && snapshots?.row.isInDoubt === true) this.#scheduleRetry(pending, SECOND_ERASURE_DELAY_MS)
   }
 
-  /** Finishes an erasure for which a record is still due. */
+  /**
+   * Finishes erasing the row of a deleted process, after the name's record has shown that the erasure is incomplete.
+   */
   resume(sworm: string, name: string, { epoch, registrations }: RowEnd): Effect.Effect<void> {
     return Effect.ignore(
       this.#erase({ sworm, name, epoch, registrations: registrations.slice(-1), isFinal: true, untilMs: 0 })
     )
   }
 
-  #attempt(pending: PendingEnd, pauseMs: number): void {
+  #attempt(pending: PendingErasure, pauseMs: number): void {
     let nextAttempt = pending
     const erased = Effect.flatMap(this.#finalEpoch(pending), (epoch) => {
       if (epoch === undefined) return Effect.void
@@ -90,18 +97,18 @@ export class Erasure {
       return this.#erase({ ...pending, epoch })
     })
     this.#runningErasures.add(pending)
-    const settled = Effect.map(Effect.isSuccess(erased), (isErased) => {
+    const eraseOrScheduleRetry = Effect.map(Effect.isSuccess(erased), (isErased) => {
       this.#runningErasures.delete(pending)
       if (!isErased) this.#scheduleRetry(nextAttempt, pauseMs)
     })
-    this.#core.closings.hold(pending.sworm, pending.name, settled)
+    this.#core.closings.hold(pending.sworm, pending.name, eraseOrScheduleRetry)
   }
 
-  #finalEpoch({ epoch, isFinal, name, sworm }: PendingEnd): Effect.Effect<number | undefined, unknown> {
+  #finalEpoch({ epoch, isFinal, name, sworm }: PendingErasure): Effect.Effect<number | undefined, unknown> {
     return isFinal ? Effect.succeed(epoch) : this.#durable.storedEnds.finalEpoch(sworm, name, epoch)
   }
 
-  #erase(pending: PendingEnd): Effect.Effect<void, unknown> {
+  #erase(pending: PendingErasure): Effect.Effect<void, unknown> {
     const { base, name, registrations, sworm } = pending
     const erased = Effect.suspend(() => {
       if (!this.#rows.isFenced) return this.#remove(pending)
@@ -119,11 +126,12 @@ export class Erasure {
    * Removes a row from a store without conditional writes, where an empty row can't stop a late write. An empty row is
    * left only if an instance on the other side of a network partition may still read it.
    */
-  readonly #remove = Effect.fnUntraced({ self: this }, function* (this: Erasure, pending: PendingEnd) {
+  readonly #remove = Effect.fnUntraced({ self: this }, function* (this: Erasure, pending: PendingErasure) {
     const { epoch, name, sworm } = pending
     const [rows, { directory, members, processes }] = [this.#rows, this.#core.parts]
     const row = yield* orMissing(rows.read(pending))
-    // A later registration has erased the row when it started, and may write its own row at any moment.
+    // The row stays if the name has been registered again. The later registration erased the old row when it started,
+    // and may write its own row at any moment.
     if (!isErasedBy(row, pending) || directory.view(sworm, name).claims.some(({ claim }) => claim.epoch > epoch)) return
     const base = rows.baseOf(pending, row)
     const mayRunElsewhere = !isClusterWhole(members) || base.head.ended.length > 0 ||
@@ -139,7 +147,7 @@ export class Erasure {
 
   /** Repeats, for a limited time, the attempts that the node's shutdown has interrupted. */
   readonly finish: Effect.Effect<void> = Effect.suspend(() => {
-    const retry = (pending: PendingEnd): Effect.Effect<void> =>
+    const retry = (pending: PendingErasure): Effect.Effect<void> =>
       Effect.ignore(Effect.flatMap(
         this.#finalEpoch(pending),
         (epoch) => epoch === undefined ? Effect.void : this.#erase({ ...pending, epoch })
@@ -149,7 +157,7 @@ export class Erasure {
     return Effect.asVoid(Effect.timeoutOption(retryAll, SHUTDOWN_TIMEOUT_MS))
   })
 
-  #scheduleRetry(pending: PendingEnd, inMs: number): void {
+  #scheduleRetry(pending: PendingErasure, inMs: number): void {
     const { fork, nowMs } = this.#core.parts
     if (this.#pendingRetryCount >= MAX_PENDING_RETRIES || nowMs() >= pending.untilMs) {
       const text =

@@ -1,7 +1,7 @@
 /**
  * Deals with a store that has lost commits, for example after a failover to a lagging standby. Normally the instance
- * writes its image again. But an image doesn't contain the entries of collections, so a process with collections goes
- * back to the stored state.
+ * writes its in-memory data again. But that data doesn't include the entries of collections, so a process with
+ * collections goes back to the stored state.
  */
 import { Effect, Exit } from "effect"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
@@ -33,7 +33,8 @@ const warnOfLostWrites = ({ reports }: Core, { name, sworm }: LocalProcess): voi
 }
 
 /**
- * Whether the cursor's version refers to this node's store. After a move, it may refer to the source's different store.
+ * Whether the row version that the process remembers refers to this node's snapshot store. After a move, the version
+ * may refer to a different store that the source node uses.
  */
 const isCursorFromThisStore = (sharing: StoreSharing, process: LocalProcess): boolean => {
   const [{ sworm }, { row, storage }] = [process, process.snapshots!]
@@ -44,7 +45,8 @@ const isCursorFromThisStore = (sharing: StoreSharing, process: LocalProcess): bo
 const isRowOlderThan = ({ head }: ProcessRow, version: number): boolean => head.version > 0 && head.version < version
 
 /**
- * Warns if the row has an earlier state than the process has committed. A process with entries then reloads the row.
+ * Warns if the stored row has an earlier state than the process has committed. A process with collections then reloads
+ * the row.
  */
 export const handleOlderRow = (
   { core, sharing }: LossParts,
@@ -73,7 +75,8 @@ export const wouldMismatchEntries = (
   if (version === 0 || !hasEntries || isAnew || isReset || !isCursorFromThisStore(sharing, process)) {
     return Exit.succeed(false)
   }
-  // If only the row was lost, the directory of the collections still exists, and the entries are intact.
+  // A missing row is a mismatch only if the item that lists the collections is missing, too. If that item exists, only
+  // the row was lost, and the entries are intact.
   return row === undefined
     ? Effect.map(rows.item(directoryKey(process)), (directory) => directory === undefined)
     : Exit.succeed(isRowOlderThan(row, version))
@@ -81,7 +84,7 @@ export const wouldMismatchEntries = (
 
 /**
  * Drops an instance for which `wouldMismatchEntries` is true. If the store has no row of this process, an empty row is
- * written, or else a replica's snapshot would take the place of the missing row.
+ * written first, so that the next instance doesn't start from a replica's snapshot.
  */
 export const dropAfterLostWrites = Effect.fnUntraced(function* (
   { core, outdated, rows }: LossParts,

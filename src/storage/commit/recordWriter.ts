@@ -47,8 +47,8 @@ const storedExit = Exit.succeed(STORED)
 const timersOf = (claim: Claim, { image }: TakenSnapshot): TimerList => image.agenda?.timers ?? extrasOf(claim).timers
 
 /**
- * Returns when an image with a changed agenda has to run next, for a timer or for its deletion. Also records that the
- * store may contain this due time.
+ * Returns when the process has to run next, for a timer or for its deletion, or `Infinity` if the snapshot changes
+ * neither (its `agenda`). Also remembers that the store may contain this due time.
  */
 const recordDueTime = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: TakenSnapshot): number => {
   const dueMs = agenda === image.stored?.image.agenda ? Infinity : dueMsOf(agenda, takenMs)
@@ -56,6 +56,7 @@ const recordDueTime = ({ image, snapshots }: LocalProcess, { image: { agenda }, 
   return dueMs
 }
 
+/** Writes a durable name's record to the name store as part of a commit, so that the process wakes in time. */
 export class RecordWriter {
   readonly #parts: RecordWriterParts
 
@@ -63,7 +64,10 @@ export class RecordWriter {
     this.#parts = parts
   }
 
-  /** Whether the record changes, and can be written in the transaction of the row. */
+  /**
+   * Whether this commit changes the name's record, and can write the record in the same transaction as the process's
+   * row.
+   */
   isWrittenWithRow(process: LocalProcess, taken: TakenSnapshot): boolean {
     const { core, durable, lives, replication, rows } = this.#parts
     const { name, snapshots, sworm } = process
@@ -81,13 +85,19 @@ export class RecordWriter {
     return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
   }
 
-  /** Returns the record as it should be after the commit, or `undefined` if the record has to be read first. */
+  /**
+   * Returns the name's record as it should be after the commit, for the transaction that writes the process's row.
+   * Returns `undefined` if the record has to be read first.
+   */
   lend(process: LocalProcess, claim: Claim, taken: TakenSnapshot): LentRecord | undefined {
     recordDueTime(process, taken)
     return this.#parts.durable.lend(process, claim, { timers: timersOf(claim, taken), replicas: LOST_REPLICAS })
   }
 
-  /** Updates the claim to match a record that was written with the row, without writing the record again. */
+  /**
+   * Updates the process's registry entry (claim) after the name's record was written together with the row. The update
+   * doesn't write the record again.
+   */
   follow(process: LocalProcess, before: Claim, taken: TakenSnapshot, listReplicas: () => boolean): boolean {
     const { core: { names, parts }, durable } = this.#parts
     if (names.claimOf(process) !== before || taken.isVoid()) return listReplicas()
@@ -98,8 +108,8 @@ export class RecordWriter {
   }
 
   /**
-   * Waits for the record where the row depends on it: for timers, for sends, and before the first row of a
-   * registration.
+   * Waits until the name's record is stored, if the process's row must not be written before. That is the case if the
+   * snapshot has new timers or uses sends, and for the first row of a registration.
    */
   writeBefore(process: LocalProcess, taken: TakenSnapshot): Effect.Effect<CommitOutcome> {
     const { core, durable } = this.#parts
@@ -107,14 +117,18 @@ export class RecordWriter {
     const dueMs = recordDueTime(process, taken)
     const claim = durable.storesNamesOf(sworm) ? core.names.entry(sworm, name)?.claim : undefined
     if (claim === undefined) return storedExit
-    // The record needs a write only if the new due time is earlier. Otherwise, the writes in flight are enough.
+    // The name's record is written again only if the new due time is earlier than the recorded one. Otherwise, the
+    // writes in flight are enough.
     if (dueMs < Infinity && dueMs < (dueAt(claim, core.parts.wallMs()) ?? Infinity)) durable.claimed(sworm, name, claim)
     const isFirstRow = hasLife(claim) ? process.snapshots!.row.base?.head.id === "" : durable.mayHaveRival(sworm, claim)
     const isNeeded = dueMs < Infinity || isInUse(taken.image.ledger) || isFirstRow
     return isNeeded ? this.settled(process) : storedExit
   }
 
-  /** Makes the record due before a deletion is written to the row, so that another node finishes it after a crash. */
+  /**
+   * Makes the name's record due before the process's deletion is written to its row, so that another node finishes the
+   * deletion after a crash.
+   */
   writeBeforeEnd(process: LocalProcess): Effect.Effect<unknown> {
     const claim = this.#parts.core.names.claimOf(process)
     if (claim === undefined || extrasOf(claim).leaseMs !== undefined) return Exit.void
@@ -122,7 +136,7 @@ export class RecordWriter {
     return this.confirm(process)
   }
 
-  /** Waits until the stored record matches the claim. */
+  /** Waits until the name's record in the name store matches the process's registry entry (claim). */
   settled(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { durable, outdated } = this.#parts
     if (!durable.storesNamesOf(process.sworm) || (durable.isSettled && !outdated.has(process))) return storedExit
@@ -132,7 +146,10 @@ export class RecordWriter {
     })
   }
 
-  /** Like `settled`, but forces a write, because the store detects an outdated claim only when the claim is written. */
+  /**
+   * Like `settled`, but first writes the name's record again, because only a write makes the name store detect that
+   * this instance is outdated.
+   */
   confirm(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { core, durable, outdated } = this.#parts
     const { name, sworm } = process

@@ -1,4 +1,7 @@
-/** Chooses how an instance deals with a row from an unknown commit: the `resolution` of `protocol/rules/rows.ts`. */
+/**
+ * Chooses what an instance does when the snapshot store has a row that the instance doesn't know: replace the row, take
+ * its state, or merge. The choice is the `resolution` of `protocol/rules/rows.ts`.
+ */
 import { collectionsOf } from "../../model/hosted/collections.ts"
 import { type PackedState, unpackState } from "../../process/image/packedState.ts"
 import { hasFinalStop } from "../../process/image/formats.ts"
@@ -16,8 +19,9 @@ import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
 /**
- * Whether a row only repeats the state from which an instance with periodic snapshots has started. That happens when
- * the row's holder gets new replicas. Merging such a row would needlessly drop the instance's changes.
+ * Whether a stored row only repeats the state from which an instance with periodic snapshots has started. That happens
+ * when the previous instance stores the same state again for new replicas. Merging such a row would needlessly drop
+ * this instance's changes.
  */
 const isStartingStateOf = ({ isAtomic, packed }: ProcessSnapshots, row: ProcessRow): boolean => {
   if (isAtomic || packed === undefined) return false
@@ -41,22 +45,26 @@ export const resolutionOf = (
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch
     : !sharesRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
-  // Equal state bytes say nothing about collection entries, which another instance may have written or cleared.
+  // A row counts as a repetition only if the process has no collections. Equal state bytes say nothing about collection
+  // entries, which another instance may have written or cleared.
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&
     row.head.collections.size + collectionsOf(type.declared).size === 0
   if (hasEnded || isRepeated || isReset) return "replace"
   const isCached = sharing.isCached(process) || (sharing.canCache(type) && row.head.collections.size > 0)
   if (isCached && cursor.hasOrigin) return "take"
-  // The image may already include the row, through a replica, a merge, or a node with another store.
+  // The row is replaced if this instance wrote it, or if its state already includes the row's state through a replica,
+  // a merge, or a node with another store.
   if (cursor.isWriterOf(row) || ancestry.descendsFrom(row)) return "replace"
   const hasResolveConflict = type.implementation?.resolveConflict !== undefined
   if (isAtomic && !hasResolveConflict && row.isComplete && row.continuity === claim.continuity) return "take"
-  // A store that isn't shared may still have a row that this node wrote long ago.
+  // After a move, the row may be too old to merge: if the nodes don't share a store, this node's store may still have a
+  // row from long ago.
   const mayBeOld = cursor.hasMovedHere && !sharing.isShared(sworm) &&
     !(isAtomic && hasResolveConflict && hosted.names === "durable")
   const isAlreadyIncluded = includesState([...ancestry.after, ...claim.merged], row) ||
     isStartingStateOf(snapshots, row)
-  // A live instance delivers its own state through conflict resolution, so only an orphaned row is merged.
+  // The row is merged only if the instance that wrote it has stopped. A live instance delivers its own state through
+  // conflict resolution.
   const isOrphan = hasHolderStopped(view, row.holder, members.isGone(row.holder) || row.holder === node.section)
   return isOrphan && !isAlreadyIncluded && !mayBeOld ? "merge" : "replace"
 }

@@ -1,4 +1,7 @@
-/** Splits an image into its row and its items, and finds the items that only the previous row needed. */
+/**
+ * Splits the data of a process into its row and its separately stored items (responses, log parts and collection
+ * entries), and finds the items that only the previous row needed.
+ */
 import { Effect } from "effect"
 import { SnapshotStoreError } from "../../SwormError.ts"
 import { type LogParts, typesWithLogs } from "../../model/hosted/ownCode.ts"
@@ -37,7 +40,10 @@ const NONE: ReadonlyArray<never> = []
 const NO_ENTRIES = { collections: NO_GENERATIONS, writes: NONE }
 const NO_LOGS = { logs: NONE, keys: NONE, writes: NONE }
 
-/** The slot of each block that has been sent to the store, so that a later commit reuses it. */
+/**
+ * The storage location of each block of remembered responses that has been sent to the store, so that a later commit
+ * reuses the stored block.
+ */
 const blockRefs = new WeakMap<ResponseBlock, BlockRef>()
 
 const blocksOf = (state: PackedState): ReadonlyArray<ResponseBlock> => state instanceof Uint8Array ? NONE : state.blocks
@@ -47,21 +53,21 @@ const responseItemsOf = (rows: RowStore, process: NamedProcess, base: RowBase, s
     return { state: bytesOf(state), keys: NONE, writes: NONE }
   }
   const storedKeys = new Set(base.blocks)
-  const placedBlocks = state.blocks.map((block) => {
+  const blocksWithKeys = state.blocks.map((block) => {
     if (!blockRefs.has(block)) blockRefs.set(block, newBlockRef(rows.newId()))
     const ref = blockRefs.get(block)!
     return { block, ref, key: blockKey(process, ref) }
   })
   return {
-    state: packWithReferences(state, placedBlocks.map(({ ref }) => ref)),
-    keys: placedBlocks.map(({ key }) => key),
-    writes: placedBlocks.filter(({ key }) => !storedKeys.has(key)).map((
+    state: packWithReferences(state, blocksWithKeys.map(({ ref }) => ref)),
+    keys: blocksWithKeys.map(({ key }) => key),
+    writes: blocksWithKeys.filter(({ key }) => !storedKeys.has(key)).map((
       { block, key, ref }
     ): ItemWrite => [key, encodeBlock(ref, block)])
   }
 }
 
-const logsOf = (base: RowBase, { state }: Image) => {
+const logWritesOf = (base: RowBase, { state }: Image) => {
   const logs = logsIn(state)
   const parts = logs.flatMap((log) =>
     fullParts(log).map((entries, at) => ({ key: partKey(log, log.parts + at), entries }))
@@ -71,7 +77,7 @@ const logsOf = (base: RowBase, { state }: Image) => {
   return { logs: storedPartsOf(logs), keys: parts.map(({ key }) => key), writes }
 }
 
-const entriesOf = (process: LocalProcess, { lastWrite }: Image) => {
+const collectionWritesOf = (process: LocalProcess, { lastWrite }: Image) => {
   const generations = isPending(lastWrite) ? lastWrite!.generations : process.snapshots!.row.collections!
   if (generations.size === 0) return NO_ENTRIES
   // Expiry uses the current `rememberKeys`, which may have been shorter when the responses were moved into entries.
@@ -96,8 +102,10 @@ export const splitImage = (
   taken: TakenSnapshot
 ): SplitImage => {
   const answers = responseItemsOf(rows, process, base, taken.state)
-  const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views) ? logsOf(base, taken.image) : NO_LOGS
-  const entries = entriesOf(process, taken.image)
+  const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views)
+    ? logWritesOf(base, taken.image)
+    : NO_LOGS
+  const entries = collectionWritesOf(process, taken.image)
   const hasResponses = (taken.image.answers?.bytes ?? 0) > 0 ||
     (entries.collections.size > 0 && [...entries.collections.keys()].some(isExpiring))
   const expiry = hasResponses && rows.transactions !== undefined
@@ -117,8 +125,8 @@ export const splitImage = (
 }
 
 /**
- * Removes the blocks of a rejected commit that the row doesn't refer to. These blocks get new slots in the next commit,
- * since the removal may arrive late.
+ * Removes the blocks of remembered responses that a rejected commit has stored, unless the stored row refers to them.
+ * The next commit stores these blocks under new keys, since the removal may arrive late.
  */
 export const withdrawBlocks = (
   rows: RowStore,
@@ -142,7 +150,7 @@ export const logPartsIn = (rows: RowStore): LogParts => {
   const read = (query: ItemQuery | undefined): Effect.Effect<ReadonlyArray<RangeEntry>, StoreRequestFailure> => {
     const { requests, transactions } = rows
     if (transactions === undefined || query === undefined) return Effect.succeed([])
-    // A log part never changes, so it doesn't matter which commit its row is at.
+    // The read ignores the version of the process's row, because a stored log part never changes.
     const page = requests.run("read a log", () => transactions.items(ITEMS, "", query))
     return Effect.flatMap(page, ({ items }) => Effect.map(read(queryAfter(query, items)), (rest) => items.concat(rest)))
   }

@@ -1,7 +1,8 @@
 /**
- * Handles timers that are stored only in the row. When a process with a life changes its timers, the commit writes no
- * claim, and usually no record. The next instance reads the timers from the row, and a record that is due too early
- * only causes a needless wake.
+ * Handles timers that are stored only in the process's row in the snapshot store. When a process with a life
+ * (`protocol/rules/lives.ts`) changes its timers, the commit doesn't update the registry, and usually not the name's
+ * record either. The next instance reads the timers from the row, and a record that is due too early only causes a
+ * needless wake.
  */
 import { agendaIn } from "../../process/image/formats.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
@@ -15,9 +16,10 @@ export const storesTimersInRow = (lives: Lives, process: LocalProcess): boolean 
   process.snapshots!.storage.hasLife(process) && lives.mayBegin(process.sworm, process.type)
 
 /**
- * Whether a change of timers must also update the record. The record must not be due later than the row, and must not
- * stay overdue, since each search for due names would read it. The first condition uses the previous timers, from which
- * another instance may have written the record.
+ * Whether a change of timers must also update the due time in the name's record. An update is needed if the earliest
+ * timer becomes earlier, or the process would wake too late. That comparison uses the previous timers, from which
+ * another instance may have written the record. An update is also needed if the record would stay overdue, since each
+ * search for due names would read it.
  */
 export const changesRecordDueTime = (process: LocalProcess, before: TimerList, after: TimerList): boolean => {
   const [dueMs, { recordedTimerMs }] = [earliestMs(after), process.snapshots!.row]
@@ -25,8 +27,8 @@ export const changesRecordDueTime = (process: LocalProcess, before: TimerList, a
 }
 
 /**
- * Returns the row unless a later instance has written the record. Such a stale row remains when a type loses its
- * snapshot option.
+ * Returns the process's row, unless an instance with a higher epoch has written the name's record. Such a stale row
+ * remains when a process type loses its snapshot option.
  */
 export const rowOfLastInstance = <Row extends ProcessRow>(
   row?: Row,
@@ -34,8 +36,8 @@ export const rowOfLastInstance = <Row extends ProcessRow>(
 ): Row | undefined => row !== undefined && row.epoch >= (record?.epoch ?? 0) ? row : undefined
 
 /**
- * Returns the claim with the timers of its row. Timers from `init` exist only in the claim until a turn changes a
- * timer.
+ * Returns the registry entry (claim) with the timers from the process's stored row, if the row has any. Timers from
+ * `init` exist only in the claim until a turn changes a timer.
  */
 export const withTimersOf = (row: ProcessRow | undefined, claim: Claim): Claim => {
   const agenda = row !== undefined && sharesRegistration(row, claim.registrations) ? agendaIn(row.state) : undefined

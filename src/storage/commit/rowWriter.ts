@@ -56,8 +56,8 @@ export type RowWriterParts =
   & { readonly outdated: RejectedInstances }
 
 /**
- * The outcome of a row's write. `"without the record"` means that the store has rejected a joint write of the row and
- * the record, so they have to be written one after the other.
+ * The outcome of writing a process's row. `"without the record"` means that the store has rejected a transaction with
+ * both the row and the name's record, so the two have to be written one after the other.
  */
 export type RowOutcome = CommitOutcome | "without the record"
 
@@ -79,7 +79,7 @@ interface SentRow {
   readonly base: RowBase
   readonly change: RowChange
   readonly owned: SplitImage["owned"]
-  /** The orders that the row includes. */
+  /** The changes of groups, aliases and metadata that this row stores. */
   readonly orders: ReadonlyArray<Order>
 }
 
@@ -93,12 +93,13 @@ const outcomeOf = ({ refused }: StoreRequestFailure): Effect.Effect<CommitOutcom
 const outcomeOfCause = (cause: Cause.Cause<StoreRequestFailure>): Effect.Effect<RowOutcome> =>
   Effect.catch(Exit.failCause(cause), outcomeOf)
 
-const returningLentRecord = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
+const withRecordWriteReported = (lent: LentRecord, written: Effect.Effect<RowOutcome>): Effect.Effect<RowOutcome> =>
   Effect.onExit(written, (exit) => Effect.sync(() => lent.giveBack(isDone(exit) && exit.value === STORED)))
 
-const mayLapse = ({ hosted, spec }: LocalProcess, claim: Claim): boolean =>
+const canExpire = ({ hosted, spec }: LocalProcess, claim: Claim): boolean =>
   extrasOf(claim).leaseMs !== undefined || (spec.restart === "temporary" && hosted.names !== "durable")
 
+/** Writes the rows of processes to the snapshot store with conditional writes, and handles rejected writes. */
 export class RowWriter {
   readonly #parts: RowWriterParts
 
@@ -115,7 +116,7 @@ export class RowWriter {
     const beganMs = this.#parts.core.parts.timings.unblockedMs
     const firstAttempt = this.#attempt({ process, snapshot, taken, lent, beganMs, rejectionCount: 0 })
     const written = Plain.orElse(firstAttempt, undefined, outcomeOfCause, undefined)
-    return lent === undefined ? written : returningLentRecord(lent, written)
+    return lent === undefined ? written : withRecordWriteReported(lent, written)
   }
 
   #attempt(attempt: RowAttempt): RowStep {
@@ -145,14 +146,18 @@ export class RowWriter {
     cursor.fence = 0
     cursor.mayHaveEnded = false
     cursor.removeStoredOrders(orders)
-    // An instance that has been rolled back meanwhile lacks this row.
-    if (cursor.includes(change.head)) this.#advance(committed, sent)
+    // The committed row becomes the base of the next commit, unless the instance has been rolled back meanwhile, and so
+    // lacks the row's state.
+    if (cursor.includes(change.head)) this.#rememberCommittedRow(committed, sent)
     this.#recordStoreTime(attempt)
     return storedExit
   }
 
-  /** Makes a committed row the base of the next commit. */
-  #advance(committed: Committed, { attempt: { process, snapshot, taken }, base, change, owned }: SentRow): void {
+  /** Remembers a committed row as the row that the next conditional write expects in the store. */
+  #rememberCommittedRow(
+    committed: Committed,
+    { attempt: { process, snapshot, taken }, base, change, owned }: SentRow
+  ): void {
     const { ancestry, row: cursor } = process.snapshots!
     const { head: { collections }, items, snapshot: { after, continuity } } = change
     if (after !== snapshot.after) ancestry.recordMerge(after, false)
@@ -183,7 +188,10 @@ export class RowWriter {
     process.snapshots!.row.storeMs = Math.max(0, this.#parts.core.parts.timings.unblockedMs - beganMs)
   }
 
-  /** Returns the base for the next commit, or `undefined` if the row has to be read first. */
+  /**
+   * Returns the row that the next conditional write expects in the store, or `undefined` if the row has to be read
+   * first.
+   */
   #baseFor({ snapshots, sworm }: LocalProcess, { epoch, registrations }: Claim): RowBase | undefined {
     const { rows, sharing } = this.#parts
     const cursor = snapshots!.row
@@ -202,7 +210,10 @@ export class RowWriter {
     return areDetailsUnchanged ? details : detailsOf(claim, replica.versionOf(replica.own, nameKey(sworm, name)))
   }
 
-  /** Commits a deletion that this instance has decided on from its own state, for as long as `isDue` returns `true`. */
+  /**
+   * Commits the deletion of a process, which this instance has decided on from its own state. A rejected write is
+   * retried only while `isDue` returns `true`.
+   */
   end(process: LocalProcess, isDue: () => boolean = () => true): Effect.Effect<CommitOutcome> {
     const { core, lives, records, rows } = this.#parts
     const snapshots = process.snapshots!
@@ -243,8 +254,8 @@ export class RowWriter {
   }
 
   /**
-   * Reads the row after a rejected commit, and carries out the verdict. Returns `undefined` if the instance may
-   * overwrite the row. `taken` is `undefined` if the commit was a deletion.
+   * Reads the stored row after a rejected commit, decides what this instance must do about the row, and does that.
+   * Returns `undefined` if the instance may overwrite the row. `taken` is `undefined` if the commit was a deletion.
    */
   readonly #resolveRejection = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,
@@ -261,53 +272,58 @@ export class RowWriter {
     if (row !== undefined && cursor.base === previousBase) handleOlderRow(this.#parts, process, row, version)
     const isUnchanged = previousBase?.over.id === (row?.head.id ?? "")
     if (taken !== undefined && !isUnchanged) yield* withdrawBlocks(rows, process, taken, row)
-    const verdict = yield* row === undefined ? this.#verdictOnMissing(process) : this.#verdictOn(process, row)
+    const verdict = yield* row === undefined ? this.#decideOnMissingRow(process) : this.#decideOnStoredRow(process, row)
     const hasLostEntries = verdict === "replace" && taken !== undefined &&
       (yield* wouldMismatchEntries(this.#parts, process, row, version))
     const claim = core.names.claimOf(process)
     if (verdict === undefined || claim === undefined || cursor.base !== previousBase || taken?.isVoid() === true) {
       return FAILED
     }
-    // An outdated instance yields only after it has seen a row of this instance, and a busy one would win every race to
-    // write. The next read therefore fences it out.
-    const isRace = row !== undefined && !isUnchanged && !isEmptyRow(row) && row.epoch < claim.epoch &&
+    // If an outdated instance on another node has written the row, the next read fences that instance out. The outdated
+    // instance gives up only after it has seen a row of this instance, and could otherwise win every race to write.
+    const isWriteRace = row !== undefined && !isUnchanged && !isEmptyRow(row) && row.epoch < claim.epoch &&
       !cursor.includes(row.head)
-    cursor.fence = isRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
+    cursor.fence = isWriteRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
     if (row === undefined || verdict === "replace") {
       const base = rows.baseOf(process, row, over)
       if (hasLostEntries) return yield* Effect.as(dropAfterLostWrites(this.#parts, process, claim, base), SUPERSEDED)
-      const hasForeignChange = row !== undefined && !isUnchanged &&
+      const hasChangeByOtherInstance = row !== undefined && !isUnchanged &&
         (isAmendment(row.head) || !cursor.includes(row.head))
-      if (hasForeignChange && sharing.isCached(process)) this.#adoptDetails(process, claim, row)
+      if (hasChangeByOtherInstance && sharing.isCached(process)) this.#adoptStoredClaimDetails(process, claim, row)
       return void cursor.advance(isUnchanged ? { ...previousBase, over: base.over } : base)
     }
     cursor.base = undefined
     if (verdict === "take" || verdict === "merge") {
-      // The reload is forked, because it waits for the turn, and the turn waits for this outcome.
+      // The reload is forked to avoid a deadlock: the reload waits for the current turn, which waits for the outcome of
+      // this commit.
       core.parts.fork(merger.reload(process, row, verdict))
     } else if (verdict === "yield") {
       const refused = yield* rows.requests.use.freshLockoutReason
       if (refused !== undefined) return { _tag: "Refused", detail: refused }
       outdated.refusedByRow(process, row)
     } else if (taken === undefined) return STORED
-    // The deletion may be only a lapse, such as an expired lease, which an uncached process survives once the network
-    // partition heals.
-    else if (sharing.isCached(process) || !mayLapse(process, claim)) outdated.endedElsewhere(process)
-    if (verdict !== "end" && cursor.orders.length > 0) yield* this.#amendRowWithOrders(process, claim, row)
+    // The row says that the process was deleted, so this instance stops. The exception is a registration that may only
+    // have expired, for example with its lease: unless its row is the source of truth, that process survives once the
+    // network partition heals.
+    else if (sharing.isCached(process) || !canExpire(process, claim)) outdated.endedElsewhere(process)
+    if (verdict !== "end" && cursor.orders.length > 0) yield* this.#storePendingClaimChanges(process, claim, row)
     return SUPERSEDED
   })
 
   /**
-   * Decides what to do if the row is missing. A life has a row from its beginning, so the record has to show whether
-   * the row was lost, or removed after a deletion.
+   * Decides what to do if the process's row is missing. A process with a life (`protocol/rules/lives.ts`) has a row
+   * from its registration on, so the name's record has to show whether the row was lost, or removed after a deletion.
    */
-  #verdictOnMissing(process: LocalProcess): Effect.Effect<"replace" | undefined> {
+  #decideOnMissingRow(process: LocalProcess): Effect.Effect<"replace" | undefined> {
     if (!process.snapshots!.storage.hasLife(process)) return Exit.succeed("replace")
     return Effect.map(this.#parts.records.confirm(process), (outcome) => outcome === STORED ? "replace" : undefined)
   }
 
-  /** Decides what to do about the row, or returns `undefined` if that can't be decided now. */
-  readonly #verdictOn = Effect.fnUntraced({ self: this }, function* (
+  /**
+   * Decides what this instance does about the stored row after a rejected commit. Returns `undefined` if that can't be
+   * decided now.
+   */
+  readonly #decideOnStoredRow = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,
     process: LocalProcess,
     row: ProcessRow
@@ -318,7 +334,8 @@ export class RowWriter {
     if (claim === undefined) return undefined
     const { epoch, registrations } = claim
     const { collections, included, version } = snapshots!.row
-    // A deletion has erased the entries, even if later deletions have pushed this registration off the row's list.
+    // A process with collections stops if a newer, empty row shows that a deletion has erased its entries. This also
+    // holds if the row no longer lists the deleted registration, because later deletions have displaced it.
     const isErased = isEmptyRow(row) && row.head.registrations.length === 0 && row.head.version > version
     if (isErased && (collections?.size ?? 0) > 0) return "end"
     const resolution = resolutionOf(core, sharing, process, claim, row)
@@ -333,7 +350,8 @@ export class RowWriter {
     const isOwnRow = sharesRegistration(row, registrations) || row.continuity === claim.continuity ||
       isCommitAmong(included, row.head)
     if (isOwnRow || verdict === "end" || verdict === "yield" || !durable.storesNamesOf(sworm)) return verdict
-    // The row belongs to another registration, and the record decides which of the two owns the name.
+    // The row belongs to another registration of the name, so the name's record in the name store decides which
+    // registration is the valid one.
     const recordOutcome = yield* records.confirm(process)
     if (recordOutcome !== STORED) return recordOutcome === SUPERSEDED ? "yield" : undefined
     if (hasLife(claim)) return "replace"
@@ -342,9 +360,10 @@ export class RowWriter {
   })
 
   /**
-   * Applies the pending orders of an outdated instance to the row, so that they needn't wait until that instance wins.
+   * Applies an outdated instance's unstored changes of groups, aliases and metadata (its `orders`) to the stored row,
+   * so that these changes needn't wait until that instance can commit.
    */
-  readonly #amendRowWithOrders = Effect.fnUntraced({ self: this }, function* (
+  readonly #storePendingClaimChanges = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,
     process: LocalProcess,
     claim: Claim,
@@ -365,9 +384,10 @@ export class RowWriter {
   })
 
   /**
-   * Adopts the metadata, groups and aliases that another instance has committed, from a row whose image isn't needed.
+   * Adopts the metadata, groups and aliases that another instance has committed, from a row whose state this instance
+   * is about to overwrite.
    */
-  #adoptDetails({ name, snapshots, sworm }: LocalProcess, claim: Claim, row: ProcessRow): void {
+  #adoptStoredClaimDetails({ name, snapshots, sworm }: LocalProcess, claim: Claim, row: ProcessRow): void {
     const { names, parts } = this.#parts.core
     if (!sharesRegistration(row, claim.registrations)) return
     const { extras, groups, metadata } = claimAfter(row, claim, snapshots!.row.orders)

@@ -1,8 +1,8 @@
 /**
  * Builds an index page by page, while turns maintain their own entries. A build has three phases:
  *
- * - `"entries"` removes the entries that no head lists, which release 0.1.3 leaves behind. The removals are in the
- *   transaction that stores the progress, so a builder that is late removes nothing.
+ * - `"entries"` removes the index entries that no row lists in its head, which release 0.1.3 leaves behind. The
+ *   removals are in the transaction that stores the progress, so a builder that is late removes nothing.
  * - `"rows"` amends each row with its entries. That also makes the store reject a late commit from a host without the
  *   index.
  * - `"names"` wakes the processes that have never stored a state (`firstStates.ts`).
@@ -23,7 +23,10 @@ import { nextPageKey, scanned, type ScannedRow, stateIn } from "../snapshots/sto
 import { type Build, failureOf, readItems, writeBuild } from "./builds.ts"
 
 export const BUILD_PAGE_SIZE = 100
-/** The number of rows that are read concurrently. It is small, since each row is read in full for its head. */
+/**
+ * The number of rows that an index build reads concurrently. The number is small, because each row is read with its
+ * whole state.
+ */
 export const MAX_CONCURRENT_READS = 16
 
 export interface BuiltIndex extends Pick<DurableParts, "durable" | "waking"> {
@@ -44,7 +47,8 @@ export const removeOrphans = Effect.fnUntraced(function* (
     return Effect.map(read, (row) => row?.head.indexed.includes(entry) !== true)
   }, { concurrency: MAX_CONCURRENT_READS })
   const next = nextPageKey(page, BUILD_PAGE_SIZE)
-  // A commit may be replayed until the next commit, so a step with removals never ends the phase.
+  // A step that removes entries never ends the phase. The store may apply a commit again until the next commit, and
+  // must not repeat the removals during the next phase.
   const isPhaseDone = next._tag === "None" && orphans.length === 0
   const from = next._tag === "Some" ? next.value : build.from
   const removals = orphans.map(([entry]): ItemWrite => [entry, undefined])
@@ -82,15 +86,16 @@ const amendRow = Effect.fnUntraced(function* (
       expectedEntry.success,
       row.head.indexed.find((candidate) => candidate.startsWith(prefix))
     ]
-    // A busy process wins every race to write, but its own commit has listed the entry, and written it if it is new.
+    // The row needs no write if the process has committed the right entry itself since the scan, and the entry is
+    // stored. Without this check, a busy process would win every race to write.
     if (row.head.id !== scannedRow.head.id && listedEntry === entry) {
       if (entry === undefined || !scannedRow.head.indexed.includes(entry) || (yield* rows.item(entry))) return null
     }
     base = rows.baseOf({ sworm, name }, row, base?.over)
     const indexed = row.head.indexed.filter((candidate) => candidate !== listedEntry).concat(entry ?? [])
     const head = { ...row.head, id: amendmentId(row.head, rows.newId()), indexed }
-    // The entry is written even if the head lists it, because a turn may have added it just before it was removed as an
-    // orphan.
+    // The index entry is written even if the row already lists it, because a turn may have added the entry just before
+    // the build removed it as an orphan.
     const baseWithoutEntry = {
       ...base,
       head: { ...row.head, indexed: row.head.indexed.filter((candidate) => candidate !== entry) }
@@ -101,7 +106,7 @@ const amendRow = Effect.fnUntraced(function* (
   return yield* Effect.fail({ detail: `"${name}" keeps changing` })
 })
 
-/** Amends the next page of rows, and returns the build's new progress. */
+/** Writes the index entries for the next page of rows, and returns the build's new progress. */
 export const amendRows = Effect.fnUntraced(
   function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, StoreRequestFailure> {
     const { rows, sworm } = index
@@ -122,9 +127,9 @@ export const amendRows = Effect.fnUntraced(
 const SAMPLE_SIZE = 50
 
 /**
- * Returns a name whose stored entry differs from the one that this program computes, which shows that the function has
- * changed. The sample of rows finds missing entries. The sample of entries finds wrong ones, also if the first rows are
- * of other types.
+ * Returns the name of a process whose stored index entry differs from the entry that this program computes, which shows
+ * that the index function has changed. A sample of rows finds missing entries. A sample of entries finds wrong entries,
+ * even if the first rows belong to other process types.
  */
 export const findMismatch = Effect.fnUntraced(
   function* (index: BuiltIndex): Effect.fn.Return<string | undefined, StoreRequestFailure> {

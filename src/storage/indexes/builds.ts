@@ -11,9 +11,9 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 
 export interface Build {
   readonly version: number
-  /** The version at which this build has begun. */
+  /** The value of `version` when this build began, which distinguishes the build from earlier builds of the index. */
   readonly generation: number
-  /** The number of the store's tickets that are known not to invalidate this build. */
+  /** How many of the tickets in the store's log (`storeLog.ts`) have been checked, and don't invalidate this build. */
   readonly tickets: number
   readonly phase: "void" | "entries" | "rows" | "names" | "whole"
   /** The entry or the name at which the phase continues. It is empty at the beginning of a phase. */

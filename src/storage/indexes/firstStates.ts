@@ -1,6 +1,6 @@
 /**
- * The last phase of a build. A program without the index may have registered a name without storing a state for it.
- * Only `init` knows that state, so the process is woken, and then stores the state with its index entries.
+ * The last phase of an index build. A program without the index may have registered a process without storing its
+ * state. Only `init` knows that state, so the process is woken, and then stores the state with its index entries.
  */
 import { Effect, Predicate, Schedule } from "effect"
 import type { StoredName } from "../../NameStore.ts"
@@ -8,12 +8,12 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { BUILD_PAGE_SIZE, type BuiltIndex, MAX_CONCURRENT_READS } from "./builder.ts"
 import { type Build, failureOf } from "./builds.ts"
 
-/** A step waits about five seconds for a first state. */
-const POLLING = { schedule: Schedule.exponential(20), times: 8 }
+/** The schedule on which a build checks whether a woken process has stored its first state, for about five seconds. */
+const POLLING_POLICY = { schedule: Schedule.exponential(20), times: 8 }
 
 const NO_STATE_REASON = "it has no stored state, and has not started yet"
 
-/** Wakes a process until it has stored a state. Fails with its name if it stores none in time. */
+/** Wakes a process until it has stored a state. Fails with the name of the process if no state is stored in time. */
 const awaitState = Effect.fnUntraced(
   function* (
     { durable, rows, sworm, type, waking }: BuiltIndex,
@@ -21,17 +21,17 @@ const awaitState = Effect.fnUntraced(
   ): Effect.fn.Return<void, StoreRequestFailure | string> {
     const record = durable.access.decode(stored)
     if (record === "undecodable" || record.claim?.spec?.type !== type.name) return
-    const isSettled = Effect.gen(function* () {
+    const checkStoredOrDeleted = Effect.gen(function* () {
       if ((yield* rows.read(stored))?.type === type.name) return true
       return durable.storesNamesOf(sworm) && (yield* waking.wake(sworm, stored.name)) === "absent"
     })
-    if (!(yield* Effect.repeat(isSettled, { ...POLLING, until: (isDone) => isDone }))) {
+    if (!(yield* Effect.repeat(checkStoredOrDeleted, { ...POLLING_POLICY, until: (isDone) => isDone }))) {
       return yield* Effect.fail(stored.name)
     }
   }
 )
 
-/** Wakes the stateless processes of the next page of names, and returns the build's new progress. */
+/** Wakes the processes without a stored state in the next page of names, and returns the build's new progress. */
 export const awaitFirstStates = Effect.fnUntraced(
   function* (index: BuiltIndex, build: Build): Effect.fn.Return<Build, StoreRequestFailure> {
     const { durable, sworm } = index

@@ -29,9 +29,15 @@ const QUERY_PAGE_SIZE = 500
 const RETRY_MS = 1000
 /** How often a complete index is checked even if no member has changed. */
 export const INDEX_CHECK_MS = 60_000
-/** The pause after a page, as a multiple of the time that the page took, so that a slow store gets longer pauses. */
+/**
+ * The pause after an index build has processed a page, as a multiple of the time that the page took, so that a slow
+ * store gets longer pauses.
+ */
 const PAUSE_FACTOR = 3
-/** The number of build steps that a query runs itself. They suffice for an index of a few names, as in a new store. */
+/**
+ * The number of build steps that a query runs itself if the index is incomplete. These steps suffice for an index of a
+ * few processes, as in a new store.
+ */
 const MAX_STEPS_PER_QUERY = 5
 
 const REPAIR_ADVICE = "Correct that state, reset it or end its name, or deploy a program that can read it"
@@ -49,14 +55,15 @@ export const rangeAfter = ({ from, to }: ItemRange, entry: string, isReversed = 
   return compareUtf8(from, to) >= 0 ? { from, to } : isReversed ? { from, to: bound! } : { from: bound!, to }
 }
 
+/** One index on one host, which checks and continues the index's build, and serves queries. */
 export class HostedIndex {
   readonly index: BuiltIndex
   readonly #core: Core
   readonly #sharing: StoreSharing
   readonly #stepLock = Semaphore.makeUnsafe(1)
-  readonly #checkRequested = Latch.makeUnsafe(false)
+  readonly #checkRequestLatch = Latch.makeUnsafe(false)
   #mustVoidBuild = false
-  /** The generation of the build whose sample this host has verified without a mismatch. */
+  /** The generation of the last build in which this host has checked a sample of entries and found no mismatch. */
   #verifiedGeneration: number | undefined
 
   constructor(core: Core, sharing: StoreSharing, index: BuiltIndex) {
@@ -76,15 +83,21 @@ export class HostedIndex {
     return host && `the host "${host.id}" lacks it. Finish the deploy, or run "sworm forget" if that node is dead`
   }
 
-  /** Checks the build again after a change of the cluster. `isSuspect` voids the build, as its entries may be wrong. */
+  /**
+   * Requests another check of the index's build, after a change of the cluster. `isSuspect` means that entries may be
+   * wrong, so that the index is built again.
+   */
   look(isSuspect = false): void {
     this.#mustVoidBuild ||= isSuspect || this.#missingHostReason !== undefined
-    this.#checkRequested.openUnsafe()
+    this.#checkRequestLatch.openUnsafe()
   }
 
   // ---- building
 
-  /** Reads the stored build, whether it is still valid, and the number of the store's tickets. */
+  /**
+   * Reads the stored progress of the build, whether the build is still valid, and the number of tickets in the store's
+   * log (`storeLog.ts`).
+   */
   readonly #readBuild = Effect.gen({ self: this }, function* () {
     const { prefix, rows, sworm } = this.index
     const [builds, log] = yield* Effect.all([readBuilds(rows, sworm), readStoreLog(rows)], { concurrency: 2 })
@@ -93,15 +106,18 @@ export class HostedIndex {
     return { build, isValid, tickets: Math.max(build.tickets, log?.count ?? 0) }
   })
 
-  /** Voids the build if it is no longer valid, and then takes the next step if `isWanted` agrees. */
-  #step(isWanted: (build: Build) => boolean): Effect.Effect<Build, StoreRequestFailure> {
+  /**
+   * Discards (voids) the index's build if it is no longer valid, and then runs the next step of the build if `isWanted`
+   * returns `true`.
+   */
+  #runBuildStep(isWanted: (build: Build) => boolean): Effect.Effect<Build, StoreRequestFailure> {
     const { prefix, rows, sworm } = this.index
     return this.#stepLock.withPermit(Effect.gen({ self: this }, function* () {
       const { build: storedBuild, isValid, tickets } = yield* this.#readBuild
       const build = isValid ? { ...storedBuild, tickets } : yield* voidBuild(rows, prefix, storedBuild)
       if (build.phase === "void") this.#mustVoidBuild = false
-      // A host that found no build to void has joined by now. Owning an arbitrary name makes this node's watch catch
-      // up, so that it sees that host.
+      // This node catches up with the strict backend's membership, because a host without the index may have joined
+      // before the build was stored. Calling `owning` with an arbitrary name forces that catch-up.
       const catchUp = build.phase === "entries" && this.#core.parts.authority?.owning(sworm, rows.newId(), 0, Exit.void)
       if (catchUp) yield* Effect.mapError(catchUp, () => ({ detail: "this node may not know all hosts" }))
       if (this.#missingHostReason !== undefined || !this.#core.warming.hasSynced || !isWanted(build)) return build
@@ -123,7 +139,10 @@ export class HostedIndex {
     }))
   }
 
-  /** Only the host with the lowest id builds, so that the load on the store doesn't grow with the cluster. */
+  /**
+   * Whether this node should build the index now. Only the host with the lowest id builds, so that the load on the
+   * store doesn't grow with the cluster.
+   */
   readonly #isBuilder = (): boolean => {
     const { hosts, parts: { node, workload } } = this.#core
     return !workload.store.isOverloaded && hosts.of(this.index.sworm).every(({ id }) => node.id <= id)
@@ -131,28 +150,30 @@ export class HostedIndex {
 
   readonly run: Effect.Effect<never> = Effect.forever(Effect.gen({ self: this }, function* () {
     const { parts: { nowMs }, reports } = this.#core
-    this.#checkRequested.closeUnsafe()
+    this.#checkRequestLatch.closeUnsafe()
     const startMs = nowMs()
     // Failures need no logging here, because `StoreRequests` has already logged them.
-    const build = yield* Effect.orElseSucceed(this.#step(this.#isBuilder), () => NO_BUILD)
+    const build = yield* Effect.orElseSucceed(this.#runBuildStep(this.#isBuilder), () => NO_BUILD)
     if (build.failure !== null) reports.warn(this.#unavailableError(build).message, this.index.prefix)
     if (build.phase === "whole" && build.generation !== this.#verifiedGeneration) {
       yield* Effect.ignore(this.#verify(build))
     }
     const idleMs = this.index.durable.isPrivate ? Infinity : INDEX_CHECK_MS
-    if (build.phase === "whole") return yield* Effect.timeoutOption(this.#checkRequested.await, idleMs)
+    if (build.phase === "whole") return yield* Effect.timeoutOption(this.#checkRequestLatch.await, idleMs)
     const canContinue = build.phase !== "void" && build.failure === null && this.#isBuilder()
     yield* Effect.sleep(canContinue ? PAUSE_FACTOR * (nowMs() - startMs) : RETRY_MS)
   }))
 
   /**
-   * Warns if the entries come from another function. The warning is repeated with each check, until the sample matches.
+   * Warns if a sample of the stored entries doesn't match this program's index function. The warning is repeated with
+   * each check, until the sample matches.
    */
   #verify({ generation }: Build): Effect.Effect<void, StoreRequestFailure> {
     const { declared, prefix, sworm } = this.index
     return Effect.map(findMismatch(this.index), (name) => {
       if (name === undefined) this.#verifiedGeneration = generation
-      // A host without the index may have joined meanwhile, and written that row.
+      // No warning is logged if a host without the index has joined meanwhile, because that host may have caused the
+      // mismatch.
       else if (this.#missingHostReason === undefined) {
         const text =
           `The index "${declared.name}" of "${sworm}" doesn't match its function: the stored key of "${name}" ` +
@@ -175,8 +196,8 @@ export class HostedIndex {
       : this.#error("UnreadableState", `${failure}. ${REPAIR_ADVICE}`)
   }
 
-  /** Returns the generation of the index, and fails unless the index is complete. */
-  readonly #generation: Effect.Effect<number, IndexUnavailable | StoreRequestFailure> = Effect.gen(
+  /** Returns the generation of the index's build, and fails unless the index is complete. */
+  readonly #readCompleteGeneration: Effect.Effect<number, IndexUnavailable | StoreRequestFailure> = Effect.gen(
     { self: this },
     function* () {
       const { prefix, rows } = this.index
@@ -192,13 +213,14 @@ export class HostedIndex {
         if (steps === MAX_STEPS_PER_QUERY || !isAtStart(build) || this.#missingHostReason !== undefined) {
           return yield* this.#unavailableError(build)
         }
-        yield* Effect.ignore(this.#step(isAtStart))
+        yield* Effect.ignore(this.#runBuildStep(isAtStart))
       }
     }
   )
 
   /**
-   * Streams the entries of a range. A page is valid only if the same generation was complete before and after its read.
+   * Streams the index entries of a range. The stream fails unless the same build of the index is complete before and
+   * after each page is read.
    */
   find(first: IndexScan): Stream.Stream<IndexEntry, IndexUnavailable> {
     const { prefix, rows } = this.index
@@ -206,7 +228,7 @@ export class HostedIndex {
       Effect.gen({ self: this }, function* () {
         const { from, isReversed, limit, to } = scan
         const page = yield* readItems(rows, from, to, Math.min(QUERY_PAGE_SIZE, limit), isReversed)
-        if ((yield* this.#generation) !== generation) return yield* this.#unavailableError(NO_BUILD)
+        if ((yield* this.#readCompleteGeneration) !== generation) return yield* this.#unavailableError(NO_BUILD)
         const hasMore = page.length < limit && Option.isSome(nextPageKey(page, QUERY_PAGE_SIZE))
         const next = () => ({
           ...rangeAfter(scan, page.at(-1)![0], isReversed),
@@ -219,7 +241,7 @@ export class HostedIndex {
         ] as const
       })
     return this.#core.warming.streamWhenSynced(Stream.make(first)).pipe(
-      Stream.mapEffect(() => this.#generation),
+      Stream.mapEffect(() => this.#readCompleteGeneration),
       Stream.flatMap((generation) => Stream.paginate(first, (scan) => pageOf(generation, scan))),
       Stream.mapError((error) => error instanceof IndexUnavailable ? error : this.#error("Store", error.detail))
     )

@@ -26,13 +26,16 @@ export const hostedIndexes = (): IndexesByClient =>
 
 type IndexingParts = Pick<SnapshotParts, "rows" | "sharing"> & Pick<DurableParts, "durable" | "waking">
 
+/**
+ * Manages the indexes of all sworms that this node hosts, and invalidates the stored indexes that its program lacks.
+ */
 export class Indexing {
   readonly #core: Core
   readonly #parts: IndexingParts
   readonly #bySworm = new Map<string, ReadonlyArray<HostedIndex>>()
   /**
-   * The sworms whose unknown indexes this node has voided under its current lease. Once per lease is enough, because no
-   * build can proceed while a host without the index holds a lease.
+   * The sworms for which this node has invalidated the indexes that its program lacks, under the node's current lease.
+   * Once per lease is enough, because no build can proceed while a host without the index holds a lease.
    */
   #checkedSworms = new Set<string>()
 
@@ -43,20 +46,21 @@ export class Indexing {
     // rebuilt.
     parts.rows?.onDamaged.connect((sworm) => this.#bySworm.get(sworm)?.forEach((index) => index.look(true)))
     parts.rows?.beforeCommit.connect((sworm, { indexed }) => {
-      // An entry of an unknown index may come from a builder that has never seen this node.
+      // The indexes that this node lacks are also invalidated if the row has an entry of such an index, because the
+      // entry may come from a builder that has never seen this node.
       const isKnown = this.#checkedSworms.has(sworm) && indexed.every((entry) => this.#hasIndexFor(sworm, entry))
       return isKnown || !this.#bySworm.has(sworm) ? undefined : this.#voidUnknownIndexes(sworm)
     })
   }
 
-  /** Whether an entry or a prefix belongs to an index that this node has. */
+  /** Whether `key`, an index entry or an index prefix, belongs to an index that this node has. */
   #hasIndexFor(sworm: string, key: string): boolean {
     return this.#bySworm.get(sworm)!.some(({ index }) => key.startsWith(index.prefix))
   }
 
   /**
-   * Voids the indexes that this node lacks. A later build amends each row, so the store rejects any commit of this node
-   * that arrives after the amendment.
+   * Invalidates (voids) the stored indexes that this node's program lacks. A later build rewrites each row, so the
+   * store rejects any commit of this node that arrives after that rewrite.
    */
   readonly #voidUnknownIndexes = Effect.fnUntraced({ self: this }, function* (this: Indexing, sworm: string) {
     const { authority, processes } = this.#core.parts

@@ -1,8 +1,8 @@
 /**
- * Compares the processes of this node with their records, on gossip. An instance learns that it is outdated only when a
- * store rejects its write, and an idle instance writes nothing. If the other side of a network partition was lost, an
- * idle instance would hide that side's stored states, timers and sends forever. The audit therefore writes the claim
- * again, and the rejection is handled as usual (`supervisor/outdatedCopies.ts`).
+ * Compares the processes of this node with their records in the name store, on a gossip backend. An instance learns
+ * that it is outdated only when a store rejects its write, and an idle instance writes nothing. If the other side of a
+ * network partition was lost, an idle instance would hide that side's stored states, timers and sends forever. The
+ * audit therefore writes the record again, and the rejection is handled as usual (`supervisor/outdatedCopies.ts`).
  *
  * While the other instance may still run, the claim is written again only if the process is in use, or the record is
  * overdue. Otherwise, two idle instances would keep overtaking each other.
@@ -73,7 +73,10 @@ const audit = (core: Core, durable: DurableNames, process: LocalProcess, isUsed:
   })
 }
 
-/** Whether the instance that wrote a record has left due work undone, or is known to be lost. */
+/**
+ * Whether the instance that wrote a name's record is probably gone, because the record is long overdue or the instance
+ * is known to be lost.
+ */
 const isAbandoned = (core: Core, { dueMs = Infinity, holder }: DurableName): boolean => {
   const { members, wallMs } = core.parts
   if (dueMs < wallMs() - AUDIT_MS) return true

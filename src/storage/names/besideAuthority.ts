@@ -31,6 +31,7 @@ export interface BesideAuthorityParts {
   readonly onDurable: (sworm: string) => void
 }
 
+/** Decides for which sworms a node with a strict backend uses its name store, and keeps that store up to date. */
 export class BesideAuthority {
   readonly #parts: BesideAuthorityParts
   /** The hosted sworms with durable names for which this node doesn't use its store yet. */
@@ -44,7 +45,10 @@ export class BesideAuthority {
     for (const sworm of this.#notYetDurable) if (this.#isUsedByOthers(sworm)) this.#makeDurable(sworm)
   }
 
-  /** Called before this node hosts a sworm with durable names, if it has a store of names. */
+  /**
+   * Decides whether this node uses its name store for a sworm with durable names. This is called before the node hosts
+   * the sworm, and only if the node has a name store.
+   */
   host(sworm: string, letsSleep: boolean): Effect.Effect<void> {
     const { core, durable } = this.#parts
     this.#notYetDurable.add(sworm)
@@ -79,8 +83,8 @@ export class BesideAuthority {
   }
 
   /**
-   * Stores what happened before the sworm became durable here: this node's claims, and all tombstones, which their
-   * nodes may not have stored.
+   * Writes to the name store what happened before this node began to use that store for the sworm: this node's registry
+   * entries (claims), and all deletions (tombstones), which their nodes may not have stored.
    */
   #storeKnownEntries(sworm: string): void {
     const { core: { parts: { sections: { replica } } }, durable } = this.#parts
@@ -96,8 +100,8 @@ export class BesideAuthority {
   }
 
   /**
-   * Stores a tombstone that was written by a node that doesn't use the store. Otherwise, the deleted name would come
-   * back.
+   * Writes a deletion (tombstone) to the name store if it comes from a node that doesn't use that store. Otherwise, the
+   * deleted process would come back.
    */
   onEntry(section: SectionId, key: string, value: unknown): void {
     const { core, durable } = this.#parts
@@ -124,8 +128,8 @@ export class BesideAuthority {
   }
 
   /**
-   * Wakes every stored name, and returns whether all were already in memory. Only then is the work complete, since a
-   * process may fall asleep behind the cursor.
+   * Wakes every process in the name store, and returns whether all were already in memory. Only then is the work
+   * complete, since a process may fall asleep again after this scan has passed it.
    */
   #wakeAll(sworm: string): Effect.Effect<boolean, string> {
     const { core, durable, paced } = this.#parts

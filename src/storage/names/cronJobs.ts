@@ -29,6 +29,7 @@ interface SwormJobs {
   hasWarned: boolean
 }
 
+/** Remembers the cron jobs that this node's program has requested, and wakes them whenever a host leaves. */
 export class CronJobs {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -47,8 +48,8 @@ export class CronJobs {
     if (!directory.isStored(sworm)) return
     const claim = directory.firstClaim(sworm, name)
     if (claim !== undefined || !this.#durable.storesNamesOf(sworm)) return this.#remember(sworm, name, claim)
-    // The process has fallen asleep while the rest of its batch was starting, so its claim is read from the record.
-    // `StoreAccess` logs any failure.
+    // The process has fallen asleep while the rest of its batch was starting, so its timers are read from the name
+    // store. `StoreAccess` logs any failure.
     const record = this.#durable.read(sworm, name)
     fork(Effect.ignore(Effect.map(record, (stored) => this.#remember(sworm, name, stored?.claim))))
   }

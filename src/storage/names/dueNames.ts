@@ -3,9 +3,9 @@
  * _scanner_, does that for all names. The scanner may be cut off from other hosts, or have a slow clock, so every other
  * host also wakes the overdue names for which it is the waker (`Waking.wakerOf`).
  *
- * A cursor goes through the records in the order of their due times, as fast as `pacedWaking.ts` admits their names. A
- * name is done once the registry has it: from then on its home starts the process, and retries if that fails. Until
- * then the name is pending, and is retried independently of the cursor.
+ * A cursor goes through the records of the name store in the order of their due times, as fast as `pacedWaking.ts`
+ * admits their names. A name is done once the registry has it: from then on its home starts the process, and retries if
+ * that fails. Until then the name is pending, and is retried independently of the cursor.
  */
 import { Effect } from "effect"
 import { END_RETENTION_MS, endOf } from "../../protocol/rules/durableNames.ts"
@@ -20,31 +20,43 @@ import { repeatWhile } from "../../util/loops.ts"
 import { describeTimerAhead, MAX_SKEW_MS } from "../../process/timers/cron.ts"
 
 export const SCAN_INTERVAL_MS = 1000
-/** The hosts other than the scanner search at this interval, and leave a due name to the scanner for this long. */
+/**
+ * One host of a sworm, its scanner, normally wakes all due processes. The other hosts search at this interval, and wake
+ * only the processes that have been due for this long.
+ */
 export const BACKSTOP_MS = 5000
 /** The longest time between two searches of a store that only this node uses. */
 const MAX_IDLE_MS = 24 * 60 * 60 * 1000
 const PAGE_SIZE = 500
-const ERASE_LIMIT_MS = 10_000
-/** Each search overlaps the previous one by this much, because a record is written a moment after its time was set. */
+const ERASURE_TIMEOUT_MS = 10_000
+/**
+ * Each search for due names overlaps the previous search by this much, because a record reaches the store a moment
+ * after its due time was computed.
+ */
 const OVERLAP_MS = 10_000
 /**
- * How often the cursor returns to the start. A write may have been delayed past its due time, and its node may be gone.
+ * How often the search for due names starts over from the earliest record. The write of a record may have been delayed
+ * past its due time, and the writing node may be gone.
  */
-const REWIND_MS = 60_000
-/** The maximum number of pending names. The cursor returns later to the names that didn't fit. */
+const RESCAN_INTERVAL_MS = 60_000
+/**
+ * The maximum number of due names that wait for a wake or its retry. The search returns later to the names that didn't
+ * fit.
+ */
 const MAX_PENDING = 10_000
-/** The pause before a retry is this fraction of the time for which the name has been failing. */
+/**
+ * The pause before a failed wake is retried, as a fraction of the time for which waking that process has been failing.
+ */
 const PAUSE_FRACTION = 0.1
 const PAUSE_MAX_MS = 60_000
-/** A name that has failed to wake for this long needs an operator. */
+/** A due process that can't be woken for this long is reported as needing an operator. */
 const OVERDUE_MS = 60_000
 /** How often the records of long-deleted processes are removed. */
-const FORGET_EVERY_MS = 60 * 60 * 1000
+const PURGE_INTERVAL_MS = 60 * 60 * 1000
 
 /**
- * The number of future records that one search checks for timers that a wrong clock has set. After the last record, the
- * check pauses for `FUTURE_CHECK_INTERVAL_MS`.
+ * The number of records with future due times that one search checks for timers that a wrong clock has set. After the
+ * last record, the check pauses for `FUTURE_CHECK_INTERVAL_MS`.
  */
 const FUTURE_PAGE_SIZE = 100
 const FUTURE_CHECK_INTERVAL_MS = 24 * 60 * 60 * 1000
@@ -57,7 +69,7 @@ interface Cursor {
 /**
  * The cursor before all records, so that a node's first search finds the names that came due while no node was running.
  */
-const START_CURSOR: Cursor = { dueMs: -1, name: "" }
+const INITIAL_CURSOR: Cursor = { dueMs: -1, name: "" }
 
 interface PendingName {
   readonly sinceMs: number
@@ -70,8 +82,8 @@ interface PendingName {
 /** The progress of this node with the due names of a sworm. */
 interface DueSearch {
   /**
-   * The ids of the hosts among which the names are divided, or `undefined` on the scanner. The cursor has skipped the
-   * other hosts' names, so the search restarts if this value changes.
+   * The ids of the hosts among which the due names are divided, or `undefined` if this node is the scanner, which wakes
+   * all names. The cursor has skipped the other hosts' names, so the search restarts if this value changes.
    */
   readonly wakers: string | undefined
   /** When the last pass over the due records began. */
@@ -84,20 +96,22 @@ interface DueSearch {
   /** When the cursor was last at the start. */
   rewoundMs: number
   /**
-   * The search for timers that are ahead of their schedule. It stays at the first such timer until that is corrected.
+   * The progress of the search for timers that a wrong clock has set too far in the future. The search stays at the
+   * first such timer until that timer is corrected.
    */
   ahead?: { readonly after: Cursor | undefined; readonly resumeMs: number; readonly found?: string } | undefined
 }
 
-/** Erases the row of a deleted process. */
+/** Erases the row of a deleted process from the snapshot store. */
 export type EraseRow = (sworm: string, name: string, end: RowEnd) => Effect.Effect<void>
 
+/** Searches the name store for sleeping processes that are due, and wakes them. */
 export class DueNames {
   readonly #eraseRow: EraseRow
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: Waking
-  readonly #paced: PacedWaking
+  readonly #pacedWaking: PacedWaking
   readonly #searches = new Map<string, DueSearch>()
   #lastPurgeMs = -Infinity
 
@@ -106,10 +120,10 @@ export class DueNames {
     this.#core = core
     this.#durable = durable
     this.#waking = waking
-    this.#paced = paced
+    this.#pacedWaking = paced
   }
 
-  /** Describes one name of the sworm that keeps failing to wake, if any does. */
+  /** Describes one due process of the sworm that repeatedly can't be woken, if there is such a process. */
   overdue(sworm: string): string | undefined {
     return [...this.#searches.get(sworm)?.pending.values() ?? []].find(({ failure }) => failure !== undefined)?.failure
   }
@@ -135,8 +149,8 @@ export class DueNames {
   }
 
   /**
-   * Waits for the next pass. If only this node uses the store, the wait lasts until a name is due, so that a month on a
-   * test clock passes quickly.
+   * Waits until the next search for due names. If only this node uses the store, the wait lasts until a name is due, so
+   * that a month on a test clock passes quickly.
    */
   #pause(sworm: string): Effect.Effect<void> {
     if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(SCAN_INTERVAL_MS)
@@ -151,12 +165,15 @@ export class DueNames {
 
   #purgeDeletedRecords(wallMs: number): Effect.Effect<void, string> {
     const nowMs = this.#core.parts.nowMs()
-    if (nowMs - this.#lastPurgeMs < FORGET_EVERY_MS) return Effect.void
+    if (nowMs - this.#lastPurgeMs < PURGE_INTERVAL_MS) return Effect.void
     this.#lastPurgeMs = nowMs
     return this.#durable.access.use("forget ended names", (store) => store.forget(wallMs - END_RETENTION_MS))
   }
 
-  /** Returns the search of this node, which starts over when the node becomes responsible for other names. */
+  /**
+   * Returns this node's search for the due names of a sworm. The search starts over when the node becomes responsible
+   * for other names.
+   */
   #searchOf(sworm: string): DueSearch | undefined {
     const { node, nowMs, sections } = this.#core.parts
     const hosts = this.#durable.storeHostsOf(sworm)
@@ -168,7 +185,7 @@ export class DueNames {
       wakers,
       lastScanMs: -Infinity,
       clocks: new HostClocks(this.#core, () => this.#durable.storeHostsOf(sworm)),
-      cursor: START_CURSOR,
+      cursor: INITIAL_CURSOR,
       pending: new Map(),
       overflowMs: Infinity,
       rewoundMs: nowMs()
@@ -186,9 +203,10 @@ export class DueNames {
     if (!isScanner && nowMs - search.lastScanMs < BACKSTOP_MS) return Effect.void
     search.lastScanMs = nowMs
     const untilMs = this.#core.parts.wallMs() - (isScanner ? 0 : BACKSTOP_MS)
-    // A cursor in the future shows that the clock has been set back.
+    // If the cursor is in the future, the clock has been set back, so the search for timers that are too far ahead
+    // starts over.
     if (search.cursor.dueMs > untilMs) search.ahead = undefined
-    if (nowMs - search.rewoundMs >= REWIND_MS) [search.cursor, search.rewoundMs] = [START_CURSOR, nowMs]
+    if (nowMs - search.rewoundMs >= RESCAN_INTERVAL_MS) [search.cursor, search.rewoundMs] = [INITIAL_CURSOR, nowMs]
     return Effect.gen({ self: this }, function* () {
       for (let after = search.cursor, hasMore = true; hasMore;) {
         const query = { after, untilMs, limit: PAGE_SIZE }
@@ -206,7 +224,7 @@ export class DueNames {
         }
         // Erasures that don't finish in time stay due, so a later pass finds them again.
         if (erasures.length > 0) {
-          yield* Effect.timeoutOption(Effect.all(erasures, { concurrency: "unbounded" }), ERASE_LIMIT_MS)
+          yield* Effect.timeoutOption(Effect.all(erasures, { concurrency: "unbounded" }), ERASURE_TIMEOUT_MS)
         }
         hasMore = dueRecords.length === PAGE_SIZE
       }
@@ -228,11 +246,12 @@ export class DueNames {
           const record = access.decode(stored)
           const timers = typeof record === "object" ? record.claim?.extras?.timers : undefined
           const found = describeTimerAhead(sworm, stored.name, timers ?? [], wallMs())
-          // A process in memory logs this itself.
+          // The warning is logged only for a sleeping process, because a process in memory logs the same warning
+          // itself.
           if (found && found !== ahead?.found && !directory.isClaimed(sworm, stored.name)) {
             reports.warnAbout(stored, found, "timer ahead")
           }
-          if (found !== undefined) return { after, resumeMs: nowMs() + REWIND_MS, found }
+          if (found !== undefined) return { after, resumeMs: nowMs() + RESCAN_INTERVAL_MS, found }
           after = { dueMs: stored.dueMs!, name: stored.name }
         }
         return page.length === FUTURE_PAGE_SIZE
@@ -276,6 +295,6 @@ export class DueNames {
       if (nowMs() - pending.sinceMs >= OVERDUE_MS) pending.failure = text
       this.#core.reports.warnAbout({ sworm, name }, text, `due ${sworm}`)
     }
-    return Effect.map(this.#paced.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))
+    return Effect.map(this.#pacedWaking.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))
   }
 }

@@ -35,34 +35,47 @@ export const SETTLE_MS = 8000
 
 const NONE: ReadonlyArray<never> = []
 
-/** A record that a transaction is about to replace. */
+/** A name's record in the name store that a transaction is about to replace. */
 export interface RecordDraft {
-  /** The record as this node knows it. If it is outdated, the store rejects the transaction. */
+  /** The record as this node knows it. If the store has a different record, the store rejects the transaction. */
   readonly known: Rules.DurableName | undefined
   readonly after: (change: Pick<Rules.NameWrite, "claim" | "ended" | "endedEpoch">) => WrittenName
 }
 
+/** This node's access to the name store: writes the records of its durable names, and reads the records of any name. */
 export class DurableNames {
   readonly #core: Core
   readonly #store: NameStore | undefined
   readonly #access: StoreAccess | undefined
   readonly #writer: NameWriter | undefined
   readonly #reader: NameReader | undefined
-  readonly #recent: RecentRecords
+  readonly #recentRecords: RecentRecords
   readonly #deadlines: Alarms
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
-  /** For each process, its claim before the first change of metadata that the store has rejected. */
+  /**
+   * For each process, its registry entry (claim) as it was before the first change of metadata that the name store has
+   * rejected.
+   */
   readonly #claimBeforeRejection = new WeakMap<object, Claim>()
-  /** The first claims of lives, whose records are already stored. Each is removed when it reaches the registry. */
+  /**
+   * The registry entries (claims) of new registrations whose records a transaction has already stored, so that they
+   * need no further write. Each is removed from this set when it reaches the registry.
+   */
   readonly #alreadyStoredClaims = new WeakSet<Claim>()
   #nextChange: Deferred.Deferred<void> | undefined
-  /** The process whose claim is being updated to match its record, so that the change needs no write. */
+  /**
+   * The process whose registry entry is being updated to match its stored record, so that the update needs no write to
+   * the name store.
+   */
   #processWithoutWrites: NamedProcess | undefined
-  /** Is called for each claim that the store has rejected. */
+  /** Is called for each registry entry (claim) that the name store has rejected. */
   readonly onRefusal: Port<NameWriterParts["refused"]> = new Port()
 
-  /** Is called for each record that still has the mark `hasSends` although its claim doesn't. */
+  /**
+   * Is called when a name's stored record keeps the flag `hasSends`, although the registry entry that was written lacks
+   * the flag.
+   */
   readonly onMarkPreserved: Port<NameWriterParts["markPreserved"]> = new Port()
 
   constructor(core: Core, store: NameStore | undefined) {
@@ -70,7 +83,7 @@ export class DurableNames {
     this.#core = core
     this.#store = store
     this.#deadlines = new Alarms(nowMs, (millis, run) => fork(later(millis, run)))
-    const recent = this.#recent = new RecentRecords(nowMs)
+    const recent = this.#recentRecords = new RecentRecords(nowMs)
     if (store === undefined) return
     core.parts.changed.listen(() => this.#signalChange())
     this.#access = new StoreAccess(store, core.reports, core.parts)
@@ -101,7 +114,7 @@ export class DurableNames {
     return this.#store !== undefined && isInMemory(this.#store) && this.#core.parts.isAlone()
   }
 
-  /** Completes with this node's next claim, or the next change of the cluster. */
+  /** Completes when this node next writes the registry entry of a durable name, or when the cluster changes. */
   nextChange(): Effect.Effect<void> {
     return Deferred.await(this.#nextChange ??= Deferred.makeUnsafe())
   }
@@ -140,7 +153,10 @@ export class DurableNames {
     return hosts.of(sworm).filter(({ section }) => directory.storeOf(sworm, section) !== undefined)
   }
 
-  /** Whether this node is the one host that works through all stored names of a sworm. */
+  /**
+   * Whether this node is the sworm's scanner: the one host that searches all stored names of the sworm, for example for
+   * due timers.
+   */
   isScannerOf(sworm: string): boolean {
     const { node, sections } = this.#core.parts
     return sections.synced && rendezvous(hash32(sworm), this.storeHostsOf(sworm))?.id === node.id
@@ -152,14 +168,18 @@ export class DurableNames {
   }
 
   /**
-   * Whether the other side of a network partition may also have registered this name. Only the record can show that.
+   * Whether the other side of a network partition may also have registered this name. Only the name's record in the
+   * name store can show whether it has.
    */
   mayHaveRival(sworm: string, claim: Claim | undefined): boolean {
     return claim !== undefined && Rules.isUnstored(claim) && this.#core.parts.authority === undefined &&
       this.storesNamesOf(sworm)
   }
 
-  /** Queues the write of a claim of this node, optionally with the time at which its lease was renewed. */
+  /**
+   * Queues a write of this node's registry entry (claim) to the name store. `renewedMs` is the time at which the name's
+   * lease was renewed, if it was.
+   */
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
     if (claim?.mode !== "live" || !this.storesNamesOf(sworm)) return
     this.#signalChange()
@@ -179,12 +199,18 @@ export class DurableNames {
     return this.#writer!.canLend(sworm, name, isChanged)
   }
 
-  /** Returns the record of a claim with these extras, for the transaction of a row. */
+  /**
+   * Returns the name's record for a registry entry (claim) with these `extras`, so that a transaction can write the
+   * record together with the process's row.
+   */
   lend({ name, sworm }: NamedProcess, claim: Claim, extras: Partial<Extras>): LentRecord | undefined {
     return this.#writer!.lend(sworm, name, this.#writeOf(sworm, name, claim), withExtras(claim, extras))
   }
 
-  /** Runs a change of a claim that its record already includes, without writing the record again. */
+  /**
+   * Runs `change` without writing to the name store. `change` must only update the process's registry entry to match
+   * the stored record.
+   */
   withoutWrites<A>(process: NamedProcess, change: () => A): A {
     this.#processWithoutWrites = this.#writer!.settled(process.sworm, process.name) === undefined ? process : undefined
     try {
@@ -212,40 +238,48 @@ export class DurableNames {
   }
 
   /**
-   * Records whether the store rejects a change of metadata, for `mergedMetadata`. It must be called after `claimed`.
+   * Watches whether the name store rejects a change of a process's metadata, which `mergedMetadata` needs to know. This
+   * must be called after `claimed`.
    */
   watchMetadata(sworm: string, name: string, before: Claim | undefined, claim: Claim | undefined): void {
     if (!this.storesNamesOf(sworm) || before === undefined || before.epoch !== claim?.epoch) return
     const { authority, isAlone, processes } = this.#core.parts
     const process = authority !== undefined || isAlone() ? undefined : processes.get(sworm, name)
     if (process === undefined || before.metadata === claim.metadata) return
-    this.#core.parts.fork(Effect.ignore(Effect.map(this.#settled(sworm, name), (outcome) => {
+    this.#core.parts.fork(Effect.ignore(Effect.map(this.#awaitPendingWrites(sworm, name), (outcome) => {
       if (outcome !== "outdated") this.#claimBeforeRejection.delete(process)
       else if (!this.#claimBeforeRejection.has(process)) this.#claimBeforeRejection.set(process, before)
     })))
   }
 
-  /** Returns the metadata of the other claim, unless only this instance has changed the metadata. */
+  /**
+   * Returns the metadata for a process after two of its instances have met. The metadata of `other` wins, unless only
+   * this node's instance has changed the metadata.
+   */
   mergedMetadata(process: object | undefined, own: Claim, other: Claim): unknown {
     const base = process === undefined ? undefined : this.#claimBeforeRejection.get(process)
     if (process !== undefined) this.#claimBeforeRejection.delete(process)
     return base !== undefined && Equal.equals(base.metadata, other.metadata) ? own.metadata : other.metadata
   }
 
-  /** Writes the end of registrations, as a tombstone lists them. */
+  /** Queues a write to the name store that marks these registrations of a name as deleted. */
   ended(sworm: string, name: string, ended: ReadonlyArray<string>, epoch: number): void {
     if (ended.length > 0) this.#put(sworm, name, { ended, endedEpoch: epoch })
   }
 
-  /** Queues a write that records that the row of these ended registrations is erased. */
+  /**
+   * Queues a write to the name store which says that the snapshot store's row of these deleted registrations is erased.
+   */
   erased(sworm: string, name: string, erased: ReadonlyArray<RegistrationId>): void {
     this.#put(sworm, name, { erased })
   }
 
-  /** Stores that a process is about to forget its senders. */
+  /**
+   * Writes to the name store that a process is about to forget which sends it has received, and waits for that write.
+   */
   dropSenders(sworm: string, name: string): Effect.Effect<unknown, string> {
     this.#put(sworm, name, { dropsSenders: true })
-    return this.#settled(sworm, name)
+    return this.#awaitPendingWrites(sworm, name)
   }
 
   #put(sworm: string, name: string, change: Partial<Rules.NameWrite>): void {
@@ -257,7 +291,10 @@ export class DurableNames {
 
   /** Waits until all of this node's earlier writes of a name are durable. */
   settled(sworm: string, name: string, operation: string): Effect.Effect<Rules.WriteOutcome, Unavailable> {
-    return Effect.mapErrorEager(this.#settled(sworm, name), (detail) => new Unavailable({ operation, detail }))
+    return Effect.mapErrorEager(
+      this.#awaitPendingWrites(sworm, name),
+      (detail) => new Unavailable({ operation, detail })
+    )
   }
 
   /** Whether no record waits to be written. */
@@ -265,7 +302,7 @@ export class DurableNames {
     return (this.#writer?.size ?? 0) === 0
   }
 
-  #settled(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
+  #awaitPendingWrites(sworm: string, name: string): Effect.Effect<Rules.WriteOutcome, string> {
     const outcome = this.#writer?.settled(sworm, name)
     if (outcome === undefined) return Exit.succeed("written")
     const failAsLate = Effect.failSync(() => this.#access?.lastFailure ?? "the store of names has not answered yet")
@@ -284,21 +321,21 @@ export class DurableNames {
 
   /** Reads the record of a name, after this node's earlier writes of that name have been stored. */
   read(sworm: string, name: string): Effect.Effect<Rules.DurableName | undefined, string> {
-    const stored = Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.read(sworm, name))
+    const stored = Effect.flatMapEager(this.#awaitPendingWrites(sworm, name), () => this.#reader!.read(sworm, name))
     return Effect.flatMap(stored, (found) => this.decode(found))
   }
 
   /** Like `NameReader.find`, but waits for this node's earlier writes, as `read` does. */
   readonly find: NameReader["find"] = (sworm, name, lookUp, withRow) =>
-    Effect.flatMapEager(this.#settled(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
+    Effect.flatMapEager(this.#awaitPendingWrites(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
 
   decode(stored: StoredName | undefined): Effect.Effect<Rules.DurableName | undefined, string> {
     return stored === undefined ? Exit.succeed(undefined) : this.access.decodeFound(stored)
   }
 
   /**
-   * Returns the record for the beginning or the end of a life. The first call may use a cached record. A call after a
-   * rejection reads the stored one.
+   * Returns the name's record for a transaction that registers or deletes a process. The first call may use a cached
+   * record. A call after a rejected transaction reads the record from the store.
    */
   readonly draft = Effect.fnUntraced({ self: this }, function* (
     this: DurableNames,
@@ -306,10 +343,10 @@ export class DurableNames {
     name: string
   ): Effect.fn.Return<RecordDraft, string> {
     const { node, wallMs } = this.#core.parts
-    yield* this.#settled(sworm, name)
-    const { stored } = this.#recent.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
+    yield* this.#awaitPendingWrites(sworm, name)
+    const { stored } = this.#recentRecords.take(sworm, name) ?? { stored: yield* this.#reader!.read(sworm, name) }
     // The reader has cached the record. It is removed again, so that a retry reads the store.
-    this.#recent.take(sworm, name)
+    this.#recentRecords.take(sworm, name)
     const known = yield* this.decode(stored)
     const after: RecordDraft["after"] = ({ claim, ended, endedEpoch }) => {
       const storedClaim = claim && this.#writeOf(sworm, name, claim).claim
@@ -321,11 +358,11 @@ export class DurableNames {
   })
 
   /**
-   * Remembers a record that a transaction has written, so that its claim needs no write, and the next write needs no
-   * read.
+   * Remembers a name's record that a transaction has written, so that the matching registry entry (claim) needs no
+   * write, and the next write needs no read.
    */
   noteWritten(record: WrittenName, claim: Claim): void {
     this.#alreadyStoredClaims.add(claim)
-    this.#recent.note(record.sworm, record.name, record)
+    this.#recentRecords.note(record.sworm, record.name, record)
   }
 }

@@ -11,6 +11,7 @@ import { MAX_SKEW_MS } from "../../process/timers/cron.ts"
 const TIMEOUT_MS = 500
 const MEASUREMENT_TTL_MS = 10_000
 
+/** Measures how far the slowest clock among a sworm's hosts is behind this node's clock, and caches the result. */
 export class HostClocks {
   readonly #core: Core
   readonly #hosts: () => ReadonlyArray<Host>

@@ -32,36 +32,42 @@ import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const POLL_MS = 250
 /**
- * A process stays in memory for at least this long after its last use, so that the request that woke it finds it on
- * retry.
+ * A process stays in memory for at least this long after its last use, so that the request that woke the process still
+ * finds it when the request is retried.
  */
 const MIN_IDLE_MS = 1000
-/** The number of processes that one pass checks. Those that have to stay move to the end of the queue. */
+/**
+ * The number of passive processes that one pass checks for whether they can sleep. Those that have to stay in memory
+ * move to the end of the queue.
+ */
 const MAX_CHECKS_PER_PASS = 2000
 /** The number of processes that go to sleep in one pass. */
-const MAX_LEAVING = 500
+const MAX_SLEEPS_PER_PASS = 500
 /**
- * The limit while the store is overloaded. Each process writes its row, and calls would wait behind all these writes.
+ * The number of processes that go to sleep in one pass while the store is overloaded. Each process writes its state,
+ * and calls would wait behind all these writes.
  */
-const MAX_LEAVING_OVERLOADED = 4
+const MAX_SLEEPS_PER_OVERLOADED_PASS = 4
 /** A timer that is due within this time keeps its process in memory. */
 const TIMER_HORIZON_MS = 30_000
-/** How long a passive process waits for members to drop dead sections. */
+/** How long a passive process stays in memory while other members still have the registry entries of a dead node. */
 const DEAD_SECTION_WAIT_MS = 30_000
 
-/** Whether a claim keeps its process in memory. */
-const isPinned = (claim: Claim | undefined): boolean =>
+/** Whether a registry entry (claim) has a link or a lease, either of which prevents its process from sleeping. */
+const hasLinkOrLease = (claim: Claim | undefined): boolean =>
   claim?.extras?.link !== undefined || claim?.extras?.leaseMs !== undefined
 
+/** Puts this node's passive, durable processes to sleep, as soon as that is safe. */
 export class LeavingMemory {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #snapshots: SnapshotParts
   /**
-   * The passive processes. Each gets a new period object whenever it becomes passive, which reveals a wake in between.
+   * The passive processes. A process gets a new value object whenever it becomes passive, so comparing these objects
+   * reveals whether the process was active in between.
    */
   readonly #passiveProcesses = new OrderedMap<LocalProcess, { readonly sinceMs: number }>()
-  readonly #poll = polling(POLL_MS, () => this.#passiveProcesses.size > 0, () => this.#leaveAll())
+  readonly #poll = polling(POLL_MS, () => this.#passiveProcesses.size > 0, () => this.#putIdleProcessesToSleep())
 
   constructor(core: Core, durable: DurableNames, snapshots: SnapshotParts) {
     this.#snapshots = snapshots
@@ -78,20 +84,23 @@ export class LeavingMemory {
     this.#poll(this.#core.parts.fork)
   }
 
-  /** Called when this node has changed its claim of a name. */
+  /**
+   * Called when this node has changed its registry entry (claim) of a name. A passive process that has lost its link or
+   * lease may sleep now.
+   */
   claimed(sworm: string, name: string, claim: Claim | undefined, previousClaim: Claim | undefined): void {
-    const process = isPinned(previousClaim) && !isPinned(claim)
+    const process = hasLinkOrLease(previousClaim) && !hasLinkOrLease(claim)
       ? this.#core.parts.processes.get(sworm, name)
       : undefined
     if (process?.status === "passive") this.note(process)
   }
 
-  /** Whether a passive process would stay in memory for a dead member. */
+  /** Whether any passive process would have to stay in memory while a member is dead but not evicted. */
   get awaitsMembers(): boolean {
     return Iterable.some(this.#passiveProcesses, ([process]) => !this.#snapshots.sharing.isCached(process))
   }
 
-  #leaveAll(): Effect.Effect<void> {
+  #putIdleProcessesToSleep(): Effect.Effect<void> {
     const { authority, members, nowMs, sections, workload } = this.#core.parts
     const unavailableMembers = authority !== undefined
       ? []
@@ -102,32 +111,34 @@ export class LeavingMemory {
       (authority?.holds() ?? unavailableMembers.every(({ status }) => status === "dead"))
     const leaving: Array<LocalProcess> = []
     const passiveBeforeMs = sections.replica.hasBurialMarks ? nowMs() - DEAD_SECTION_WAIT_MS : Infinity
-    for (const [process, period] of [...Iterable.take(this.#passiveProcesses, MAX_CHECKS_PER_PASS)]) {
-      if (leaving.length === (workload.store.isOverloaded ? MAX_LEAVING_OVERLOADED : MAX_LEAVING)) break
-      // A process is noted again when its last follower leaves, or its claim stops pinning it.
+    for (const [process, passivePeriod] of [...Iterable.take(this.#passiveProcesses, MAX_CHECKS_PER_PASS)]) {
+      if (leaving.length === (workload.store.isOverloaded ? MAX_SLEEPS_PER_OVERLOADED_PASS : MAX_SLEEPS_PER_PASS)) break
+      // A process that can't sleep is removed from the queue. `note` adds the process again when its last follower
+      // leaves, or when it loses its link or lease.
       const { claim } = this.#core.names.entry(process.sworm, process.name) ?? {}
-      if (process.status !== "passive" || process.isFollowed || isPinned(claim)) {
+      if (process.status !== "passive" || process.isFollowed || hasLinkOrLease(claim)) {
         this.#passiveProcesses.delete(process)
         continue
       }
-      this.#passiveProcesses.set(process, period)
-      const { sinceMs } = period
+      this.#passiveProcesses.set(process, passivePeriod)
+      const { sinceMs } = passivePeriod
       const isSafe = isClusterStable && (unavailableMembers.length === 0 || this.#snapshots.sharing.isCached(process))
       const hasClosed = process.code.endsImmediately || nowMs() - sinceMs >= process.options.shutdownTimeoutMs
-      // `maxResident` can passivate a process long before its `idleTimeout`.
+      // With `maxResident`, the process isn't assumed to have been idle before it became passive, because that limit
+      // can passivate a process long before its `idleTimeout`.
       const idleBeforeMs = process.hosted.maxResident === Infinity ? process.options.idleTimeoutMs ?? 0 : 0
       const isDue = sinceMs <= passiveBeforeMs && nowMs() - sinceMs + idleBeforeMs >= MIN_IDLE_MS
-      if (isDue && isSafe && hasClosed && this.#mayLeave(process)) leaving.push(process)
+      if (isDue && isSafe && hasClosed && this.#maySleep(process)) leaving.push(process)
     }
     if (leaving.length === 0) return Effect.void
-    const leave = Effect.forEach(leaving, (process) => this.#leave(process), {
+    const leave = Effect.forEach(leaving, (process) => this.#putToSleep(process), {
       concurrency: "unbounded",
       discard: true
     })
     return Effect.flatMap(allLetSleep(this.#core), (doAllLetSleep) => doAllLetSleep === true ? leave : Effect.void)
   }
 
-  #mayLeave(process: LocalProcess): boolean {
+  #maySleep(process: LocalProcess): boolean {
     const { name, sworm } = process
     const claim = this.#onlyClaim(process)
     if (claim === undefined || process.waiting > 0) return false
@@ -135,44 +146,50 @@ export class LeavingMemory {
     if (!isStored && expireResponses(process)) return false
     if (process.probation?.quarantine !== undefined) return false
     const nowMs = this.#core.parts.wallMs()
-    // `dueAt` skips the overdue tick of a repeated timer, whose attempts are counted only in memory.
+    // The process's own timers are checked as well, because `dueAt` skips the overdue tick of a repeating timer. The
+    // attempts of that tick are counted only in memory.
     const dueMs = Math.min(dueAt(claim, nowMs) ?? Infinity, earliestMs(process.image.committedTimers))
     return dueMs - nowMs > TIMER_HORIZON_MS &&
       !this.#core.operations.isUnderWay(sworm, name)
   }
 
-  /** The claim of the process, if no other node has an entry of the name. */
+  /**
+   * Returns this node's registry entry (claim) for the process, provided that no other node has an entry for the name.
+   */
   #onlyClaim({ epoch, name, sworm }: LocalProcess): Claim | undefined {
     const slot = this.#core.parts.directory.slot(sworm, name)
     const claim = slot?.only === undefined ? undefined : this.#core.names.entry(sworm, name)?.claim
     return claim?.mode === "live" && claim.epoch === epoch && slot?.only?.tombstone === undefined ? claim : undefined
   }
 
-  #leave(process: LocalProcess): Effect.Effect<void> {
+  #putToSleep(process: LocalProcess): Effect.Effect<void> {
     const { name, sworm } = process
-    const period = this.#passiveProcesses.get(process)
+    const passivePeriod = this.#passiveProcesses.get(process)
     let mustReload = false
     const leave = Effect.gen({ self: this }, function* () {
-      // The row is written again, since calls that changed nothing are recorded only in the deduplication table.
+      // The snapshot is stored again even without a change of state, since the calls that changed nothing are recorded
+      // only in this node's deduplication table.
       process.snapshots?.expire()
       const commitOutcome = process.snapshots === undefined ? STORED : yield* process.snapshots.commit
       // `isOutdated` also starts the merge with the instance that has written the row, which may be asleep.
       if (commitOutcome === SUPERSEDED) mustReload = !(yield* process.snapshots!.storage.isOutdated(process))
       const claim = this.#onlyClaim(process)
       if (commitOutcome !== STORED || claim === undefined) return
-      // The record is written with the current time of the next timer, and without a suspicion, so that the next wake
-      // begins a new count of takeovers.
+      // The name's record is written with the current due time of the next timer. The suspicion of killing nodes is
+      // cleared, so that the next wake begins a new count of failovers.
       this.#durable.claimed(sworm, name, withExtras(claim, { suspicion: undefined }))
       const outcome = yield* Effect.orElseSucceed(this.#durable.settled(sworm, name, "store"), () => "outdated")
       if (outcome !== "written" || this.#onlyClaim(process) !== claim) return
       if (process.status !== "passive" || process.waiting > 0 || process.isFollowed) return
-      // A process that has been awake during these writes may have changes that they lack.
-      if (this.#passiveProcesses.get(process) !== period) return
+      // The process stays in memory if it was active during these writes, because it may have changes that the writes
+      // lack.
+      if (this.#passiveProcesses.get(process) !== passivePeriod) return
       if (process.image.history.hasUnstored || process.isEnding) return
       this.#passiveProcesses.delete(process)
       yield* this.#snapshots.finalStates.exit(process, "asleep")
     })
-    // A rejected instance needs the name's lock to reload its row, so it commits once more after releasing the lock.
+    // An instance whose commit was rejected commits once more after the name's lock is released, because reloading the
+    // stored state needs that lock.
     const reload = (): Effect.Effect<unknown> =>
       mustReload && process.status === "passive" && this.#snapshots.sharing.isCached(process)
         ? process.snapshots!.commit

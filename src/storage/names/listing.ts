@@ -27,7 +27,7 @@ const MAX_PAGE_SIZE = 200
 const RETRY_SCHEDULE = Schedule.spaced("500 millis")
 const RETRY_FOR_MS = 30_000
 /** A cached sort order of names is dropped after one or two such periods without a listing. */
-const UNUSED_ORDER_MS = 60_000
+const SORT_CACHE_IDLE_MS = 60_000
 
 type ListedEntry = Omit<DurableEntry, "isAsleep">
 
@@ -37,11 +37,12 @@ interface ListPart {
   readonly last: string | undefined
 }
 
-/** Which names a list has. */
+/** Selects the names of a listing: only the durable names (`"stored"`), or all registered names. */
 export type ListedNames = "stored" | "registered"
 
 type ReadPart = (after: string | undefined) => Effect.Effect<ListPart, string>
 
+/** Lists the names of a sworm and the members of its groups, from the registry and the name store. */
 export class Listing {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -149,8 +150,8 @@ export class Listing {
   }
 
   /**
-   * Returns the groups of a name if the registry is ahead of the store. On gossip, a claim without a holder doesn't
-   * count, since it may be older than the record.
+   * Returns the groups of a process from the registry, if the registry is more current than the name store. On gossip,
+   * a registry entry without a running instance doesn't count, since that entry may be older than the stored record.
    */
   #newerGroups(sworm: string, name: string): ReadonlyArray<string> | undefined {
     const { authority, directory } = this.#core.parts
@@ -164,14 +165,17 @@ export class Listing {
 
   // ---- the registry
 
-  /** Returns the reader of one list, which merges the registry and the store. */
+  /**
+   * Returns a function that reads one listing part by part, and merges the names in the registry with those in the name
+   * store.
+   */
   #mergingReader(sworm: string, query: StoredQuery, scope: ListedNames): ReadPart {
     const { parts: { directory, fork }, warming } = this.#core
     const { group, limit = MAX_PAGE_SIZE } = query
     const claimedEntry = (name: string): ListedEntry | "adopted" | undefined => {
       const claim = directory.registeredClaim(sworm, name)
       if (claim === undefined) return undefined
-      return claim.mode === "adopted" && scope === "stored" ? "adopted" : listedOf(name, claim, claim.groups)
+      return claim.mode === "adopted" && scope === "stored" ? "adopted" : toListedEntry(name, claim, claim.groups)
     }
     return Effect.fnUntraced(function* (this: Listing, after: string | undefined) {
       yield* warming.untilSyncedOrTimeout
@@ -179,7 +183,7 @@ export class Listing {
       if (after !== query.after) yield* Effect.yieldNow
       let names: ReadonlyArray<string> | undefined
       while ((names = directory.orders.page(sworm, { ...query, after, limit })) === undefined) {
-        this.#dropUnusedOrders(fork)
+        this.#dropUnusedSortOrders(fork)
         yield* Effect.yieldNow
       }
       const problem = this.whyIncomplete(sworm, scope)
@@ -189,7 +193,8 @@ export class Listing {
         this.#durable.storeHostsOf(sworm).length > 0
       const stored = mayBeAsleep ? yield* this.#pageFromStore(sworm, { ...query, after }) : []
       for (const entry of stored) entriesByName.set(entry.name, entry)
-      // The part ends at the lower of the two sources' last names, since that source may have more names after it.
+      // This part of the listing ends at the last name from the registry or the last name from the store, whichever
+      // sorts first, since that source may have more names after it.
       const [last] = [names.at(-1), stored.at(-1)?.name].filter((name) => name !== undefined).sort(compareUtf8)
       const listed = [...entriesByName.keys()].filter((name) => compareUtf8(name, last!) <= 0).sort(compareUtf8)
         .flatMap((name) => {
@@ -200,13 +205,13 @@ export class Listing {
     }).bind(this)
   }
 
-  readonly #dropUnusedOrders = polling(
-    UNUSED_ORDER_MS,
+  readonly #dropUnusedSortOrders = polling(
+    SORT_CACHE_IDLE_MS,
     () => !this.#core.parts.directory.orders.isEmpty,
     () => this.#core.parts.directory.orders.dropUnused()
   )
 
-  /** Why this node can't know all names of a sworm. */
+  /** Returns the reason why this node can't know all names of a sworm, or `undefined` if it can. */
   whyIncomplete(sworm: string, scope: ListedNames): string | undefined {
     const { hosts, parts: { authority, directory }, warming } = this.#core
     if (authority !== undefined && (!warming.hasSynced || !authority.holds())) {
@@ -246,10 +251,11 @@ export class Listing {
     return Effect.flatMap(access.use("list names", (store) => store.list(sworm, { ...query, limit })), (records) => {
       const listed = records.flatMap((record) => {
         const decoded = access.decode(record)
-        // The store still lists the record of a deleted process until its row is erased.
+        // The record of a deleted process is skipped. The name store lists such a record until the process's state is
+        // erased.
         if (decoded !== "undecodable" && decoded.claim === undefined) return []
         const claim = decoded === "undecodable" ? undefined : decoded.claim
-        return this.#hasEnded(sworm, record.name, claim) ? [] : [listedOf(record.name, claim, record.groups)]
+        return this.#isDeleted(sworm, record.name, claim) ? [] : [toListedEntry(record.name, claim, record.groups)]
       })
       // An empty page would mean the end of the list, so the next page is read instead.
       return listed.length === 0 && records.length > 0
@@ -259,9 +265,10 @@ export class Listing {
   }
 
   /**
-   * Whether the registry has the tombstone of a stored claim. The store is about to get that deletion, or has lost it.
+   * Whether the registry shows that the process with this stored claim has been deleted. The name store is about to get
+   * that deletion, or has lost it.
    */
-  #hasEnded(sworm: string, name: string, claim: Claim | undefined): boolean {
+  #isDeleted(sworm: string, name: string, claim: Claim | undefined): boolean {
     return claim !== undefined && areEnded(claim.registrations, this.#core.parts.directory.view(sworm, name).tombed)
   }
 }
@@ -273,7 +280,7 @@ const noStoreHost = (sworm: string): string => `no node that keeps the names of 
 const unavailable = (sworm: string, detail: string): Unavailable =>
   new Unavailable({ operation: `list the stored names of "${sworm}"`, detail })
 
-const listedOf = (name: string, claim: Claim | undefined, groups: ReadonlyArray<string>): ListedEntry => ({
+const toListedEntry = (name: string, claim: Claim | undefined, groups: ReadonlyArray<string>): ListedEntry => ({
   name,
   type: claim?.spec?.type,
   metadata: claim?.metadata,

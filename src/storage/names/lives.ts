@@ -1,9 +1,10 @@
 /**
- * Begins and ends lives (`protocol/rules/lives.ts`), each with one transaction that writes the name's row and its
- * record. The store therefore decides whether a process exists. The claim and the tombstone are written afterwards, and
- * only notify the other nodes.
+ * Begins and ends lives (`protocol/rules/lives.ts`). A life is one registration of a durable name, until the process is
+ * deleted. One transaction writes both the process's row and the name's record, so the store decides whether a process
+ * exists. The registry's claim or tombstone is written afterwards, and only notifies the other nodes.
  *
- * Only cached processes with durable names have lives, and only in a store that has both rows and records.
+ * A process has a life only if its name is durable, its stored row is its source of truth, and one store has both the
+ * rows and the records.
  *
  * Failures:
  * - The response to a transaction is lost: the transaction is retried under the same id, which does no harm.
@@ -40,21 +41,22 @@ import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
 /**
- * The result of beginning a life: its row, `"refused"` if the name has changed since it was read, or `"over"` if this
- * registration has already ended.
+ * The result of storing a new registration (a life): the process's first row, `"refused"` if the name's stored data has
+ * changed since it was read, or `"over"` if this registration has already been deleted.
  */
 export type Beginning = RowBase | "refused" | "over"
 
 /**
- * The result of ending a life. `"over"` means that it had ended before. `"bound"` means that it continues, since the
- * store may still have its sends or senders.
+ * The result of deleting a registration (a life). `"over"` means that it had been deleted before. `"bound"` means that
+ * it was not deleted, since the store may still have its pending sends, or its records of received sends.
  */
 export type EndOfLife = "ended" | "over" | "bound"
 
-type CommittedEnd = Effect.Effect<RowBase | "outdated" | undefined, StoreRequestFailure>
+type DeletionCommit = Effect.Effect<RowBase | "outdated" | undefined, StoreRequestFailure>
 
 const RETRY_SCHEDULE = Schedule.exponential(50, 1.5)
 
+/** Registers and deletes durable processes with transactions in the store. Such a registration is called a life. */
 export class Lives {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -74,7 +76,10 @@ export class Lives {
     return this.#durable.isIn(this.#rows?.transactions?.names)
   }
 
-  /** Must be called before this node offers to host a sworm with durable names. */
+  /**
+   * Tells the other nodes that this node registers and deletes durable processes with transactions, if its store can.
+   * This must be called before the node offers to host a sworm with durable names.
+   */
   announce(): void {
     const { node, sections } = this.#core.parts
     if (this.#hasStore && !this.#hasAnnounced(node.section)) sections.write(LIVES_KEY, true)
@@ -84,23 +89,32 @@ export class Lives {
     return this.#core.parts.sections.replica.get(section, LIVES_KEY) === true
   }
 
-  /** Whether a node ends the lives of a sworm by transactions. */
+  /** Whether the node with this `section` id deletes the sworm's processes with transactions in the store. */
   areTransactionalOn(sworm: string, section: SectionId): boolean {
     return this.#hasAnnounced(section) && this.#core.parts.directory.storeOf(sworm, section) !== undefined
   }
 
-  /** Whether a claim is that of a life which this node can end. */
+  /**
+   * Whether a registry entry (claim) belongs to a life, a registration that a transaction must delete, and this node
+   * has the store for that transaction.
+   */
   has(sworm: string, claim: Claim | undefined): boolean {
     return hasLife(claim) && this.#durable.storesNamesOf(sworm) && this.#hasStore
   }
 
-  /** Whether a registration of this type gets a life now. */
+  /**
+   * Whether a new registration of this type would be a life, which means that transactions in the store create and
+   * delete it.
+   */
   mayBegin(sworm: string, type: HostedType | undefined): boolean {
     if (type === undefined || !this.#durable.storesNamesOf(sworm) || !this.#hasStore) return false
     return hasImage(type) && this.#sharing.canCache(type) && this.areTransactionalOnAllHosts(sworm)
   }
 
-  /** Whether this node is the home of a name on a strict backend, and a registration of this type gets a life now. */
+  /**
+   * Whether this node is the home of a name on a strict backend, and would register a process of this type with a
+   * transaction in the store.
+   */
   beginsHere(sworm: string, name: string, type: string): boolean {
     const { placing, parts: { authority, node, processes } } = this.#core
     const hosted = processes.hosted(sworm)
@@ -109,15 +123,15 @@ export class Lives {
     return this.mayBegin(sworm, hosted.types.get(type)) && placing.target(hosted, name, type, node.id)?.id === node.id
   }
 
-  /** Whether all hosts of a sworm begin and end lives by transactions. */
+  /** Whether all hosts of a sworm register and delete its processes with transactions in the store. */
   areTransactionalOnAllHosts(sworm: string): boolean {
     return possibleHosts(this.#core, sworm).every((member) => this.areTransactionalOn(sworm, sectionOf(member)))
   }
 
   /**
-   * Turns a registration without a life number into a life. Its process has just committed under `epoch`, so every
-   * later life begins above that number. A claim that is being moved or merged is skipped, since it must stay as it was
-   * offered.
+   * Gives a registration a life number if it has none, so that a transaction will delete it. The process has just
+   * committed under `epoch`, so every later life of the name gets a higher number. A process that is being moved or
+   * merged is skipped, since its registry entry must stay as it was sent to the other node.
    */
   convert(process: LocalProcess, epoch: number): void {
     const { names, operations } = this.#core
@@ -131,7 +145,8 @@ export class Lives {
   // ---- beginning
 
   /**
-   * Begins the life of a claim, if the name is free, and its row is still the one from which the process has started.
+   * Stores a new registration (a life) with a transaction, provided that the name is free, and the stored row is still
+   * the one from which the process has started.
    */
   readonly begin = Effect.fnUntraced({ self: this }, function* (
     this: Lives,
@@ -143,9 +158,10 @@ export class Lives {
     const withRetries = this.#makeRetrier()
     const isContinued = stored.recalled !== undefined
     for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
-      const { after, known } = yield* withRetries(this.#draft(process))
+      const { after, known } = yield* withRetries(this.#readRecordDraft(process))
       if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
-      // The record's claim may already have a tombstone: without a life, the deletion reaches the record only later.
+      // The name also counts as free if the registry shows that the stored registration has been deleted. For a
+      // registration without a life, the deletion reaches the name store only later.
       const ended = known?.claim?.registrations ?? []
       const isNameFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
       if (!isNameFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
@@ -157,7 +173,7 @@ export class Lives {
       }
       const record = after({ claim, ended, endedEpoch: 0 })
       const firstBase = yield* withRetries(
-        this.#commitFirst(process, claim, base, record, isContinued ? row : undefined)
+        this.#commitRegistration(process, claim, base, record, isContinued ? row : undefined)
       )
       if (firstBase === undefined) continue
       this.#durable.noteWritten(record, claim)
@@ -166,8 +182,11 @@ export class Lives {
     return "refused"
   })
 
-  /** Returns the transaction that begins a life, with an empty row or the state of `continued`. It is safe to retry. */
-  #commitFirst(
+  /**
+   * Returns the transaction that stores a new registration, with an empty row or with the state of the row `continued`.
+   * The transaction is safe to retry.
+   */
+  #commitRegistration(
     process: LocalProcess,
     claim: Claim,
     base: RowBase,
@@ -203,34 +222,35 @@ export class Lives {
   // ---- ending
 
   /**
-   * Commits a deletion that an instance has decided on, over the row that it has read. Returns `undefined` if the store
-   * has another row, and `"outdated"` if the record belongs to a later instance, whose lease may have been renewed
-   * without a commit.
+   * Commits a deletion that an instance has decided on, provided that the store still has the row `base`. Returns
+   * `undefined` if the store has another row. Returns `"outdated"` if the name's record belongs to a later instance,
+   * whose lease may have been renewed without a commit.
    */
-  endOver(process: LocalProcess, claim: Claim, base: RowBase): CommittedEnd {
-    return Effect.flatMap(this.#draft(process), (draft): CommittedEnd => {
+  endOver(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
+    return Effect.flatMap(this.#readRecordDraft(process), (draft): DeletionCommit => {
       const { known } = draft
       if (hasEndedIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
       if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
-      return commitEnd(this.#core, this.#rows!, process, base, claim, recordAfterEnd(draft, claim))
+      return commitEnd(this.#core, this.#rows!, process, base, claim, recordAfterDeletion(draft, claim))
     })
   }
 
   /**
-   * Ends the life of a claim, whatever its current row is. With `isForced`, the life ends even if it may have sends.
+   * Deletes the registration of `claim` with a transaction, whatever the process's stored row is. With `isForced`, the
+   * process is deleted even if it may have pending sends.
    */
   end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, StoreRequestFailure> {
-    const record = Effect.flatMap(this.#draft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
+    const record = Effect.flatMap(this.#readRecordDraft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
       if (hasEndedIn(draft.known, claim.registrations)) return Exit.fail("over")
-      const isBound = draft.known?.claim?.extras?.hasSends === true && !isForced
-      return isBound ? Exit.fail("bound") : Exit.succeed(recordAfterEnd(draft, claim))
+      const mayHaveSends = draft.known?.claim?.extras?.hasSends === true && !isForced
+      return mayHaveSends ? Exit.fail("bound") : Exit.succeed(recordAfterDeletion(draft, claim))
     })
     const { name, sworm } = process
     const base = this.#core.parts.processes.get(sworm, name)?.snapshots?.row.base
     return Effect.matchEffect(erase(this.#core, this.#rows!, process, claim, base, record), {
       onFailure: (failure) => {
-        // The mark may be stale, or belong to an instance that this node doesn't know yet. Writing the claim resolves
-        // both.
+        // If the record's `hasSends` flag has blocked the deletion, this node writes the record again. That write
+        // clears a stale flag, or reveals an instance that this node doesn't know yet.
         if (failure === "bound") this.#durable.claimed(sworm, name, this.#core.names.entry(sworm, name)?.claim)
         return typeof failure === "string" ? Exit.succeed(failure) : Exit.fail(failure)
       },
@@ -238,12 +258,12 @@ export class Lives {
     })
   }
 
-  #draft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, StoreRequestFailure> {
+  #readRecordDraft({ name, sworm }: NamedProcess): Effect.Effect<RecordDraft, StoreRequestFailure> {
     return Effect.mapError(Effect.suspend(() => this.#durable.draft(sworm, name)), (detail) => ({ detail }))
   }
 }
 
-/** Puts the first state of an indexed process into the row with which its life begins. */
+/** Adds the initial state of a process with indexes to the row that is stored with its registration. */
 const withFirstState = (process: LocalProcess, { continuity }: Claim, row: ProcessRow): ProcessRow => {
   const { snapshots, type } = process
   if (snapshots?.packed === undefined || indexesOf(type).length === 0) return row
@@ -253,8 +273,8 @@ const withFirstState = (process: LocalProcess, { continuity }: Claim, row: Proce
 }
 
 /**
- * Returns the record after the end of a life. It also ends the stored claim's registrations, which this instance may
- * lack.
+ * Returns the name's record as it is after the process is deleted. The registrations in the stored record are marked as
+ * deleted, too, because this instance may not know them all.
  */
-const recordAfterEnd = ({ after, known }: RecordDraft, { epoch, registrations }: Claim): WrittenName =>
+const recordAfterDeletion = ({ after, known }: RecordDraft, { epoch, registrations }: Claim): WrittenName =>
   after({ claim: undefined, ended: [...known?.claim?.registrations ?? [], ...registrations], endedEpoch: epoch })

@@ -11,20 +11,21 @@ const MAX_BATCH = 1000
 
 type PendingRecord = Deferred.Deferred<StoredName | undefined, string>
 
+/** Reads records from the name store, and combines concurrent reads into batches. */
 export class NameReader {
   readonly #access: StoreAccess
-  readonly #recent: RecentRecords
+  readonly #recentRecords: RecentRecords
   readonly #fork: (effect: Effect.Effect<unknown>) => void
   /** The names for the next batch, by sworm. */
   #queuedReads = new Map<string, Map<string, PendingRecord>>()
 
   constructor(access: StoreAccess, recent: RecentRecords, fork: (effect: Effect.Effect<unknown>) => void) {
     this.#access = access
-    this.#recent = recent
+    this.#recentRecords = recent
     this.#fork = fork
   }
 
-  /** Reads one record; the error says what has failed. */
+  /** Reads the record of one name from the name store. The error is a string that says what has failed. */
   read(sworm: string, name: string): Effect.Effect<StoredName | undefined, string> {
     return Effect.suspend(() => {
       if (this.#queuedReads.size === 0) this.#fork(Effect.andThen(Effect.yieldNow, this.#readAll))
@@ -34,7 +35,8 @@ export class NameReader {
   }
 
   /**
-   * Reads the record with this name and the record with this alias. The store's `lookUp`, if any, can also add the row.
+   * Reads the record that has `name` as its name, and the record that has `name` as an alias. If the store offers
+   * `lookUp` and `withRow` is set, the same request also reads the process's row.
    */
   find(sworm: string, name: string, lookUp: LookUp | undefined, withRow: boolean): Effect.Effect<StoredParts, string> {
     if (lookUp === undefined) {
@@ -42,7 +44,7 @@ export class NameReader {
       return Effect.all({ own: this.read(sworm, name), aliased }, { concurrency: 2 })
     }
     const found = this.#access.use("read names", () => lookUp(sworm, name, withRow))
-    return Effect.tap(found, ({ own }) => Exit.succeed(this.#recent.note(sworm, name, own)))
+    return Effect.tap(found, ({ own }) => Exit.succeed(this.#recentRecords.note(sworm, name, own)))
   }
 
   readonly #readAll = Effect.suspend(() => {
@@ -57,7 +59,7 @@ export class NameReader {
     const read = this.#access.use("read names", (store) => store.read(sworm, batch.map(([name]) => name)))
     return Effect.map(Effect.exit(read), (exit) => {
       for (const [at, [name, pendingRecord]] of batch.entries()) {
-        if (exit._tag === "Success") this.#recent.note(sworm, name, exit.value[at])
+        if (exit._tag === "Success") this.#recentRecords.note(sworm, name, exit.value[at])
         Deferred.doneUnsafe(pendingRecord, Exit.map(exit, (found) => found[at]))
       }
     })

@@ -26,48 +26,62 @@ const MAX_BATCH = 1000
 const RETRY_MIN_MS = 50
 const RETRY_MAX_MS = 2000
 
-/** After this delay, another node finishes the erasure of a row, unless the record shows by then that it is done. */
+/**
+ * How long after a deletion another node takes over erasing the process's row from the snapshot store, unless the
+ * name's record shows by then that the row is erased.
+ */
 const ERASURE_TAKEOVER_MS = 10_000
 
-/** A record whose write is left to the transaction of a row. The borrower must call `giveBack` with the outcome. */
+/**
+ * A name's record that the caller writes itself, in one transaction with the process's row. The caller must then call
+ * `giveBack` with the outcome.
+ */
 export interface LentRecord {
   readonly record: WrittenName
   readonly giveBack: (isWritten: boolean) => void
 }
 
-/** The change of one name that is not written yet. */
+/** A queued change of one name's record that has not been written to the name store yet. */
 interface UnwrittenName {
   readonly sworm: string
   readonly name: string
   write: Rules.NameWrite
-  /** The outcomes that callers wait for. The first belongs to the latest write. */
+  /** The outcomes that callers wait for. The first element belongs to the latest write. */
   outcomes: ReadonlyArray<Deferred.Deferred<Rules.WriteOutcome>>
-  /** Whether `endedByForce` was called for it. */
+  /** Whether `endedByForce` has already been called for this change. */
   isReported?: boolean | undefined
 }
 
-/** A write, and the record that it replaces. */
-interface Replacement {
+/** A queued write of a name, and the stored record that the write replaces. */
+interface RecordReplacement {
   readonly pending: UnwrittenName
   stored: StoredName | undefined
-  /** Whether the record comes from a read for this write, instead of from the cache. */
+  /** Whether the stored record was read for this write, instead of being taken from the cache. */
   readonly isRead: boolean
 }
 
 export interface NameWriterParts {
   /**
-   * Is called before a deletion overwrites a claim with the mark `hasSends`. It comes first because the response, or
-   * this node, may be lost after the write.
+   * Is called before a deletion overwrites a record that has the flag `hasSends`, so that pending sends may be lost.
+   * The call precedes the write, because the store's response, or this node, may be lost afterwards.
    */
   readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
-  /** Is called when a record still has the mark `hasSends`, although the written claim lacks it. */
+  /**
+   * Is called when a stored record keeps the flag `hasSends`, although the registry entry that was written lacks the
+   * flag.
+   */
   readonly markPreserved?: ((sworm: string, name: string) => void) | undefined
-  /** Whether the end of a claim leaves a row to be erased. */
+  /**
+   * Whether deleting the process of this registry entry (claim) leaves a row in the snapshot store that must be erased.
+   */
   readonly hasRow?: ((sworm: string, claim: Claim) => boolean) | undefined
   readonly access: StoreAccess
   readonly recent: RecentRecords
   readonly fork: (effect: Effect.Effect<unknown>) => void
-  /** Is called if the store keeps a claim other than this node's. */
+  /**
+   * Is called if the name store rejects this node's write, because another instance owns the record or the process was
+   * deleted.
+   */
   readonly refused: (
     sworm: string,
     name: string,
@@ -76,15 +90,16 @@ export interface NameWriterParts {
   ) => void
 }
 
+/** Queues this node's writes to the name store, writes them in batches, and retries them until they succeed. */
 export class NameWriter {
   readonly #parts: NameWriterParts
   readonly #queuedWrites = new Map<string, UnwrittenName>()
   #currentBatch: Map<string, UnwrittenName> = new Map()
-  /** The queued names whose write has failed. They are skipped until the pause is over. */
+  /** The queued names whose write has failed. Batches skip these names until the pause before the retry is over. */
   readonly #pausedKeys = new Set<string>()
   /**
-   * The names whose records are lent to a transaction, each with the write that was queued at that time. Later writes
-   * wait for the transaction's outcome.
+   * The names whose records a commit is writing in its own transaction (see `lend`), each with the write that was
+   * queued at that time. Later writes of these names wait for the transaction's outcome.
    */
   readonly #lentRecords = new Map<string, UnwrittenName | undefined>()
   #isBusy = false
@@ -123,7 +138,10 @@ export class NameWriter {
     return pending === undefined ? undefined : Deferred.await(pending.outcomes[0]!)
   }
 
-  /** Whether the record is cached, and has a change that isn't being written yet. */
+  /**
+   * Whether a commit may write this name's record in its own transaction. The record must be cached, and have a change
+   * that isn't being written yet.
+   */
   canLend(sworm: string, name: string, isChanged: boolean): boolean {
     if (!isChanged && this.#queuedWrites.size === 0) return false
     const key = keyOf(sworm, name)
@@ -132,7 +150,7 @@ export class NameWriter {
   }
 
   /**
-   * Lends a record to the caller, who then writes it, including any queued change. Returns `undefined` if the write
+   * Hands the write of a name's record to the caller, including any queued change. Returns `undefined` if the write
    * would not simply succeed, for example because another instance owns the record.
    */
   lend(sworm: string, name: string, ownWrite: Rules.NameWrite, finalClaim: Claim): LentRecord | undefined {
@@ -156,7 +174,7 @@ export class NameWriter {
       this.#lentRecords.delete(key)
       if (isWritten) recent.note(sworm, name, record)
       if (isWritten && Rules.hasPreservedMark(after, write)) markPreserved?.(sworm, name)
-      if (pending !== undefined) isWritten ? settle(pending, "written") : this.#putBack([pending])
+      if (pending !== undefined) isWritten ? completeWrite(pending, "written") : this.#requeue([pending])
       if (this.#queuedWrites.has(key)) this.#startWriting()
     }
     return { record, giveBack }
@@ -166,13 +184,13 @@ export class NameWriter {
   readonly close: Effect.Effect<void> = Effect.suspend(() => {
     this.#isClosing = true
     this.#pausedKeys.clear()
-    this.#putBack([...this.#currentBatch.values(), ...this.#lentRecords.values()].filter((item) => item !== undefined))
+    this.#requeue([...this.#currentBatch.values(), ...this.#lentRecords.values()].filter((item) => item !== undefined))
     this.#lentRecords.clear()
     return this.#writeAll
   })
 
   /** Queues unwritten names again. Each is combined with any later write of the same name. */
-  #putBack(unwritten: Iterable<UnwrittenName>): void {
+  #requeue(unwritten: Iterable<UnwrittenName>): void {
     for (const earlier of unwritten) {
       const key = keyOf(earlier.sworm, earlier.name)
       const later = this.#queuedWrites.get(key)
@@ -205,7 +223,7 @@ export class NameWriter {
     const failed = yield* this.#write(batch)
     if (failed.length < batch.length) this.#pauseMs = RETRY_MIN_MS
     if (failed.length === 0) return
-    this.#putBack(failed)
+    this.#requeue(failed)
     this.#currentBatch = new Map()
     if (this.#isClosing) return yield* this.#pause
     if (this.#pausedKeys.size === 0) this.#parts.fork(Effect.map(this.#pause, () => this.#startWriting()))
@@ -218,8 +236,8 @@ export class NameWriter {
   })
 
   /**
-   * Writes a batch, and returns the names that couldn't be written. If even the read fails, the store is unavailable,
-   * so halving the batch wouldn't help.
+   * Writes a batch, and returns the names that couldn't be written. A batch whose write fails is halved and retried. If
+   * even reading the records fails, the store is unavailable, so the batch is returned without halving.
    */
   #write(batch: ReadonlyArray<UnwrittenName>): Effect.Effect<ReadonlyArray<UnwrittenName>> {
     if (batch.length === 0) return Exit.succeed(batch)
@@ -236,18 +254,19 @@ export class NameWriter {
   }
 
   /**
-   * Writes the records that it can, and returns the names whose records must be read again, since another node may have
-   * replaced them.
+   * Makes one attempt to write a batch of records. Returns the names whose records must be read again, since another
+   * node may have replaced them.
    */
-  #attempt(replacements: ReadonlyArray<Replacement>): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
+  #attempt(replacements: ReadonlyArray<RecordReplacement>): Effect.Effect<ReadonlyArray<UnwrittenName>, string> {
     const { access, endedByForce, hasRow, markPreserved, recent, refused } = this.#parts
     return Effect.gen({ self: this }, function* () {
       const namesToReread = new Set<UnwrittenName>()
       const decisions = replacements.flatMap(({ isRead, pending, stored }) => {
         const known = stored === undefined ? undefined : access.decode(stored)
         if (known === "undecodable") {
-          // A later release has written this record, so only that release can continue the process.
-          if (isRead) settle(pending, "outdated")
+          // An undecodable record is not overwritten: a later release has written it, so only that release can continue
+          // the process.
+          if (isRead) completeWrite(pending, "outdated")
           else namesToReread.add(pending)
           return []
         }
@@ -265,7 +284,8 @@ export class NameWriter {
           : hasRow?.(pending.sworm, known.claim) === true
         const record = recordOf(pending, after, stored, hadRow)
         const isChanged = stored === undefined || !isSameRecord(record, stored)
-        // A cached record may be stale, and without a write only a read can confirm it.
+        // If the write would change nothing in a cached record, the record is read again. The cache may be stale, and
+        // no conditional write would reveal that.
         if (!isChanged && !isRead) namesToReread.add(pending)
         return [{ pending, after, outcome, isChanged, record }]
       })
@@ -279,9 +299,10 @@ export class NameWriter {
       }
       for (const { after, outcome, pending } of decisions) {
         if (namesToReread.has(pending)) continue
-        // The name is removed first, because its caller resumes immediately, and may borrow the record.
+        // The name leaves the current batch before its caller is notified, because the caller resumes immediately, and
+        // may call `lend` for the same name.
         if (outcome === "written") this.#currentBatch.delete(keyOf(pending.sworm, pending.name))
-        settle(pending, outcome)
+        completeWrite(pending, outcome)
         if (outcome !== "written") refused(pending.sworm, pending.name, outcome, after)
         else if (Rules.hasPreservedMark(after, pending.write)) markPreserved?.(pending.sworm, pending.name)
       }
@@ -290,9 +311,9 @@ export class NameWriter {
   }
 
   /** Finds the records that a batch replaces. Those that aren't cached are read, with one request per sworm. */
-  #withRecords(batch: ReadonlyArray<UnwrittenName>): Effect.Effect<ReadonlyArray<Replacement>, string> {
+  #withRecords(batch: ReadonlyArray<UnwrittenName>): Effect.Effect<ReadonlyArray<RecordReplacement>, string> {
     const { access, recent } = this.#parts
-    const replacements = batch.map((pending): Replacement => {
+    const replacements = batch.map((pending): RecordReplacement => {
       const known = recent.take(pending.sworm, pending.name)
       return { pending, stored: known?.stored, isRead: known === undefined }
     })
@@ -308,14 +329,15 @@ export class NameWriter {
   }
 }
 
-const settle = ({ outcomes }: UnwrittenName, outcome: Rules.WriteOutcome): void => {
+const completeWrite = ({ outcomes }: UnwrittenName, outcome: Rules.WriteOutcome): void => {
   for (const pendingOutcome of outcomes) Deferred.doneUnsafe(pendingOutcome, Exit.succeed(outcome))
 }
 
 const NONE: ReadonlyArray<string> = []
 
 /**
- * Builds the record to store. The record of a deleted process stays due until its row is erased, so that it is found.
+ * Builds the record to write to the name store. The record of a deleted process keeps a due time until the process's
+ * row is erased, so that the search for due names finds an unfinished erasure.
  */
 export const recordOf = (
   { name, sworm, write: { atMs, erased } }: Pick<UnwrittenName, "name" | "sworm" | "write">,

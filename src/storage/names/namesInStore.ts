@@ -23,17 +23,18 @@ const NO_STORE_REASON =
 /** Moves the processes of a sworm to other nodes. */
 type MoveAway = (sworm: string) => Effect.Effect<unknown>
 
+/** Hosts the sworms with durable names on this node, and lists and wakes their processes for the services. */
 export class NamesInStore implements Registry.StoredNames {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: Waking
   readonly #moveAway: MoveAway
-  readonly #paced: PacedWaking
+  readonly #pacedWaking: PacedWaking
   readonly due: DueNames
-  readonly #jobs: CronJobs
+  readonly #cronJobs: CronJobs
   readonly listing: Listing
   readonly storeHosts: StoreHosts
-  /** `undefined` on gossip. */
+  /** Manages the name store beside a strict backend. The value is `undefined` on a gossip backend. */
   readonly besideAuthority: BesideAuthority | undefined
 
   constructor(core: Core, durable: DurableNames, waking: Waking, moveAway: MoveAway, eraseRow: EraseRow) {
@@ -41,19 +42,20 @@ export class NamesInStore implements Registry.StoredNames {
     this.#moveAway = moveAway
     this.#durable = durable
     this.#waking = waking
-    this.#paced = new PacedWaking(core, waking)
-    this.due = new DueNames(core, durable, waking, this.#paced, eraseRow)
-    this.#jobs = new CronJobs(core, durable, this.#paced)
+    this.#pacedWaking = new PacedWaking(core, waking)
+    this.due = new DueNames(core, durable, waking, this.#pacedWaking, eraseRow)
+    this.#cronJobs = new CronJobs(core, durable, this.#pacedWaking)
     this.storeHosts = new StoreHosts(core)
     this.listing = new Listing(core, durable, waking, this.storeHosts)
     const onDurable = (sworm: string): void => core.parts.fork(this.due.watch(sworm))
-    this.besideAuthority = core.parts.authority && new BesideAuthority({ core, durable, paced: this.#paced, onDurable })
+    this.besideAuthority = core.parts.authority &&
+      new BesideAuthority({ core, durable, paced: this.#pacedWaking, onDurable })
   }
 
   clusterChanged(): void {
     this.besideAuthority?.clusterChanged()
     this.#compareStores()
-    this.#jobs.clusterChanged()
+    this.#cronJobs.clusterChanged()
   }
 
   /**
@@ -74,14 +76,17 @@ export class NamesInStore implements Registry.StoredNames {
         `This node runs no process of "${sworm}": it keeps the names in another store than "${olderHost.id}". ` +
         "Give all nodes that host a sworm the same store, and start this one again"
       this.#core.reports.warn(text, `store of ${sworm}`)
-      // `unhost` comes first, because on a strict backend the write calls this method again synchronously.
+      // `unhost` comes first, because on a strict backend `sections.write` calls this method again synchronously.
       this.unhost(sworm)
       sections.write(swormKey(sworm), undefined)
       fork(this.#moveAway(sworm))
     }
   }
 
-  /** Called before this node hosts a sworm. Dies if its names are durable and there is no store for them. */
+  /**
+   * Starts storing the durable names of a sworm, before this node hosts the sworm. Dies if the names are durable and
+   * there is no store for them.
+   */
   host({ id, names }: Hosted): Effect.Effect<void> {
     return Effect.suspend(() => {
       if (names !== "durable") return Effect.void
@@ -107,7 +112,7 @@ export class NamesInStore implements Registry.StoredNames {
 
   readonly declare = (sworm: string): Effect.Effect<void> => Effect.sync(() => this.#waking.declare(sworm))
 
-  readonly found = (sworm: string, name: string): void => this.#jobs.found(sworm, name)
+  readonly found = (sworm: string, name: string): void => this.#cronJobs.found(sworm, name)
 
   readonly page: Registry.StoredNames["page"] = (sworm, query) => Effect.suspend(() => this.listing.page(sworm, query))
 
@@ -121,5 +126,5 @@ export class NamesInStore implements Registry.StoredNames {
     reports.warn(detail, `publish to ${sworm}`)
   }
 
-  readonly wakeEach: Registry.StoredNames["wakeEach"] = (...args) => this.#paced.each(...args)
+  readonly wakeEach: Registry.StoredNames["wakeEach"] = (...args) => this.#pacedWaking.each(...args)
 }

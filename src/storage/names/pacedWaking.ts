@@ -24,6 +24,7 @@ const ABSENT = Exit.succeed<WakeOutcome>({ _tag: "Absent" })
 const failedOutcome = (why: string, isLasting = false): Exit.Exit<WakeOutcome> =>
   Exit.succeed({ _tag: "Failed", why, isLasting })
 
+/** Wakes sleeping processes, and limits how many wakes run concurrently on this node. */
 export class PacedWaking {
   readonly #core: Core
   readonly #waking: Waking
@@ -38,8 +39,8 @@ export class PacedWaking {
   }
 
   /**
-   * Waits for a permit, and returns the attempt to wake the process, which the caller must run. With `isUrgent`, the
-   * name's home starts the process before others, as it does for a call.
+   * Waits for a permit, and returns an effect that tries to wake the process. The caller must run that effect, which
+   * releases the permit. With `isUrgent`, the home node starts this process before others, as it does for a call.
    */
   admit(sworm: string, name: string, isUrgent = false): Effect.Effect<Effect.Effect<WakeOutcome>> {
     const { directory } = this.#core.parts
@@ -55,7 +56,10 @@ export class PacedWaking {
     )
   }
 
-  /** Wakes all names, and runs `use` with the outcome of each as soon as it is known. Ends with the first error. */
+  /**
+   * Wakes the processes with these names, and runs `use` with the outcome of each as soon as it is known. Fails with
+   * the first error of `use`.
+   */
   each<E>(
     sworm: string,
     names: Iterable<string>,

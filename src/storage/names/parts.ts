@@ -1,4 +1,6 @@
-/** Builds the parts that store durable names. `DurableNames.onRefusal` reports the claims that the store rejects. */
+/**
+ * Builds the parts that store durable names. `DurableNames.onRefusal` reports the writes that the name store rejects.
+ */
 import type { NameStore } from "../../NameStore.ts"
 import type { Core } from "../../node/core.ts"
 import { DurableNames } from "./durableNames.ts"

@@ -8,7 +8,10 @@ import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import { sectionOf } from "../../membership/views.ts"
 
-/** Returns `undefined` while a member has not responded, and no other member is known to lack the support. */
+/**
+ * Returns whether all members support sleeping processes. Returns `undefined` while some member has not responded, and
+ * no other member is known to lack the support.
+ */
 export const allLetSleep = (
   { parts: { authority, members, node, requests: { peers } } }: Core
 ): Effect.Effect<boolean | undefined> =>

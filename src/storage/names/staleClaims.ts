@@ -1,7 +1,7 @@
 /**
- * Handles stale claims in a strict backend. The backend still has the names of a cluster that has stopped, and the
- * cluster may have run on another backend since. Only the name store has seen those changes, so a failover compares the
- * claim of a lost node with the record.
+ * Handles stale registry entries (claims) in a strict backend. The backend still has the claims of a cluster that has
+ * stopped, and the cluster may have run on another backend since. Only the name store has seen those changes, so a
+ * failover compares the claim of a lost node with the name's record in that store.
  */
 import { Effect } from "effect"
 import { union } from "../../protocol/rules/claims.ts"
@@ -12,13 +12,14 @@ import type { Slot } from "../../node/directory/nameEntries.ts"
 import type { DurableNames } from "./durableNames.ts"
 
 /**
- * Replaces a stale claim by the record's claim, or ends it, and returns whether it was stale. Fails if the record can't
- * be read. This node must own the name.
+ * Checks whether the registry entries (claims) of a name are older than its record in the name store. If so, replaces
+ * them by the record's claim or marks them as deleted, and returns `true`. Fails if the record can't be read. This node
+ * must own the name.
  */
 export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Effect.Effect<boolean, string> => {
   const { name, sworm, view } = slot
   const { directory, wallMs } = core.parts
-  // The claim of a live node isn't stale, since that node has built it from the record.
+  // Only the claims of lost nodes can be stale, since a live node has built its claim from the name's record.
   if (!durable.storesNamesOf(sworm) || !view.claims.every(({ section }) => directory.isGone(section))) {
     return Effect.succeed(false)
   }

@@ -16,6 +16,7 @@ const TIMEOUT_MS = 5000
 export const UNREADABLE_RECORD = "its record in the store of names can't be read, and is kept as it is. Run the " +
   "release that has written it, or restore the record from a backup"
 
+/** Wraps the name store, so that each operation has a time limit, and failures are logged. */
 export class StoreAccess {
   readonly #store: NameStore
   readonly #reports: Reports
@@ -63,7 +64,8 @@ export class StoreAccess {
   }
 
   /**
-   * Decodes a record for a lookup. An undecodable record is a failure, since the name must not be reported as absent.
+   * Decodes a name's record for a lookup. An undecodable record is a failure, since the name must not be reported as
+   * absent.
    */
   decodeFound(stored: StoredName): Exit.Exit<DurableName, string> {
     const decoded = this.decode(stored)

@@ -14,11 +14,12 @@ import type { Host } from "../../node/placement/hosts.ts"
  */
 export const MAX_ASKED_HOSTS = 3
 
+/** Sends requests for stored names to the hosts that have a store, and tries the next host after a failure. */
 export class StoreHosts {
   readonly #core: Core
   /**
-   * For each sworm, the host after the last one that failed. Reads begin there, so that a silent host delays only one
-   * page.
+   * For each sworm, the host that follows the last host that failed. Reads begin at this host, so that an unresponsive
+   * host delays only one page of a listing.
    */
   readonly #preferredHosts = new Map<string, string>()
 

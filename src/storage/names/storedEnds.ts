@@ -19,14 +19,14 @@ import type { SnapshotParts } from "../snapshots/parts.ts"
 import { erase } from "../snapshots/rowEnds.ts"
 import { orMissing } from "../snapshots/storeRequests.ts"
 
-/** A name with the registrations that have ended. */
+/** A name, with the ids of its registrations that have been deleted. */
 export type EndedName = readonly [name: string, registrations: ReadonlyArray<RegistrationId>]
 
 /** The maximum number of names in one request, each with at most a few registrations. */
 const MAX_NAMES_PER_REQUEST = 500
 const RETRY_MS = 100
 const ERASE_RETRIES = 10
-/** The longest pause before a strict backend's decision is awaited again. */
+/** The longest pause before this node checks again whether a strict backend has accepted a deletion. */
 const ACCEPT_PAUSE_MS = 1000
 
 const NOT_ERASED_REASON = "it has ended, but the snapshot store has not recorded the deletion yet: until it does, " +
@@ -38,6 +38,7 @@ const notStoredError = (ended: ReadonlyArray<EndedName>): Unavailable =>
     detail: "they have ended, but no node could store that: they may come back when all nodes restart"
   })
 
+/** Writes the deletions of durable processes to the name store, directly or through a host. */
 export class StoredEnds {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -48,18 +49,23 @@ export class StoredEnds {
     this.#core = core
     this.#durable = durable
     core.parts.requests.answer(Method.keepEnds, ({ ended, sworm }) => {
-      // A leaving node finishes its pending writes, but accepts no new ones.
+      // The request is rejected if this node has stopped storing the sworm's names. A leaving node finishes its pending
+      // writes, but accepts no new deletions.
       const isRefused = !durable.storesNamesOf(sworm) && ended.some(([, registrations]) => registrations.length > 0)
-      return isRefused ? Exit.succeed(false) : Effect.isSuccess(this.#storeEnds(sworm, ended))
+      return isRefused ? Exit.succeed(false) : Effect.isSuccess(this.#storeDeletions(sworm, ended))
     })
   }
 
-  /** Waits until the ends are durable, if the names of the sworm are. */
+  /**
+   * Waits until these deletions are in the name store. Returns `undefined` if the sworm has no durable names to wait
+   * for.
+   */
   awaitDurable(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> | undefined {
-    if (this.#durable.storesNamesOf(sworm)) return this.#storeEnds(sworm, ended)
-    // The last host may have left while it was writing the deletion, so this node writes it if it has a store.
+    if (this.#durable.storesNamesOf(sworm)) return this.#storeDeletions(sworm, ended)
+    // If no host stores the sworm's names, this node waits for its own store, if it has one. The last host may have
+    // left while it was writing the deletion.
     if (!this.#core.parts.directory.isStored(sworm)) {
-      return this.#durable.hasStore ? this.#storeEnds(sworm, ended) : undefined
+      return this.#durable.hasStore ? this.#storeDeletions(sworm, ended) : undefined
     }
     if (this.#durable.storeHostsOf(sworm).length === 0) return Effect.fail(notStoredError(ended))
     return Effect.forEach(inGroups(ended, MAX_NAMES_PER_REQUEST), (batch) => this.#storeThroughHost(sworm, batch), {
@@ -67,30 +73,34 @@ export class StoredEnds {
     })
   }
 
-  /** Returns whether the holder of a name has stored all its writes of that name, or `true` if it stores no names. */
+  /**
+   * Returns whether the node `holder` has finished all its writes of this name to the name store. The result is `true`
+   * if that node stores no names of the sworm.
+   */
   isStoredBy(holder: SectionId, sworm: string, name: string): Effect.Effect<boolean> {
     const { directory, node } = this.#core.parts
     if (directory.storeOf(sworm, holder) === undefined) return Exit.succeed(true)
     const ended: ReadonlyArray<EndedName> = [[name, []]]
     return holder === node.section
-      ? Effect.isSuccess(this.#storeEnds(sworm, ended))
+      ? Effect.isSuccess(this.#storeDeletions(sworm, ended))
       : Effect.map(tryAsk(this.#core, nodeOf(holder), Method.keepEnds, { sworm, ended }), (isStored) =>
         isStored === true)
   }
 
   /**
-   * Waits until the deletion of a name up to this epoch is final. A strict backend and the name store still have the
-   * name until they have accepted the tombstone.
+   * Waits until the deletion of a process, up to this epoch, is final. A strict backend and the name store still have
+   * the name until they have accepted the deletion's tombstone.
    *
-   * Returns the epoch up to which states are to be removed. On gossip that is the record's epoch, since an outdated
-   * instance may have deleted the process. Returns `undefined` if the backend has rejected the deletion, or if the
-   * stored state belongs to a later registration: an instance that has outlived its own registration in a network
-   * partition may end at a higher epoch.
+   * Returns the epoch up to which stored states are to be removed. On gossip, that is the epoch in the name's record,
+   * since an outdated instance may have deleted the process. Returns `undefined` if the backend has rejected the
+   * deletion, or if the stored state belongs to a later registration. The epoch alone can't show that, because an
+   * instance of a deleted registration may have reached a higher epoch during a network partition.
    */
   finalEpoch(sworm: string, name: string, epoch: number): Effect.Effect<number | undefined, Unavailable> {
     const { authority, directory } = this.#core.parts
     const operation = `unregister "${name}"`
-    // A leaving node no longer stores names, but may still be writing this deletion.
+    // This node's pending writes are awaited in any case: a leaving node no longer stores names, but may still be
+    // writing this deletion.
     const written = this.#durable.settled(sworm, name, operation)
     if (authority === undefined && !directory.isStored(sworm)) return Effect.as(written, epoch)
     return Effect.gen({ self: this }, function* () {
@@ -99,8 +109,8 @@ export class StoredEnds {
       if (authority !== undefined && !(yield* this.#isAccepted(sworm, name, epoch))) return undefined
       const view = directory.view(sworm, name)
       const ended: ReadonlyArray<EndedName> = [[name, asTombstoneEntries(view, view.tombed)]]
-      // Only the records are written here, because the erasure that follows fences other instances without an extra
-      // read.
+      // Only the name's record is written here. The erasure of the process's row follows anyway, and fences other
+      // instances without an extra read.
       yield* this.#durable.storesNamesOf(sworm)
         ? this.#writeRecords(sworm, ended)
         : this.awaitDurable(sworm, ended) ?? written
@@ -112,8 +122,8 @@ export class StoredEnds {
   }
 
   /**
-   * Waits for the strict backend's decision on a tombstone. A rejected tombstone is reverted, and a tombstone whose
-   * lease has ended is written again under the next lease.
+   * Returns whether the strict backend accepts the deletion (tombstone) of a process. A rejected tombstone is reverted.
+   * If this node's lease expires first, the tombstone is written again under the next lease, and the wait continues.
    */
   #isAccepted(sworm: string, name: string, epoch: number): Effect.Effect<boolean> {
     const { directory, sections } = this.#core.parts
@@ -127,7 +137,7 @@ export class StoredEnds {
     })
   }
 
-  #storeEnds(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
+  #storeDeletions(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     return Effect.flatMap(this.#writeRecords(sworm, ended), () => this.#fenceInstances(sworm, ended))
   }
 
@@ -140,8 +150,8 @@ export class StoredEnds {
   }
 
   /**
-   * Erases the rows, because an instance on the other side of a network partition acknowledges calls until its row
-   * shows the deletion, whatever the record says.
+   * Erases the rows of deleted processes from the snapshot store while a network partition is possible. An instance on
+   * the other side acknowledges calls until its row shows the deletion, whatever the name store says.
    */
   #fenceInstances(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     const { authority, members, processes } = this.#core.parts
@@ -150,7 +160,8 @@ export class StoredEnds {
     if (![...processes.hosted(sworm)?.types.values() ?? []].some((type) => sharing.canCache(type))) return Effect.void
     const fence = ([name, registrations]: EndedName) =>
       this.#durable.read(sworm, name).pipe(
-        // If the record has a claim again, the row belongs to the next registration, and must stay.
+        // The row is left alone if the name has been registered again, because the row then belongs to the new
+        // registration.
         Effect.flatMap((record) =>
           record?.claim === undefined ? orMissing(rows.read({ sworm, name })) : Effect.undefined
         ),
@@ -167,7 +178,10 @@ export class StoredEnds {
     return Effect.forEach(namesToFence, fence, { concurrency: MAX_NAMES_PER_REQUEST, discard: true })
   }
 
-  /** Requests one store host after another to store the deletions, for a limited time. */
+  /**
+   * Asks the hosts that have a name store, one after another, to store the deletions, until one succeeds or the time
+   * limit passes.
+   */
   #storeThroughHost(sworm: string, ended: ReadonlyArray<EndedName>): Effect.Effect<void, Unavailable> {
     const tryHosts = Effect.gen({ self: this }, function* () {
       for (let tries = 0;; tries++) {

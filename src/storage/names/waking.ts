@@ -1,7 +1,8 @@
 /**
- * Wakes durable names that no node has in its registry, after a restart of the whole cluster or because their processes
- * fell asleep. A node that hosts the sworm reads the record, and writes its claim into its own section as released
- * without a successor. The rest is an ordinary failover: the home of the name starts the process from its stored state.
+ * Wakes the durable processes that no node has in its registry, after a restart of the whole cluster or because they
+ * fell asleep. A node that hosts the sworm reads the name's record from the name store, and publishes the record's
+ * registry entry (claim) as released, without a successor. The rest is an ordinary failover: the home node starts the
+ * process from its stored state.
  *
  * On a strict backend, the node must own the name before it trusts the record. There, the epoch of a start is above all
  * earlier epochs, so the store would not reject an instance that began from an outdated record. Each change of the
@@ -43,9 +44,9 @@ import { Port } from "../../util/port.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 
 /**
- * The result of waking a name that was unknown here. `"absent"` means that no process has the name, and `"coming"` that
- * a process exists and its claim is about to arrive. Otherwise, `trouble` says why the result is unknown, and
- * `isRefused` is set if the store was too overloaded to be queried.
+ * The result of waking a process that this node's registry lacks. `"absent"` means that no process has the name.
+ * `"coming"` means that the process exists and is about to appear in the registry. Otherwise, `trouble` says why the
+ * result is unknown, and `isRefused` is set if the store was too overloaded to be queried.
  */
 export type Woken = "absent" | "coming" | { readonly trouble: string; readonly isRefused?: boolean | undefined }
 
@@ -62,8 +63,11 @@ const outcomeOf = (wake: Deferred.Deferred<Woken>): Effect.Effect<Woken> =>
     (cause) => Cause.hasInterruptsOnly(cause) ? failedResult("this node is shutting down") : Exit.failCause(cause)
   )
 
-/** The maximum number of remembered names with unreadable records. After a reset, waiting callers add theirs again. */
-const MAX_UNREADABLE = 10_000
+/**
+ * The maximum number of names with unreadable records that a node remembers. At the limit, the set is cleared, and
+ * callers that still wait add their names again.
+ */
+const MAX_UNREADABLE_NAMES = 10_000
 
 /** A stored name whose process still exists. */
 export interface Sleeping {
@@ -72,18 +76,19 @@ export interface Sleeping {
   readonly claim: Claim
 }
 
-/** What the store had for a name: a process, which is now woken, a deletion, or nothing. */
+/** What the name store had for a name: a process, which has now been woken, a deletion, or nothing. */
 type StoredOutcome = "woken" | RowEnd | undefined
 
 interface LookUpResult extends Pick<StoredParts, "row"> {
-  /** The record under the name itself, which may have ended. */
+  /** The record that is stored under the name itself, not under an alias. Its process may have been deleted. */
   readonly record: DurableName | undefined
-  /** On a strict backend, whether the name has had no owner since the look-up began. */
+  /** On a strict backend, returns whether no node has owned the name since the lookup began. */
   readonly wasVacant: (() => boolean) | undefined
   /** The process with that name or alias. */
   readonly found: Sleeping | undefined
 }
 
+/** Looks up unknown names in the name store, and wakes the sleeping processes that it finds. */
 export class Waking {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -91,7 +96,7 @@ export class Waking {
   readonly #runningLookUps = new Map<string, Deferred.Deferred<Woken>>()
   /** Sworms whose names are durable, as programs on this node have declared them. */
   readonly #declaredSworms = new Set<string>()
-  /** Why the last look-up of a sworm's names failed. */
+  /** For each sworm, the reason why its last lookup in the name store failed. */
   readonly #lastFailures = new Map<string, string>()
   /** The names whose last lookup found an unreadable record. */
   readonly #unreadableNames = new Set<string>()
@@ -99,11 +104,14 @@ export class Waking {
   readonly #recall: Recall
   readonly #rows: RowStore | undefined
   /**
-   * The lookups that have just begun. If one finds nothing, a registration such as that of `ensure` is likely to reuse
-   * it.
+   * The lookups in the name store that have just begun. If a lookup finds no process, a registration of the name, such
+   * as that of `ensure`, is likely to reuse the result.
    */
   readonly #prefetchedLookUps: ReadAhead<Effect.Effect<LookUpResult, string>>
-  /** Starts the process of a name that this node has locked, owns, and has released to itself. */
+  /**
+   * Starts a sleeping process on this node. The node must hold the name's lock, own the name, and be the successor in
+   * its registry entry.
+   */
   readonly starter: Port<(sworm: string, name: string) => Effect.Effect<unknown>> = new Port()
 
   constructor(core: Core, durable: DurableNames, lives: Lives, recall: Recall, rows: RowStore | undefined) {
@@ -118,9 +126,10 @@ export class Waking {
     requests.answer(Method.wakeOwn, ({ name, sworm }) => {
       if (authority === undefined || !durable.storesNamesOf(sworm)) return this.#wakeHere(sworm, name)
       recall.readAhead(sworm, name, true)
-      return this.#beginOwned(authority, sworm, name, core.parts.node.section)
+      return this.#acquireAndWake(authority, sworm, name, core.parts.node.section)
     })
-    // A starting process counts as claimed, because its life is in the store before its claim is written.
+    // A process that is still starting counts as registered, because its registration reaches the store before it
+    // reaches the registry.
     requests.answer(
       Method.claimed,
       ({ name, sworm }) =>
@@ -135,13 +144,13 @@ export class Waking {
     if (this.#core.parts.authority?.letsSleep !== false) this.#declaredSworms.add(sworm)
   }
 
-  /** Whether the names of a sworm are known to be durable, but no node can currently store a change of them. */
+  /** Whether the names of a sworm are known to be durable, but no current node has a name store for them. */
   lacksHost(sworm: string): boolean {
     return this.#declaredSworms.has(sworm) && !this.#durable.storesNamesOf(sworm) &&
       this.#durable.storeHostsOf(sworm).length === 0
   }
 
-  /** Drops the prefetched data of a name that has started or ended since the prefetch. */
+  /** Drops the prefetched data of a name whose process has started or been deleted since the prefetch. */
   nameChanged({ first, name, sworm }: Slot): void {
     this.#prefetchedLookUps.take(sworm, name)
     for (const alias of first?.extras?.aliases ?? []) this.#prefetchedLookUps.take(sworm, alias)
@@ -153,7 +162,7 @@ export class Waking {
     return this.#unreadableNames.has(keyOf(sworm, name)) ? UNREADABLE_RECORD : this.#lastFailures.get(sworm)
   }
 
-  /** The host that looks a name up for all nodes. */
+  /** Returns the host that looks this name up in the name store on behalf of all nodes. */
   wakerOf(sworm: string, name: string): Host | undefined {
     return rendezvous(hash32(name), this.#durable.storeHostsOf(sworm))
   }
@@ -177,7 +186,7 @@ export class Waking {
         ? this.#wakeHere(sworm, name, timeoutMs, ensuredType)
         : Effect.catch(
           requests.ask(waker.id, Method.wake, { sworm, name, timeoutMs }, ASK_TIMEOUT_MS),
-          // The caller retries later. By then, the node will have responded or have been declared dead.
+          // The caller retries later. By then, the host will respond, or will have been declared dead.
           ({ detail }) => failedResult(`"${waker.id}" does not answer: ${detail}`)
         )
       return Effect.tap(woken, (result) => Effect.sync(() => this.#recordOutcome(sworm, name, result)))
@@ -186,9 +195,10 @@ export class Waking {
 
   #recordOutcome(sworm: string, name: string, woken: Woken): void {
     if (typeof woken === "object" && woken.isRefused) return
-    // An unreadable record says nothing about other names, so it is tracked by name instead of by sworm.
+    // An unreadable record says nothing about other names, so this failure is remembered for the name instead of the
+    // sworm.
     if (typeof woken === "object" && woken.trouble === UNREADABLE_RECORD) {
-      if (this.#unreadableNames.size >= MAX_UNREADABLE) this.#unreadableNames.clear()
+      if (this.#unreadableNames.size >= MAX_UNREADABLE_NAMES) this.#unreadableNames.clear()
       return void this.#unreadableNames.add(keyOf(sworm, name))
     }
     if (this.#unreadableNames.size > 0) this.#unreadableNames.delete(keyOf(sworm, name))
@@ -197,8 +207,8 @@ export class Waking {
   }
 
   /**
-   * Wakes a name on this node. Concurrent callers share one lookup. `hasWaited` means that any running lookup has begun
-   * after this call, so that its result is fresh.
+   * Looks a name up in this node's name store, and wakes its process. Concurrent callers share one lookup. `hasWaited`
+   * means that any running lookup has begun after this call, so that its result is fresh.
    */
   #wakeHere(
     sworm: string,
@@ -228,21 +238,23 @@ export class Waking {
     this.#runningLookUps.set(key, result)
     store.startsInProgress++
     const startMs = nowMs()
-    const unreserve = ensuredType === undefined ? undefined : this.#reserve(sworm, name, ensuredType)
+    const cancelReservation = ensuredType === undefined ? undefined : this.#reserve(sworm, name, ensuredType)
     const lookUpAndWake = Effect.matchEffect(this.#readAndCache(sworm, name, false), {
       onFailure: failedResult,
       onSuccess: ({ found }) => {
         if (found === undefined) return absentResult
-        // The reservation would block the claim of an alias's process, or the start of another type on its own home.
-        if (found.name !== name || found.claim.spec?.type !== ensuredType) unreserve?.()
+        // The reservation of the name is cancelled if the name is an alias, or its process has another type. The
+        // reservation would block that process from registering the alias, or from starting on its own home node.
+        if (found.name !== name || found.claim.spec?.type !== ensuredType) cancelReservation?.()
         return this.#beginWake(sworm, found)
       }
     })
     // The lookup is forked, so that a caller that gives up doesn't cancel it for the other callers.
     this.#core.parts.fork(Effect.onExit(lookUpAndWake, (exit) => {
       this.#runningLookUps.delete(key)
-      // The registration of an absent name takes the reservation over.
-      if (!Exit.isSuccess(exit) || exit.value !== "absent") unreserve?.()
+      // The reservation is cancelled unless no process has the name. In that case, the registration that follows uses
+      // the reservation.
+      if (!Exit.isSuccess(exit) || exit.value !== "absent") cancelReservation?.()
       if (Exit.isSuccess(exit) && exit.value === "coming") store.recordWake(nowMs() - startMs)
       store.startsInProgress--
       return Deferred.done(result, exit)
@@ -251,8 +263,8 @@ export class Waking {
   }
 
   /**
-   * Begins to acquire a name whose process will run on this node, whatever the lookup finds. Returns a function that
-   * cancels the acquisition.
+   * Begins to acquire a name from the strict backend, if its process will run on this node whatever the lookup finds.
+   * Returns a function that cancels the acquisition.
    */
   #reserve(sworm: string, name: string, type: string): (() => void) | undefined {
     const { names, operations, parts: { authority } } = this.#core
@@ -267,8 +279,8 @@ export class Waking {
   }
 
   /**
-   * Prefetches the data for a registration, unless a lookup already has. On a strict backend, the reads run while the
-   * name is being acquired.
+   * Prefetches the stored data of a name that is about to be registered, unless a lookup has already done so. On a
+   * strict backend, the reads run while the name is being acquired.
    */
   readAhead(sworm: string, name: string): void {
     if (!this.#prefetchedLookUps.has(sworm, name)) {
@@ -277,8 +289,8 @@ export class Waking {
   }
 
   /**
-   * Reads a name, and caches its row for the start that may follow. The records are cached too, unless that start
-   * `hasBegun`. `isHere` means that the start would be on this node.
+   * Reads a name's record, and caches the process's row for a start that may follow. The record is cached too, unless
+   * `hasBegun` says that the start is already under way. `isHere` means that the process would start on this node.
    */
   #readAndCache(sworm: string, name: string, isHere: boolean, hasBegun = false): Effect.Effect<LookUpResult, string> {
     const result = Deferred.makeUnsafe<LookUpResult, string>()
@@ -309,7 +321,8 @@ export class Waking {
   })
 
   /**
-   * Returns the sleeping process if it still exists, according to the store and to the tombstones that this node has.
+   * Returns the sleeping process that a record describes, unless the record or this node's registry shows that the
+   * process has been deleted.
    */
   #sleepingProcessOf(sworm: string, name: string, record: DurableName | undefined): Sleeping | undefined {
     const claim = record?.claim
@@ -320,7 +333,7 @@ export class Waking {
 
   #beginWake(sworm: string, sleeping: Sleeping): Effect.Effect<Woken> {
     const { authority } = this.#core.parts
-    if (authority !== undefined) return this.#beginAtTarget(authority, sworm, sleeping)
+    if (authority !== undefined) return this.#wakeOnSelectedNode(authority, sworm, sleeping)
     return Effect.map(this.#isClaimedByHolder(sworm, sleeping.name, sleeping.record.holder), (isKnown): Woken => {
       if (!isKnown) this.restore(sworm, sleeping)
       return "coming"
@@ -328,29 +341,29 @@ export class Waking {
   }
 
   /**
-   * Delegates a wake to the node that placement selects. If no such node responds, the name is released, as for a
-   * failover.
+   * Asks the node that placement selects to wake the process. If no such node responds, this node publishes the name as
+   * released, and a failover starts the process.
    */
-  #beginAtTarget(authority: Authority, sworm: string, { claim, name }: Sleeping): Effect.Effect<Woken> {
+  #wakeOnSelectedNode(authority: Authority, sworm: string, { claim, name }: Sleeping): Effect.Effect<Woken> {
     const { placing, parts: { node, processes, requests } } = this.#core
     const hosted = processes.hosted(sworm)
     const target = hosted && claim.spec && placing.target(hosted, name, claim.spec.type, node.id)?.id
-    const beginHere = () => this.#beginOwned(authority, sworm, name, target === node.id ? node.section : undefined)
+    const beginHere = () => this.#acquireAndWake(authority, sworm, name, target === node.id ? node.section : undefined)
     if (target === node.id || !this.#durable.storeHostsOf(sworm).some(({ id }) => id === target)) return beginHere()
     return Effect.catch(requests.ask(target!, Method.wakeOwn, { sworm, name }, ASK_TIMEOUT_MS), beginHere)
   }
 
   /**
-   * Acquires a name and restores its claim. `successor` is this node if it will start the process. The result doesn't
-   * wait for `init`.
+   * Acquires a name from the strict backend, and restores its registry entry (claim) from the name store. `successor`
+   * is this node if this node will start the process. The result doesn't wait for `init`.
    */
-  #beginOwned(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
+  #acquireAndWake(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
     const { names, operations, parts: { directory, fork } } = this.#core
-    // The process may have started during the look-up. An acquisition would raise the name's epoch in the store above
-    // its claim.
+    // The name isn't acquired if its process has started during the lookup, because an acquisition would raise the
+    // name's epoch in the database above the epoch of the running instance.
     if (directory.isClaimed(sworm, name)) return comingResult
     const outcome = Deferred.makeUnsafe<Woken>()
-    const record = Effect.suspend(() => this.#readOwned(sworm, name))
+    const record = Effect.suspend(() => this.#readRecordOfOwnedName(sworm, name))
     const restoreClaim = Effect.matchEffect(
       Effect.suspend(() => this.#restoreIfStored(sworm, name, successor, record)),
       {
@@ -372,10 +385,10 @@ export class Waking {
   }
 
   /**
-   * Returns the record of a name that this node owns. The result of a look-up still holds if the name has had no owner
-   * since.
+   * Returns the stored record of a name that this node has acquired. The result of an earlier lookup is reused if no
+   * node has owned the name since that lookup.
    */
-  #readOwned(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
+  #readRecordOfOwnedName(sworm: string, name: string): Effect.Effect<DurableName | undefined, string> {
     const prefetched = this.#prefetchedLookUps.take(sworm, name)
     const readNow = () => this.#durable.read(sworm, name)
     return prefetched === undefined ? readNow() : Effect.matchEffect(prefetched, {
@@ -384,18 +397,26 @@ export class Waking {
     })
   }
 
-  /** Whether the last holder still has a claim of the name, which has not arrived here yet. */
+  /**
+   * Whether the node that last ran the process still has a registry entry (claim) for it, which has not reached this
+   * node yet.
+   */
   #isClaimedByHolder(sworm: string, name: string, holder: SectionId): Effect.Effect<boolean> {
     const { members, node, requests } = this.#core.parts
     const id = nodeOf(holder)
-    // Sections are compared instead of node ids, since an earlier boot of a member has no claims any more.
+    // The comparison includes the boot (a section is a node id with its boot), since a member that has restarted no
+    // longer has its earlier registry entries.
     const isPresent = members.view().present.some((member) => sectionOf(member) === holder)
     if (holder === node.section || !isPresent) return Exit.succeed(false)
-    // A failure counts as "yes": before the caller retries, the holder either responds or is declared dead.
+    // A failed request counts as "yes", so that the process isn't started twice. Before the caller retries, the other
+    // node either responds or is declared dead.
     return Effect.orElseSucceed(requests.ask(id, Method.claimed, { sworm, name }, ASK_TIMEOUT_MS), () => true)
   }
 
-  /** Writes the stored claim into this node's section, for the successor or else the home of the name to start it. */
+  /**
+   * Publishes a sleeping process's stored registry entry (claim) from this node, so that `successor`, or else the home
+   * node, starts the process.
+   */
   restore(sworm: string, { claim, name, record }: Sleeping, successor?: SectionId): void {
     const core = this.#core
     const { directory, processes } = core.parts
@@ -407,9 +428,10 @@ export class Waking {
   }
 
   /**
-   * Runs before a registration starts a process. If a stored process has the name or alias, that process is woken.
-   * Otherwise, the result is the name's stored deletion, or `undefined` if it was never registered. `isConditional`
-   * means that the store rejects the registration if the record has changed, so that an earlier lookup is good enough.
+   * Checks the name store before a registration starts a process. If a stored process has the name or alias, that
+   * process is woken. Otherwise, the result is the name's stored deletion, or `undefined` if the name was never
+   * registered. `isConditional` means that the store rejects the registration if the record has changed, so that an
+   * earlier lookup is good enough.
    */
   beforeStart(sworm: string, name: string, isConditional: boolean): Effect.Effect<StoredOutcome, string> {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
@@ -437,7 +459,8 @@ export class Waking {
       if (found === undefined) return Exit.succeed(record && endOf(record))
       this.restore(sworm, found, successor)
       if (successor !== undefined) return Exit.succeed("woken")
-      // A strict backend must have accepted the claim before anyone can delete the process.
+      // The wake waits until a strict backend has accepted the restored registry entry, which must happen before anyone
+      // can delete the process.
       const { authority, sections: { replica } } = this.#core.parts
       return Effect.as(authority?.accepted(replica.version(replica.own)) ?? Effect.void, "woken")
     })

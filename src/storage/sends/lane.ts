@@ -9,8 +9,8 @@
  * - The handler fails, or dies `MAX_TRIES` times, or no process has the name: the send is returned, in a turn of the
  *   sender.
  * - The receiver's own outbox is full: the send waits, unless full outboxes wait for each other in a cycle.
- * - The receiver is stopping: a send with `start` waits for the deletion, unless that deletion waits for the sender's
- *   own.
+ * - The receiver is being deleted: a send with the option `start` waits for that deletion, unless the deletion itself
+ *   waits for the deletion of the sender.
  * - The receiver can't decode the send, or `returned` dies: the send stays pending and is reported, and later sends
  *   wait behind it.
  */
@@ -22,7 +22,7 @@ import { MAX_TRIES } from "./deaths.ts"
 import type { Outbox } from "./outbox.ts"
 import type { Post } from "./post.ts"
 
-/** A send that waits for this long is reported. */
+/** A send that has been pending for this long is reported in the log. */
 const REPORT_AFTER_MS = 10_000
 
 /**
@@ -34,19 +34,23 @@ const proceed: LaneStep = Exit.succeed(undefined)
 const wait = (why: string): LaneStep => Exit.succeed(why)
 
 /** The history of the attempts to deliver the first pending send. */
-class Attempts {
+class DeliveryAttempts {
   readonly send: Rules.StoredSend
   readonly sinceMs: number
   failures = 0
   deaths = 0
   /**
-   * How often the receiver was started, and has demanded a proof, since the last pause. The first of each is retried
-   * without a pause, during which the receiver might be replaced.
+   * How often, since the last pause between attempts, the receiver had to be started (`starts`), and has demanded proof
+   * that the sender is the latest instance (`doubts`). The first of each is retried without a pause, because the
+   * receiver might be replaced during a pause.
    */
   starts = 0
   doubts = 0
   failedStarts = 0
-  /** What the receiver waits for, according to the last receipt. It is empty unless that was `Full` or `Ending`. */
+  /**
+   * What the receiver waits for, according to its last receipt. The value is empty unless that receipt reported a full
+   * outbox (`Full`) or a pending deletion (`Ending`).
+   */
   wait: Rules.SendWait = Rules.NO_WAIT
   why: string | undefined
 
@@ -61,12 +65,16 @@ export interface LaneParts {
   readonly reports: Pick<Reports, "emit" | "warnAbout">
 }
 
+/** Delivers the stored sends of one process to one receiver, in order, and retries them until they have a receipt. */
 export class SendLane {
   readonly #parts: LaneParts
   readonly #outbox: Outbox
   readonly #to: Rules.SendAddress
-  #attempts: Attempts | undefined
-  /** The ticket that the receiver has issued. It is confirmed once a fenced write of the sender has followed it. */
+  #attempts: DeliveryAttempts | undefined
+  /**
+   * The ticket that the receiver has issued to check that this sender is the latest instance. The ticket counts as
+   * confirmed once a conditional write of the sender has succeeded afterwards.
+   */
   #proof: Rules.Proof | undefined
   #isProofConfirmed = true
 
@@ -76,7 +84,7 @@ export class SendLane {
     this.#to = { sworm, name }
   }
 
-  /** Describes the first send if it has been pending for a long time. */
+  /** Describes the oldest send to this receiver if that send has been pending for a long time. */
   get overdueMessage(): string | undefined {
     const { name, sworm } = this.#outbox.process
     const attempts = this.#attempts
@@ -91,12 +99,12 @@ export class SendLane {
     return this.overdueMessage !== undefined
   }
 
-  /** Why the last attempt with this send has failed. */
+  /** Returns why the last attempt to deliver this send has failed. */
   whyPending(send: Rules.SendId): string | undefined {
     return this.#attempts !== undefined && Rules.isSameSend(this.#attempts.send, send) ? this.#attempts.why : undefined
   }
 
-  /** The full outboxes and the deletions that this lane waits for. */
+  /** What the receiver of these sends is waiting for: the full outboxes and the deletions of other processes. */
   get wait(): Rules.SendWait {
     return this.#attempts?.wait ?? Rules.NO_WAIT
   }
@@ -111,7 +119,7 @@ export class SendLane {
     return Effect.gen({ self: this }, function* () {
       for (let [first] = this.#deliverableSends; first !== undefined; [first] = this.#deliverableSends) {
         if (this.#attempts === undefined || !Rules.isSameSend(this.#attempts.send, first)) {
-          this.#attempts = new Attempts(first, this.#outbox.process.nowMs())
+          this.#attempts = new DeliveryAttempts(first, this.#outbox.process.nowMs())
         }
         const attempts = this.#attempts
         const why = yield* post.withDeliveryPermit(this.#to, Effect.suspend(() => this.#attempt(attempts)))
@@ -127,7 +135,7 @@ export class SendLane {
     })
   }
 
-  #attempt(attempts: Attempts): LaneStep {
+  #attempt(attempts: DeliveryAttempts): LaneStep {
     if (this.#isProofConfirmed && this.#outbox.own(attempts.send)?.isTried === false) return this.#deliver(attempts)
     return Effect.flatMap(this.#outbox.confirm, (isLatest) => {
       if (!isLatest) return wait("the snapshot store has not confirmed that this is the latest copy of the sender")
@@ -136,7 +144,7 @@ export class SendLane {
     })
   }
 
-  #deliver(attempts: Attempts): LaneStep {
+  #deliver(attempts: DeliveryAttempts): LaneStep {
     const outbox = this.#outbox
     const sends = Rules.nextBatch(this.#deliverableSends)
     const [first] = sends
@@ -173,7 +181,7 @@ export class SendLane {
           outbox.recordReceipts(sends.slice(0, handled))
           const next = sends[handled]
           if (obstacle === undefined || next === undefined) return proceed
-          if (handled > 0) this.#attempts = new Attempts(next, outbox.process.nowMs())
+          if (handled > 0) this.#attempts = new DeliveryAttempts(next, outbox.process.nowMs())
           return this.#handleObstacle(this.#attempts!, next, obstacle, instanceId)
         }
       }
@@ -181,7 +189,7 @@ export class SendLane {
   }
 
   #handleObstacle(
-    attempts: Attempts,
+    attempts: DeliveryAttempts,
     send: Rules.StoredSend,
     obstacle: Rules.SendObstacle,
     instanceId: string
@@ -196,8 +204,8 @@ export class SendLane {
         this.#outbox.recordRejection(send, obstacle.refusal, instanceId)
         return this.#returnToSender(send, obstacle.refusal, instanceId)
       case "Died":
-        // A death counts as progress towards `MAX_TRIES`, so the pause is reset. Long pauses would starve a send whose
-        // receiver is often replaced.
+        // The pause between attempts grows only with the number of handler deaths, since each death is progress towards
+        // `MAX_TRIES`. Long pauses would starve a send whose receiver is often replaced.
         attempts.failures = attempts.deaths++
         return wait(`its handler has died: ${obstacle.detail}`)
       case "Later":
@@ -206,13 +214,14 @@ export class SendLane {
         attempts.wait = { depth: obstacle.depth, ends: [] }
         return wait("its receiver has no room for the sends that its handler makes")
       case "Doubted": {
-        const isRepeatedDoubt = attempts.doubts++ > 1
+        const isRepeatedProofRequest = attempts.doubts++ > 1
         this.#parts.post.recordLineage({ sworm: send.sworm, name: send.pinned ?? send.name }, obstacle.proof.continuity)
         return this.#unlessOutcomeUnknown(send, instanceId, () => {
           this.#proof = obstacle.proof
           this.#isProofConfirmed = false
-          // The retry keeps its place in the receiver's queue, or the ticket would expire.
-          return isRepeatedDoubt ? wait("its receiver asks for another fenced write") : this.#attempt(attempts)
+          // The first retries follow immediately, without giving up the delivery permit, because the receiver's ticket
+          // would expire during a wait.
+          return isRepeatedProofRequest ? wait("its receiver asks for another fenced write") : this.#attempt(attempts)
         })
       }
       case "Alias":
@@ -233,7 +242,12 @@ export class SendLane {
     }
   }
 
-  #handleAbsentReceiver(attempts: Attempts, send: Rules.StoredSend, instanceId: string, isAdopted: boolean): LaneStep {
+  #handleAbsentReceiver(
+    attempts: DeliveryAttempts,
+    send: Rules.StoredSend,
+    instanceId: string,
+    isAdopted: boolean
+  ): LaneStep {
     return this.#unlessOutcomeUnknown(send, instanceId, () => {
       const mayStart = send.start !== undefined && send.pinned === undefined && !isAdopted
       if (!mayStart || attempts.failedStarts >= MAX_TRIES) {
@@ -243,8 +257,8 @@ export class SendLane {
       return Effect.matchEffect(this.#parts.post.start(send), {
         onSuccess: () => ++attempts.starts === 1 ? proceed : wait("its receiver ends before it gets the send"),
         onFailure: (error) => {
-          // Another sender has started the receiver first. The pause stays short, or only one of the competing senders
-          // would get through per pause.
+          // `NameTaken` means that another sender has started the receiver first. The pause then stays short, or only
+          // one of the competing senders would get through per pause.
           if (error._tag === "NameTaken") attempts.failures = Math.min(attempts.failures, 1)
           if (error._tag === "StartFailed" || error._tag === "InvalidInput") attempts.failedStarts++
           return wait(`it can't be started: ${error.message}`)
@@ -254,8 +268,8 @@ export class SendLane {
   }
 
   /**
-   * Calls `proceedWith` for a receiver that has no record of this sender. If an earlier process with that name may have
-   * handled the send, the send is returned with `OutcomeUnknown` instead.
+   * Calls `proceedWith` for a receiver that doesn't remember this sender. If an earlier process with the receiver's
+   * name may have handled the send, the send is returned with `OutcomeUnknown` instead.
    */
   #unlessOutcomeUnknown(send: Rules.StoredSend, instanceId: string, proceedWith: () => LaneStep): LaneStep {
     if (this.#outbox.own(send)?.mayHaveArrived === false) return proceedWith()
@@ -286,7 +300,7 @@ export class SendLane {
     })
   }
 
-  /** Sends a message to the sender itself, which handles it in a turn. */
+  /** Calls the sending process with an internal message, which the process handles in a turn. */
   #callSender<Payload>(
     message: LedgerMessage<Payload, string | undefined>,
     payload: Payload,

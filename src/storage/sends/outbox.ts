@@ -23,7 +23,7 @@ import { withIndexCheck } from "../../process/indexedTurn.ts"
  */
 export interface OwnSend {
   readonly epoch: number
-  /** The receiver's lineage before the send was stored, if this node knew it. */
+  /** The id of the receiver's state history (its lineage) before the send was stored, if this node knew that id. */
   readonly continuity: number | undefined
   isTried: boolean
   mayHaveArrived: boolean
@@ -32,29 +32,32 @@ export interface OwnSend {
 type UnnumberedSend = Omit<Rules.StoredSend, keyof Rules.SendId>
 
 /**
- * A fenced write contains all pending sends. With many sends, it is delayed by this long for each send, so that their
- * lanes share one write.
+ * The delay of a conditional write, for each pending send, once a process has `MIN_SENDS_FOR_SHARED_WRITE`. Each such
+ * write contains all pending sends, so the delay lets the retries to several receivers share one write.
  */
-const CONFIRM_MS_PER_SEND = 0.1
-const MANY_SENDS = 16
+const CONFIRM_DELAY_MS_PER_SEND = 0.1
+const MIN_SENDS_FOR_SHARED_WRITE = 16
 
+/** The pending sends of one instance of a process, with their receipts and rejections. */
 export class Outbox {
-  /** The fenced write that has not begun yet. */
-  #nextConfirm: Fiber.Fiber<boolean> | undefined
+  /** The delayed conditional write that callers of `confirm` share, until that write begins. */
+  #scheduledConfirmWrite: Fiber.Fiber<boolean> | undefined
   readonly process: LocalProcess
   readonly #series: string
   /** The number of the last send. It never decreases, even after a rollback, because that turn may have been stored. */
   #lastNumber = 0
   readonly #ownSends = new Map<number, OwnSend>()
-  /** The ids of the sends that have a receipt, but are still in some image of the process. */
+  /**
+   * The ids of the sends that have a receipt, but are still pending in the process's stored, current or rollback data.
+   */
   readonly #confirmedIds = new Set<number | string>()
   /** The sends that their receivers have rejected, each with the `instanceId` under which the rejection arrived. */
   readonly #rejections = new Map<number | string, { readonly refusal: Rules.Refusal; readonly instanceId: string }>()
   /**
-   * The requests to return a send that have had no response. Their turns may still commit, so these sends must not be
-   * delivered.
+   * The requests to return a send to this sender that have had no response. The turns that handle these requests may
+   * still commit, so the sends must not be delivered.
    */
-  readonly #openReturns = new Map<number | string, Return>()
+  readonly #pendingReturnRequests = new Map<number | string, Return>()
   /** The turns that run the `returned` handler. */
   readonly #returningTurns = new WeakSet<Writer>()
 
@@ -63,7 +66,10 @@ export class Outbox {
     this.#series = series
   }
 
-  /** Returns a map key for a send. Nearly all sends are of this instance's series, so their number alone is enough. */
+  /**
+   * Returns a map key for a send. Nearly all sends were numbered by this instance (its `series`), so their number alone
+   * is enough.
+   */
   #idOf({ number, series }: Rules.SendId): number | string {
     return series === this.#series ? number : `${number} ${series}`
   }
@@ -109,7 +115,8 @@ export class Outbox {
   }
 
   /**
-   * The pending sends, if they may be delivered now: the process is serving, and has stored them in its current epoch.
+   * The pending sends that may be delivered now. The list is empty unless the process is serving, and has stored its
+   * sends in its current epoch.
    */
   get deliverable(): ReadonlyArray<Rules.StoredSend> {
     return this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
@@ -121,23 +128,24 @@ export class Outbox {
   }
 
   /**
-   * Makes a fenced write that begins after this call. The result `true` proves that this instance is the latest one.
+   * Stores the process with a conditional write that begins after this call. The result `true` proves that this
+   * instance is the latest one.
    */
   readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
     const { isServing, snapshots, type } = this.process
     // A restarting process must not write, since it still has the state that its crashed handler has left.
     if (!isServing) return Exit.succeed(false)
     const pending = this.#storedSends.length
-    if (pending < MANY_SENDS) return snapshots!.confirm
+    if (pending < MIN_SENDS_FOR_SHARED_WRITE) return snapshots!.confirm
     // A test clock may stand still, so the pause is replaced by a yield.
     const pause = Effect.clockWith((clock) =>
-      isTestClock(clock) ? Effect.yieldNow : Effect.sleep(pending * CONFIRM_MS_PER_SEND)
+      isTestClock(clock) ? Effect.yieldNow : Effect.sleep(pending * CONFIRM_DELAY_MS_PER_SEND)
     )
     const sharedConfirm = Effect.flatMap(pause, () => {
-      this.#nextConfirm = undefined
+      this.#scheduledConfirmWrite = undefined
       return this.process.isServing ? snapshots!.confirm : Exit.succeed(false)
     })
-    return Fiber.join(this.#nextConfirm ??= Effect.runForkWith(type.context)(sharedConfirm))
+    return Fiber.join(this.#scheduledConfirmWrite ??= Effect.runForkWith(type.context)(sharedConfirm))
   })
 
   recordReceipts(sends: ReadonlyArray<Rules.StoredSend>): void {
@@ -149,8 +157,8 @@ export class Outbox {
   }
 
   /**
-   * Returns the rejection of a send, if any. Such a send must not be delivered again, since its receiver may have
-   * forgotten it.
+   * Returns the receiver's rejection of a send, if any. A rejected send must not be delivered again, since its receiver
+   * may have forgotten the send.
    */
   readonly refusalOf = (send: Rules.StoredSend): Rules.Refusal | undefined => {
     const rejection = this.#rejections.get(this.#idOf(send))
@@ -159,15 +167,15 @@ export class Outbox {
   }
 
   beginReturn(request: Return): void {
-    this.#openReturns.set(this.#idOf(request), request)
+    this.#pendingReturnRequests.set(this.#idOf(request), request)
   }
 
   endReturn(send: Rules.SendId): void {
-    this.#openReturns.delete(this.#idOf(send))
+    this.#pendingReturnRequests.delete(this.#idOf(send))
   }
 
   openReturnOf(send: Rules.SendId): Return | undefined {
-    return this.#openReturns.size === 0 ? undefined : this.#openReturns.get(this.#idOf(send))
+    return this.#pendingReturnRequests.size === 0 ? undefined : this.#pendingReturnRequests.get(this.#idOf(send))
   }
 
   get hasReceipts(): boolean {
@@ -179,14 +187,17 @@ export class Outbox {
     return this.#rejections.size === 0 ? remainingLedger : Rules.withRefusals(remainingLedger, this.refusalOf)
   }
 
-  /** Removes the sends with a receipt from the current image, and records the rejections in it. */
+  /**
+   * Updates the process's in-memory list of pending sends: removes the sends that have a receipt, and records the
+   * rejections.
+   */
   applyReceipts(): void {
     if (this.hasReceipts || this.#rejections.size > 0) this.process.image.changeLedger(this.#withReceipts)
   }
 
   /**
-   * Forgets the sends that are in no image: not in the stored one, the current one, or one that a rollback would
-   * restore.
+   * Forgets the receipts and other facts about sends that are no longer pending anywhere: not in the process's stored
+   * data, its current data, or data that a rollback would restore.
    */
   tidy(): void {
     const { image } = this.process
@@ -200,27 +211,27 @@ export class Outbox {
     }
     for (const id of this.#confirmedIds) if (!referencedIds.has(id)) this.#confirmedIds.delete(id)
     for (const id of this.#rejections.keys()) if (!referencedIds.has(id)) this.#rejections.delete(id)
-    for (const id of this.#openReturns.keys()) if (!referencedIds.has(id)) this.#openReturns.delete(id)
+    for (const id of this.#pendingReturnRequests.keys()) {
+      if (!referencedIds.has(id)) this.#pendingReturnRequests.delete(id)
+    }
     for (const number of this.#ownSends.keys()) if (!referencedIds.has(number)) this.#ownSends.delete(number)
   }
 
-  /**
-   * Whether this instance has made the send. If not, the instance may be outdated, with an image from before the send.
-   */
-  #hasMade(ledger: Rules.Ledger, { number, series }: Rules.SendId): boolean {
+  /** Whether this instance has made the send. If not, the instance may be outdated, with data from before the send. */
+  #hasMadeSend(ledger: Rules.Ledger, { number, series }: Rules.SendId): boolean {
     return series === this.#series && ledger.lastNumber >= number
   }
 
   /**
-   * Like `isDone`, but needs no turn. It responds from the stored image, after storing the receipts that this image
-   * lacks.
+   * Like `isDone`, but needs no turn. The result comes from the process's stored data, after any receipts that this
+   * data lacks have been stored.
    */
   isDoneOutsideTurn(query: DoneQuery): Effect.Effect<boolean> {
     const { image, snapshots } = this.process
     const stored = (): Rules.Ledger => image.stored?.image.ledger ?? Rules.EMPTY_LEDGER
     const isDone = (ledger: Rules.Ledger): boolean => Rules.isDoneWith(ledger, query.to, query)
     if (!isDone(this.#withReceipts(stored()))) return Exit.succeed(false)
-    const needsProof = !this.#hasMade(stored(), query)
+    const needsProof = !this.#hasMadeSend(stored(), query)
     if (isDone(stored()) && !needsProof && snapshots!.isStoredInEpoch) return Exit.succeed(true)
     return Effect.map(
       snapshots!.commitLedger(this.#withReceipts, needsProof),
@@ -231,13 +242,14 @@ export class Outbox {
   // ---- turns
 
   /**
-   * Responds to a receiver that wants to forget this sender: returns whether the sender is done with the queried send.
+   * Returns whether this sender will never deliver the queried send again. A receiver asks this before it forgets the
+   * sender.
    */
   isDone(query: DoneQuery): boolean {
     this.applyReceipts()
     const ledger = this.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
     if (!Rules.isDoneWith(ledger, query.to, query)) return false
-    if (!this.#hasMade(ledger, query)) this.process.image.changeLedger(Rules.touchedLedger)
+    if (!this.#hasMadeSend(ledger, query)) this.process.image.changeLedger(Rules.touchedLedger)
     return true
   }
 
@@ -247,8 +259,8 @@ export class Outbox {
 
   /**
    * Runs the `returned` handler, and removes the send in the same turn. Returns `undefined` on success, or else the
-   * reason for the failure. `onRefund` is passed for a process that is being deleted, and is called if `returned` has
-   * changed the state.
+   * reason for the failure. `onRefund` is passed for a process that is being deleted. It is called if `returned` has
+   * changed the state (a refund), because the deletion will discard that change.
    */
   takeBack(
     turn: Turn,
@@ -282,7 +294,7 @@ export class Outbox {
   }
 }
 
-/** Encodes the state for a comparison, since a handler may change it in place. */
+/** Encodes the process's state for a later comparison, since a handler may change the state in place. */
 const stateBytesOf = ({ state, type }: LocalProcess): Uint8Array => {
   const bytes = toBytes(type.state, Ref.getUnsafe(state))
   return bytes._tag === "Success" ? bytes.value : new Uint8Array()

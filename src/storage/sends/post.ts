@@ -22,7 +22,7 @@ const FIRST_PAUSE_MS = 100
 export const MAX_PAUSE_MS = 6400
 /** The tolerated clock difference between a sender and the node that deletes its receiver. */
 const MAX_CLOCK_SKEW_MS = 60 * 60_000
-/** The maximum number of receivers whose lineage a node remembers. */
+/** The maximum number of receivers for which a node remembers the id of the state history (lineage). */
 const MAX_LINEAGES = 50_000
 
 /**
@@ -44,9 +44,13 @@ export interface PostParts {
   readonly registering: { register(registration: Registration): Effect.Effect<unknown, RegisterError> }
 }
 
+/** Gives senders and receivers access to the cluster: calls them, starts receivers, and checks for deletions. */
 export class Post {
   readonly #parts: PostParts
-  /** The lineage of each receiver, in an LRU cache. */
+  /**
+   * An LRU cache with the id of each receiver's state history (its lineage), which changes when the receiver starts
+   * over from its args.
+   */
   readonly #lineages = new OrderedMap<string, number>(MAX_LINEAGES)
   readonly #deliveryPermits = new KeyedSemaphore(MAX_CONCURRENT_DELIVERIES)
 
@@ -55,9 +59,9 @@ export class Post {
   }
 
   /**
-   * Returns the lineage that a receiver has reported in a receipt, which it sends only once its name is stored. The
-   * registry isn't used: it has the lineage earlier, while other nodes may still find the name absent and return a
-   * send.
+   * Returns the id of the state history (lineage) that a receiver has reported in a receipt. A receiver sends a receipt
+   * only once its name is stored. The registry isn't used, because it has the lineage earlier, while other nodes may
+   * still find the name absent and return a send.
    */
   lineageOf(receiver: SendAddress): number | undefined {
     const continuity = this.#lineages.get(keyOf(receiver.sworm, receiver.name))
@@ -69,14 +73,14 @@ export class Post {
     this.#lineages.set(keyOf(sworm, name), continuity)
   }
 
-  /** Runs a lane's attempt within the concurrency limit of its receiver. */
+  /** Runs an attempt to deliver sends, within the limit on concurrent deliveries to that receiver. */
   withDeliveryPermit<A>({ name, sworm }: SendAddress, attempt: Effect.Effect<A>): Effect.Effect<A> {
     return this.#deliveryPermits.withPermits(keyOf(sworm, name), 1, attempt)
   }
 
   /**
-   * Calls a sender or a receiver. With `isLate`, the call waits as long as the program's own calls do, which could
-   * otherwise crowd it out of a busy mailbox forever.
+   * Calls a sender or a receiver with an internal message. With `isLate`, the timeout is at least as long as that of
+   * the program's own calls, which could otherwise crowd this call out of a busy mailbox forever.
    */
   call<Payload, Reply>(
     { name, sworm }: SendAddress,
@@ -85,7 +89,8 @@ export class Post {
     isLate = false
   ): Effect.Effect<LedgerCallOutcome<Reply>> {
     const { core, waking } = this.#parts
-    // Once the sworm is declared, its names don't count as absent merely because no node hosts the sworm.
+    // Declaring the sworm as durable ensures that its names don't count as absent merely because no node hosts the
+    // sworm.
     waking.declare(sworm)
     const timeoutMs = Math.max(DEFAULT_TIMEOUT_MS, isLate ? core.parts.dispatch.timeoutMs ?? 0 : 0)
     const call = core.parts.dispatch.call({ sworm, name, timeoutMs }, message, payload)
@@ -111,16 +116,16 @@ export class Post {
     })
   }
 
-  /** Registers the receiver of a send that has args. */
+  /** Registers the receiver of a send that has the option `start`, with the args from that option. */
   start({ name, start, sworm, type }: StoredSend): Effect.Effect<unknown, RegisterError> {
     const spec = { type, args: msgpack.decode(start!.args), restart: start!.restart }
     return this.#parts.registering.register({ sworm, name, spec, metadata: undefined, leaseMs: undefined })
   }
 
   /**
-   * Whether the receiver was forcibly deleted after this send was made, while it still had senders on record. That
-   * requires a network partition, or a process that no node can start. Otherwise, a deletion waits until all senders
-   * are done.
+   * Whether the receiver was forcibly deleted after this send was made, while the receiver still remembered senders.
+   * That requires a network partition, or a process that no node can start. Otherwise, a deletion waits until all
+   * senders have stored their receipts.
    */
   mayHaveBeenDeletedSince(send: StoredSend): Effect.Effect<boolean, string> {
     const { core: { parts: { directory } }, durable } = this.#parts
@@ -135,8 +140,8 @@ export class Post {
   }
 
   /**
-   * Waits after a failure. All pauses of one length end together, so that the retries of a process share a fenced
-   * write.
+   * Waits before a failed delivery is retried. All pauses of the same length end at the same moment, so that the
+   * retries of one process can share a conditional write.
    */
   pause(failures: number): Effect.Effect<void> {
     const pauseMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(failures, 16))

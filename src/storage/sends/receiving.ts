@@ -1,4 +1,7 @@
-/** The receiver's turn of a delivery: handles each new send, and records the last one with the state. */
+/**
+ * The receiver's turn of a delivery: handles each new send, and stores the number of the last handled send with the
+ * state.
+ */
 import { Cause, Effect, type Exit } from "effect"
 import type { Message } from "../../model/hosted/hosted.ts"
 import type { Envelope } from "../../process/envelope.ts"
@@ -12,9 +15,14 @@ import type { SendDeaths } from "./deaths.ts"
 import { fromBytes, toBytes } from "./payloads.ts"
 import { TurnSteps } from "./steps.ts"
 
-/** A turn starts no further send after this long, so that its receipt arrives before the sender's timeout. */
+/**
+ * The receiver's turn handles no further send after this long, so that its receipt arrives before the sender's timeout.
+ */
 const MAX_TURN_MS = 1000
-/** The maximum encoded size of a handler's error, which stays in each snapshot until the sender is done. */
+/**
+ * The maximum encoded size of a handler's error. The error stays in each snapshot of the receiver until the sender has
+ * stored the outcome.
+ */
 const MAX_ERROR_BYTES = 4096
 const MAX_DETAIL_LENGTH = 500
 
@@ -22,11 +30,11 @@ type DeliveredSend = Rules.SendBatch["sends"][number]
 
 export interface ReceiverFacts {
   readonly continuity: number
-  /** Why the process can't take part in sends. */
+  /** Why the process can't make or receive sends, or `undefined` if it can. */
   readonly unfit: string | undefined
   /** Identifies this instance of the process. */
   readonly instanceId: () => string
-  /** Returns the obstacles of each of the receiver's own pending sends. */
+  /** Returns what each of the receiver's own pending sends is waiting for. */
   readonly waits: () => ReadonlyArray<Rules.SendWait>
   readonly deaths: SendDeaths
 }
@@ -43,8 +51,8 @@ const obstacleOf = (
   if (process.name !== name) return { _tag: "Alias", name: process.name }
   const isOtherType = process.type.name !== type
   if (isOtherType || process.image.isStopping) {
-    // Touching the ledger forces a commit, because an outdated instance must not return the send: a later process with
-    // this name may have handled it.
+    // This change forces a commit, which fails if this instance is outdated. An outdated instance must not reject the
+    // send, because a later process with this name may have handled it.
     if (unfit === undefined) process.image.changeLedger(Rules.touchedLedger)
     const detail = `it is a "${process.type.name}", not a "${type}"`
     return isOtherType
@@ -52,8 +60,8 @@ const obstacleOf = (
       : { _tag: "Ending", wait: Rules.waitOfEnd(instanceId(), waits()) }
   }
   if (unfit !== undefined) return retryLater(`it can't receive sends: ${unfit}`)
-  // A draining process with pending sends still accepts deliveries, since their receivers may be waiting for it in the
-  // same way.
+  // A process that is being unregistered rejects deliveries, unless it has pending sends itself. Two such processes
+  // might otherwise wait for each other forever.
   if (process.isDraining && ledger.pending.length === 0) return retryLater("it is being unregistered")
   if (Rules.recordOf(ledger, series, to) !== undefined) return undefined
   if (ledger.senders.length >= Rules.MAX_SENDERS) return retryLater(`it remembers ${Rules.MAX_SENDERS} senders already`)
@@ -62,8 +70,11 @@ const obstacleOf = (
     : { _tag: "Doubted", proof: { continuity, ticket: Rules.ticketOf(ledger) } }
 }
 
-/** Converts the exit of a failed handler into an obstacle. `countDeath` returns whether this was the last attempt. */
-const failureOf = (
+/**
+ * Converts the exit of a failed handler into the reason that the receipt gives the sender. `countDeath` records a
+ * defect, and returns whether this was the last attempt.
+ */
+const obstacleForFailure = (
   receiver: string,
   message: Message,
   exit: Exit.Failure<unknown, unknown>,
@@ -78,8 +89,8 @@ const failureOf = (
       return { _tag: "Refused", refusal: { reason: "Failed", detail, error: error.value } }
     }
     if (error._tag === "Success") detail = `its error takes more than ${MAX_ERROR_BYTES} bytes: ${detail}`
-    // These errors come from the node instead of the handler: it has no room for the idempotency key, or lacks a
-    // middleware.
+    // The send is retried later if the error comes from the node instead of the handler, because the node has no room
+    // for the idempotency key, or lacks a middleware.
     const isNodeError = failure instanceof Overloaded ||
       (failure instanceof CallError && failure.reason === "UnknownMessage")
     if (error._tag === "Failure" && isNodeError) return retryLater(detail)
@@ -110,7 +121,7 @@ const handleSend = (
     const fullOutbox = isOverloaded ? Rules.fullOutboxObstacle(waits().map(({ depth }) => depth)) : undefined
     const obstacle = exit._tag === "Success"
       ? undefined
-      : fullOutbox ?? failureOf(process.name, message, exit, countDeath)
+      : fullOutbox ?? obstacleForFailure(process.name, message, exit, countDeath)
     if (obstacle?._tag === "Died") {
       const text =
         `The send "${tag}" of "${from.name}" to "${process.name}" of "${process.sworm}" has died, and is rolled back`
@@ -135,7 +146,8 @@ export const receive = Effect.fnUntraced(function* (
   if (record?.refusal !== undefined && sends[handled - 1]?.number === record.number) {
     return { handled: handled - 1, obstacle: { _tag: "Refused", refusal: record.refusal } }
   }
-  // The sender delivers the remaining sends again, so that any obstacle then concerns the first send of the delivery.
+  // If some of the sends were handled earlier, the receipt confirms only those. The sender delivers the remaining sends
+  // again, so that any rejection then concerns the first send of a delivery.
   if (handled > 0) return { handled, obstacle: undefined }
   const obstacle = obstacleOf(process, facts, delivery)
   if (obstacle !== undefined) return { handled, obstacle }

@@ -1,6 +1,6 @@
 /**
- * The requirements of both ends of a stored send, checked when a sworm's layer is built, and again for each process.
- * Logs and collections have the same ones.
+ * The requirements that the sender and the receiver of a stored send must meet. They are checked when a sworm's layer
+ * is built, and again for each process. Logs and collections have the same requirements.
  */
 import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
 import { hasCollections } from "../../model/hosted/collections.ts"
@@ -54,7 +54,7 @@ const NO_TRANSACTIONS_REASON =
   "the store of this node has no transactions. Use Setup.layer, a store of @sworm/sworm/sql, or " +
   "SnapshotStore.layerFencedMemory, and don't wrap it. In a simulation, give the World transactions: true"
 
-/** Returns the name of a feature with these requirements, such as "a log", if the type has that feature. */
+/** Returns the name of a feature that needs durable storage, such as "a log", if the process type has that feature. */
 type FeatureOf = (type: HostedType) => string | undefined
 
 const collectionOrIndexOf: FeatureOf = (type) =>

@@ -8,18 +8,28 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import { type KnownSender, withoutRecords } from "../../protocol/rules/sends.ts"
 import type { Post } from "./post.ts"
 
-/** The delay of the query. By then, a sender in steady traffic has stored its receipt, and responds without a write. */
+/**
+ * How long a receiver waits before it asks whether a sender has stored its receipt. By then, a sender in steady traffic
+ * has done so, and responds without a write.
+ */
 const QUERY_DELAY_MS = 3000
-/** With more sender records than this, senders are queried sooner, since every snapshot contains all records. */
+/**
+ * If a receiver remembers more senders than this, it asks sooner whether it may forget them, since every snapshot
+ * contains all remembered senders.
+ */
 const MANY_SENDERS = 100
 const CROWDED_QUERY_DELAY_MS = 500
-/** All senders except this many latest ones are queried immediately, so that there is room for new senders. */
+/**
+ * A receiver immediately asks all senders except this many latest ones whether it may forget them, so that there is
+ * room for new senders.
+ */
 const MAX_UNQUERIED_SENDERS = 256
 const MAX_PAUSE_MS = 60_000
 /** The maximum number of pending queries of one receiver. */
 const MAX_PENDING_QUERIES = 512
 
-interface Inquiry {
+/** The progress of asking one sender whether it has stored its receipt. */
+interface SenderQueryState {
   readonly sinceMs: number
   failures: number
   askedMs: number
@@ -32,12 +42,17 @@ const idOf = (record: KnownSender): string => {
   return recordIds.get(record)!
 }
 
+/**
+ * Asks the senders that one receiver remembers whether they have stored their receipts, and forgets those that have.
+ */
 export class Senders {
   readonly #process: LocalProcess
   readonly #post: Post
-  #inquiries = new Map<string, Inquiry>()
+  #queryStates = new Map<string, SenderQueryState>()
   #pendingQueryCount = 0
-  /** Whether a sender has responded that it is done, and its record may still be in the current image. */
+  /**
+   * Whether a sender has confirmed that it has stored its receipt, but may still be in the process's list of senders.
+   */
   #hasUnappliedResponses = false
 
   constructor(process: LocalProcess, post: Post) {
@@ -45,52 +60,56 @@ export class Senders {
     this.#post = post
   }
 
-  get #records(): ReadonlyArray<KnownSender> {
+  get #rememberedSenders(): ReadonlyArray<KnownSender> {
     return this.#process.image.stored?.image.ledger?.senders ?? []
   }
 
   get hasFewSenders(): boolean {
-    return this.#records.length <= MANY_SENDERS
+    return this.#rememberedSenders.length <= MANY_SENDERS
   }
 
   get isCrowded(): boolean {
-    return this.#records.length > MAX_UNQUERIED_SENDERS
+    return this.#rememberedSenders.length > MAX_UNQUERIED_SENDERS
   }
 
-  /** Returns the queries that are due. `isUrgent` means that the deletion of the process is waiting for them. */
+  /**
+   * Returns the queries to senders that are due now. `isUrgent` means that the deletion of the process is waiting for
+   * the responses.
+   */
   due(isUrgent: boolean): ReadonlyArray<Effect.Effect<void>> {
     const nowMs = this.#process.nowMs()
-    const records = this.#records
+    const records = this.#rememberedSenders
     const delayMs = isUrgent ? 0 : this.hasFewSenders ? QUERY_DELAY_MS : CROWDED_QUERY_DELAY_MS
-    const previousInquiries = this.#inquiries
-    this.#inquiries = new Map()
+    const previousQueryStates = this.#queryStates
+    this.#queryStates = new Map()
     return records.flatMap((record, at) => {
-      const inquiry = previousInquiries.get(idOf(record)) ??
+      const queryState = previousQueryStates.get(idOf(record)) ??
         { sinceMs: nowMs, failures: 0, askedMs: -Infinity, state: "open" }
-      this.#inquiries.set(idOf(record), inquiry)
-      // The turn that has removed the sender's record may have been rolled back.
-      this.#hasUnappliedResponses ||= inquiry.state === "done"
-      const pauseMs = Math.min(isUrgent ? QUERY_DELAY_MS : MAX_PAUSE_MS, 50 * 2 ** Math.min(inquiry.failures, 16))
-      const isDue = (at < records.length - MAX_UNQUERIED_SENDERS || nowMs >= inquiry.sinceMs + delayMs) &&
-        nowMs >= inquiry.askedMs + pauseMs
-      return inquiry.state === "open" && isDue && this.#pendingQueryCount < MAX_PENDING_QUERIES
-        ? [this.#querySender(record, inquiry)]
+      this.#queryStates.set(idOf(record), queryState)
+      // A sender that has confirmed is removed again if it is still listed, because the turn that removed it may have
+      // been rolled back.
+      this.#hasUnappliedResponses ||= queryState.state === "done"
+      const pauseMs = Math.min(isUrgent ? QUERY_DELAY_MS : MAX_PAUSE_MS, 50 * 2 ** Math.min(queryState.failures, 16))
+      const isDue = (at < records.length - MAX_UNQUERIED_SENDERS || nowMs >= queryState.sinceMs + delayMs) &&
+        nowMs >= queryState.askedMs + pauseMs
+      return queryState.state === "open" && isDue && this.#pendingQueryCount < MAX_PENDING_QUERIES
+        ? [this.#querySender(record, queryState)]
         : []
     })
   }
 
-  #querySender({ series, name, number, sworm, to }: KnownSender, inquiry: Inquiry): Effect.Effect<void> {
-    inquiry.state = "asking"
+  #querySender({ series, name, number, sworm, to }: KnownSender, queryState: SenderQueryState): Effect.Effect<void> {
+    queryState.state = "asking"
     this.#pendingQueryCount++
     const query = { series, number, to: { sworm: this.#process.sworm, name: to } }
-    return Effect.map(this.#post.call({ sworm, name }, IsDone, query, inquiry.failures > 1), (outcome) => {
+    return Effect.map(this.#post.call({ sworm, name }, IsDone, query, queryState.failures > 1), (outcome) => {
       this.#pendingQueryCount--
-      // An absent sender is done: a process with pending sends is never deleted, and never runs on a host without
-      // durable names.
+      // A sender that no longer exists can be forgotten, too: a process with pending sends is never deleted, and never
+      // runs on a host without durable names.
       const isDone = outcome._tag === "Replied" ? outcome.reply : outcome._tag !== "Unknown"
-      inquiry.state = isDone ? "done" : "open"
-      inquiry.askedMs = this.#process.nowMs()
-      inquiry.failures++
+      queryState.state = isDone ? "done" : "open"
+      queryState.askedMs = this.#process.nowMs()
+      queryState.failures++
       this.#hasUnappliedResponses ||= isDone
     })
   }
@@ -99,9 +118,9 @@ export class Senders {
     return this.#process.image.parts.ledger?.senders.some(this.#isDone) === true
   }
 
-  readonly #isDone = (record: KnownSender): boolean => this.#inquiries.get(idOf(record))?.state === "done"
+  readonly #isDone = (record: KnownSender): boolean => this.#queryStates.get(idOf(record))?.state === "done"
 
-  /** Removes the senders that are done from the current image. */
+  /** Removes the senders that have stored their receipts from the process's in-memory list of senders. */
   removeDoneSenders(): void {
     if (this.#hasUnappliedResponses) this.#process.image.changeLedger((ledger) => withoutRecords(ledger, this.#isDone))
     this.#hasUnappliedResponses = false

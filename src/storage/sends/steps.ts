@@ -13,10 +13,11 @@ type StepExit = Exit.Exit<unknown, unknown>
 const exitOf = (error: CallError): StepExit =>
   error instanceof StoreUnavailable ? Exit.fail(error) : Exit.die(error.detail)
 
+/** Runs the handlers of several sends within one turn, and rolls each failed handler back individually. */
 export class TurnSteps {
   readonly #process: LocalProcess
   readonly #turn: Turn
-  /** The image before the next step. */
+  /** The process's data before the next step, which is restored if that step fails. */
   #savepoint: Savepoint | undefined
 
   constructor(process: LocalProcess, turn: Turn) {
@@ -25,9 +26,9 @@ export class TurnSteps {
   }
 
   /**
-   * Runs one step. `conclude` receives the step's exit synchronously, so that the ledger changes together with the
-   * state. `isOverloaded` means that the outbox had no room for one of the step's sends, and the exit is a defect that
-   * says so.
+   * Runs one handler as a step of the turn. `conclude` receives the step's exit synchronously, so that the bookkeeping
+   * of sends changes together with the state. `isOverloaded` means that the outbox had no room for one of the step's
+   * sends, and the exit is a defect that says so.
    */
   run<A>(
     code: () => Effect.Effect<unknown, unknown>,

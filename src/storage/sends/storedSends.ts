@@ -1,7 +1,7 @@
 /**
  * Runs the stored sends of one node (`protocol/rules/sends.ts` has the algorithm). A process gets a `SendState` with
- * its first send or delivery. It is then _tended_, that is, checked periodically, until its ledger is empty and the
- * mark in its claim is removed:
+ * its first send or delivery. The process is then checked periodically, until its ledger (its pending sends and
+ * remembered senders) is empty, and the `hasSends` flag (the mark) is removed from its registry entry:
  *
  * ```text
  *   outbox.ts      a handler adds a send to its turn
@@ -40,25 +40,32 @@ import { Senders } from "./senders.ts"
 import { polling } from "../../util/loops.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-const TEND_INTERVAL_MS = 250
+const CHECK_INTERVAL_MS = 250
 /**
- * How often a process in steady traffic is tended. Its own commits already deliver its sends and store its receipts.
+ * How often the sends of a process in steady traffic are checked. The process's own commits already deliver its sends
+ * and store its receipts.
  */
-const STEADY_TEND_INTERVAL_MS = 1000
-/** How often a process is tended while its deletion waits for its sends. */
-const URGENT_TEND_INTERVAL_MS = 20
+const STEADY_CHECK_INTERVAL_MS = 1000
+/** How often the sends of a process are checked while its deletion waits for them. */
+const URGENT_CHECK_INTERVAL_MS = 20
 /**
- * How long receipts and forgotten senders wait for the next change of their process, before they get a write of their
- * own.
+ * How long new receipts and the removal of senders wait to be stored with the next change of their process, before they
+ * get a write of their own.
  */
 const WRITE_AFTER_MS = 3000
-/** A process whose epoch has changed is stored after this delay, unless another commit comes first. */
+/** A process with sends is stored this long after its epoch has changed, unless another commit comes first. */
 const STORE_AFTER_MS = 1000
-/** How long the mark stays after the ledger was last in use, since the next send would have to store the mark again. */
-const UNMARK_AFTER_MS = 5000
+/**
+ * How long a process keeps its `hasSends` flag after it last had pending sends or remembered senders. The delay saves
+ * writes, since the next send would have to store the flag again.
+ */
+const REMOVE_FLAG_AFTER_MS = 5000
 /** How long one attempt to unregister waits for the sends of the process. */
-const SETTLE_MS = 2000
-/** The number of checks without a pause on a single node with in-memory stores, where a test clock may stand still. */
+const UNREGISTER_WAIT_MS = 2000
+/**
+ * How often a deletion checks the sends of its process without a pause, on a single node with in-memory stores, where a
+ * test clock may stand still.
+ */
 const MAX_INSTANT_CHECKS = 100
 
 const beginLedger = (process: LocalProcess): void => {
@@ -70,17 +77,19 @@ class SendState {
   readonly outbox: Outbox
   readonly senders: Senders
   readonly lanes = new Map<string, SendLane>()
-  /** When the process last stored a ledger that was in use, or emptied it. */
+  /** When the process last stored pending sends or remembered senders, or stored that none are left. */
   storedMs: number
   wasInUse = false
   isUnmarking = false
-  /** The number of receivers that wait for an `IsDone` response that is computed outside a turn. */
+  /** The number of receivers that wait for this sender's response to `IsDone`, which is computed outside a turn. */
   pendingQueryCount = 0
   /** Number of attempts to unregister the process that wait for its sends. */
   unregisterAttemptCount = 0
-  /** When the last of those attempts ended. Another attempt may follow within `SETTLE_MS`. */
+  /** When the last attempt to unregister the process ended. Another attempt may follow within `UNREGISTER_WAIT_MS`. */
   lastUnregisterMs = -Infinity
-  /** The returned sends whose `returned` handler has changed the state since the deletion of the process began. */
+  /**
+   * The refunds: returned sends whose `returned` handler has changed the state since the deletion of the process began.
+   */
   refunds: { readonly first: Rules.StoredSend; readonly count: number } | undefined
 
   constructor(process: LocalProcess, post: Post, series: string) {
@@ -91,10 +100,10 @@ class SendState {
 
   get isEnding(): boolean {
     const { process } = this.outbox
-    return process.isDraining || process.nowMs() < this.lastUnregisterMs + SETTLE_MS
+    return process.isDraining || process.nowMs() < this.lastUnregisterMs + UNREGISTER_WAIT_MS
   }
 
-  /** The `wait` of the lane of each pending send. */
+  /** For each pending send, what its receiver is waiting for. */
   get waits(): ReadonlyArray<Rules.SendWait> {
     this.outbox.applyReceipts()
     const { pending } = this.outbox.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
@@ -112,21 +121,24 @@ export interface StoredSendsParts extends PostParts {
 export interface SendsOfProcess {
   readonly process: LocalProcess
   readonly pending: ReadonlyArray<Rules.StoredSend>
-  /** Why the first send to a receiver waits; `undefined` until an attempt has failed. */
+  /** Returns why the oldest send to a receiver is still pending, or `undefined` until a delivery attempt has failed. */
   readonly why: (send: Rules.StoredSend) => string | undefined
 }
 
+/** Delivers the sends of this node's processes, and delays the deletion of a process until its sends are done. */
 export class StoredSends implements SendsOwner<LocalProcess> {
   readonly #parts: StoredSendsParts
   readonly #post: Post
   readonly #marks: Marks
   readonly #deaths = new SendDeaths()
   readonly #sendStates = new WeakMap<LocalProcess, SendState>()
-  /** The tended processes, each with the time before which it needs no tending. */
-  readonly #nextTendMs = new Map<LocalProcess, number>()
-  readonly #poll = polling(TEND_INTERVAL_MS, () => this.#nextTendMs.size > 0, () => {
+  /** The processes whose sends are checked periodically, each with the earliest time of its next check. */
+  readonly #nextCheckMs = new Map<LocalProcess, number>()
+  readonly #poll = polling(CHECK_INTERVAL_MS, () => this.#nextCheckMs.size > 0, () => {
     const nowMs = this.#parts.core.parts.nowMs()
-    for (const process of [...this.#nextTendMs.keys()]) if (this.#nextTendMs.get(process)! <= nowMs) this.#tend(process)
+    for (const process of [...this.#nextCheckMs.keys()]) {
+      if (this.#nextCheckMs.get(process)! <= nowMs) this.#checkSends(process)
+    }
   })
   #lastSeries = 0
 
@@ -134,10 +146,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     this.#parts = parts
     this.#post = new Post(parts)
     this.#marks = new Marks(parts.core, parts.durable)
-    // A record with the mark is due, and would stay due unless the process is tended until the mark is removed.
+    // A process whose stored record has kept the `hasSends` flag is checked until the flag is removed. Otherwise, that
+    // record would stay due forever.
     parts.durable.onMarkPreserved.connect((sworm, name) => {
       const process = parts.core.parts.processes.get(sworm, name)
-      if (process !== undefined) this.#beginTending(process)
+      if (process !== undefined) this.#beginPeriodicChecks(process)
     })
   }
 
@@ -153,14 +166,14 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     })
   }
 
-  /** The processes of this node that have sends or senders. */
+  /** The processes of this node that have pending sends or remembered senders. */
   get all(): ReadonlyArray<SendsOfProcess> {
-    return [...this.#nextTendMs.keys()].flatMap((process) => this.of(process) ?? [])
+    return [...this.#nextCheckMs.keys()].flatMap((process) => this.of(process) ?? [])
   }
 
-  /** Returns `undefined` for a process that is not tended. */
+  /** Describes the pending sends of a process. Returns `undefined` if the process is closed, or isn't using sends. */
   of(process: LocalProcess): SendsOfProcess | undefined {
-    if (!this.#nextTendMs.has(process) || process.status === "closed") return undefined
+    if (!this.#nextCheckMs.has(process) || process.status === "closed") return undefined
     const { lanes, outbox } = this.#sendStateOf(process)
     const why = (send: Rules.StoredSend): string | undefined =>
       whyCannotUseSends(process, this.#parts.isFenced) ??
@@ -180,8 +193,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   send(process: LocalProcess, request: SendArguments): Effect.Effect<void> {
     return Effect.withFiber((fiber) => {
       const writer = fiber.getRef(CurrentWriter)
-      // A void writer ignores the send, but must record the attempt, because a stream that has lost a change has to
-      // fail.
+      // The send is ignored if the handler or stream that makes it may no longer change the process (`isVoid`). The
+      // attempt is still recorded, because a stream that has lost a change has to fail.
       if (writer?.isVoid === true) return Exit.succeed(writer.write(() => {}))
       const turn = process.image.ifOpen(writer)
       const span = Context.getOrUndefined(fiber.context, Tracer.ParentSpan)
@@ -235,14 +248,15 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const sendState = this.#sendStateOf(process)
     return Effect.suspend(() => {
       if (message === PinAlias) return Exit.succeed(sendState.outbox.pin(payload as Pin))
-      const onRefund = (send: Rules.StoredSend): void => this.#noteRefund(sendState, send)
+      const onRefund = (send: Rules.StoredSend): void => this.#recordRefund(sendState, send)
       return sendState.outbox.takeBack(turn!, payload as Return, sendState.isEnding ? onRefund : undefined)
     })
   }
 
   /**
-   * Responds to `IsDone` outside a turn if possible, and returns whether it does. The deletion of a receiver waits for
-   * this response, so the response must not wait for a handler, which may itself be waiting for that deletion.
+   * Responds to a receiver's `IsDone` query outside a turn if possible, and returns whether it has done so. The
+   * deletion of the receiver waits for this response, so the response must not wait for a handler, which may itself be
+   * waiting for that deletion.
    */
   respondWithoutTurn(process: LocalProcess, envelope: Envelope): boolean {
     if (!this.#needsNoTurn(process, envelope)) return false
@@ -273,14 +287,17 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     sendState?.senders.removeDoneSenders()
   }
 
-  /** Called before a snapshot with a ledger that is in use is stored. */
+  /**
+   * Sets the process's `hasSends` flag. This is called before a snapshot with pending sends or remembered senders is
+   * stored.
+   */
   mark(process: LocalProcess): Effect.Effect<boolean> {
-    if (!this.#nextTendMs.has(process)) this.#beginTending(process)
+    if (!this.#nextCheckMs.has(process)) this.#beginPeriodicChecks(process)
     return this.#marks.set(process)
   }
 
   stored(process: LocalProcess): void {
-    if (!this.#nextTendMs.has(process)) return
+    if (!this.#nextCheckMs.has(process)) return
     const sendState = this.#sendStateOf(process)
     const isUsed = Rules.isInUse(process.image.stored?.image.ledger)
     if (isUsed || sendState.wasInUse) sendState.storedMs = process.nowMs()
@@ -295,10 +312,11 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   /** Called when a process begins to handle messages. */
   serves(process: LocalProcess): void {
-    // A merge may have replaced the image that had called `stop`, in which case the draining ends.
+    // The process accepts messages again if it is no longer being deleted, because a merge has replaced the state in
+    // which it had called `stop`.
     const isEnding = process.image.isStopping || (this.#sendStates.get(process)?.unregisterAttemptCount ?? 0) > 0
     if (process.isDraining && !isEnding && !process.isEnding) process.ending.drain(false)
-    if (this.#hasWork(process)) this.#beginTending(process)
+    if (this.#hasSendsOrSenders(process)) this.#beginPeriodicChecks(process)
     if (process.waiting < 2) return
     // `IsDone` queries that arrived during the start would now wait for a handler, so they are taken out of the
     // mailbox.
@@ -332,18 +350,18 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   // ---- deletion
 
-  #hasWork(process: LocalProcess): boolean {
-    return this.#nextTendMs.has(process) || Rules.isInUse(process.image.parts.ledger) || this.#marks.has(process)
+  #hasSendsOrSenders(process: LocalProcess): boolean {
+    return this.#nextCheckMs.has(process) || Rules.isInUse(process.image.parts.ledger) || this.#marks.has(process)
   }
 
   isBound(process: LocalProcess): boolean {
-    return this.#hasWork(process) || this.#marks.mayRemainInRecord(process)
+    return this.#hasSendsOrSenders(process) || this.#marks.mayRemainInRecord(process)
   }
 
   delaysEnd(process: LocalProcess): boolean {
     if (!this.isBound(process)) return false
-    this.#beginTending(process)
-    this.#parts.core.parts.fork(this.#tendUntilSettled(process))
+    this.#beginPeriodicChecks(process)
+    this.#parts.core.parts.fork(this.#checkUntilSendsAreDone(process))
     return true
   }
 
@@ -354,25 +372,28 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       if (!sendState.isEnding) sendState.refunds = undefined
       sendState.unregisterAttemptCount++
       process.ending.drain(true)
-      this.#beginTending(process)
+      this.#beginPeriodicChecks(process)
       const resume = Effect.sync(() => {
         sendState.lastUnregisterMs = process.nowMs()
         if (--sendState.unregisterAttemptCount === 0 && !process.image.isStopping) process.ending.drain(false)
       })
-      return Effect.map(Effect.ensuring(this.#tendUntilSettled(process), resume), () => !this.isBound(process))
+      return Effect.map(Effect.ensuring(this.#checkUntilSendsAreDone(process), resume), () => !this.isBound(process))
     })
   }
 
   /**
-   * Records a state change by `returned` that the deletion will discard. A `stop` is final, so the loss is reported
-   * before the turn is stored. An `unregister` may still fail, so its report waits.
+   * Records a refund: a state change by the `returned` handler that the deletion of the process will discard. A `stop`
+   * is final, so the loss is reported before the turn is stored. An `unregister` may still fail, so its report waits.
    */
-  #noteRefund(sendState: SendState, send: Rules.StoredSend): void {
+  #recordRefund(sendState: SendState, send: Rules.StoredSend): void {
     sendState.refunds = { first: sendState.refunds?.first ?? send, count: (sendState.refunds?.count ?? 0) + 1 }
     if (sendState.outbox.process.image.isStopping) this.#reportRefunds(sendState)
   }
 
-  /** Reports the discarded changes of `returned`, once the deletion of the process is certain. */
+  /**
+   * Reports the refunds (state changes by the `returned` handler) that are discarded, once the deletion of the process
+   * is certain.
+   */
   #reportRefunds(sendState: SendState | undefined): void {
     if (sendState?.refunds === undefined || !sendState.isEnding) return
     const { count, first: { name, sworm, tag } } = sendState.refunds
@@ -383,30 +404,33 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     this.#parts.core.reports.emit({ _tag: "SendsDropped", ref: sendState.outbox.process.ref, detail })
   }
 
-  /** Tends a process at short intervals, until it needs no more tending or `SETTLE_MS` has passed. */
-  #tendUntilSettled(process: LocalProcess): Effect.Effect<void> {
-    const untilMs = process.nowMs() + SETTLE_MS
+  /**
+   * Checks the sends of a process at short intervals, until none are left to wait for or `UNREGISTER_WAIT_MS` has
+   * passed.
+   */
+  #checkUntilSendsAreDone(process: LocalProcess): Effect.Effect<void> {
+    const untilMs = process.nowMs() + UNREGISTER_WAIT_MS
     let checkCount = 0
     return Effect.whileLoop({
-      while: () => this.#nextTendMs.has(process) && process.nowMs() < untilMs,
+      while: () => this.#nextCheckMs.has(process) && process.nowMs() < untilMs,
       body: () =>
         this.#parts.durable.isPrivate && checkCount++ < MAX_INSTANT_CHECKS
           ? Effect.yieldNow
-          : Effect.sleep(URGENT_TEND_INTERVAL_MS),
-      step: () => this.#tend(process)
+          : Effect.sleep(URGENT_CHECK_INTERVAL_MS),
+      step: () => this.#checkSends(process)
     })
   }
 
-  // ---- tending
+  // ---- periodic checks
 
-  #beginTending(process: LocalProcess): void {
-    this.#nextTendMs.set(process, -Infinity)
+  #beginPeriodicChecks(process: LocalProcess): void {
+    this.#nextCheckMs.set(process, -Infinity)
     this.#poll(this.#parts.core.parts.fork)
   }
 
-  #tend(process: LocalProcess): void {
-    if (process.status === "closed") this.#nextTendMs.delete(process)
-    if (!this.#nextTendMs.has(process) || !process.isServing) return
+  #checkSends(process: LocalProcess): void {
+    if (process.status === "closed") this.#nextCheckMs.delete(process)
+    if (!this.#nextCheckMs.has(process) || !process.isServing) return
     const { core, isFenced } = this.#parts
     const sendState = this.#sendStateOf(process)
     const { outbox, senders } = sendState
@@ -421,23 +445,26 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     outbox.tidy()
     if (!process.isFree) return
     const { snapshots } = process
-    // Sends are delivered, and the mark is removed, only after a write in the current epoch.
+    // A snapshot is scheduled if the process hasn't been stored in its current epoch. Sends are delivered, and the
+    // `hasSends` flag is removed, only after such a write.
     if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) return snapshots.schedule(STORE_AFTER_MS)
-    const quietMs = process.isDraining ? Infinity : process.nowMs() - sendState.storedMs
-    if (quietMs + STEADY_TEND_INTERVAL_MS < WRITE_AFTER_MS && senders.hasFewSenders) {
-      this.#nextTendMs.set(process, process.nowMs() + STEADY_TEND_INTERVAL_MS)
+    const msSinceLastStore = process.isDraining ? Infinity : process.nowMs() - sendState.storedMs
+    if (msSinceLastStore + STEADY_CHECK_INTERVAL_MS < WRITE_AFTER_MS && senders.hasFewSenders) {
+      this.#nextCheckMs.set(process, process.nowMs() + STEADY_CHECK_INTERVAL_MS)
     }
     if (outbox.hasReceipts || senders.hasDoneSenders) {
-      if (quietMs < WRITE_AFTER_MS) return
+      if (msSinceLastStore < WRITE_AFTER_MS) return
       const ledgerBefore = process.image.parts.ledger
       this.beforeCommit(process)
       if (process.image.parts.ledger !== ledgerBefore) process.snapshots?.schedule(0)
-    } else if (quietMs >= UNMARK_AFTER_MS && !sendState.isUnmarking && this.#isStoredLedgerEmpty(process)) {
-      this.#unmark(process, sendState)
+    } else if (
+      msSinceLastStore >= REMOVE_FLAG_AFTER_MS && !sendState.isUnmarking && this.#isStoredLedgerEmpty(process)
+    ) {
+      this.#removeSendsFlag(process, sendState)
     }
   }
 
-  /** Whether the store is known to have no ledger of the process that is in use. */
+  /** Whether the process is known to have no pending sends and no remembered senders, in memory or in the store. */
   #isStoredLedgerEmpty(process: LocalProcess): boolean {
     const { snapshots } = process
     if (Rules.isInUse(process.image.parts.ledger)) return false
@@ -445,12 +472,12 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       (snapshots.isSettled && !Rules.isInUse(process.image.stored?.image.ledger))
   }
 
-  #unmark(process: LocalProcess, sendState: SendState): void {
+  #removeSendsFlag(process: LocalProcess, sendState: SendState): void {
     sendState.isUnmarking = true
     this.#parts.core.parts.fork(Effect.map(this.#marks.remove(process), (isRemoved) => {
       sendState.isUnmarking = false
       if (!isRemoved || this.#marks.has(process) || !process.isFree || !process.isServing) return
-      this.#nextTendMs.delete(process)
+      this.#nextCheckMs.delete(process)
       if (process.isDraining && process.image.isStopping) process.ending.stop()
     }))
   }

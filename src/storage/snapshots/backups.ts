@@ -19,26 +19,29 @@ export type Backup = "complete" | "earlier" | "none"
  */
 type Survivor = "process" | "cluster" | "store" | "nothing"
 
-/** Whether an instance has a state of its own. Until the instance has served, its source still has the same state. */
+/**
+ * Whether an instance has a state of its own. An instance that has moved here and hasn't served yet doesn't, because
+ * its source node still has the same state.
+ */
 const holdsState = ({ image, lifecycle, type }: LocalProcess): boolean =>
   type.hasState && lifecycle.hasServed && !image.awaitsInit
 
 /**
- * Returns the image of a process between two turns. The image is encoded, because code that is still running may mutate
- * its objects. `isHeir` marks a prepared instance that has the only remaining image, since the source of its move is
- * leaving.
+ * Returns the encoded data of a process as it is between two turns. The data is encoded, because code that is still
+ * running may mutate its objects. `hasOnlyCopy` is set for an instance that is still moving here, and has the only
+ * remaining copy because its source node is leaving.
  */
-export const finalImage = (process: LocalProcess, isHeir = false): PackedState | undefined => {
+export const finalImage = (process: LocalProcess, hasOnlyCopy = false): PackedState | undefined => {
   const { image, isAtomic, status, type } = process
-  if (!holdsState(process) && !isHeir) return undefined
+  if (!holdsState(process) && !hasOnlyCopy) return undefined
   if (isAtomic || status === "restarting") return image.stored?.packed
   const saved = savepointOf(type, { ...image.capture(), state: process.handlers.settledState }, image.stored?.packed)
   return typeof saved === "string" ? undefined : packSavepoint(saved)
 }
 
 /**
- * Returns how much of a process's state is backed up. Without `packed`, its `finalImage`, a periodic snapshot is
- * assumed to be out of date.
+ * Returns how much of a process's state is backed up. `packed` is the result of `finalImage`. Without `packed`, a
+ * periodic snapshot is assumed to be out of date.
  */
 export const backupOf = (
   core: Core,
@@ -49,9 +52,10 @@ export const backupOf = (
   const { epoch, isAtomic, name, snapshots, sworm } = process
   const { hasSnapshotStore, members, node } = core.parts
   const [stored, replicas] = [snapshots?.packed, core.names.extras(sworm, name)?.replicas]
-  const isEntrusted = (replicas?.epoch ?? 0) > epoch
-  // An `"eachCall"` process acknowledges nothing before its first snapshot.
-  if (!(packed ?? holdsState(process)) || isEntrusted || (isAtomic && stored === undefined)) return "complete"
+  const isHandedToReplicas = (replicas?.epoch ?? 0) > epoch
+  // Nothing is lost if the instance has no state of its own, or has handed its final state to replicas. The same holds
+  // for an `"eachCall"` process before its first snapshot, because it has acknowledged nothing.
+  if (!(packed ?? holdsState(process)) || isHandedToReplicas || (isAtomic && stored === undefined)) return "complete"
   const isReachableReplica = (replica: SectionId): boolean =>
     replica !== node.section &&
     (core.hosts.of(sworm).some(({ section }) => section === replica) || mayReturn(members, replica))
@@ -72,7 +76,7 @@ export interface Loss {
   readonly isDeliberate?: boolean
 }
 
-/** Emits the event of a loss, unless the backup is complete. */
+/** Emits an event that reports a lost state, unless the state's backup is complete. */
 export const reportLoss = ({ reports }: Core, { backup, isDeliberate, ref, why }: Loss, mayLog = true): void => {
   if (backup === "complete") return
   const detail = `${why}. A new instance starts from its ${backup === "none" ? "args" : "last snapshot"}`

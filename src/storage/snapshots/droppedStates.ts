@@ -9,8 +9,8 @@ import { droppedByMerge, ownId, type TimerList } from "../../protocol/rules/time
 type InstanceIdentity = Pick<InstanceImage, "section" | "continuity">
 
 /**
- * Whether the conflict drops no acknowledged change. Within one lineage, the store has all changes that an `"eachCall"`
- * instance has acknowledged.
+ * Whether a conflict between two instances drops no acknowledged change. If both instances continue the same state
+ * history (`continuity`), the store has all changes that an `"eachCall"` instance has acknowledged.
  */
 const isAllStored = (
   { parts }: Core,
@@ -36,7 +36,7 @@ const reportDroppedState = (
   })
 }
 
-const reportTimers = (
+const reportDroppedTimers = (
   core: Core,
   { name, sworm }: MergedProcess,
   epoch: number,
@@ -52,7 +52,10 @@ const reportTimers = (
   }
 }
 
-/** Reports the losing side's state if `merged` is one of the two sides, and the timers of either side that it lacks. */
+/**
+ * Reports what a conflict between two instances has dropped: the losing instance's state, if `merged` is simply the
+ * other one's, and the timers of either instance that `merged` lacks.
+ */
 export const reportDropped = (
   core: Core,
   process: MergedProcess,
@@ -63,7 +66,7 @@ export const reportDropped = (
   if (dropped !== undefined && isAllStored(core, process, merged, dropped)) return
   const result = merged.agenda ?? { timers: [], ended: [] }
   for (const { agenda, section } of [mine, theirs]) {
-    reportTimers(core, process, merged.epoch, section, droppedByMerge(result, agenda?.timers ?? []))
+    reportDroppedTimers(core, process, merged.epoch, section, droppedByMerge(result, agenda?.timers ?? []))
   }
   if (dropped !== undefined && process.type.hasState && !Object.is(mine.state, theirs.state)) {
     reportDroppedState(core, process, merged, dropped)
@@ -71,8 +74,8 @@ export const reportDropped = (
 }
 
 /**
- * Reports the timers that another instance's claim has and this instance's claim lacks. This is for conflicts in which
- * no merged image has the timers.
+ * Reports the timers that another instance's registry entry (claim) has and this instance's entry lacks. This is for
+ * conflicts in which the timers are not merged together with the states.
  */
 export const reportClaimedTimers = (
   core: Core,
@@ -81,11 +84,12 @@ export const reportClaimedTimers = (
   { claim, section }: Held
 ): void => {
   const dropped = droppedByMerge({ timers: extrasOf(mine).timers, ended: [] }, extrasOf(claim).timers)
-  reportTimers(core, process, mine.epoch, section, dropped)
+  reportDroppedTimers(core, process, mine.epoch, section, dropped)
 }
 
 /**
- * Reports the dropped state of another instance, which can't be decoded here, and would have lost the conflict anyway.
+ * Reports that the state of another instance is dropped. That state can't be decoded here, and would have lost the
+ * conflict anyway.
  */
 export const reportUndecoded = (
   core: Core,

@@ -1,6 +1,7 @@
 /**
- * Drops the expired responses from a row that no commit replaces, for example while its process sleeps. The write is an
- * amendment: an instance that has read the row earlier keeps its image, and retries its next commit.
+ * Drops the expired responses to idempotent calls from a stored row that no commit replaces, for example while its
+ * process sleeps. The write doesn't count as a new state: an instance that has read the row earlier keeps its own
+ * state, and retries its next commit.
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -13,7 +14,10 @@ import type { RowStore } from "./rowStore.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
 
-/** Returns `false` if the sweeper's task must stay queued, for another node or for a later attempt. */
+/**
+ * Removes the expired responses from a process's stored row. Returns `false` if the sweeper's task must stay queued,
+ * for another node or for a later attempt.
+ */
 export const dropExpiredAnswers = (
   { parts }: Core,
   rows: RowStore,
@@ -21,7 +25,8 @@ export const dropExpiredAnswers = (
 ): Effect.Effect<boolean, StoreRequestFailure> =>
   Effect.gen(function* () {
     const { name, sworm } = process
-    // If the process runs on another node, that node decides, with its own `rememberKeys` and its own clock.
+    // If the process runs on another node, the task is left to that node, which has its own `rememberKeys` and its own
+    // clock.
     if ((parts.directory.ref(sworm, name)?.node ?? parts.node.id) !== parts.node.id) return false
     const row = yield* orMissing(rows.read(process))
     if (row === undefined || isEmptyRow(row)) return true

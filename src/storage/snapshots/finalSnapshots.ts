@@ -12,7 +12,10 @@ import type { Held } from "../../protocol/rules/claims.ts"
 import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
 import { FINAL_SEQ, type Snapshot, withMergedInstance, withMergedStates } from "../../protocol/rules/snapshots.ts"
 
-/** Returns the lowest unsettled request number of each caller of a process. Earlier responses needn't be stored. */
+/**
+ * Returns, for each caller of a process, the lowest number of a call whose response the caller still awaits. The
+ * responses to earlier calls needn't be stored.
+ */
 export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors =>
   snapshots?.hasCallers === true ? floorsOf(core.parts.dispatch.calls, snapshots) : NO_FLOORS
 
@@ -37,7 +40,7 @@ export const finalSnapshot = (
     epoch,
     seq: FINAL_SEQ[kind],
     holder,
-    // A retained state includes all earlier states of this node.
+    // A state that this node retains is recorded as including all earlier states of the process on this node.
     after: kind === "retained" ? withMergedStates(after, [{ holder: node.section, epoch, seq: Infinity }]) : after,
     takenMs: wallMs(),
     continuity,
@@ -50,8 +53,8 @@ export const finalSnapshot = (
 
 /**
  * Converts the state that the source of an unfinished move has stored in a strict backend into a snapshot. The snapshot
- * descends from all instances that have a claim, so that the state isn't merged with its own past when their nodes
- * return.
+ * is recorded as including the states of all instances in the registry, so that it isn't merged with its own past when
+ * their nodes return.
  */
 export const snapshotOfMove = (
   { parts }: Core,
@@ -73,7 +76,8 @@ export const snapshotOfMove = (
     after: withMergedStates(ancestors, [{ holder, epoch, seq: Infinity }]),
     takenMs: parts.wallMs(),
     continuity: claim.continuity,
-    // An `"eachCall"` process acknowledges nothing before its claim lists a snapshot.
+    // The moved state has all acknowledged changes if an `"eachCall"` process's registry entry lists no snapshot yet,
+    // because such a process acknowledges nothing before that.
     isComplete: type.options.snapshot?.everyMs === 0 && claim.extras?.replicas === undefined,
     type: type.name,
     state: bytesOf(packImage(encoded, decodeAttachments(type, answers, momentOf(parts)))),
@@ -82,8 +86,8 @@ export const snapshotOfMove = (
 }
 
 /**
- * Whether a snapshot has all changes of a move's stored state. The snapshot may have more, since the source resumes if
- * the move fails.
+ * Whether a snapshot has all changes of `moved`, the state that an unfinished move has stored. The snapshot may have
+ * more changes, since the source's instance resumes if the move fails.
  */
 export const outdatesMove = ({ epoch, isComplete, seq }: Snapshot, moved: Snapshot): boolean =>
   isComplete || seq === FINAL_SEQ.parked || epoch >= moved.epoch

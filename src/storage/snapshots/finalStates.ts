@@ -3,10 +3,11 @@
  * leaves behind. An exit makes the last commit, disposes of the state, closes and removes the instance, and releases
  * its claim. `exitPlans.ts` says what each step does.
  *
- * A final state stays here until a later claim shows its fate, and is then settled exactly once: the next instance has
- * continued from it, or its process was deleted, or it is reported as lost. The state of an instance that had to stop
- * without a lease or a quorum is _parked_: the next holder of its name can fetch it (`gathering.ts`). A network
- * partition or an outage therefore loses no state unless another node has taken the process over.
+ * A final state stays on this node until the registry shows what became of it, and is then removed exactly once: the
+ * next instance has continued from the state, or the process was deleted, or the state is reported as lost. The state
+ * of an instance that had to stop without a lease or a quorum is _parked_: the next node that starts the process can
+ * fetch the state (`gathering.ts`). A network partition or an outage therefore loses no state unless another node has
+ * taken the process over.
  */
 import { Effect, Exit } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
@@ -24,18 +25,21 @@ import { backupOf, finalImage, type Loss, reportLoss } from "./backups.ts"
 import { EXIT_PLANS, type ExitCause, type ExitPlan } from "./exitPlans.ts"
 import { finalSnapshot } from "./finalSnapshots.ts"
 
-const SETTLE_INTERVAL_MS = 1000
+const CHECK_INTERVAL_MS = 1000
 const LOCK_RETRY_MS = 50
 const PARKING_WARNING = "have to stop here. This node keeps their states until they start again"
 
-/** The state that an instance has left behind. It has no reference to the process, so that the rest can be freed. */
+/**
+ * The state that a closed instance has left behind. This object has no reference to the instance, so that the instance
+ * can be garbage-collected.
+ */
 interface FinalState extends Loss {
-  /** `undefined` unless the state is parked. */
+  /** The state itself, if this node keeps (parks) it for the next instance. Otherwise, the value is `undefined`. */
   readonly snapshot: Snapshot | undefined
   readonly registrations: ReadonlyArray<RegistrationId>
   /**
-   * The source node of an unfinished move, whose other side may have the same state. It is this node if the instance
-   * was frozen.
+   * The source node of an unfinished move, if the instance closed during one. The other node of that move may have the
+   * same state. The value is this node if the instance was moving away.
    */
   readonly source: SectionId | undefined
   wasFetched: boolean
@@ -48,22 +52,22 @@ interface Departure {
 }
 
 /**
- * Whether a graceful stop makes a last commit. A durable process with periodic snapshots may lose its last changes only
- * if its node is killed.
+ * Whether a process stores its state once more when it stops gracefully. A durable process with periodic snapshots may
+ * lose its last changes only if its node is killed.
  */
 export const needsLastCommit = ({ hosted, isAtomic, snapshots }: LocalProcess): boolean =>
   isAtomic || (hosted.durable === true && snapshots !== undefined)
 
 /**
- * Whether a type's state may be missing from the store, and is therefore worth parking. Replicas are no substitute,
- * since their nodes may have had to stop, too.
+ * Whether a process type's state may be missing from the store, so that a node should keep (park) the state of a closed
+ * instance in memory. Replicas are no substitute, since their nodes may have had to stop, too.
  */
 export const isParkable = ({ parts }: Core, { hasState, options }: HostedType): boolean =>
   hasState && (options.snapshot?.everyMs === 0 ? !parts.hasSnapshotStore : options.handoff)
 
 /**
- * Returns the source node of a prepared instance if that node is leaving, and so won't retain the state that it has
- * offered. Returns `undefined` on a strict backend, which stores that state itself.
+ * Returns the source node of an instance that is moving here, if that node is leaving, and so won't keep the state that
+ * it has sent. Returns `undefined` on a strict backend, which stores that state itself.
  */
 const leavingSourceOf = ({ hosts, parts }: Core, process: LocalProcess, continuity: number): SectionId | undefined => {
   const { existing, name, sworm } = process
@@ -72,14 +76,17 @@ const leavingSourceOf = ({ hosts, parts }: Core, process: LocalProcess, continui
   return parts.directory.entryAt(source, sworm, name)?.claim?.continuity === continuity ? source : undefined
 }
 
+/**
+ * Closes instances whose processes continue elsewhere or later, and keeps or reports the states that they leave behind.
+ */
 export class FinalStates {
   readonly #core: Core
   readonly #table: SnapshotTable
   readonly #states = new Map<string, FinalState>()
   readonly #poll = polling(
-    SETTLE_INTERVAL_MS,
+    CHECK_INTERVAL_MS,
     () => this.#states.size > 0,
-    () => inSlices(this.#states.values(), this.#settle)
+    () => inSlices(this.#states.values(), this.#removeIfFateIsKnown)
   )
 
   constructor(core: Core, table: SnapshotTable) {
@@ -92,15 +99,16 @@ export class FinalStates {
   // ---- exits
 
   /**
-   * Begins an exit immediately. If the plan releases the claim after the close, the caller must run the returned
-   * effect. Otherwise, the effect only waits for the process's hooks.
+   * Begins to close an instance immediately, by the plan for `cause`. If that plan releases the registry entry after
+   * the close, the caller must run the returned effect. Otherwise, the effect only waits for the process's hooks.
    */
   exit(process: LocalProcess, cause: ExitCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
     const { closings, reports } = this.#core
     const plan: ExitPlan = EXIT_PLANS[cause]
     if (plan.claim !== "released after the close") {
-      this.#leaveState(process, plan)
-      // A new registration has to wait for the hooks of an instance that closes in the background.
+      this.#recordFinalState(process, plan)
+      // A superseded instance closes in the background, so its name is marked as closing, and a new registration waits
+      // for the hooks.
       if (plan.reason === "Superseded") closings.mark(process)
       this.#remove(process, plan)
       if (plan.reason === "Superseded") reports.emit({ _tag: "Stopped", ref: process.ref })
@@ -114,7 +122,7 @@ export class FinalStates {
     )
   }
 
-  /** Begins an exit under the lock of the name, once no other operation has that lock. */
+  /** Runs `exit` for an instance under the lock of its name, once no other operation has that lock. */
   exitWhenFree(process: LocalProcess, cause: ExitCause, mayCommit = false): Effect.Effect<void> {
     const { operations, parts: { processes } } = this.#core
     const { name, sworm } = process
@@ -125,13 +133,16 @@ export class FinalStates {
     })
   }
 
-  /** Performs the first half of an exit immediately, without a commit or the name's lock. `exit` must follow. */
+  /**
+   * Closes an instance immediately, without a commit and without the name's lock. The caller must call `exit`
+   * afterwards, which removes the instance.
+   */
   close(process: LocalProcess, cause: ExitCause, move?: Departure): Effect.Effect<void> {
-    this.#leaveState(process, EXIT_PLANS[cause], move)
+    this.#recordFinalState(process, EXIT_PLANS[cause], move)
     return this.#core.closings.closeInForeground(process, EXIT_PLANS[cause].reason)
   }
 
-  #leaveState(process: LocalProcess, { image, why }: ExitPlan, move?: Departure): void {
+  #recordFinalState(process: LocalProcess, { image, why }: ExitPlan, move?: Departure): void {
     const { isAtomic, isFrozen, key, name, options, ref, sworm, type } = process
     if (process.status === "closed" || (image === "dropped" && why === undefined)) return
     const core = this.#core
@@ -144,8 +155,8 @@ export class FinalStates {
     const packed = needsFinalState || (why && process.snapshots)
       ? finalImage(process, leavingSource !== undefined)
       : undefined
-    // The claim's epoch is above the instance's if a failed move has raised it, and the instance had no lease to
-    // resume.
+    // A parked state gets the higher of two epochs. The registry entry's epoch is above the instance's if a failed move
+    // has raised it, and the instance couldn't resume because the node had no lease.
     const id = {
       continuity,
       epoch: shouldPark ? Math.max(epoch, process.epoch) : core.names.nextEpoch(sworm, name),
@@ -157,7 +168,7 @@ export class FinalStates {
       : move?.snapshot
     if (snapshot !== undefined && !shouldPark) return void this.#table.put(key, snapshot, Infinity)
     const isHost = core.hosts.own(sworm) !== undefined
-    // A type that opts out of handoff discards its state on purpose when its node leaves.
+    // No loss is reported if a type with `handoff: false` discards its state on purpose because its node leaves.
     if (why === undefined || !(options.handoff || isHost)) return
     const backup = backupOf(core, process, packed)
     if (snapshot === undefined && backup === "complete") return
@@ -184,20 +195,22 @@ export class FinalStates {
   }
 
   /**
-   * Returns the parked state of a name to its next holder, unless the state is older than `epoch`, the epoch of this
-   * node's claim.
+   * Returns the state that this node has kept (parked) for a process, to the node that starts the process next. Returns
+   * nothing if the state is older than `epoch`, the epoch of this node's registry entry.
    */
   take(sworm: string, name: string, epoch: number): ReadonlyArray<Snapshot> {
     const { authority, changed, directory, node, processes } = this.#core.parts
-    // After a stall, this request may be handled before the timer that stops the processes, so the stop is triggered
-    // here.
+    // If this node has lost its lease and the process still runs, the process is stopped here, which parks its state.
+    // After a stall, this request may be handled before the timer that normally does that.
     if (authority?.holds() === false && (processes.get(sworm, name)?.status ?? "closed") !== "closed") changed.emit()
     const state = this.#states.get(keyOf(sworm, name))
     if (state?.snapshot === undefined || state.snapshot.epoch < epoch) return []
-    // The state of a prepared instance is the last resort, since its source may have resumed, or have chosen another
-    // target.
-    const isRival = ({ section }: Held): boolean => section !== node.section && !directory.isGone(section)
-    if ((state.source ?? node.section) !== node.section && directory.view(sworm, name).claims.some(isRival)) return []
+    // The state of an instance that never finished moving here is returned only if no other live node has a registry
+    // entry for the name. The source of that move may have resumed, or have chosen another target.
+    const isOtherLiveClaim = ({ section }: Held): boolean => section !== node.section && !directory.isGone(section)
+    if ((state.source ?? node.section) !== node.section && directory.view(sworm, name).claims.some(isOtherLiveClaim)) {
+      return []
+    }
     state.wasFetched = true
     return [state.snapshot]
   }
@@ -213,10 +226,10 @@ export class FinalStates {
   }
 
   /**
-   * Settles a final state if its fate is known. A node that is cut off can't know the fate, and a leaving node calls
-   * `abandon` instead.
+   * Removes a closed instance's state once this node knows whether a later instance has continued from it, and reports
+   * a loss if none has. A node that is cut off can't know that, and a leaving node calls `abandon` instead.
    */
-  readonly #settle = (state: FinalState): void => {
+  readonly #removeIfFateIsKnown = (state: FinalState): void => {
     const { hosts, parts: { processes, sections }, quorum } = this.#core
     const { name, sworm } = state.ref
     if (hosts.own(sworm) === undefined) return
@@ -227,18 +240,22 @@ export class FinalStates {
   }
 
   /**
-   * Whether a state is lost, as no later instance has continued from it. Returns `undefined` if the next one still can.
+   * Whether a closed instance's state is lost, because no later instance has continued from it. Returns `undefined` if
+   * the next instance still can.
    */
   #isLost({ ref, registrations, snapshot, source, wasFetched }: FinalState): boolean | undefined {
     if (snapshot === undefined) return true
     const { continuity, epoch, holder } = snapshot
     const view = this.#core.parts.directory.view(ref.sworm, ref.name)
     const claims = view.claims.filter(({ claim }) => overlap(claim.registrations, registrations))
-    // The process was deleted or is asleep. Unless it was deleted at this epoch, another instance has run since.
+    // Without a registry entry, the process was deleted or is asleep. Unless it was deleted at this state's epoch,
+    // another instance has run since, so the state is lost if nobody has fetched it.
     if (claims.length === 0) return !wasFetched && view.endedEpoch !== epoch
-    // The source of a prepared instance may have offered the same epoch to another node.
+    // For an instance that never finished moving here, a claim at the same epoch counts as later, because the source
+    // may have offered that epoch to another node.
     const lastEpoch = (source ?? holder) === holder ? epoch : epoch - 1
-    // A higher epoch proves nothing by itself, since a move may never finish, and a node may decline a name.
+    // Only a later instance that has served counts. A higher epoch proves nothing by itself, since a move may never
+    // finish, and a node may decline to start the process.
     const hasServed = ({ claim }: Held): boolean =>
       claim.epoch > lastEpoch && claim.mode !== "prepared" &&
       (claim.mode !== "released" || claim.continuity !== continuity || (claim.extras?.replicas?.epoch ?? 0) > epoch)

@@ -1,6 +1,7 @@
 /**
  * Removes callers that have long been gone from a snapshot's table of handled calls. The table has no timestamps, so
- * each wake would otherwise renew their entries, and a row would list every node that has ever called its process.
+ * each wake would otherwise renew their entries, and a stored snapshot would list every node that has ever called its
+ * process.
  */
 import type { CoreParts } from "../../node/parts.ts"
 import { decodeHandled, type HandledTable } from "../../process/image/handled.ts"
@@ -9,15 +10,16 @@ import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
-const MAX_SIGHTINGS = 2000
+const MAX_TRACKED_CALLERS = 2000
 
+/** Decodes a snapshot's table of handled calls, without the entries of callers that left the cluster long ago. */
 export class FormerCallers {
   readonly #parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">
   /**
    * For each caller that isn't a member: its highest sequence number, and when this node first saw that number. The
    * caller has used all lower numbers before that time.
    */
-  readonly #sightings = new OrderedMap<string, { readonly number: number; readonly atMs: number }>(MAX_SIGHTINGS)
+  readonly #sightings = new OrderedMap<string, { readonly number: number; readonly atMs: number }>(MAX_TRACKED_CALLERS)
 
   constructor(parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">) {
     this.#parts = parts

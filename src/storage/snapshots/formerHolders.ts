@@ -1,5 +1,6 @@
 /**
- * Decides whether a node that once had a process's state will merge it itself, may still return with it, or never will.
+ * Decides whether a node that once had a process's state will merge that state itself, may still return with the state,
+ * or is gone for good.
  */
 import type { Members } from "../../membership/backend.ts"
 import type { NameView } from "../../protocol/rules/claims.ts"
@@ -8,7 +9,10 @@ import { sectionOf } from "../../membership/views.ts"
 import type { Core } from "../../node/core.ts"
 import type { MemberRecord } from "../../protocol/rules/members.ts"
 
-/** Whether the former holder is gone, or no longer runs the process, and so will not merge its state itself. */
+/**
+ * Whether the node `holder`, which once ran the process, is gone or no longer runs it, and so will not merge its state
+ * itself.
+ */
 export const hasHolderStopped = (view: NameView, holder: SectionId, isGone: boolean): boolean => {
   const claim = view.claims.find(({ section }) => section === holder)?.claim
   return isGone || claim === undefined || claim.mode === "released"

@@ -26,26 +26,29 @@ import { type FinalStates, isParkable } from "./finalStates.ts"
 import type { LoadedRow, RowStore } from "./rowStore.ts"
 import type { StoreRequestFailure } from "./storeRequests.ts"
 
-/** The request timeout for members that are not listed as replicas. */
+/** How long a request for snapshots waits for a member that is not listed as a replica of the process. */
 const MEMBER_TIMEOUT_MS = 1000
 /**
- * The request timeout for listed replicas, which may have to send a large state over a slow link. Only a replica's
- * death ends the wait earlier.
+ * How long a request for snapshots waits for a listed replica, which may have to send a large state over a slow link.
+ * Only the replica's death ends the wait earlier.
  */
 const REPLICA_TIMEOUT_MS = 20_000
 const RETRY_MS = 100
-/** A former holder that sends no response for this long is presumed dead, and is skipped for `SKIP_SILENT_NODE_MS`. */
+/**
+ * A node that last ran a process, and doesn't respond to a request for its state for this long, is presumed dead.
+ * Further requests skip that node for `SKIP_SILENT_NODE_MS`.
+ */
 const SILENCE_TIMEOUT_MS = 500
 const SKIP_SILENT_NODE_MS = 10_000
 /**
- * The longer timeout for a former holder that may be coming back, because this node has also lost its lease, or because
- * gossip has just found the holder alive.
+ * How long a request waits for a process's previous node if that node may be coming back, because this node has also
+ * lost its lease, or because gossip has just found the other node alive.
  */
 const RETURNING_NODE_TIMEOUT_MS = 3000
 
 export type Snapshots = ReadonlyArray<Snapshot>
 
-/** The snapshots that were found for a name. `found` includes `stored`, the store's row. */
+/** The snapshots that were found for a process. `found` includes `stored`, which is the row from the snapshot store. */
 export interface Gathered {
   readonly found: Snapshots
   readonly stored?: LoadedRow | undefined
@@ -62,6 +65,7 @@ export interface UndecodableSnapshot {
 
 export type RowLoad = Effect.Effect<LoadedRow | undefined, StoreRequestFailure>
 
+/** Collects the snapshots of a process from the snapshot store, its replicas and the nodes that last ran it. */
 export class Gathering {
   readonly #core: Core
   readonly #finalStates: FinalStates
@@ -147,9 +151,10 @@ export class Gathering {
   }
 
   /**
-   * Returns the claims whose nodes may have parked the name's state, latest first. A released claim doesn't show which
-   * instance ran last: the target of a move may have served under a prepared claim, and a claim that was restored from
-   * a record has never served.
+   * Returns the registry entries (claims) of the nodes that may have kept the state of a closed instance, latest first.
+   * If the latest claim is released, there can be several candidates, because that claim doesn't show which instance
+   * ran last: the target of a move may already have served, and a claim that was restored from the name store has never
+   * had an instance.
    */
   holdersOf({ name, sworm, view }: Slot): ReadonlyArray<Held> {
     const { authority, members, node, processes } = this.#core.parts
@@ -162,9 +167,10 @@ export class Gathering {
     const candidates = lastClaim.claim.mode === "released" ? view.claims.filter(isSameLineage) : [lastClaim]
     return candidates.filter(({ claim, section }) => {
       if (section === node.section) return this.#finalStates.has(sworm, name)
-      // A node can't release a claim without a lease, so the released claim of an unknown node means a graceful stop.
+      // An unknown node that has released its claim is skipped. A node can't release a claim without a lease, so that
+      // node has stopped gracefully.
       if (claim.mode === "released" && members.member(nodeOf(section)) === undefined) return false
-      // A strict backend also counts a node as gone that has merely lost its lease.
+      // A node that counts as gone is still asked on a strict backend, where the node may merely have lost its lease.
       return (authority !== undefined || !members.isGone(section)) && this.#mayRespond(section)
     })
   }
@@ -179,8 +185,9 @@ export class Gathering {
   }
 
   /**
-   * Returns the time until which a node may still be coming back from an outage of the store. A node that has started
-   * during the outage knows neither the outage nor the earlier members, so it waits for nodes that it has never seen.
+   * Returns the time until which a node may still be coming back from an outage of the database. If this node has
+   * started during the outage, it knows neither the outage nor the earlier members, so it also waits for nodes that it
+   * has never seen.
    */
   #returnsUntilMs(section: SectionId): number {
     const isKnown = this.#core.parts.members.member(nodeOf(section)) !== undefined
@@ -188,8 +195,8 @@ export class Gathering {
   }
 
   /**
-   * Fetches the parked state of a name. If there is none, it queries the replicas that count as gone only because they
-   * have no lease.
+   * Fetches the state that a process's previous node has kept (parked) after closing its instance. If there is no such
+   * state, queries the replicas that count as gone only because they have no lease.
    */
   fetchParked(slot: Slot, nextEpoch: number): Effect.Effect<Snapshots> {
     const { authority, hasSnapshotStore, members } = this.#core.parts
@@ -229,8 +236,8 @@ export class Gathering {
     const mayBeReturning = (): boolean =>
       authority === undefined ? !members.isGone(section) : nowMs() < Math.max(untilMs, this.#returnsUntilMs(section))
     const requestSnapshots: Effect.Effect<Snapshots, unknown> = Effect.catchIf(
-      // A node that was never seen as a member isn't contacted: if this store is a copy, the node may belong to the
-      // original's cluster.
+      // A node that was never seen as a member isn't contacted: if this cluster's database is a copy of another
+      // database, the node may belong to the other cluster.
       Effect.suspend((): Effect.Effect<Snapshots, unknown> =>
         members.member(nodeOf(section)) === undefined
           ? Effect.fail("no member")
@@ -260,7 +267,10 @@ export class Gathering {
   }
 }
 
-/** Yields the states that an instance includes once it has merged these snapshots and the states of these claims. */
+/**
+ * Yields the ids of the states that an instance includes once it has merged these snapshots and the instances with
+ * these registry entries.
+ */
 export function* includedStatesOf(snapshots: Snapshots, held: ReadonlyArray<Held>): Generator<HolderState> {
   yield* snapshots
   for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }

@@ -17,27 +17,32 @@ import type { PatchedSnapshot, ReplicaReply } from "../../messaging/requests/mes
 import { hasHolderStopped } from "./formerHolders.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 
-/** The delay before a holder is notified of an unmerged snapshot, since its claim is updated shortly after a merge. */
+/**
+ * The delay before this replica tells a process's node about a snapshot that the process hasn't merged. The delay is
+ * needed because the registry shows a merge only shortly afterwards.
+ */
 const NOTIFY_DELAY_MS = 500
 
 const NOTIFY_TIMEOUT_MS = 5000
 
 /** Merges a snapshot that this node holds into its process, if the process runs on this node. */
-type MergeUnmerged = (sworm: string, name: string, unmerged: Snapshot) => Effect.Effect<unknown>
+type MergeSnapshot = (sworm: string, name: string, unmerged: Snapshot) => Effect.Effect<unknown>
 
-/** Responds to the requests of the nodes that run the processes, and drops snapshots that are no longer needed. */
+/** Holds snapshots as a replica for the processes of other nodes, and drops the snapshots that are no longer needed. */
 export class HeldReplicas {
   readonly #core: Core
   readonly table: SnapshotTable
-  readonly #mergeUnmerged: MergeUnmerged
-  /** Names whose holder is being notified of a snapshot that it may not have merged. */
+  readonly #mergeSnapshot: MergeSnapshot
+  /**
+   * The names for which this node is telling the process's node about a snapshot that the process may not have merged.
+   */
   readonly #notifyingKeys = new Set<string>()
-  /** Checks all snapshots after a change of members. */
+  /** Checks, after a change of members, whether each snapshot that this node holds is still needed. */
   readonly look: () => void
 
-  constructor(core: Core, table: SnapshotTable, mergeUnmerged: MergeUnmerged) {
+  constructor(core: Core, table: SnapshotTable, mergeUnmerged: MergeSnapshot) {
     this.#core = core
-    this.#mergeUnmerged = mergeUnmerged
+    this.#mergeSnapshot = mergeUnmerged
     this.table = table
     this.look = makeRescan(() => this.table.names(), (name) => this.#checkName(...name), core.parts.fork)
     const { requests } = core.parts
@@ -69,7 +74,10 @@ export class HeldReplicas {
       : { outcome: "kept", promised: 0 }
   }
 
-  /** Applies a patch and holds the resulting snapshot, if this node has the patch's base. */
+  /**
+   * Applies a patch and holds the resulting snapshot, if this node has the earlier snapshot on which the patch is
+   * based.
+   */
   #onPatch({ epoch, name, patch, seq, snapshot, sworm }: PatchedSnapshot): ReplicaReply {
     const baseState = this.table.of(keyOf(sworm, name)).find((heldSnapshot) =>
       heldSnapshot.holder === snapshot.holder && heldSnapshot.epoch === epoch && heldSnapshot.seq === seq
@@ -88,7 +96,10 @@ export class HeldReplicas {
     if (slot !== undefined) this.lookAt(slot)
   }
 
-  /** Checks, after a change of the name, whether its snapshots are still needed. */
+  /**
+   * Checks whether the snapshots that this node holds for a name are still needed, after the name's registry entries
+   * have changed.
+   */
   lookAt(slot: Slot): void {
     if (this.table.isEmpty) return
     const { name, sworm } = slot
@@ -108,7 +119,8 @@ export class HeldReplicas {
         this.#notifySoon(slot)
       }
     }
-    // The promise can be dropped, because the claim's epoch now rejects the same writes.
+    // Once no snapshot is left, this replica also drops its promise to reject earlier epochs, provided that the epoch
+    // in the registry now rejects the same writes.
     const isEmpty = this.table.of(key).length === 0
     if (isEmpty && !directory.isGone(topClaim.section) && topClaim.claim.epoch >= this.table.promised(key)) {
       this.table.drop(key)
@@ -116,15 +128,15 @@ export class HeldReplicas {
   }
 
   /**
-   * Whether nobody needs the snapshot, because the replicas that the claim lists have its content, or because the live
-   * process takes no snapshots.
+   * Whether nobody needs a snapshot that this node holds. That is so if the process's current replicas have the
+   * snapshot's content, or if the running process takes no snapshots.
    */
   #isObsolete(heldSnapshot: Snapshot, { claim, section }: Held, sworm: string): boolean {
     const { node, processes } = this.#core.parts
     const listedReplicas = extrasOf(claim).replicas
     if (listedReplicas === undefined) {
       const type = processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")
-      // A process with snapshots will list its replicas soon, and this snapshot is needed until then.
+      // The snapshot stays if the process takes snapshots, because the process has not listed its new replicas yet.
       return type?.options.snapshot === undefined && claim.mode === "live" && claim.epoch >= heldSnapshot.epoch
     }
     return heldSnapshot.holder === section
@@ -132,7 +144,10 @@ export class HeldReplicas {
       : includesState(listedReplicas.after, heldSnapshot)
   }
 
-  /** Whether the live instance may lack this snapshot, and its former holder won't merge it. */
+  /**
+   * Whether the running instance may lack this snapshot's state, and the node that took the snapshot won't merge that
+   * state itself.
+   */
   #isUnmerged({ view }: Slot, { holder }: Snapshot): boolean {
     const { directory } = this.#core.parts
     const topClaim = view.claims[0]
@@ -157,7 +172,7 @@ export class HeldReplicas {
       if (topClaim === undefined || unmerged === undefined) return void this.#notifyingKeys.delete(key)
       const { epoch, holder, seq } = unmerged
       const notifyHolder: Effect.Effect<unknown, unknown> = topClaim.section === node.section
-        ? this.#mergeUnmerged(sworm, name, unmerged)
+        ? this.#mergeSnapshot(sworm, name, unmerged)
         : requests.ask(nodeOf(topClaim.section), Method.owed, { sworm, name, holder, epoch, seq }, NOTIFY_TIMEOUT_MS)
       const checkAgain = Effect.sync(() => {
         this.#notifyingKeys.delete(key)

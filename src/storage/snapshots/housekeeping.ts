@@ -1,6 +1,6 @@
 /**
- * Defines two kinds of items: the tasks that commits queue for the sweeper, and the directory that preserves a row's
- * collections when a node of an earlier release rewrites the row.
+ * Defines two kinds of auxiliary items in the snapshot store: the cleanup tasks that commits queue for the sweeper, and
+ * the directory that preserves a process's collections when a node of an earlier release rewrites its row.
  */
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
@@ -13,16 +13,16 @@ import type { ItemWrite, RangeEntry } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
-/** The name of the queue for tasks that any node can run. */
+/** The name of the queue for cleanup tasks that any node can run. */
 export const SWEEP_QUEUE = "sweep"
 
 /** Each sworm has its own queue for expiring responses, since only its hosts know its `rememberKeys`. */
 export const answerQueue = (sworm: string): string => `expiry ${JSON.stringify(sworm)}`
 
-/** The latest time that fits into a key. */
+/** The latest time that fits into the 15 digits of a cleanup task's key. */
 const MAX_KEY_TIME_MS = 10 ** 15 - 1
 
-/** Returns the item key of a task. The keys of a queue sort by their due time. */
+/** Returns the store key of a cleanup task. The keys of a queue sort by their due time. */
 export const sweepKey = (atMs: number, id = "", queue: string = SWEEP_QUEUE): string =>
   `${queue} ${String(Math.floor(atMs)).padStart(15, "0")} ${id}`
 
@@ -31,13 +31,16 @@ export const ANSWER_MARGIN_MS = 60 * 60_000
 
 const encodeFields = (fields: ReadonlyArray<unknown>): Uint8Array => new Uint8Array(msgpack.encode(fields))
 
-/** Returns the task that deletes the row of a deleted process after the retention time. */
+/** Returns the cleanup task that removes the empty row of a deleted process from the store after the retention time. */
 export const sweepRow = ({ name, sworm }: NamedProcess, id: string, wallMs: number): ItemWrite => [
   sweepKey(wallMs + END_RETENTION_MS, id),
   encodeFields(["row", id, sworm, name])
 ]
 
-/** Returns the task that drops a row's responses once all have expired. The commits of one period share a task. */
+/**
+ * Returns the cleanup task that drops the remembered responses from a process's row once all have expired. Commits that
+ * are close in time get the same key, and so share a task.
+ */
 export const sweepAnswers = ({ name, sworm }: NamedProcess, takenMs: number, rememberMs: number): ItemWrite => {
   const periodMs = Math.max(ANSWER_MARGIN_MS, rememberMs / 4)
   const atMs = Math.ceil(Math.ceil((takenMs + rememberMs + ANSWER_MARGIN_MS) / periodMs) * periodMs)
@@ -47,11 +50,14 @@ export const sweepAnswers = ({ name, sworm }: NamedProcess, takenMs: number, rem
   ]
 }
 
-const sweepEntries = (
+const entryCleanupTask = (
   generation: string
 ): RangeEntry => [sweepKey(0, generation), encodeFields(["entries", generation])]
 
-/** Returns the key of a row's directory: an item with a copy of the head's collections and the state's lineage. */
+/**
+ * Returns the store key of a process's directory: an item that lists its collections, with the id of the state history
+ * (`continuity`) to which they belong.
+ */
 export const directoryKey = ({ name, sworm }: NamedProcess): string => `collections ${keyOf(sworm, name)}`
 
 export const withDirectory = <Row extends Pick<ProcessRow, "continuity" | "head">>(
@@ -77,7 +83,7 @@ export const collectionItems = (
       collections.size === 0 ? undefined : encodeFields([continuity, [...collections]])
     ]],
     trash: [...new Set(base.head.collections.values())].filter((generation) => !currentGenerations.has(generation)).map(
-      sweepEntries
+      entryCleanupTask
     )
   }
 }

@@ -1,4 +1,4 @@
-/** The entries of a row in the indexes of its type (`protocol/rules/indexes.ts`). */
+/** Computes the index entries of a process's stored state (`protocol/rules/indexes.ts`). */
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { indexesOf, indexKeyOf } from "../../model/hosted/indexes.ts"
 import type { ItemWrite } from "../../model/rows/transactions.ts"
@@ -30,7 +30,7 @@ const ENTRY_VALUE = Uint8Array.of(0)
 
 const NO_WRITES: ReadonlyArray<ItemWrite> = []
 
-/** Returns the writes that turn the index entries of one head into those of the next. */
+/** Returns the writes that turn the index entries of a process's previous row into those of its next row. */
 export const indexWrites = ({ indexed: before }: RowHead, { indexed: after }: RowHead): ReadonlyArray<ItemWrite> =>
   before === after ? NO_WRITES : [
     ...before.filter((entry) => !after.includes(entry)).map((entry): ItemWrite => [entry, undefined]),

@@ -1,4 +1,4 @@
-/** Merges the image of another instance into a frozen process, both for conflicts and for restored snapshots. */
+/** Merges the data of another instance into a frozen process, both for conflicts and for restored snapshots. */
 import { type Claim, includesAll } from "../../protocol/rules/claims.ts"
 import type { TimerList } from "../../protocol/rules/timers.ts"
 import { agendaOfClaim } from "../../process/image/image.ts"
@@ -10,31 +10,36 @@ import { reportDropped } from "./droppedStates.ts"
 export interface OtherInstance {
   /** Whether the process is behind: the other instance has every change that the process has acknowledged. */
   readonly isBehind: boolean
-  /** Whether the other image comes from the row, and so replaces the process's image unconditionally. */
+  /**
+   * Whether the other instance's data comes from the snapshot store, and so replaces the process's data
+   * unconditionally.
+   */
   readonly isTaken?: boolean | undefined
   /**
-   * The timers in the other instance's claim, for use if its image has no agenda. If they are `undefined`, the
-   * process's committed timers are used. Its current agenda isn't, as that may have timers of a turn that is abandoned.
+   * The timers in the other instance's registry entry, for use if its data includes no timers. If this field is
+   * `undefined`, the process's committed timers are used. Its current timers are not, because they may come from a turn
+   * that is being abandoned.
    */
   readonly claimed?: TimerList | undefined
 }
 
 /**
- * Whether an instance has started from its args and acknowledged nothing. Such an instance loses every conflict,
- * however old its lineage is.
+ * Whether an instance has started from its args and acknowledged nothing. Such an instance loses every conflict, even
+ * if it has run for longer than the other instance.
  */
 export const isBlank = ({ snapshots }: LocalProcess, { extras }: Pick<Claim, "extras">): boolean =>
   snapshots?.isAtomic === true && snapshots.packed === undefined && extras?.replicas === undefined
 
 /**
- * Whether the row decides the metadata, groups and aliases of two instances, so that their claims must not be merged.
+ * Whether the process's stored row is the source of truth for its metadata, groups and aliases, so that the registry
+ * entries of two instances must not be merged.
  */
 export const hasDetailsInRow = (process: LocalProcess | undefined, mine: Claim, theirs: Claim): boolean =>
   process?.snapshots?.row.hasDetails === true && includesAll(mine.registrations, theirs.registrations)
 
 /**
- * Merges `other` into the process, and returns whose image the process has afterwards. `claim.continuity` must be the
- * lineage of the process's current image.
+ * Merges `other` into the process, and returns whose data the process has afterwards. `claim.continuity` must identify
+ * the history of the process's current state.
  */
 export const mergeInto = (
   core: Core,
@@ -49,9 +54,9 @@ export const mergeInto = (
   const { continuity } = yieldsToOther ? other : claim
   const mine: InstanceImage = { section: node.section, epoch: claim.epoch, continuity, ...process.image.capture() }
   const claimed = otherInstance.claimed ?? process.image.committedTimers
-  const lacksAgenda = process.isAtomic && other.agenda === undefined &&
+  const otherLacksTimers = process.isAtomic && other.agenda === undefined &&
     (mine.agenda !== undefined || claimed.length > 0)
-  const theirs = lacksAgenda ? { ...other, agenda: agendaOfClaim(claimed, wallMs()) } : other
+  const theirs = otherLacksTimers ? { ...other, agenda: agendaOfClaim(claimed, wallMs()) } : other
   const merged = otherInstance.isTaken === true
     ? theirs
     : mergeImages(process, mine, theirs, (text) => core.reports.warnAbout(process, text), isBehind)

@@ -1,7 +1,8 @@
 /**
  * Prevents a node from starting while live nodes of another backend or of an older release use its store, because both
- * would run every process. A killed node leaves its mark behind, so only a renewal of the mark proves that a node is
- * alive. An unavailable store doesn't prevent the start.
+ * would run every process. Nodes show that they use a store by renewing a heartbeat entry in it, the _mark_. A killed
+ * node leaves the mark behind, so only a renewal proves that a node is alive. An unavailable store doesn't prevent the
+ * start.
  */
 import { Clock, Context, Effect } from "effect"
 import { Node } from "../../Node.ts"
@@ -13,41 +14,54 @@ import * as Mark from "./storeMark.ts"
 
 export const GOSSIP = "gossip"
 
-/** The name of this node's backend as it is written in the mark. Later releases must not change these names. */
+/**
+ * The name of this node's backend, as it is written in the store's heartbeat entry (the mark). Later releases must not
+ * change these names.
+ */
 export const OwnBackend: Context.Reference<string> = Context.Reference<string>("sworm/OwnBackend", {
   defaultValue: () => GOSSIP
 })
 
-/** Whether a node marks its store when it starts, instead of at its first snapshot, since a singleton takes none. */
+/**
+ * Whether a node writes the store's heartbeat entry (the mark) when it starts, instead of at its first snapshot. A node
+ * that runs only a singleton takes no snapshots.
+ */
 export const MarksAtStart: Context.Reference<boolean> = Context.Reference("sworm/MarksAtStart", {
   defaultValue: () => false
 })
 
 const POLL_MS = 250
-/** The longest gap between renewals: a node skips its turn if another has just renewed the mark. */
+/**
+ * The longest gap between two renewals of the store's heartbeat entry. A node skips a renewal if another node has just
+ * made one.
+ */
 const MAX_RENEWAL_GAP_MS = 2 * Mark.RENEW_MS + Mark.MARK_TIMEOUT_MS
 
-/** Fails if nodes of another backend keep renewing the mark. */
+/** Fails if nodes of another backend keep renewing the store's heartbeat entry (the mark). */
 export const requireOneBackend = Effect.fnUntraced(function* (store: SnapshotStore) {
-  const lastMark = yield* waitOutOtherBackends(store)
+  const lastMark = yield* awaitNoOtherBackend(store)
   const [{ cluster, id }, name, atMs] = [yield* Node, yield* OwnBackend, yield* Clock.currentTimeMillis]
   const isUsedByOtherCluster = lastMark?.cluster !== cluster && Mark.ageOfMark(lastMark, atMs) < Mark.EXPIRY_MS
   if (!(yield* MarksAtStart) || store.fenced === undefined || isUsedByOtherCluster) return
   // The write is conditional, so if two backends start at the same moment, only one of them wins.
   const ownMark = Mark.encodeMark({ cluster, node: id, atMs, backend: name })
   const write = store.fenced.put(...Mark.MARK_KEY, ownMark, { epoch: lastMark?.atMs ?? 0, copy: name })
-  if ((yield* undefinedOnFailure(() => write)) === false) yield* waitOutOtherBackends(store)
+  if ((yield* undefinedOnFailure(() => write)) === false) yield* awaitNoOtherBackend(store)
 })
 
-/** Waits until the mark doesn't belong to another backend, or hasn't been renewed for too long, and returns it. */
-const waitOutOtherBackends = Effect.fnUntraced(function* (store: SnapshotStore) {
+/**
+ * Waits until the store's heartbeat entry (the mark) doesn't belong to another backend, or hasn't been renewed for too
+ * long, and returns that entry. Fails if the other backend keeps renewing the entry.
+ */
+const awaitNoOtherBackend = Effect.fnUntraced(function* (store: SnapshotStore) {
   const ownBackend = yield* OwnBackend
   const seenMarks: Array<Mark.StoreMark> = []
   for (let silentMs = 0;; silentMs += POLL_MS) {
     const mark = yield* undefinedOnFailure(() => Mark.readMark(store))
     if (mark === undefined || silentMs > MAX_RENEWAL_GAP_MS || !(yield* isIncompatible(mark))) return mark
     if (mark.atMs !== seenMarks.at(-1)?.atMs) {
-      // A single write by a second node proves nothing: it may be that node's last write, after giving up its lease.
+      // The start fails once the first node renews the mark, or the mark has changed twice. A single write by a second
+      // node proves nothing: it may be that node's last write, after giving up its lease.
       if (seenMarks.length > 1 || seenMarks[0]?.node === mark.node) return yield* incompatibilityError(ownBackend, mark)
       if (seenMarks.push(mark) === 1) yield* info(`This node waits to see whether "${mark.node}" still uses its store`)
       silentMs = 0
@@ -57,8 +71,8 @@ const waitOutOtherBackends = Effect.fnUntraced(function* (store: SnapshotStore) 
 })
 
 /**
- * Whether a recent mark comes from another backend, or from an older release in this cluster, whose marks name no
- * backend.
+ * Whether the store's heartbeat entry (the mark) is recent, and comes from another backend or from an older release in
+ * this cluster. The marks of older releases name no backend.
  */
 const isIncompatible = Effect.fnUntraced(function* (mark: Mark.StoreMark) {
   if (Mark.ageOfMark(mark, yield* Clock.currentTimeMillis) >= Mark.EXPIRY_MS) return false

@@ -13,7 +13,10 @@ import { StoreSharing } from "./storeSharing.ts"
 import { Sweeper } from "./sweeper.ts"
 
 export interface SnapshotParts {
-  /** The row store, or `undefined` if the node has no snapshot store. */
+  /**
+   * Reads and writes the rows of processes in the snapshot store. The value is `undefined` if the node has no such
+   * store.
+   */
   readonly rows: RowStore | undefined
   readonly sweeper: Sweeper | undefined
   readonly sharing: StoreSharing

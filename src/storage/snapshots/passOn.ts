@@ -14,16 +14,20 @@ const POLL_MS = 20
 const CONCURRENCY = 16
 
 /**
- * Waits until other nodes have replaced this node as a replica, if there are enough of them, or until the time limit.
+ * Waits until other nodes have replaced this leaving node as a replica, or until the time limit. Processes for which
+ * too few other nodes exist are not waited for.
  */
 export const passOn = Effect.fnUntraced(function* (core: Core, table: SnapshotTable): Effect.fn.Return<void> {
   const untilMs = core.parts.nowMs() + TIMEOUT_MS
-  yield* handOverUnheldSnapshots(core, table)
+  yield* handOverSnapshotsWithoutInstance(core, table)
   while (core.parts.nowMs() < untilMs && isStillListedAsReplica(core, table)) yield* Effect.sleep(POLL_MS)
 })
 
-/** Hands over the snapshots of processes that wait for a node that can decode them. No holder replicates these. */
-const handOverUnheldSnapshots = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
+/**
+ * Sends to another node the snapshots of processes that wait for a node that can decode their state. Such a process has
+ * no instance that would replicate these snapshots again.
+ */
+const handOverSnapshotsWithoutInstance = (core: Core, table: SnapshotTable): Effect.Effect<void> => {
   const { directory, members, node, requests } = core.parts
   const names = [...table.names()].filter(([sworm, name]) => directory.whyNot(sworm, name) !== undefined)
   const others = members.view().active.filter(({ id }) => id !== node.id)

@@ -58,17 +58,20 @@ export interface Recalled extends GivenState {
   /** The epoch of the newest snapshot that the state includes. */
   readonly epoch: number
   readonly continuity: number
-  /** Whether it contains every acknowledged call. */
+  /** Whether the state contains the changes of every acknowledged call. */
   readonly isComplete: boolean
   readonly after: ReadonlyArray<ClaimId>
-  /** The claims whose final states this state continues. The next claim lists them as merged. */
+  /**
+   * The ids of the closed instances whose final states this state continues. The next registry entry lists them as
+   * merged.
+   */
   readonly merged: ReadonlyArray<ClaimId>
   /**
    * The deduplication tables of the merged instances. A table's responses apply only if the state includes the changes
    * that they acknowledge.
    */
   readonly handledTables: ReadonlyArray<{ readonly table: () => HandledTable; readonly includesResponses: boolean }>
-  /** Whether it comes from a replica's snapshot that the snapshot store lacks. */
+  /** Whether the state comes from a replica's snapshot that the snapshot store lacks. */
   readonly isAheadOfStore: boolean
   /** Why a state that `reset` has skipped can't be decoded. */
   readonly skipped?: string | undefined
@@ -101,13 +104,13 @@ const isRowOnly = (found: RecallResult): boolean =>
 export interface Recovery {
   readonly found: RecallResult
   readonly row?: LoadedRow | undefined
-  /** The base for the first commit, or `undefined` if no store has responded. */
+  /** The stored row that the first conditional write expects, or `undefined` if no store has responded. */
   readonly base?: RowBase | undefined
-  /** The metadata, groups and aliases from the row, if they may be newer than those in the name's claims. */
+  /** The metadata, groups and aliases from the stored row, if they may be newer than those in the registry. */
   readonly details?: ClaimDetails | undefined
 }
 
-/** The stored state of a name. Its epoch must be respected even if the state is unusable. */
+/** The stored state of a process. The next instance must get a higher epoch, even if the state is unusable. */
 export interface StoredState {
   readonly epoch: number
   readonly recalled: Recalled | undefined
@@ -117,8 +120,9 @@ export interface StoredState {
 }
 
 /**
- * Drops the snapshots of the name's earlier lives, because their tombstones may be lost. If the current life has an
- * empty row, it has acknowledged nothing, so all snapshots are dropped.
+ * Drops the snapshots of earlier registrations (lives) of the name, because the registry may no longer know of their
+ * deletion. If the current registration has an empty row in the store, the process has acknowledged nothing, so all
+ * snapshots are dropped.
  */
 const snapshotsOfCurrentLife = (
   found: Snapshots,
@@ -143,6 +147,7 @@ const PREFETCH_TTL_MS = 30_000
 const DAMAGED_STATE_ADVICE = "It is kept: run a program that can read it, or restore a damaged one from a backup. " +
   "To delete the state and start afresh, remove it from the snapshot store"
 
+/** Finds and restores the state with which a process starts after a failover, a wake or a restart of the cluster. */
 export class Recall {
   readonly #core: Core
   readonly #formerCallers: FormerCallers
@@ -164,7 +169,10 @@ export class Recall {
     this.ahead = new ReadAhead(core.parts.nowMs, PREFETCH_TTL_MS)
   }
 
-  /** Whether a cached process with this name is likely to start on this node, and so to need its row. */
+  /**
+   * Whether a process with this name is likely to start on this node and to load its state from the store, so that
+   * prefetching its row pays off.
+   */
   needsRow(sworm: string, name: string, isHere: boolean): boolean {
     const { placing, parts: { node, processes } } = this.#core
     const hosted = processes.hosted(sworm)
@@ -172,7 +180,10 @@ export class Recall {
     return type !== undefined && (isHere || placing.home(hosted!, name, type.name)?.id === node.id)
   }
 
-  /** Starts to prefetch the row while the name's record is being read, if this node `needsRow`. */
+  /**
+   * Starts to prefetch the process's row from the snapshot store while the name's record is being read, if `needsRow`
+   * returns `true`.
+   */
   readAhead(sworm: string, name: string, isHere: boolean): void {
     if (!this.needsRow(sworm, name, isHere)) return
     const loaded = Deferred.makeUnsafe<LoadedRow | undefined, StoreRequestFailure>()
@@ -245,10 +256,11 @@ export class Recall {
     const gatherAll = Effect.flatMapEager(this.#gathering.fetchParked(slot, epoch), withParked)
     const recovered = Effect.map(gatherAll, (gathered): Recovery => {
       const { failure, stored: row } = gathered
-      // The row of a cached process is authoritative. Its replicas only replace a row that is missing or damaged.
+      // If the stored row is the process's source of truth, or has collections, the row is used alone. Snapshots from
+      // replicas only replace a row that is missing or damaged.
       const isRowAuthoritative = row?.isComplete === true && row.head.version > 0 &&
         (isCached || row.head.collections.size > 0)
-      const found = this.#combine(
+      const found = this.#mergeSnapshots(
         sworm,
         name,
         spec.type,
@@ -284,8 +296,8 @@ export class Recall {
   }
 
   /**
-   * Returns the row's metadata, groups and aliases, unless the claim of the row's writer is at least as new. That claim
-   * may include changes that arrived while the store was unavailable.
+   * Returns the metadata, groups and aliases from the stored row, unless the registry entry of the node that wrote the
+   * row is at least as new. That entry may include changes that arrived while the store was unavailable.
    */
   #newerDetails({ name, sworm, view: { claims: [topClaim] } }: Slot, row: ProcessRow): ClaimDetails | undefined {
     const { details } = row.head
@@ -307,7 +319,8 @@ export class Recall {
     if (this.#rows === undefined || found === undefined || isUnread(found)) return Effect.succeed(recovery)
     const reason = isUndecodable(found) ? found.undecodable : found.skipped
     if (reason === undefined) return Effect.succeed(recovery)
-    // If the state is discarded, its logs and collections belong to the copy instead of the row.
+    // If the state is discarded, its logs and collections are removed from the process's row, because they now belong
+    // to the saved copy.
     const headAfter = (head: RowHead, key: string): RowHead => ({
       ...head,
       setAside: union(head.setAside, [key]),
@@ -329,14 +342,14 @@ export class Recall {
   }
 
   /**
-   * Whether any node may have a snapshot: the type has the snapshot option, or a leaving node has entrusted its state
-   * to replicas.
+   * Whether any node may have a snapshot of the process. That is so if its type has the snapshot option, or if a
+   * leaving node has handed the state to replicas.
    */
   #mayHaveReplicas(slot: Slot, spec: Spec): boolean {
     return this.takesSnapshots(slot.sworm, spec) || this.listedReplicas(slot).length > 0
   }
 
-  /** Returns the replica nodes that the claims of a name list. */
+  /** Returns the replica nodes that the registry entries (claims) of a name list. */
   listedReplicas({ view }: Slot): ReadonlyArray<SectionId> {
     return view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? [])
   }
@@ -344,7 +357,7 @@ export class Recall {
   /**
    * Returns the stored state of a name that is registered again after a restart of the whole cluster. Fails if the
    * store doesn't respond, because a new process would overwrite the stored state. `storedEnd` is the deletion that the
-   * record of a durable name contains, if any.
+   * name store has recorded for this name, if any.
    */
   stored(sworm: string, name: string, spec: Spec, storedEnd?: RowEnd): Effect.Effect<StoredState, Unavailable> {
     const unavailable = ({ detail, isDamaged }: StoreRequestFailure): Unavailable =>
@@ -364,8 +377,9 @@ export class Recall {
         base: rows.baseOf(process, found)
       }
       if (found === undefined || isEmptyRow(found)) return Effect.succeed(freshStart)
-      // The row of a deleted process is still there if its erasure has failed. It is erased now, because once the
-      // tombstone is gone, a failover would mistake it for the state of the new registration.
+      // If the stored row belongs to a deleted process, its erasure has failed, so the row is erased now. Otherwise,
+      // once the registry has forgotten the deletion, a failover would mistake the row for the state of the new
+      // registration.
       const isDeleted = storedEnd !== undefined &&
         (found.head.version === 0 ? found.epoch <= storedEnd.epoch : sharesRegistration(found, storedEnd.registrations))
       if (isDeleted || isTombed(found, this.#core.parts.directory.view(sworm, name))) {
@@ -379,7 +393,7 @@ export class Recall {
         const detail = `it was stored by a "${found.type}", and its name is registered as a "${spec.type}" now`
         this.#core.reports.emit({ _tag: "StateDropped", ref, detail })
       }
-      const recalled = this.#combine(sworm, name, spec.type, { found: [found], stored: found }, [])
+      const recalled = this.#mergeSnapshots(sworm, name, spec.type, { found: [found], stored: found }, [])
       if (isUndecodable(recalled)) return Effect.fail({ detail: recalled.undecodable, isDamaged: true })
       return Effect.succeed({ ...freshStart, recalled, mayRunElsewhere: !isClusterWhole(this.#core.parts.members) })
     }).pipe(Effect.mapError(unavailable))
@@ -404,7 +418,7 @@ export class Recall {
   }
 
   /** Merges the last states of independent instances into one state. */
-  #combine(
+  #mergeSnapshots(
     sworm: string,
     name: string,
     type: string,
@@ -415,21 +429,27 @@ export class Recall {
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
     const view = directory.view(sworm, name)
-    // Only an explicit deletion invalidates a stored state. Neither an exceeded restart limit nor the late tombstone of
-    // an earlier registration does.
+    // A stored row stays valid if a registry entry still continues its state history, even if a tombstone covers the
+    // row. Only an explicit deletion may invalidate a stored state, not an exceeded restart limit or the late tombstone
+    // of an earlier registration.
     const isLineageClaimed = (candidate: Snapshot): boolean =>
       held.some(({ claim }) => claim.continuity === candidate.continuity)
     const isValid = (candidate: Snapshot): boolean =>
       candidate === stored ? !isTombed(stored, view) || isLineageClaimed(candidate) : candidate.epoch > view.endedEpoch
-    const usable = lineages(found.filter((candidate) => isValid(candidate) && candidate.type === type))
+    const usableSnapshots = lineages(found.filter((candidate) => isValid(candidate) && candidate.type === type))
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined
     let merged: InstanceImage | undefined
     let includedSnapshots: Snapshots = []
     let undecodable: UndecodableSnapshot | undefined
-    // The order matters: within one lineage, the default conflict resolution prefers the first state.
-    const inOrder = hosted.implementation?.resolveConflict === undefined ? storedFirst(usable, stored) : usable
-    for (const candidate of isRowAuthoritative && stored?.type === type && isValid(stored) ? [stored] : inOrder) {
+    // Without `resolveConflict`, the stored row comes first, because the default conflict resolution prefers the first
+    // of two states with the same history.
+    const orderedSnapshots = hosted.implementation?.resolveConflict === undefined
+      ? storedFirst(usableSnapshots, stored)
+      : usableSnapshots
+    for (
+      const candidate of isRowAuthoritative && stored?.type === type && isValid(stored) ? [stored] : orderedSnapshots
+    ) {
       const side = decodeSide(hosted, candidate, momentOf(this.#core.parts))
       if (isUndecodableSide(side)) undecodable ??= side
       else {
@@ -437,7 +457,8 @@ export class Recall {
           ? side
           : mergeImages({ type: hosted, sworm, name }, merged, side, (text) =>
             this.#core.reports.warnAbout({ sworm, name }, text))
-        // Within one lineage, the dropped state may just be an earlier snapshot, which is no loss to report.
+        // A dropped state is not reported if both states have the same history (`continuity`), because it may just be
+        // an earlier snapshot.
         const isCombined = next !== merged && next !== side
         if (merged !== undefined && (isCombined || merged.continuity !== side.continuity)) {
           reportDropped(this.#core, { type: hosted, sworm, name }, [merged, side], next)
@@ -450,9 +471,9 @@ export class Recall {
         merged = next
       }
     }
-    const [newest] = usable
+    const [newest] = usableSnapshots
     if (newest === undefined) return undefined
-    const after = withMergedStates(newest.after, includedStatesOf(usable, held))
+    const after = withMergedStates(newest.after, includedStatesOf(usableSnapshots, held))
     if (undecodable !== undefined && (!skipUndecodable || merged === undefined)) {
       return { ...undecodable, found: { after, epoch: newest.epoch } }
     }
@@ -471,8 +492,8 @@ export class Recall {
       isComplete: newest.isComplete,
       isAheadOfStore: this.#rows !== undefined && !includedSnapshots.every(isStored),
       after,
-      merged: usable.flatMap(finalClaimOf),
-      handledTables: [...new Set([...usable, ...includedSnapshots])].map((candidate) => ({
+      merged: usableSnapshots.flatMap(finalClaimOf),
+      handledTables: [...new Set([...usableSnapshots, ...includedSnapshots])].map((candidate) => ({
         table: () => this.#formerCallers.tableOf(candidate),
         includesResponses: includedSnapshots.includes(candidate)
       })),

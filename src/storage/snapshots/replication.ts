@@ -40,6 +40,7 @@ interface AvoidedNode {
   readonly isFull: boolean
 }
 
+/** Selects the replicas of this node's processes, and sends the snapshots to them. */
 export class SnapshotReplication {
   readonly #core: Core
   readonly #sharing: StoreSharing
@@ -113,7 +114,10 @@ export class SnapshotReplication {
     return chosenReplicas
   }
 
-  /** Fills up a selection that is too short with the current replicas, since the shortage of nodes may be temporary. */
+  /**
+   * Adds the process's current replicas to a selection that has too few nodes, since the shortage of nodes may be
+   * temporary.
+   */
   #padWithCurrentReplicas(process: LocalProcess, chosenReplicas: ReadonlyArray<SectionId>): ReadonlyArray<SectionId> {
     const { members, node } = this.#core.parts
     const listedNodes = extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes ?? []
@@ -153,15 +157,15 @@ export class SnapshotReplication {
   }
 
   /**
-   * Raises the epoch of a live process above the epoch that a replica has promised to a failover. Returns `false` if
-   * another node's claim outranks this node's. A process that is being moved keeps the epoch under which it was
-   * offered, because a higher epoch would void the offer while the claim is released. Its next holder replicates it
-   * again.
+   * Raises the epoch of a running process above `promised`, the epoch below which a replica has promised a failover to
+   * reject snapshots. Returns `false` if another node's instance outranks this one. A process that is being moved keeps
+   * its epoch, because a higher epoch would invalidate the move while this node releases the process. The target node
+   * replicates the process again.
    */
   #raiseEpoch(process: LocalProcess, promised: number): boolean {
     const { name, status, sworm } = process
-    // A frozen process with a running call does get a new epoch: the call may wait for this snapshot, and the move
-    // waits for the call.
+    // A frozen process is skipped unless a call is running. With a running call, the process needs the new epoch: the
+    // call may wait for this snapshot, and the move waits for the call.
     if (status === "closed" || (status === "frozen" && process.isFree)) return true
     const { directory, node } = this.#core.parts
     const claim = this.#core.names.claimOf(process)
@@ -172,8 +176,8 @@ export class SnapshotReplication {
   }
 
   /**
-   * Lists the replicas of a committed snapshot in the claim, so that former replicas drop their snapshots. Returns
-   * `false` if the claim's epoch has changed since the snapshot.
+   * Lists the replicas of a committed snapshot in the process's registry entry (claim), so that former replicas drop
+   * their snapshots. Returns `false` if the process's epoch has changed since the snapshot.
    */
   list(process: LocalProcess, { after, epoch, seq }: Snapshot, nodes: ReadonlyArray<SectionId>): boolean {
     const claim = this.#core.names.claimOf(process)

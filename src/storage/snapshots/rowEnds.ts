@@ -1,4 +1,7 @@
-/** Replaces the row of a deleted process by a small row without data, and removes the row's items. */
+/**
+ * Replaces the row of a deleted process in the snapshot store by a small row without data, and removes the items that
+ * belong to the row.
+ */
 import { Effect, Schedule } from "effect"
 import type { Core } from "../../node/core.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
@@ -14,22 +17,28 @@ import type { Generations } from "../../protocol/rules/collections.ts"
 import { sweepRow } from "./housekeeping.ts"
 import type { WrittenName } from "../../NameStore.ts"
 
-/** The maximum number of reads in one attempt, since an outdated instance may keep rewriting the row. */
+/**
+ * The maximum number of reads in one attempt to replace a stored row, since an outdated instance may keep rewriting the
+ * row.
+ */
 export const MAX_READS = 8
 /**
- * The commit that ends a life is retried under the same id, so that a lost response leaves no doubt about who has
- * deleted the process.
+ * The retries of the transaction that deletes a durable process. They use the same commit id, so that a lost response
+ * leaves no doubt about who has deleted the process.
  */
-const END_RETRY_POLICY = { times: 2, schedule: Schedule.spaced(50) }
+const DELETION_RETRY_POLICY = { times: 2, schedule: Schedule.spaced(50) }
 
-/** Whether the process of a claim may have a row. */
+/** Whether the process of a registry entry (claim) may have a row in the snapshot store. */
 export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolean =>
   parts.hasSnapshotStore && claim.mode !== "adopted" && (extrasOf(claim).replicas !== undefined ||
     parts.processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")?.options.snapshot !== undefined)
 
 type OwnedItems = { readonly keys: ReadonlyArray<string>; readonly collections: Generations }
 
-/** Returns the items of a row, including those of the states that `reset` has set aside. */
+/**
+ * Returns the separately stored items (responses, logs and collections) of a process's row, including those of the
+ * undecodable states that `reset` has saved as copies.
+ */
 export const itemsOf = Effect.fnUntraced(
   function* (rows: RowStore, process: NamedProcess, base: RowBase): Effect.fn.Return<OwnedItems, StoreRequestFailure> {
     const bases = [base]
@@ -46,8 +55,8 @@ export const itemsOf = Effect.fnUntraced(
 )
 
 /**
- * Replaces the row of `base` by an empty row, and removes its items. Returns the base for the next commit, or
- * `undefined` if the store has rejected this one.
+ * Replaces the stored row that `base` describes by an empty row, and removes the old row's items. Returns the base for
+ * the next commit, or `undefined` if the store has rejected this commit.
  */
 export const commitEmpty = Effect.fnUntraced(function* (
   rows: RowStore,
@@ -71,8 +80,8 @@ export const commitEmpty = Effect.fnUntraced(function* (
 })
 
 /**
- * Commits a deletion over `base`, together with the name's `record` if it has a life. The result is as for
- * `commitEmpty`.
+ * Commits the deletion of a process, provided that the store still has the row `base`. If the name's `record` is given,
+ * the same transaction writes it. The result is as for `commitEmpty`.
  */
 export const commitEnd = (
   { parts: { node, wallMs } }: Core,
@@ -87,7 +96,7 @@ export const commitEnd = (
     const row = Rows.endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
     const items = rows.transactions === undefined ? [] : [sweepRow(process, id, wallMs())]
     const committed = commitEmpty(rows, process, base, row, { items, record })
-    return record === undefined ? committed : Effect.retry(committed, END_RETRY_POLICY)
+    return record === undefined ? committed : Effect.retry(committed, DELETION_RETRY_POLICY)
   })
 
 /**

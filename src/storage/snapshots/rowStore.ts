@@ -46,18 +46,21 @@ import * as Plain from "../../util/plain.ts"
 import { Port } from "../../util/port.ts"
 import { indexWrites } from "./indexEntries.ts"
 
-/** The maximum number of attempts to load a row whose blocks other nodes replace during the read. */
+/**
+ * The maximum number of attempts to load a process's row if other nodes replace its blocks of remembered responses
+ * during the read.
+ */
 const MAX_LOAD_ATTEMPTS = 3
 const CONCURRENCY = { concurrency: 16 }
-/** How long a commit with items may continue after its process or its node has stopped. */
+/** How long a commit that writes items besides the row may continue after its process or its node has stopped. */
 const GRACE_MS = 1000
 const NONE: ReadonlyArray<never> = []
 
 export interface RowChange {
   readonly snapshot: Snapshot
-  /** The new head. `RowStore` sets its `version` and `garbage`. */
+  /** The new row's header. `RowStore` sets its `version` and `garbage`. */
   readonly head: RowHead
-  /** The items that the row needs. Without transactions, their keys must be new. */
+  /** The separately stored items that the row refers to. Without transactions, their keys must be new. */
   readonly items: ReadonlyArray<ItemWrite>
   /** Items that must not be written unless the row is, such as the parts of logs. */
   readonly parts: ReadonlyArray<ItemWrite>
@@ -72,9 +75,9 @@ export interface Committed {
   readonly hasParts: boolean
 }
 
-/** A row whose blocks of older responses have been loaded. */
+/** A process's stored row, together with its older remembered responses, which are stored in separate blocks. */
 export interface LoadedRow extends ProcessRow {
-  /** The item keys of those blocks. */
+  /** The store keys of the blocks of remembered responses. */
   readonly blocks: ReadonlyArray<string>
 }
 
@@ -86,16 +89,22 @@ const orEmpty = <A>(read: () => ReadonlyArray<A>): ReadonlyArray<A> => orUndefin
 
 const removalOf = (key: string): ItemWrite => [key, undefined]
 
-const TRASH_MAX = 10_000
+const MAX_QUEUED_SWEEP_TASKS = 10_000
 
-/** The request that replaces a row. It builds its strings on demand, since only a late or failed write needs them. */
+/**
+ * The store request that replaces a process's row. Its descriptions are built on demand, since only a late or failed
+ * write needs them.
+ */
 class RowWrite implements DescribedOperation<boolean, unknown> {
   readonly isWrite = true
   readonly #rows: RowStore
   readonly #process: NamedProcess
   readonly #base: RowBase
   readonly #change: RowChange
-  /** The head as it is stored, with its version and its garbage. */
+  /**
+   * The row's header as it is stored, with its version and the keys of the unused items that remain to be removed
+   * (`garbage`).
+   */
   readonly head: RowHead
 
   constructor(rows: RowStore, process: NamedProcess, base: RowBase, change: RowChange) {
@@ -122,7 +131,10 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
     return `${this.#rows.isFenced ? this.#change.snapshot.epoch : ""} ${keyOf(sworm, name)}`
   }
 
-  /** A periodic snapshot doesn't wait for a slow store, because its replicas must get the next one. */
+  /**
+   * Whether the commit keeps waiting for a slow store. A periodic snapshot doesn't wait, because that would delay the
+   * next snapshot to the replicas.
+   */
   get isAwaited(): boolean {
     return this.#change.snapshot.isComplete
   }
@@ -169,14 +181,18 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
 const toCommitResult = (isWritten: boolean, { head }: RowWrite): RowCommitted =>
   Exit.succeed(isWritten ? { head, hasParts: true } : undefined)
 
+/**
+ * Reads and conditionally replaces the rows of processes in the snapshot store. A row is a process's stored snapshot
+ * with a header.
+ */
 export class RowStore {
   readonly requests: StoreRequests
   readonly cache: PageCache = new PageCache()
   /** The sweeper tasks that this node's commits have stored. This queue saves the sweeper from searching for them. */
-  readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(TRASH_MAX))
+  readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(MAX_QUEUED_SWEEP_TASKS))
   /** Opens when the store may have tasks for the sweeper that are not in `trash`. */
   readonly hasSweepTasks: Latch.Latch = Latch.makeUnsafe(false)
-  /** Is called with the sworm of each damaged row. */
+  /** Is called with the id of the sworm whenever a stored row can't be decoded. */
   readonly onDamaged: Port<(sworm: string) => void> = new Port()
   /** Returns an effect that must succeed before a row with this head is replaced, or `undefined` if none is needed. */
   readonly beforeCommit: Port<(sworm: string, head: RowHead) => Effect.Effect<void, StoreRequestFailure> | undefined> =
@@ -211,8 +227,9 @@ export class RowStore {
   // ---- reading
 
   /**
-   * Reads a row without its older responses, and sets the fence that `over` demands. If `prefetched` is given, it is
-   * used instead of a request to the store.
+   * Reads a process's row without its older remembered responses. If `over` demands a fence, the read also makes the
+   * store reject the writes of outdated instances. If `prefetched` is given, it is used instead of a request to the
+   * store.
    */
   read({ name, sworm }: NamedProcess, over?: Precondition, prefetched?: StoredParts["row"]): RowRead<ProcessRow> {
     const { requests } = this
@@ -240,7 +257,8 @@ export class RowStore {
   }
 
   /**
-   * Restores the collections of a row whose head is lost, because the row was damaged or written by an earlier release.
+   * Restores the list of collections of a stored row whose header is lost, because the row was damaged or written by an
+   * earlier release.
    */
   withCollections<Row extends Pick<ProcessRow, "continuity" | "head">>(
     process: NamedProcess,
@@ -253,7 +271,7 @@ export class RowStore {
     )
   }
 
-  /** Reads a row together with the blocks of its older responses. */
+  /** Reads a process's row together with the separately stored blocks of its older remembered responses. */
   load(process: NamedProcess, prefetched?: StoredParts["row"], attemptsLeft = MAX_LOAD_ATTEMPTS): RowRead<LoadedRow> {
     return Effect.flatMap(
       this.read(process, undefined, prefetched),
@@ -294,7 +312,10 @@ export class RowStore {
     return this.requests.run("read an item", (store) => store.get(ITEMS, key))
   }
 
-  /** Returns the base for replacing a row that has just been read. `before` is as for `preconditionOf`. */
+  /**
+   * Returns what a commit needs in order to replace a row that has just been read: the write's precondition, and the
+   * row's items. `before` is the precondition of the previous attempt, if any.
+   */
   baseOf(process: NamedProcess, row: ProcessRow | LoadedRow | undefined, before?: Precondition): RowBase {
     const head = row?.head ?? NO_HEAD
     const over = this.isFenced ? preconditionOf(row, before, this.#core.parts.wallMs()) : preconditionAfter(head)
@@ -312,7 +333,10 @@ export class RowStore {
 
   // ---- writing
 
-  /** Replaces the row of `base`. Returns `undefined` if the store rejects the commit because it has a different row. */
+  /**
+   * Replaces the stored row that `base` describes. Returns `undefined` if the store rejects the commit because it has a
+   * different row.
+   */
   commit(process: NamedProcess, base: RowBase, change: RowChange): RowCommitted {
     const hasCollections = base.head.collections.size + change.head.collections.size > 0
     return hasCollections ? this.#commitWithCollections(process, base, change) : this.#commit(process, base, change)
@@ -352,9 +376,10 @@ export class RowStore {
     if (!this.isFenced && ((yield* orMissing(this.read(process)))?.head.id ?? "") !== over.id) return undefined
     yield* this.writeItems(change.items)
     if (!(yield* this.requests.send(write))) return undefined
-    // If these writes fail, the next commit repeats them.
-    const followUpWrites = [...change.parts, ...head.garbage.map(removalOf)]
-    const isDone = followUpWrites.length === 0 || (yield* Effect.isSuccess(this.writeItems(followUpWrites)))
+    // The log parts and the removals of unused items follow the row. If these writes fail, the next commit repeats
+    // them.
+    const followUpItemWrites = [...change.parts, ...head.garbage.map(removalOf)]
+    const isDone = followUpItemWrites.length === 0 || (yield* Effect.isSuccess(this.writeItems(followUpItemWrites)))
     return { head: isDone ? { ...head, garbage: NONE } : head, hasParts: isDone }
   })
 

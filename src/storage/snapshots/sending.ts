@@ -16,13 +16,18 @@ import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
 const MIB = 1024 * 1024
 /** How long to wait for a replica's response. */
 const TIMEOUT_MS = 2000
-/** The timeout for a large state, which may have to wait for other states on a slow link. */
+/**
+ * How long to wait for a replica's response to a large state, which may have to wait for other states on a slow link.
+ */
 const LARGE_TIMEOUT_MS = 20_000
 /** The maximum total size of large states in flight to one node. Further states wait in a queue. */
 const MAX_IN_FLIGHT_MIB = 16
-/** Smaller states are always sent whole. */
+/** States below this size are always sent to replicas whole, never as a patch. */
 const MIN_PATCHED_BYTES = 16 * 1024
-/** The threshold for states with stored responses. It is lower, since their patches are small and already known. */
+/**
+ * The minimum size at which a state with remembered responses is sent as a patch. The limit is lower than for other
+ * states, since such patches are small and already known.
+ */
 const MIN_PATCHED_BYTES_WITH_RESPONSES = 1024
 /** The maximum size of a patch, as a fraction of its state's size. Beyond it, the whole state is sent. */
 const MAX_PATCH_RATIO = 0.5
@@ -50,6 +55,7 @@ export const sendingOf = (
   return { whole, changes: { sworm, name, snapshot: header, epoch: before.epoch, seq: before.seq, patch }, bytes }
 }
 
+/** Sends snapshots to replicas, as patches where possible, and limits the bytes in flight to each node. */
 export class SnapshotSender {
   readonly #requests: Requests
   readonly #inFlightPermits = new KeyedSemaphore(MAX_IN_FLIGHT_MIB)
@@ -80,7 +86,7 @@ export class SnapshotSender {
       ? this.#requests.ask(node, Method.patchParts, { ...changes, patch }, timeoutMs)
       : this.#requests.ask(node, Method.patch, { ...changes, patch }, timeoutMs)
     return Effect.matchEffect(sendPatch, {
-      // A replica that couldn't apply the patch gets the whole state, which needs no base.
+      // A replica that couldn't apply the patch gets the whole state, which doesn't depend on an earlier snapshot.
       onFailure: (error) => error.reason === "Died" ? sendWhole : Effect.fail(error),
       onSuccess: (reply) => reply.outcome === "no base" ? sendWhole : Effect.succeed(reply)
     })

@@ -1,6 +1,6 @@
 /**
- * Copies a stored state that no node can decode into an item, before `reset` lets its process overwrite the state. The
- * copy lets an operator recover from a mistaken reset, and stays until the process is deleted.
+ * Saves a copy of a stored state that no node can decode, before `reset` lets the process overwrite that state. The
+ * copy lets an operator recover from a mistaken reset, and stays in the snapshot store until the process is deleted.
  */
 import { Effect } from "effect"
 import { isEmptyRow } from "../../protocol/rules/rows.ts"
@@ -11,7 +11,10 @@ import type { LoadedRow, RowStore } from "./rowStore.ts"
 import { orMissing, type StoreRequestFailure } from "./storeRequests.ts"
 import type { NamedProcess } from "./storedAnswers.ts"
 
-/** The key contains a hash of the bytes, so a retry writes the same key, and a different state never overwrites it. */
+/**
+ * Returns the store key for the copy of an undecodable state. The key contains a hash of the bytes, so a retry writes
+ * the same key, and a different state never overwrites the copy.
+ */
 const keyOfCopy = ({ name, sworm }: NamedProcess, bytes: Uint8Array): string =>
   `unreadable ${(keyedHash([0, 0], 0, bytes, 0, bytes.length) >>> 0).toString(16)} ${sworm}/${name}`
 
@@ -26,7 +29,7 @@ export const setAside = (
 ): Effect.Effect<string | undefined, StoreRequestFailure> =>
   Effect.gen(function* () {
     const description = `keep a copy of "${process.name}" for its reset`
-    // A store returns no bytes for a record with a wrong checksum, so such a record can't be copied.
+    // A state with a wrong checksum can't be copied, because the store returns no bytes for it.
     const bytes = row === undefined
       ? yield* orMissing(requests.run(description, (store) => store.get(process.sworm, process.name)))
       : isEmptyRow(row)

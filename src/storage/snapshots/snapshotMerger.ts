@@ -1,7 +1,7 @@
 /**
  * Merges snapshots into a running process: those of a duplicate instance that died before the conflict was resolved
- * (hazard H23 in docs/internals/protocol.md), and the row that another instance has committed. A cached process merges
- * nothing, and loads the row instead.
+ * (hazard H23 in docs/internals/protocol.md), and the row that another instance has committed to the snapshot store. A
+ * process whose stored row is the source of truth merges nothing, and loads the row instead.
  */
 import { Effect } from "effect"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
@@ -44,12 +44,14 @@ import type { StoreSharing } from "./storeSharing.ts"
 const NO_CLAIMS: ReadonlyArray<never> = []
 
 /**
- * Whether a row of the process clearly has changes that this instance lacks. In unclear cases, the next commit decides.
+ * Whether the process's stored row clearly has changes that this instance lacks. In unclear cases, the result is
+ * `false`, and the next conditional write reveals any difference.
  */
 const isBehindRow = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow): boolean =>
   row.type === type.name && (sharesRegistration(row, claim.registrations) || row.continuity === claim.continuity) &&
   snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isCommitAmong(snapshots!.row.included, row.head)
 
+/** Merges the snapshots of other instances into a running process, or reloads the process from the snapshot store. */
 export class SnapshotMerger {
   readonly #core: Core
   readonly #finalStates: FinalStates
@@ -75,7 +77,10 @@ export class SnapshotMerger {
     )
   }
 
-  /** Returns the claims of dead duplicates whose states have not been merged into the instance on this node. */
+  /**
+   * Returns the registry entries (claims) of duplicate instances on dead nodes whose states have not been merged into
+   * the instance on this node.
+   */
   unmergedStates(slot: Slot): ReadonlyArray<Held> {
     if (slot.only !== undefined) return NO_CLAIMS
     const { name, sworm, view } = slot
@@ -94,7 +99,10 @@ export class SnapshotMerger {
     )
   }
 
-  /** Merges the changes that a dead duplicate had acknowledged. Returns whether this instance includes them now. */
+  /**
+   * Merges the changes that a duplicate instance on a dead node had acknowledged. Returns whether this node's instance
+   * includes those changes now.
+   */
   mergeDeadDuplicate(sworm: string, name: string, unmergedStates: HolderState): Effect.Effect<boolean> {
     const { directory, processes } = this.#core.parts
     const slot = directory.slot(sworm, name)
@@ -110,8 +118,8 @@ export class SnapshotMerger {
   }
 
   /**
-   * Merges the snapshots of dead duplicates into the process, and also those of `unableSender`, a node whose instance
-   * can't send its state.
+   * Merges the snapshots of duplicate instances on dead nodes into the process. `unableSender` is a live node whose
+   * instance can't send its state, so that its snapshots are merged, too.
    */
   merge(slot: Slot, unmergedStates: ReadonlyArray<Held>, unableSender?: SectionId): Effect.Effect<void> {
     const { name, sworm } = slot
@@ -151,7 +159,10 @@ export class SnapshotMerger {
     })
   }
 
-  /** Loads or merges the row that caused a commit to be rejected, unless the process's epoch has changed meanwhile. */
+  /**
+   * Loads or merges the stored row that caused a commit to be rejected, unless the process's epoch has changed
+   * meanwhile.
+   */
   reload(process: LocalProcess, rejectingRow: ProcessRow, resolution: "take" | "merge"): Effect.Effect<void> {
     const { epoch, name, snapshots, sworm } = process
     if (snapshots === undefined || !process.isMovable) return Effect.void
@@ -172,7 +183,10 @@ export class SnapshotMerger {
     return this.#core.operations.run(sworm, name, merge) ?? Effect.void
   }
 
-  /** Makes a frozen process continue from its row. Returns `false` if the row can't be read. */
+  /**
+   * Replaces the state of a frozen process by the state in the snapshot store. Returns `false` if that state can't be
+   * read.
+   */
   takeRow(process: LocalProcess): Effect.Effect<boolean> {
     return Effect.map(Effect.orElseSucceed(this.#rows!.load(process), () => undefined), (row) => {
       const claim = this.#core.names.claimOf(process)
@@ -181,7 +195,9 @@ export class SnapshotMerger {
     })
   }
 
-  /** Replaces the image of a frozen process and the details of its claim by those of its row, and raises its epoch. */
+  /**
+   * Replaces a frozen process's data, metadata, groups and aliases by those in its stored row, and raises its epoch.
+   */
   #loadFromRow(process: LocalProcess, claim: Claim, row: LoadedRow): UndecodableSnapshot | undefined {
     const { names, parts } = this.#core
     const { name, sworm, type } = process
@@ -189,8 +205,8 @@ export class SnapshotMerger {
     const side = decodeSide(type, row, momentOf(parts))
     if (isUndecodableSide(side)) return side
     const handled = decodeHandled(row.handled, parts.nowMs())
-    // Only the timers of the published claim count. Deferred timers come from commits, which the store has lost if its
-    // row has no agenda.
+    // If the row has no timers, only those in the published registry entry are used. Timers that this node hasn't
+    // published come from commits, which the store must have lost in that case.
     const claimed = parts.directory.entryAt(parts.node.section, sworm, name)?.claim?.extras?.timers ?? []
     mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
     applyHandled(parts, sworm, name, process, handled, { isComplete: false, isUnstored: true })
@@ -207,7 +223,7 @@ export class SnapshotMerger {
 
   /**
    * Freezes the process while `find` and `change` run, and replicates its state afterwards. If `change` needs a state
-   * that can't be decoded, the process steps down.
+   * that can't be decoded, this instance closes, so that a node that can decode the state takes over.
    */
   #whileFrozen<A>(
     process: LocalProcess,
@@ -223,10 +239,10 @@ export class SnapshotMerger {
         return process.lifecycle.isStopped && claim?.mode === "live" ? change(found, claim) : undefined
       }),
       Effect.timeoutOrElse({ duration: options.handoffTimeoutMs, orElse: () => Effect.undefined }),
-      Effect.flatMap((blockingFailure) => {
-        if (blockingFailure === undefined) return Effect.void
+      Effect.flatMap((decodingFailure) => {
+        if (decodingFailure === undefined) return Effect.void
         const text =
-          `"${name}" of "${sworm}" stops here, so that it does not overwrite a state: ${blockingFailure.undecodable}`
+          `"${name}" of "${sworm}" stops here, so that it does not overwrite a state: ${decodingFailure.undecodable}`
         reports.warnAbout(process, `${text}. It continues on a node that can read that state`, `steps down ${sworm}`)
         return this.#finalStates.exit(process, "unreadable")
       }),
@@ -250,18 +266,18 @@ export class SnapshotMerger {
   ): UndecodableSnapshot | undefined {
     const core = this.#core
     const { name, sworm, type } = process
-    const sides = others.map((other) => decodeSide(type, other, momentOf(core.parts)))
+    const decodedInstances = others.map((other) => decodeSide(type, other, momentOf(core.parts)))
     const isNeeded = (other: Snapshot): boolean =>
       type.implementation?.resolveConflict !== undefined || winsByDefault(other, claim, ahead.includes(other))
-    const blockingFailure = sides.find((side, at): side is UndecodableSnapshot =>
+    const decodingFailure = decodedInstances.find((side, at): side is UndecodableSnapshot =>
       isUndecodableSide(side) && isNeeded(others[at]!)
     )
-    if (blockingFailure !== undefined) return blockingFailure
+    if (decodingFailure !== undefined) return decodingFailure
     const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
     let { continuity } = claim
     let includedSnapshots: ReadonlyArray<Snapshot> = []
     for (const [at, other] of others.entries()) {
-      const theirs = sides[at]!
+      const theirs = decodedInstances[at]!
       const isBehind = includedSnapshots.length === 0 && ahead.includes(other)
       if (!isUndecodableSide(theirs)) {
         const survivor = mergeInto(core, process, { ...claim, continuity }, theirs, { isBehind })
@@ -280,7 +296,8 @@ export class SnapshotMerger {
         isUnstored: core.parts.hasSnapshotStore
       })
     }
-    // The new epoch must exceed all merged epochs, because an instance yields to a row with a higher epoch.
+    // The new epoch must exceed all merged epochs, because an instance gives up when it finds a stored row with a
+    // higher epoch.
     const epoch = Math.max(core.names.nextEpoch(sworm, name), ...others.map(({ epoch }) => epoch + 1))
     core.names.apply(sworm, name, { _tag: "Merge", epoch, continuity })
     return undefined

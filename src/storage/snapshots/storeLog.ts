@@ -1,7 +1,7 @@
 /**
- * The item by which nodes recognize a snapshot store. It has the store's id, and one random _ticket_ for each of the
- * last nodes that have started with the store. A copy of a store has the same id, but lacks the tickets that were drawn
- * from the original since.
+ * The item by which nodes recognize a snapshot store. The item has the store's id, and one random string, a _ticket_,
+ * from each of the last nodes that have started with the store. A copy of a store has the same id, but lacks the
+ * tickets that were added to the original since.
  */
 import { Effect } from "effect"
 import { ITEMS } from "../../model/rows/transactions.ts"
@@ -11,10 +11,13 @@ import type { StoreRequestFailure } from "./storeRequests.ts"
 const STORE_LOG_KEY = "store id"
 const MAX_TICKETS = 128
 
-/** The log is stored as `id count ticket…`, newest ticket first. A node announces the log up to its own ticket. */
+/**
+ * A snapshot store's id, and the random strings (tickets) that starting nodes have added to the store. The stored form
+ * is `id count ticket…`, newest ticket first. A node announces the log up to its own ticket.
+ */
 export interface StoreLog {
   readonly id: string
-  /** The number of tickets ever drawn. */
+  /** The number of tickets that have ever been added to the store. */
   readonly count: number
   readonly tickets: ReadonlyArray<string>
 }
@@ -26,14 +29,23 @@ export const parseStoreLog = (text: string): StoreLog => {
 
 export const formatStoreLog = ({ count, id, tickets }: StoreLog): string => [id, count, ...tickets].join(" ")
 
-/** Whether a log proves that an announced ticket is from another store. A ticket newer than the log proves nothing. */
+/**
+ * Whether this store's `log` proves that another node has written its announced ticket to a different store. A ticket
+ * that is newer than `log` proves nothing.
+ */
 export const contradicts = (log: StoreLog, { count, id, tickets: [ticket] }: StoreLog): boolean =>
   id !== log.id || (log.tickets[log.count - count] ?? ticket) !== ticket
 
-/** The suffix of tickets from releases that invalidate the indexes which a node lacks. Release 0.1.3 has no indexes. */
+/**
+ * The suffix of the tickets that a node writes if its release invalidates the indexes which its program lacks. Release
+ * 0.1.3 has no indexes, and writes no suffix.
+ */
 export const TICKET_MARK = "+"
 
-/** Whether all tickets after the first `count` are known to end with `TICKET_MARK`. */
+/**
+ * Whether all tickets after the first `count` are known to end with `TICKET_MARK`, so that no node of release 0.1.3 has
+ * started since.
+ */
 export const areMarkedAfter = (log: StoreLog | undefined, count: number): boolean => {
   const laterCount = Math.max(0, (log?.count ?? 0) - count)
   return laterCount === 0 ||
@@ -46,7 +58,9 @@ export const readStoreLog = ({ requests }: RowStore): Effect.Effect<StoreLog | u
     (bytes) => bytes && parseStoreLog(new TextDecoder().decode(bytes))
   )
 
-/** Adds a ticket to the log unless it is already there, and returns the log up to that ticket. */
+/**
+ * Adds this node's random ticket to the store's log unless it is already there, and returns the log up to that ticket.
+ */
 export const drawTicket = (rows: RowStore, ticket: string): Effect.Effect<StoreLog, StoreRequestFailure> =>
   Effect.gen(function* () {
     for (let rejectedCount = -1;;) {

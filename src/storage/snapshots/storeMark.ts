@@ -1,17 +1,23 @@
 /**
- * The mark in a snapshot store, which says which cluster uses the store. `storeUse.ts` renews the mark, and
- * `oneBackend.ts` reads it when a node starts.
+ * The _mark_ is a heartbeat entry in a snapshot store, which says which cluster uses the store. `storeUse.ts` renews
+ * the mark, and `oneBackend.ts` reads it when a node starts.
  */
 import { Effect } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 
-/** The key of the mark. Its sworm is empty, so it can't collide with the key of a process. */
+/**
+ * The store key of the entry that says which cluster uses the store. The key's sworm is empty, so it can't collide with
+ * the key of a process.
+ */
 export const MARK_KEY = ["", "used by cluster"] as const
 export const MARK_TIMEOUT_MS = 2000
 export const RENEW_MS = 5000
-/** A mark expires this long after its last renewal, for example after a crash of the whole cluster. */
+/**
+ * A cluster stops counting as the user of a store this long after its last heartbeat, for example after all its nodes
+ * have crashed.
+ */
 export const EXPIRY_MS = 20_000
 
 export interface StoreMark {
@@ -19,7 +25,7 @@ export interface StoreMark {
   readonly node: string
   /** Time of writing, in ms since 1970. */
   readonly atMs: number
-  /** The writer's backend. Marks written by 0.1.3 and earlier lack this field. */
+  /** The backend of the node that wrote this entry. Releases up to 0.1.3 don't write this field. */
   readonly backend?: string | undefined
 }
 
@@ -28,7 +34,10 @@ export const ageOfMark = (mark: StoreMark | undefined, wallMs: number): number =
 
 export const encodeMark = (mark: StoreMark): Uint8Array => new TextEncoder().encode(JSON.stringify(mark))
 
-/** A damaged mark counts as missing, so that it is written anew. */
+/**
+ * Reads the entry that says which cluster uses the store. A damaged entry counts as missing, so that it is written
+ * again.
+ */
 export const readMark = (store: SnapshotStore): Effect.Effect<StoreMark | undefined, SnapshotStoreError> =>
   store.get(...MARK_KEY).pipe(
     Effect.map((bytes) => bytes && orUndefined(() => decode(bytes))),

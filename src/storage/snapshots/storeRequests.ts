@@ -15,15 +15,20 @@ const TIMEOUT_MS = 2000
 /** The failure of a request to the store. What the store contains afterwards is unknown. */
 export interface StoreRequestFailure {
   readonly detail: string
-  /** The reason for the lockout, if another cluster uses the store. */
+  /**
+   * The reason why this cluster must not use the store, if the request failed because another cluster uses the store.
+   */
   readonly refused?: string
   /** Whether the store has returned something other than a snapshot, or has reported that the snapshot is damaged. */
   readonly isDamaged?: boolean
-  /** The row itself, if only its stored responses are damaged. */
+  /** The process's decoded row, if only its separately stored responses are damaged. */
   readonly row?: ProcessRow
 }
 
-/** Treats a damaged row as missing. That is safe if the process is running with its state in memory, or was reset. */
+/**
+ * Makes a read treat damaged data as missing. That is safe if the process is running with its state in memory, or was
+ * reset.
+ */
 export const orMissing = <A>(
   read: Effect.Effect<A, StoreRequestFailure>
 ): Effect.Effect<A | undefined, StoreRequestFailure> =>
@@ -34,6 +39,7 @@ export interface DescribedOperation<A, E> extends TimedOperation<A, E> {
   readonly what: string
 }
 
+/** Runs requests to the snapshot store with a time limit, and logs their failures. */
 export class StoreRequests {
   readonly use: StoreUse
   readonly #core: Core

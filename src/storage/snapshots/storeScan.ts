@@ -1,4 +1,7 @@
-/** Reads the rows of a sworm and their entries from a store, page by page. It needs no node, and changes nothing. */
+/**
+ * Reads the stored states of a sworm and their collections from a snapshot store, page by page. These functions need no
+ * running node, and change nothing.
+ */
 import { Effect, Option, Result, Stream } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"
 import { SnapshotStoreError } from "../../SwormError.ts"
@@ -46,7 +49,7 @@ export const scanned = ([name, bytes]: RangeEntry): ScannedRow => ({ name, row: 
 
 const isDamagedOrNonEmpty = ({ row }: ScannedRow): boolean => row === undefined || !isEmptyRow(row)
 
-/** Restores the collections of a row that an earlier release has written. */
+/** Restores the list of collections for a stored row that an earlier release has written without that list. */
 const restoreCollections =
   (store: SnapshotStore, sworm: string) => ({ name, row }: ScannedRow): StoreRead<ScannedRow> =>
     row?.head.version !== 0 ? Effect.succeed({ name, row }) : Effect.map(
@@ -109,7 +112,7 @@ export const scanEntries = (
 export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<string> =>
   [...head.collections.keys()].filter((name) => !isExpiring(name))
 
-/** Decodes the state of a row, or says why that fails. */
+/** Decodes the state in a process's stored row, or returns the reason why that fails. */
 export const stateIn = (
   row: Pick<ProcessRow, "state" | "type"> | undefined,
   type: HostedType | undefined

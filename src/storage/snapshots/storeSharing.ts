@@ -3,8 +3,9 @@
  * in its store and announces it (`storeLog.ts`), and the other nodes look for that ticket in their own stores. If the
  * store loses a node's ticket, for example in a database failover, the node draws a new one.
  *
- * Only with a shared store is an `"eachCall"` process _cached_: its row has every change that it has acknowledged, so
- * it loads the row instead of merging states, and needs no replicas.
+ * Only with a shared store is an `"eachCall"` process _cached_, which means that its stored row is the source of truth.
+ * The row has every change that the process has acknowledged, so the process loads the row instead of merging states,
+ * and needs no replicas.
  */
 import { Deferred, Effect, Schedule, Semaphore } from "effect"
 import type { HostedType } from "../../model/hosted/hosted.ts"
@@ -22,25 +23,33 @@ import type { StoreRequestFailure } from "./storeRequests.ts"
 
 const RETRY_MS = 1000
 /**
- * The placeholder that a node announces while the store is unavailable. It counts as a valid ticket, or a start during
- * an outage would weaken the guarantees on all nodes.
+ * What a node announces instead of its ticket (the random string that identifies its store) while the store is
+ * unavailable. The placeholder counts as a valid ticket, or a start during an outage would weaken the guarantees on all
+ * nodes.
  */
 const PENDING_TICKET = ""
 
+/**
+ * Determines whether the hosts of a sworm share one snapshot store, by looking for each host's random ticket in this
+ * node's store.
+ */
 export class StoreSharing {
   readonly #core: Core
   readonly #rows: RowStore | undefined
   #log: Tickets.StoreLog | undefined
-  /** The number of the newest ticket that was announced before the log was last read. */
+  /**
+   * The number of the newest ticket that another node had announced before this node last read the store's list of
+   * tickets.
+   */
   #expectedTicketCount = 0
-  /** The number of reads of the log that are running or waiting. */
+  /** The number of running or waiting reads of the store's list of tickets. */
   #pendingReadCount = 0
   readonly #readLock = Semaphore.makeUnsafe(1)
-  /** Completes when the first attempt to draw a ticket has ended. */
+  /** Completes when this node's first attempt to write its ticket to the store has succeeded or failed. */
   #firstAttempt: Deferred.Deferred<void> | undefined
   /**
-   * The tickets of hosts that use another store, by sworm. This store may lack their changes, even after they have
-   * left.
+   * For each sworm, the announced tickets of the hosts that use another store. This node's store may lack the changes
+   * of those hosts, even after they have left.
    */
   readonly #foreignTickets = new Map<string, Map<SectionId, string>>()
   /** Caches the lists of hosts that are known to share the store. */
@@ -51,7 +60,10 @@ export class StoreSharing {
     this.#rows = rows?.isFenced === true ? rows : undefined
   }
 
-  /** Draws and announces this node's ticket. If the store is unavailable, the attempts continue in the background. */
+  /**
+   * Writes a random ticket to the snapshot store and announces it, so that other nodes can check that they use the same
+   * store. If the store is unavailable, the attempts continue in the background.
+   */
   readonly announce: Effect.Effect<void> = Effect.suspend(() => {
     if (this.#rows === undefined) return Effect.void
     if (this.#firstAttempt !== undefined) return Deferred.await(this.#firstAttempt)
@@ -80,23 +92,26 @@ export class StoreSharing {
   }
 
   /**
-   * Whether all hosts of a sworm use this store. The nodes of the claims in `held` must do so, too, even if they are
-   * dead. A node of an earlier release announces no ticket, and so doesn't count as sharing.
+   * Whether all hosts of a sworm use this node's snapshot store. The nodes of the registry entries in `held` must do
+   * so, too, even if they are dead. A node of an earlier release doesn't say which store it uses, and so doesn't count
+   * as sharing.
    */
   isShared(sworm: string, held: ReadonlyArray<Held> = []): boolean {
     return !this.isDivided(sworm) && this.#isSharedNow(sworm, held)
   }
 
   /**
-   * Whether a host is known to have had another store. While tickets are missing, a sworm is neither shared nor
-   * divided.
+   * Whether a host of the sworm is known to have used another snapshot store. While some host hasn't said which store
+   * it uses, both this method and `isShared` return `false`.
    */
   isDivided(sworm: string): boolean {
     const foreignHosts = this.#foreignTickets.get(sworm)
     if (foreignHosts === undefined) return false
     for (const [section, text] of foreignHosts) {
       const { id, tickets: [ticket] } = Tickets.parseStoreLog(text)
-      // A dead node can't replace a ticket that the store has lost. Its own names are still compared by their claims.
+      // A dead node whose ticket has this store's id no longer counts as using another store: the store may have lost
+      // the ticket, and a dead node can't write a new one. `isShared` still checks that node for the names in its
+      // registry entries.
       const isLost = id === this.#log!.id && this.#core.parts.members.isGone(section)
       if (isLost || this.#log!.tickets.includes(ticket!)) foreignHosts.delete(section)
       else this.#recordForeignTicket(foreignHosts, section)
@@ -105,8 +120,8 @@ export class StoreSharing {
   }
 
   /**
-   * Records the ticket of a host that seems to use another store. Each new ticket triggers another read of the log,
-   * since this store may merely have lost writes.
+   * Records the ticket of a host that seems to use another store. Each new ticket makes this node read the store's list
+   * of tickets again, since this store may merely have lost writes.
    */
   #recordForeignTicket(foreignHosts: Map<SectionId, string>, section: SectionId): void {
     const text = this.#ticketOf(section)
@@ -158,13 +173,17 @@ export class StoreSharing {
     return foreignHosts.length === 0 && announcements.length === nodes.length
   }
 
-  /** Reads the log again. A new ticket counts as valid during the read, so that a joining node doesn't delay writes. */
+  /**
+   * Reads the store's list of tickets again. A joining node's new ticket counts as valid during the read, so that the
+   * join doesn't delay writes.
+   */
   readLog(expectedCount = 0): void {
     if (this.#log === undefined) return
     this.#pendingReadCount++
     const attempt = Effect.flatMap(Tickets.readStoreLog(this.#rows!), (log) => {
       if (log?.id !== this.#log!.id) return Effect.void
-      // The store has lost tickets, so their numbers will be drawn again.
+      // If the store has lost tickets, no particular number is expected any more, because their numbers will be used
+      // again.
       if (log.count < this.#log!.count) this.#expectedTicketCount = 0
       const ownTicket = Tickets.parseStoreLog(String(this.#ticketOf(this.#core.parts.node.section)))
       if (log.count < ownTicket.count || Tickets.contradicts(log, ownTicket)) return this.#draw()
@@ -180,22 +199,26 @@ export class StoreSharing {
     }))
   }
 
-  /** Whether the processes of a type are cached once the store is shared. */
+  /**
+   * Whether the stored row is the source of truth for processes of this type, provided that all hosts share the store.
+   */
   canCache({ implementation, options }: HostedType): boolean {
     return this.#rows !== undefined && options.snapshot?.everyMs === 0 && implementation?.resolveConflict === undefined
   }
 
   /**
-   * Whether the processes of a type are cached. A type with collections always is, whatever is known about the other
-   * hosts, because replicas don't have the entries of collections.
+   * Whether the stored row is the source of truth for processes of this type. That always holds for a type with
+   * collections, whatever is known about the other hosts, because replicas don't have the entries of collections.
    */
   caches(sworm: string, type: HostedType, held: ReadonlyArray<Held> = []): boolean {
     return this.canCache(type) && (this.isShared(sworm, held) || collectionsOf(type.declared).size > 0)
   }
 
   /**
-   * Whether a process is cached. That also holds if it has stored entries (responses that overflow its state become
-   * entries, too), or if it has a life, which can only begin in a store that all hosts share.
+   * Whether the stored row is the source of truth for this process, so that its state in memory is only a cache. Apart
+   * from the cases of `caches`, that holds if the process has collection entries, which include responses that overflow
+   * its state. It also holds if a transaction has registered the process (`hasLife`), which requires a store that all
+   * hosts share.
    */
   isCached(process: LocalProcess): boolean {
     const { snapshots, sworm, type } = process
@@ -205,7 +228,7 @@ export class StoreSharing {
       snapshots.storage.hasLife(process)
   }
 
-  /** Whether all present hosts could read the entries that a process writes. */
+  /** Whether all present hosts could read the collection entries that this process writes. */
   canStoreEntries(process: LocalProcess): boolean {
     return this.isCached(process) && this.#isSharedNow(process.sworm, [])
   }

@@ -1,8 +1,8 @@
 /**
  * Guards a snapshot store against use by two clusters, which would continue each other's processes and reject each
- * other's writes by their epochs. A mark in the store names the cluster that uses it, and other clusters stay out until
- * the mark is removed or expires. The mark only catches configuration mistakes: it is the epochs that prevent older
- * snapshots from replacing newer ones.
+ * other's writes by their epochs. A heartbeat entry in the store, the _mark_, names the cluster that uses the store.
+ * Other clusters don't use the store until the mark is removed or expires. The mark only catches configuration
+ * mistakes: it is the epochs that prevent older snapshots from replacing newer ones.
  */
 import { Effect, Semaphore } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -13,9 +13,10 @@ import { twoBackendsMessage, undefinedOnFailure } from "./oneBackend.ts"
 import { ageOfMark, encodeMark, EXPIRY_MS, MARK_KEY, readMark, RENEW_MS } from "./storeMark.ts"
 
 const MAX_RENEWALS_IN_TESTS = 120
-/** A cluster that is locked out checks the mark at most once in this interval. */
+/** A cluster that is locked out of the store checks at most once in this interval whether the store has become free. */
 const RECHECK_MS = 1000
 
+/** Renews this cluster's heartbeat entry (the mark) in the snapshot store, and detects another cluster's entry. */
 export class StoreUse {
   readonly #core: Core
   readonly #store: SnapshotStore
@@ -23,7 +24,10 @@ export class StoreUse {
   #lastCheckMs = -Infinity
   /** Whether this node has found the store free, or used by its own cluster. */
   #isUsedByOwnCluster = false
-  /** Whether the periodic check and renewal of the mark has started, which happens on first use. */
+  /**
+   * Whether this node has begun to check and renew the store's heartbeat entry periodically, which happens on the first
+   * use of the store.
+   */
   #isRenewing = false
   #lockoutReason: string | undefined
   #backend: string | undefined
@@ -33,7 +37,10 @@ export class StoreUse {
     this.#store = store
   }
 
-  /** Sets the backend name for the mark. With `shouldMarkNow`, renewal starts immediately instead of on first use. */
+  /**
+   * Sets the backend name that this node writes into the store's heartbeat entry. With `shouldMarkNow`, the heartbeats
+   * start immediately instead of on the first use of the store.
+   */
   markAs(backend: string, shouldMarkNow: boolean): void {
     this.#backend = backend
     if (shouldMarkNow) this.#core.parts.fork(this.lockoutReason)
@@ -63,12 +70,15 @@ export class StoreUse {
     return this.#core.parts.nowMs() - this.#lastCheckMs < maxAgeMs
   }
 
-  /** Returns the reason for a lockout according to a mark that was read at most `ms` ago. */
+  /**
+   * Returns why this cluster must not use the store, if another cluster does, based on a check that is at most `ms`
+   * old.
+   */
   #lockoutReasonWithin(ms: number): Effect.Effect<string | undefined> {
     return Effect.suspend(() => {
       if (this.#wasCheckedWithin(ms)) return Effect.succeed(this.#lockoutReason)
       return this.#checkLock.withPermits(1)(Effect.suspend(() => {
-        // The previous holder of the lock may have just read the mark.
+        // The age is tested again, because the previous holder of the lock may have just checked the store.
         if (this.#wasCheckedWithin(ms)) return Effect.succeed(this.#lockoutReason)
         // Errors are ignored here, because the request that uses the store next will report them.
         return Effect.map(undefinedOnFailure(() => this.#checkAndRenewMark), () => {
@@ -94,7 +104,7 @@ export class StoreUse {
       if (ageMs < 2 * RENEW_MS && backend !== undefined && mark?.backend !== undefined && mark.backend !== backend) {
         this.#core.reports.warn(twoBackendsMessage(backend, mark.backend, mark.node), "two backends")
       }
-      // One renewal is enough for the whole cluster, so this node skips its own if the mark is fresh.
+      // One heartbeat is enough for the whole cluster, so this node skips its own if the stored one is recent.
       if (ageMs < RENEW_MS && mark?.backend === backend) return Effect.void
       const ownMark = encodeMark({ cluster: node.cluster, node: node.id, atMs: nowMs, backend })
       const written = this.#store.put(...MARK_KEY, ownMark)
@@ -125,7 +135,10 @@ export class StoreUse {
     this.#core.parts.fork(Effect.clockWith((clock) => isTestClock(clock) ? limitedRenewals : Effect.forever(renew)))
   }
 
-  /** Removes the mark when the last node of the cluster leaves. */
+  /**
+   * Removes the cluster's heartbeat entry from the store when the last node leaves, so that another cluster may use the
+   * store.
+   */
   get end(): Effect.Effect<void> {
     return Effect.suspend(() => {
       const { members, node } = this.#core.parts

@@ -24,13 +24,19 @@ export type BlockRef = readonly [slot: number, id: string]
 export const blockKey = ({ name, sworm }: NamedProcess, [slot]: BlockRef): string =>
   `answers ${slot} ${keyOf(sworm, name)}`
 
-/** Derives a random slot number from `id`, which must be unique in the cluster. */
+/**
+ * Returns the storage location for a new block of responses: a random slot number derived from `id`, which must be
+ * unique in the cluster.
+ */
 export const newBlockRef = (id: string): BlockRef => [(hash32(id) >>> 12) * 2 ** 32 + (hash32(`slot ${id}`) >>> 0), ""]
 
 export const encodeBlock = ([, id]: BlockRef, { bytes }: ResponseBlock): Uint8Array =>
   new Uint8Array(msgpack.encode([id, bytes]))
 
-/** Returns the bytes of a block, or `undefined` if the block is gone. Earlier releases reuse slots under other ids. */
+/**
+ * Returns the bytes of a stored block of responses, or `undefined` if the block is gone. The ids are compared because
+ * earlier releases reuse a slot for other blocks.
+ */
 export const decodeBlock = ([, id]: BlockRef, item: Uint8Array | undefined): Uint8Array | undefined => {
   const [found, bytes] = item === undefined ? [] : asArray(msgpack.decode(item), 2)
   return found === id ? asBytes(bytes) : undefined

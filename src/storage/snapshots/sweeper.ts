@@ -24,11 +24,18 @@ const RETRY_MS = 10_000
 const TASKS_PER_PAGE = 500
 /** One transaction deletes at most this many entries, so that other writes don't wait for long. */
 const ENTRIES_PER_DELETE = 1000
-/** The number of rows whose responses are expired concurrently. It is small, since each row is read in full. */
+/**
+ * The number of stored rows from which expired responses are removed concurrently. The number is small, since each row
+ * is read in full.
+ */
 const MAX_CONCURRENT_ROWS = 16
-/** The sweep of responses is delayed by this long, so that a new node first learns which nodes hold the names. */
+/**
+ * The removal of expired responses begins this long after a start, so that a new node first learns which nodes run the
+ * processes.
+ */
 const RESPONSE_SWEEP_DELAY_MS = 10_000
 
+/** Runs the cleanup tasks that commits have queued in the snapshot store. */
 export class Sweeper {
   readonly #core: Core
   readonly #rows: RowStore
@@ -93,8 +100,8 @@ export class Sweeper {
   }
 
   /**
-   * Deletes the row of a deleted process. If a node was killed before it stored the deletion in the name's record, the
-   * row stays, because the process learns of its deletion from that row when it next wakes.
+   * Removes the empty row of a deleted process from the store. If a node was killed before it wrote the deletion to the
+   * name store, the row stays, because the process learns of its deletion from that row when it next wakes.
    */
   #removeRow(
     { names, removeRow }: Transactions,
