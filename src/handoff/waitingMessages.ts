@@ -53,7 +53,10 @@ export const fromMovedMessage = ({ cast, remainingMs, ...message }: MovedMessage
  * Lists the waiting messages of a moving process for the target node: first those in the mailbox, then the casts that
  * have arrived out of order.
  */
-export const forwardedOf = (waiting: ReadonlyArray<Envelope>, early: ReadonlyArray<Forwarded>): Array<Forwarded> => [
+export const messagesToForward = (
+  waiting: ReadonlyArray<Envelope>,
+  early: ReadonlyArray<Forwarded>
+): Array<Forwarded> => [
   ...waiting.map((envelope) => ({ ...envelope.forward(), isHanded: true })),
   ...early
 ]

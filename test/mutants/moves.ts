@@ -193,7 +193,11 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     id: "waiting-not-moved",
     what: "the messages that wait at the source aren't sent with the commit",
     rule: "R6",
-    edits: edit(mover, "forwardedOf(process.takeWaiting(), ", "forwardedOf(process.takeWaiting().slice(0, 0), "),
+    edits: edit(
+      mover,
+      "messagesToForward(process.takeWaiting(), ",
+      "messagesToForward(process.takeWaiting().slice(0, 0), "
+    ),
     test: ["test/engine/handoff/whatMovesAlong.test.ts", "[R6] casts"]
   },
   {

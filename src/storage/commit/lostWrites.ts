@@ -12,7 +12,7 @@ import { isExpiring, NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import { overlap } from "../../protocol/rules/lives.ts"
 import { commitId, firstRow, type ProcessRow, sharesRegistration } from "../../protocol/rules/rows.ts"
 import { directoryKey } from "../snapshots/housekeeping.ts"
-import { commitEmpty } from "../snapshots/rowEnds.ts"
+import { commitEmptyRow } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
@@ -96,7 +96,7 @@ export const dropAfterLostWrites = Effect.fnUntraced(function* (
   warnOfLostWrites(core, process)
   if (base.continuity !== claim.continuity && !overlap(base.head.registrations, claim.registrations)) {
     const stamp = { holder: core.parts.node.section, id: commitId(rows.newId(), 0), wallMs: core.parts.wallMs() }
-    yield* commitEmpty(rows, process, base, firstRow(base.head, undefined, claim, stamp), { items: [] })
+    yield* commitEmptyRow(rows, process, base, firstRow(base.head, undefined, claim, stamp), { items: [] })
   }
   outdated.drop(process)
 })

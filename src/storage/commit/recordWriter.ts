@@ -82,7 +82,7 @@ export class RecordWriter {
     const isChanged = isUnstored(claim) ||
       (!areSameTimers(before, after) &&
         (changesRecordDueTime(process, before, after) || !storesTimersInRow(lives, process)))
-    return durable.canLend(sworm, name, isChanged) && replication.replicasOf(process).length === 0
+    return durable.canLendRecord(sworm, name, isChanged) && replication.replicasOf(process).length === 0
   }
 
   /**
@@ -101,7 +101,7 @@ export class RecordWriter {
   follow(process: LocalProcess, before: Claim, taken: TakenSnapshot, listReplicas: () => boolean): boolean {
     const { core: { names, parts }, durable } = this.#parts
     if (names.claimOf(process) !== before || taken.isVoid()) return listReplicas()
-    return durable.withoutWrites(process, () => {
+    return durable.runWithoutRecordWrites(process, () => {
       parts.owner.part.listTimers(process, timersOf(before, taken), true)
       return listReplicas()
     })
@@ -129,7 +129,7 @@ export class RecordWriter {
    * Makes the name's record due before the process's deletion is written to its row, so that another node finishes the
    * deletion after a crash.
    */
-  writeBeforeEnd(process: LocalProcess): Effect.Effect<unknown> {
+  writeBeforeDeletion(process: LocalProcess): Effect.Effect<unknown> {
     const claim = this.#parts.core.names.claimOf(process)
     if (claim === undefined || extrasOf(claim).leaseMs !== undefined) return Exit.void
     process.snapshots!.mayBeDue(process.wallMs() + WAKE_AFTER_STOP_MS)

@@ -220,7 +220,7 @@ export class RowWriter {
     const cursor = snapshots.row
     const commitDeletion = Effect.gen({ self: this }, function* () {
       const { otherChangedMs } = cursor
-      if (!snapshots.storage.hasLife(process)) yield* records.writeBeforeEnd(process)
+      if (!snapshots.storage.hasLife(process)) yield* records.writeBeforeDeletion(process)
       for (
         let rejectionCount = 0;
         rejectionCount < MAX_REJECTIONS && cursor.otherChangedMs === otherChangedMs;
@@ -231,7 +231,7 @@ export class RowWriter {
         const base = this.#baseFor(process, claim)
         const after = base &&
           (yield* lives.has(process.sworm, claim)
-            ? lives.endOver(process, claim, base)
+            ? lives.commitDeletionOver(process, claim, base)
             : commitEnd(core, rows, process, base, claim))
         if (after === "outdated") return (yield* records.isOutdated(process)) ? SUPERSEDED : FAILED
         if (after !== undefined) cursor.base = after

@@ -17,7 +17,7 @@ import { INDEXES_KEY } from "../../protocol/wire/entries.ts"
 import { IndexUnavailable } from "../../SwormError.ts"
 import { compareUtf8 } from "../../util/compareUtf8.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
-import { areMarkedAfter, readStoreLog } from "../snapshots/storeLog.ts"
+import { areLaterTicketsIndexAware, readStoreLog } from "../snapshots/storeLog.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { nextPageKey } from "../snapshots/storeScan.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
@@ -102,7 +102,8 @@ export class HostedIndex {
     const { prefix, rows, sworm } = this.index
     const [builds, log] = yield* Effect.all([readBuilds(rows, sworm), readStoreLog(rows)], { concurrency: 2 })
     const build = builds.get(prefix) ?? NO_BUILD
-    const isValid = !this.#mustVoidBuild && this.#missingHostReason === undefined && areMarkedAfter(log, build.tickets)
+    const isValid = !this.#mustVoidBuild && this.#missingHostReason === undefined &&
+      areLaterTicketsIndexAware(log, build.tickets)
     return { build, isValid, tickets: Math.max(build.tickets, log?.count ?? 0) }
   })
 

@@ -195,8 +195,8 @@ export class DurableNames {
     return store !== undefined && store === this.#store
   }
 
-  canLend(sworm: string, name: string, isChanged: boolean): boolean {
-    return this.#writer!.canLend(sworm, name, isChanged)
+  canLendRecord(sworm: string, name: string, isChanged: boolean): boolean {
+    return this.#writer!.canLendRecord(sworm, name, isChanged)
   }
 
   /**
@@ -211,7 +211,7 @@ export class DurableNames {
    * Runs `change` without writing to the name store. `change` must only update the process's registry entry to match
    * the stored record.
    */
-  withoutWrites<A>(process: NamedProcess, change: () => A): A {
+  runWithoutRecordWrites<A>(process: NamedProcess, change: () => A): A {
     this.#processWithoutWrites = this.#writer!.settled(process.sworm, process.name) === undefined ? process : undefined
     try {
       return change()
@@ -361,7 +361,7 @@ export class DurableNames {
    * Remembers a name's record that a transaction has written, so that the matching registry entry (claim) needs no
    * write, and the next write needs no read.
    */
-  noteWritten(record: WrittenName, claim: Claim): void {
+  rememberWrittenRecord(record: WrittenName, claim: Claim): void {
     this.#alreadyStoredClaims.add(claim)
     this.#recentRecords.note(record.sworm, record.name, record)
   }

@@ -29,7 +29,7 @@ import { LIVES_KEY } from "../../protocol/wire/entries.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import type { StoredState } from "../snapshots/recall.ts"
-import { commitEmpty, commitEnd, erase, MAX_READS } from "../snapshots/rowEnds.ts"
+import { commitEmptyRow, commitEnd, erase, MAX_READS } from "../snapshots/rowEnds.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
@@ -176,7 +176,7 @@ export class Lives {
         this.#commitRegistration(process, claim, base, record, isContinued ? row : undefined)
       )
       if (firstBase === undefined) continue
-      this.#durable.noteWritten(record, claim)
+      this.#durable.rememberWrittenRecord(record, claim)
       return firstBase
     }
     return "refused"
@@ -197,7 +197,7 @@ export class Lives {
     const stamp = { holder: node.section, id: commitId(rows.newId(), 0), wallMs: wallMs() }
     const row = firstRow(base.head, continued, claim, stamp)
     if (continued === undefined) {
-      return commitEmpty(rows, process, base, withFirstState(process, claim, row), { items: [], record })
+      return commitEmptyRow(rows, process, base, withFirstState(process, claim, row), { items: [], record })
     }
     return Effect.map(
       rows.commit(process, base, { snapshot: row, head: row.head, items: [], parts: [], unused: [], record }),
@@ -226,7 +226,7 @@ export class Lives {
    * `undefined` if the store has another row. Returns `"outdated"` if the name's record belongs to a later instance,
    * whose lease may have been renewed without a commit.
    */
-  endOver(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
+  commitDeletionOver(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
     return Effect.flatMap(this.#readRecordDraft(process), (draft): DeletionCommit => {
       const { known } = draft
       if (hasEndedIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)

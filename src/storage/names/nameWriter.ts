@@ -142,7 +142,7 @@ export class NameWriter {
    * Whether a commit may write this name's record in its own transaction. The record must be cached, and have a change
    * that isn't being written yet.
    */
-  canLend(sworm: string, name: string, isChanged: boolean): boolean {
+  canLendRecord(sworm: string, name: string, isChanged: boolean): boolean {
     if (!isChanged && this.#queuedWrites.size === 0) return false
     const key = keyOf(sworm, name)
     const isBusy = this.#currentBatch.has(key) || this.#lentRecords.has(key) || this.#pausedKeys.has(key)
@@ -154,7 +154,7 @@ export class NameWriter {
    * would not simply succeed, for example because another instance owns the record.
    */
   lend(sworm: string, name: string, ownWrite: Rules.NameWrite, finalClaim: Claim): LentRecord | undefined {
-    if (!this.canLend(sworm, name, true)) return undefined
+    if (!this.canLendRecord(sworm, name, true)) return undefined
     const { access, markPreserved, recent } = this.#parts
     const key = keyOf(sworm, name)
     const pending = this.#queuedWrites.get(key)

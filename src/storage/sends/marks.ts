@@ -37,7 +37,7 @@ export class Marks {
    * doesn't. That happens if an earlier instance moved or died while it was removing the flag. A deletion would then
    * count as forced, and senders couldn't know the outcome of their sends.
    */
-  mayRemainInRecord(process: LocalProcess): boolean {
+  mayFlagRemainInRecord(process: LocalProcess): boolean {
     return process.image.parts.ledger !== undefined && process.isServing &&
       this.#durable.storesNamesOf(process.sworm) &&
       this.#flagRemovalEpochs.get(process) !== process.epoch

@@ -199,7 +199,7 @@ export class Outbox {
    * Forgets the receipts and other facts about sends that are no longer pending anywhere: not in the process's stored
    * data, its current data, or data that a rollback would restore.
    */
-  tidy(): void {
+  forgetFinishedSends(): void {
     const { image } = this.process
     const referencedIds = new Set<number | string>()
     const collect = (ledger: Rules.Ledger | undefined): void =>

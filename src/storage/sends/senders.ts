@@ -68,7 +68,7 @@ export class Senders {
     return this.#rememberedSenders.length <= MANY_SENDERS
   }
 
-  get isCrowded(): boolean {
+  get hasTooManySenders(): boolean {
     return this.#rememberedSenders.length > MAX_UNQUERIED_SENDERS
   }
 

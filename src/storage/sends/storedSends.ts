@@ -302,7 +302,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const isUsed = Rules.isInUse(process.image.stored?.image.ledger)
     if (isUsed || sendState.wasInUse) sendState.storedMs = process.nowMs()
     sendState.wasInUse = isUsed
-    if (sendState.senders.isCrowded) {
+    if (sendState.senders.hasTooManySenders) {
       for (const query of sendState.senders.due(false)) {
         this.#parts.core.parts.fork(Effect.andThen(Effect.yieldNow, query))
       }
@@ -355,7 +355,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
   }
 
   isBound(process: LocalProcess): boolean {
-    return this.#hasSendsOrSenders(process) || this.#marks.mayRemainInRecord(process)
+    return this.#hasSendsOrSenders(process) || this.#marks.mayFlagRemainInRecord(process)
   }
 
   delaysEnd(process: LocalProcess): boolean {
@@ -442,7 +442,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     }
     this.#deliver(sendState)
     senders.due(process.isDraining).forEach((query) => core.parts.fork(query))
-    outbox.tidy()
+    outbox.forgetFinishedSends()
     if (!process.isFree) return
     const { snapshots } = process
     // A snapshot is scheduled if the process hasn't been stored in its current epoch. Sends are delivered, and the

@@ -276,7 +276,7 @@ export function* includedStatesOf(snapshots: Snapshots, held: ReadonlyArray<Held
   for (const { claim, section } of held) yield { holder: section, epoch: claim.epoch, seq: 0 }
 }
 
-export const decodeSide = (
+export const decodeInstanceImage = (
   type: HostedType,
   { continuity, epoch, holder, state }: Snapshot,
   now: Moment
@@ -286,5 +286,5 @@ export const decodeSide = (
   return { undecodable: `the state that "${nodeOf(holder)}" had can't be read here: ${describe(decoded)}` }
 }
 
-export const isUndecodableSide = (side: InstanceImage | UndecodableSnapshot): side is UndecodableSnapshot =>
+export const isUndecodableImage = (side: InstanceImage | UndecodableSnapshot): side is UndecodableSnapshot =>
   "undecodable" in side

@@ -16,11 +16,11 @@ import type { Core } from "../../node/core.ts"
 import { reportDropped } from "./droppedStates.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
 import {
-  decodeSide,
+  decodeInstanceImage,
   type Gathered,
   type Gathering,
   includedStatesOf,
-  isUndecodableSide,
+  isUndecodableImage,
   type RowLoad,
   type Snapshots,
   type UndecodableSnapshot
@@ -450,8 +450,8 @@ export class Recall {
     for (
       const candidate of isRowAuthoritative && stored?.type === type && isValid(stored) ? [stored] : orderedSnapshots
     ) {
-      const side = decodeSide(hosted, candidate, momentOf(this.#core.parts))
-      if (isUndecodableSide(side)) undecodable ??= side
+      const side = decodeInstanceImage(hosted, candidate, momentOf(this.#core.parts))
+      if (isUndecodableImage(side)) undecodable ??= side
       else {
         const next: InstanceImage = merged === undefined
           ? side

@@ -13,7 +13,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
 import { makeRescan } from "../../util/slices.ts"
 import type { Host } from "../../node/placement/hosts.ts"
-import { sendingOf, SnapshotSender, type SnapshotSending } from "./sending.ts"
+import { prepareSending, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { areSameItems } from "../../util/areSameItems.ts"
@@ -69,7 +69,7 @@ export class SnapshotReplication {
     taken: TakenSnapshot
   ): Effect.Effect<CommitOutcome> {
     if (replicas.length === 0) return Exit.succeed(STORED)
-    const sending = sendingOf(process, snapshot, taken)
+    const sending = prepareSending(process, snapshot, taken)
     const sendToAll = Effect.forEach(replicas, (replica) => this.#sendTo(process, replica, sending), {
       concurrency: "unbounded"
     })

@@ -58,7 +58,7 @@ export const itemsOf = Effect.fnUntraced(
  * Replaces the stored row that `base` describes by an empty row, and removes the old row's items. Returns the base for
  * the next commit, or `undefined` if the store has rejected this commit.
  */
-export const commitEmpty = Effect.fnUntraced(function* (
+export const commitEmptyRow = Effect.fnUntraced(function* (
   rows: RowStore,
   process: NamedProcess,
   base: RowBase,
@@ -81,7 +81,7 @@ export const commitEmpty = Effect.fnUntraced(function* (
 
 /**
  * Commits the deletion of a process, provided that the store still has the row `base`. If the name's `record` is given,
- * the same transaction writes it. The result is as for `commitEmpty`.
+ * the same transaction writes it. The result is as for `commitEmptyRow`.
  */
 export const commitEnd = (
   { parts: { node, wallMs } }: Core,
@@ -95,7 +95,7 @@ export const commitEnd = (
     const id = Rows.commitId(rows.newId(), 0)
     const row = Rows.endedRow(base.head, end, { holder: node.section, id, wallMs: wallMs() })
     const items = rows.transactions === undefined ? [] : [sweepRow(process, id, wallMs())]
-    const committed = commitEmpty(rows, process, base, row, { items, record })
+    const committed = commitEmptyRow(rows, process, base, row, { items, record })
     return record === undefined ? committed : Effect.retry(committed, DELETION_RETRY_POLICY)
   })
 

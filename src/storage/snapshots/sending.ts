@@ -41,7 +41,7 @@ export interface SnapshotSending {
 }
 
 /** Prepares a snapshot for sending. `header` is the snapshot without its state. */
-export const sendingOf = (
+export const prepareSending = (
   { name, sworm }: LocalProcess,
   header: Snapshot,
   { before, state }: Pick<TakenSnapshot, "before" | "state">

@@ -20,10 +20,10 @@ import type { Core } from "../../node/core.ts"
 import { applyHandled, decodeHandled } from "../../process/image/handled.ts"
 import { reportClaimedTimers, reportUndecoded } from "./droppedStates.ts"
 import {
-  decodeSide,
+  decodeInstanceImage,
   type Gathering,
   includedStatesOf,
-  isUndecodableSide,
+  isUndecodableImage,
   type UndecodableSnapshot
 } from "./gathering.ts"
 import { mergeInto } from "./mergeInto.ts"
@@ -202,8 +202,8 @@ export class SnapshotMerger {
     const { names, parts } = this.#core
     const { name, sworm, type } = process
     const { ancestry, row: cursor } = process.snapshots!
-    const side = decodeSide(type, row, momentOf(parts))
-    if (isUndecodableSide(side)) return side
+    const side = decodeInstanceImage(type, row, momentOf(parts))
+    if (isUndecodableImage(side)) return side
     const handled = decodeHandled(row.handled, parts.nowMs())
     // If the row has no timers, only those in the published registry entry are used. Timers that this node hasn't
     // published come from commits, which the store must have lost in that case.
@@ -266,11 +266,11 @@ export class SnapshotMerger {
   ): UndecodableSnapshot | undefined {
     const core = this.#core
     const { name, sworm, type } = process
-    const decodedInstances = others.map((other) => decodeSide(type, other, momentOf(core.parts)))
+    const decodedInstances = others.map((other) => decodeInstanceImage(type, other, momentOf(core.parts)))
     const isNeeded = (other: Snapshot): boolean =>
       type.implementation?.resolveConflict !== undefined || winsByDefault(other, claim, ahead.includes(other))
     const decodingFailure = decodedInstances.find((side, at): side is UndecodableSnapshot =>
-      isUndecodableSide(side) && isNeeded(others[at]!)
+      isUndecodableImage(side) && isNeeded(others[at]!)
     )
     if (decodingFailure !== undefined) return decodingFailure
     const handled = others.map(({ handled: table }) => decodeHandled(table, core.parts.nowMs()))
@@ -279,7 +279,7 @@ export class SnapshotMerger {
     for (const [at, other] of others.entries()) {
       const theirs = decodedInstances[at]!
       const isBehind = includedSnapshots.length === 0 && ahead.includes(other)
-      if (!isUndecodableSide(theirs)) {
+      if (!isUndecodableImage(theirs)) {
         const survivor = mergeInto(core, process, { ...claim, continuity }, theirs, { isBehind })
         includedSnapshots = survivor === "mine"
           ? includedSnapshots

@@ -46,7 +46,7 @@ export const TICKET_MARK = "+"
  * Whether all tickets after the first `count` are known to end with `TICKET_MARK`, so that no node of release 0.1.3 has
  * started since.
  */
-export const areMarkedAfter = (log: StoreLog | undefined, count: number): boolean => {
+export const areLaterTicketsIndexAware = (log: StoreLog | undefined, count: number): boolean => {
   const laterCount = Math.max(0, (log?.count ?? 0) - count)
   return laterCount === 0 ||
     log!.tickets.slice(0, laterCount).filter((ticket) => ticket.endsWith(TICKET_MARK)).length === laterCount
