@@ -140,6 +140,7 @@ export interface RangedCollection<State, Key, Value> extends Collection<State, K
   ) => Effect.Effect<{ readonly removed: number; readonly hasMore: boolean }>
 }
 
+/** Counts the entries of the collection `name` within a range of keys, by reading them page by page. */
 const count = Effect.fnUntraced(function* (access: EntryAccess, name: string, range: ReturnType<EntryCoder["range"]>) {
   const scan: EntryScan = {}
   for (let total = 0, { from } = range;; total += MAX_PAGE_ENTRIES) {
@@ -217,7 +218,8 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     if (Object(listOptions) !== listOptions) {
       return yield* access.reject("removeRange takes options, such as { before: key }")
     }
-    // Unknown options are rejected, because a misspelt bound would remove entries outside the range.
+    // Unknown options are rejected, because a misspelt bound would be ignored, and `removeRange` would then remove
+    // entries outside the intended range.
     const mistake = errorForMistakes(mistakesIn("removeRange", Known.list, listOptions))
     if (mistake !== undefined) return yield* access.reject(mistake.message)
     const { limit, ...range } = coder.range(listOptions)

@@ -58,7 +58,10 @@ export interface DaemonsOptions extends DaemonOptions {
   readonly size: number | "each node"
 }
 
-/** The retry interval for a registration that failed or was lost, and for a daemon whose backoff schedule has ended. */
+/**
+ * How often a node checks that all daemons are registered. A daemon also waits this long before a restart once its
+ * backoff schedule has run out of delays.
+ */
 const RETRY_INTERVAL: Duration.Input = "1 second"
 
 const defaultBackoff: Schedule.Schedule<unknown> = Schedule.min([
@@ -108,7 +111,7 @@ export const singleton = <E, R>(
   run: Effect.Effect<unknown, E, R>,
   options: DaemonOptions = {}
 ): Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices> =>
-  pool(
+  makePoolLayer(
     `singleton/${name}`,
     1,
     options.placement ?? Placement.rendezvous,
@@ -157,15 +160,15 @@ export const daemons = <E, R>(
   reportOptions("Sworm.daemons", Known.daemons, options)
   const { placement, size } = options
   const sworm = `daemons/${name}`
-  if (size === "each node") return onEachNode(sworm, run, options)
+  if (size === "each node") return makePerNodeLayer(sworm, run, options)
   if (!Number.isSafeInteger(size) || size < 1) {
     throw new RangeError(`Sworm.daemons: a size of ${String(size)}: give a number of at least 1, or "each node"`)
   }
   const spread = Placement.spread({ of: (index) => ({ key: sworm, index: Number(index) }) }, placement)
-  return pool(sworm, size, spread, run, options)
+  return makePoolLayer(sworm, size, spread, run, options)
 }
 
-/** Returns the timeout as the options of a process. An invalid timeout is reported and left out. */
+/** Converts a daemon's `shutdownTimeout` to process options. An invalid value is logged as a warning, and omitted. */
 const shutdownOptionsOf = (
   sworm: string,
   shutdownTimeout: DaemonOptions["shutdownTimeout"]
@@ -175,10 +178,10 @@ const shutdownOptionsOf = (
 }
 
 /**
- * Runs the instances as the processes of a dedicated sworm. Every node that has the layer makes sure that all instances
- * exist.
+ * Runs `size` daemons as the processes of a dedicated sworm. Every node that has the returned layer periodically starts
+ * any daemon that is not registered.
  */
-const pool = <E, R>(
+const makePoolLayer = <E, R>(
   sworm: string,
   size: number,
   placement: Placement.Placement,
@@ -192,10 +195,12 @@ const pool = <E, R>(
     const implementation: ErasedImplementation = {
       init: ({ args }) => Effect.succeed(args),
       handlers: {},
-      // If the effect returns, the daemon restarts as it does after a failure.
+      // If the daemon's effect completes, the process stops itself. The process is "permanent", so it restarts as it
+      // does after a failure.
       run: (self) => {
         const index = Number(self.name)
-        // A surplus instance was registered by another version of the program with a larger `size`.
+        // A daemon whose index is out of range deletes itself. Another version of the program, with a larger `size`,
+        // has registered that daemon.
         if (index >= size) return registry.unregister(sworm, self.name)
         const daemon = run({ index, node: self.node }) as Effect.Effect<unknown, unknown>
         return Effect.andThen(daemon, self.stop)
@@ -219,13 +224,14 @@ const pool = <E, R>(
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(ensureDaemons, Effect.sleep(RETRY_INTERVAL))))
   }))
 
+/** A daemon that has run for longer than this starts its backoff schedule from the beginning. */
 const LONG_RUN_NANOS = 60_000_000_000n
 
 /**
- * Runs one instance on this node, under an adopted name. The instance ends with its node, and no other node takes it
- * over.
+ * Runs one daemon on this node, and registers the node's id as an adopted name for it. The daemon stops with its node,
+ * and no other node takes it over.
  */
-const onEachNode = <E, R>(
+const makePerNodeLayer = <E, R>(
   sworm: string,
   run: (daemon: Daemon) => Effect.Effect<unknown, E, R>,
   { backoff = defaultBackoff, placement, shutdownTimeout }: DaemonOptions
@@ -234,36 +240,37 @@ const onEachNode = <E, R>(
     const registry = yield* Registry
     const { id, labels } = yield* Node
     if (placement?.allows?.(id, { id, labels, hash: 0, load: 0 }) === false) return
-    const subject = { sworm, name: id, node: id }
-    const report = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
-      Effect.annotateLogs(warn(`"${sworm}" failed`, cause), subject)
+    const logAnnotations = { sworm, name: id, node: id }
+    const logFailure = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
+      Effect.annotateLogs(warn(`"${sworm}" failed`, cause), logAnnotations)
     const runOnce = Effect.scoped(Effect.gen(function* () {
       yield* registry.adopt(sworm, id)
-      // If the name is lost, the daemon restarts and registers the name again.
+      // If the daemon's adopted name is unregistered, the daemon is interrupted. The loop below then restarts the
+      // daemon, and adopts the name again.
       const awaitNameLost = registry.watch(sworm, { name: id }).pipe(
         Stream.filter(({ _tag }) => _tag === "Unregistered"),
         Stream.take(1),
         Stream.runDrain
       )
-      yield* Effect.catchCause(Effect.raceFirst(run({ index: 0, node: id }), awaitNameLost), report)
+      yield* Effect.catchCause(Effect.raceFirst(run({ index: 0, node: id }), awaitNameLost), logFailure)
     }))
     const loop = Effect.gen(function* () {
       while (true) {
-        const wait = yield* Schedule.toStepWithSleep(backoff)
+        const waitForBackoff = yield* Schedule.toStepWithSleep(backoff)
         for (let wasLongRun = false; !wasLongRun;) {
           const startNanos = yield* Clock.monotonicTimeNanos
-          // Defects are caught here too, because `run` may throw before it returns an effect, and its finalizers may
-          // die.
-          yield* Effect.catchCause(Effect.ignore(runOnce), report)
+          // Defects are logged here as well as in `runOnce`, so that they can't end the loop. The user's `run` function
+          // may throw before it returns an effect, and the daemon's finalizers may die.
+          yield* Effect.catchCause(Effect.ignore(runOnce), logFailure)
           wasLongRun = (yield* Clock.monotonicTimeNanos) - startNanos > LONG_RUN_NANOS
-          yield* Effect.catch(wait(undefined), () => Effect.sleep(RETRY_INTERVAL))
+          yield* Effect.catch(waitForBackoff(undefined), () => Effect.sleep(RETRY_INTERVAL))
         }
       }
     })
     const options = yield* shutdownOptionsOf(sworm, shutdownTimeout)
     const duration = resolveOptions(options, { shutdownTimeout: "infinite" }).shutdownTimeoutMs
-    const overdue = `"${sworm}" has not ended within ${duration} ms. To wait longer, raise its shutdownTimeout`
-    const orElse = () => duration === 0 ? Effect.void : Effect.annotateLogs(warn(overdue), subject)
+    const timeoutWarning = `"${sworm}" has not ended within ${duration} ms. To wait longer, raise its shutdownTimeout`
+    const orElse = () => duration === 0 ? Effect.void : Effect.annotateLogs(warn(timeoutWarning), logAnnotations)
     const stop = (fiber: Fiber.Fiber<unknown>) => Effect.timeoutOrElse(Fiber.interrupt(fiber), { duration, orElse })
     yield* Effect.acquireRelease(Effect.forkDetach(loop), stop)
   })) as Layer.Layer<never, never, Exclude<R, Scope.Scope> | DaemonServices>

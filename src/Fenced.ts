@@ -108,7 +108,8 @@ export interface Fenced<A> {
   readonly update: (change: (before: A | undefined) => A) => Effect.Effect<A, StaleToken | FencedStoreError>
 }
 
-const seenBy = Function.memoize((_holder: object) => new SeenTokens<FencingToken | undefined>())
+/** Returns the cache of the fencing tokens that a process has last read from or written to the store, by key. */
+const seenTokensOf = Function.memoize((_holder: object) => new SeenTokens<FencingToken | undefined>())
 
 const toStoreError = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>
   Effect.mapError(effect, (error) => new FencedStoreError({ detail: textOf(error) }))
@@ -120,7 +121,8 @@ export const make = <A>(
   key = ""
 ): Effect.Effect<Fenced<A>, never, FencedStore> =>
   Effect.map(FencedStore, (store) => {
-    // The token is read again for each write, because the epoch may rise.
+    // `self.token` is not destructured here. Each write reads the token again, because the process's epoch may
+    // increase.
     const { name, sworm } = self
     const storedKey = storageKey(sworm, name, key)
     const json = plainSchema(schema)
@@ -128,56 +130,59 @@ export const make = <A>(
       written?.value === undefined
         ? Effect.succeed(undefined)
         : toStoreError(Schema.decodeUnknownEffect(json)(written.value))
-    // The result is `undefined` for a token that belongs to no process.
+    // `holderOf` returns `undefined` for a token that was copied or made by hand. Such a token has no cache of seen
+    // tokens.
     const process = holderOf(self.token)
-    const seen = process && seenBy(process)
+    const seenTokens = process && seenTokensOf(process)
     const put = (written: Written): Effect.Effect<Written, StaleToken | FencedStoreError> =>
       Effect.flatMap(store.write(storedKey, written), (after) => {
         if (!isSame(after.token, written.token)) {
           return Effect.fail(new StaleToken({ name, token: written.token, newer: after.token }))
         }
-        seen?.note(key, after.token)
+        seenTokens?.note(key, after.token)
         return Effect.succeed(after)
       })
     /**
-     * Retries a rejected write once at a higher epoch, if this is the only instance and `isCurrent` accepts the stored
-     * token.
+     * Runs a write. If the store rejects the write because it has a newer fencing token, raises this process's epoch
+     * above that token and retries once. The retry happens only if `mayOverwrite` accepts the stored token, and no
+     * other instance of the process exists.
      */
-    const orOvertaking = (
+    const retryAtHigherEpoch = (
       attempt: (token: FencingToken) => Effect.Effect<Written, StaleToken | FencedStoreError>,
-      isCurrent: (stored: FencingToken) => boolean
+      mayOverwrite: (stored: FencingToken) => boolean
     ): Effect.Effect<Written, StaleToken | FencedStoreError> =>
       Effect.suspend(() => {
         const { token } = self
         return Effect.catchTag(attempt(token), "StaleToken", (rejection) => {
           const holder = holderOf(token)
-          if (holder?.overtake === undefined || !isCurrent(rejection.newer)) return Effect.fail(rejection)
+          if (holder?.overtake === undefined || !mayOverwrite(rejection.newer)) return Effect.fail(rejection)
           return Effect.flatMap(
             holder.overtake(rejection.newer),
-            (isAbove) => isAbove ? attempt(self.token) : Effect.fail(rejection)
+            (isEpochHigher) => isEpochHigher ? attempt(self.token) : Effect.fail(rejection)
           )
         })
       })
     const write = (token: FencingToken, value: A): Effect.Effect<Written, StaleToken | FencedStoreError> =>
-      Effect.flatMap(toStoreError(Schema.encodeUnknownEffect(json)(value)), (plain) => put({ token, value: plain }))
-    // A write may overtake only a token that this instance has seen. Otherwise it would overwrite what the other
-    // instance has written since.
+      Effect.flatMap(toStoreError(Schema.encodeUnknownEffect(json)(value)), (encoded) => put({ token, value: encoded }))
+    // `write` may replace a value with a newer fencing token only if this instance has last seen that very token in the
+    // store. Otherwise `write` would overwrite a value from another instance that this instance has never read.
     const hasSeen = (stored: FencingToken): boolean =>
-      seen?.isCurrent(key, (last) => last !== undefined && isSame(last, stored)) === true
+      seenTokens?.isCurrent(key, (last) => last !== undefined && isSame(last, stored)) === true
     return {
       read: Effect.flatMap(store.read(storedKey), (found) => {
-        seen?.note(key, found?.token)
+        seenTokens?.note(key, found?.token)
         return decode(found)
       }),
-      write: (value) => Effect.asVoid(orOvertaking((token) => write(token, value), hasSeen)),
+      write: (value) => Effect.asVoid(retryAtHigherEpoch((token) => write(token, value), hasSeen)),
       update: (change) =>
         Effect.gen(function* () {
           const found = yield* store.read(storedKey)
-          const isOurs = found !== undefined && isSame(found.token, self.token)
-          const before = isOurs ? found : yield* orOvertaking((token) => put({ token }), () => true)
+          const hasOwnToken = found !== undefined && isSame(found.token, self.token)
+          const before = hasOwnToken ? found : yield* retryAtHigherEpoch((token) => put({ token }), () => true)
           const after = change(yield* decode(before))
-          // The write uses the token of the read, because an epoch that has risen in between has not locked out earlier
-          // instances.
+          // The new value is written with the token under which the old value was read, not with the current
+          // `self.token`. If the epoch has increased since the read, the new token has not yet locked out earlier
+          // instances, and could overwrite their writes.
           yield* write(before.token, after)
           return after
         })

@@ -159,7 +159,8 @@ export interface Handoff {
   /** Resumes rebalancing after `pause`. It is unrelated to `Handoff.resume(state)`, which `beginHandoff` returns. */
   readonly resume: (node?: string) => Effect.Effect<void, Unavailable>
   /**
-   * Runs a step in which a shutdown waits for retried work. Calls to the sworms that have closed keep waiting during that step.
+   * Runs `wait`, the step of a node's shutdown that waits for work such as workflow activities (see `RetriedWork`).
+   * While `wait` runs, calls to sworms that this node has already closed keep waiting instead of failing.
    *
    * @internal
    */
@@ -172,20 +173,23 @@ export const Handoff: Context.Service<Handoff, Handoff> = backendServiceKey<Hand
 // ---- for modules that are built on Sworm
 
 /**
- * Work outside a turn that runs again if a shutdown interrupts it, such as an activity. Its calls wait if this node closes the
- * callee's sworm.
+ * A task that runs outside any handler, and is executed again if a shutdown interrupts it, such as a workflow's
+ * activity. If the task calls a process whose sworm this node has closed, the call waits instead of failing.
  *
  * @internal
  */
 export interface RetriedWork {
-  /** Whether the outcome of the work will be ignored, so that even uninterruptible code may receive the error. */
+  /** Whether the task's outcome will be ignored. If so, its waiting calls may fail, even in uninterruptible code. */
   readonly isAbandoned: () => boolean
-  /** Called when a call of the work starts or stops waiting. */
+  /**
+   * Is called with 1 when one of the task's calls starts to wait for a closed sworm, and with -1 when the call stops
+   * waiting.
+   */
   readonly countWaiting: (change: 1 | -1) => void
 }
 
 /**
- * The retried work whose code runs on a fiber.
+ * The `RetriedWork` task that the current fiber executes, or `undefined` if the fiber executes other code.
  *
  * @internal
  */

@@ -94,7 +94,7 @@ export const of = <T extends Process.Any, const Key extends IndexKey>(
   return index
 }
 
-const whyNoPage = (limit: number, cursor: IndexEntry | undefined): string | undefined => {
+const whyInvalidPaging = (limit: number, cursor: IndexEntry | undefined): string | undefined => {
   if (limit !== Infinity && !(Number.isInteger(limit) && limit > 0)) return "its limit must be a positive integer"
   const isEntry = cursor === undefined || (typeof cursor?.name === "string" && whyNoKey(cursor.key) === undefined)
   return isEntry ? undefined : "its cursor must be an entry that a query has returned, with its name and its key"
@@ -111,7 +111,8 @@ export const find = <Service, Key extends IndexKey, const Prefix extends IndexKe
 ): Stream.Stream<IndexEntry<Key>, IndexUnavailable | InvalidInput, Service> =>
   Stream.unwrap(Effect.gen(function* () {
     const what = `query of the index "${index.name}"`
-    // A server may evaluate the declaration once for each route, so only the names identify an index.
+    // The index is looked up by its name and its process type's name, not by object identity. A server that bundles
+    // each route separately evaluates the index's declaration once for each route.
     const hosted = hostedIndexes().get(yield* sworm)?.find(({ index: { declared, type } }) =>
       declared.name === index.name && type.name === index.typeName
     )
@@ -122,12 +123,13 @@ export const find = <Service, Key extends IndexKey, const Prefix extends IndexKe
     }
     yield* errorForMistakes(mistakesIn(what, Known.find, options)) ?? Effect.void
     const { after, before, cursor, limit = Infinity, prefix = [], reverse: isReversed } = options
-    const detail = whyNoKey(prefix) ?? whyNoKey([after ?? 0]) ?? whyNoKey([before ?? 0]) ?? whyNoPage(limit, cursor)
+    const detail = whyNoKey(prefix) ?? whyNoKey([after ?? 0]) ?? whyNoKey([before ?? 0]) ??
+      whyInvalidPaging(limit, cursor)
     if (detail !== undefined) return yield* new InvalidInput({ what, detail })
-    const all = indexRange(hosted.index.prefix, prefix, after ?? undefined, before ?? undefined)
+    const fullRange = indexRange(hosted.index.prefix, prefix, after ?? undefined, before ?? undefined)
     const range = cursor
-      ? rangeAfter(all, encodeIndexEntry(hosted.index.prefix, cursor.key, cursor.name), isReversed)
-      : all
+      ? rangeAfter(fullRange, encodeIndexEntry(hosted.index.prefix, cursor.key, cursor.name), isReversed)
+      : fullRange
     return hosted.find({ ...range, isReversed, limit }) as Stream.Stream<IndexEntry<Key>, IndexUnavailable>
   }))
 

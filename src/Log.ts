@@ -104,14 +104,20 @@ export interface LogOf<State> {
 type LogFields<State> = { [Key in keyof State]: State[Key] extends Log ? Key : never }[keyof State] & string
 
 const CONCURRENCY = { concurrency: 16 }
-/** The number of parts in one request, which makes about 512 KiB unless single entries are larger than a part. */
+/**
+ * How many parts (the stored segments of a log) one request reads from the store. That is about 512 KiB, unless single
+ * entries are larger than the usual size of a part.
+ */
 const PARTS_PER_REQUEST = 64
 
-/** Removes the entries that are already stored in parts from the log's tail. */
-const withoutStoredEntries = (log: Log, stored: ReadonlyArray<string>): Log =>
-  stored.length === 0
+/**
+ * Removes entries from the log's tail (its newest entries, which are in the state) if they have already been written to
+ * the store as parts (segments). `storedPartKeys` has the keys of the written parts.
+ */
+const withoutStoredEntries = (log: Log, storedPartKeys: ReadonlyArray<string>): Log =>
+  storedPartKeys.length === 0
     ? log
-    : withParts(log, fullParts(log).filter((_, index) => stored.includes(partKey(log, log.parts + index))))
+    : withParts(log, fullParts(log).filter((_, index) => storedPartKeys.includes(partKey(log, log.parts + index))))
 
 const readParts = Effect.fnUntraced(function* (store: LogParts, name: string, keys: ReadonlyArray<string>) {
   const found = yield* store.getMany(keys)
@@ -119,19 +125,22 @@ const readParts = Effect.fnUntraced(function* (store: LogParts, name: string, ke
   return yield* Effect.forEach(keys, (key) => readPart({ get }, name, key), CONCURRENCY)
 })
 
-/** Reads the parts backwards from the last part, until all entries from the index `from` onwards have been read. */
+/**
+ * Returns the entries of a log from the index `from` onwards. Reads the stored parts (segments) from the newest
+ * backwards, and stops once the result reaches back to `from`.
+ */
 const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log: Log, from: number) {
-  let [entries, first, unread] = [log.tail, log.sealed, log.parts]
-  while (first > from && unread > 0) {
-    const count = Math.ceil((first - from) / first * unread)
-    unread -= count
-    const keys = Array.from({ length: count }, (_, index) => partKey(log, unread + index))
+  let [entries, firstReadIndex, unreadPartCount] = [log.tail, log.sealed, log.parts]
+  while (firstReadIndex > from && unreadPartCount > 0) {
+    const count = Math.ceil((firstReadIndex - from) / firstReadIndex * unreadPartCount)
+    unreadPartCount -= count
+    const keys = Array.from({ length: count }, (_, index) => partKey(log, unreadPartCount + index))
     const groups = inGroups(keys, PARTS_PER_REQUEST)
     const found = (yield* Effect.forEach(groups, (group) => readParts(store, name, group))).flat(2)
     entries = found.concat(entries)
-    first -= found.length
+    firstReadIndex -= found.length
   }
-  return entries.slice(from - first)
+  return entries.slice(from - firstReadIndex)
 })
 
 /**
@@ -159,20 +168,20 @@ export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["
     read: (self, from = 0) =>
       Effect.suspend(() => readFrom(internalsOf(self).logParts!, self.name, get(self), Math.max(0, from))),
     clear: Effect.fnUntraced(function* (self) {
-      const emptied = Effect.suspend(() => {
+      const emptyLog = Effect.suspend(() => {
         const log = clearedLog(get(self))
         return Effect.as(set(self, log), log.cleared)
       })
-      const cleared = yield* Process.commit(self, emptied)
+      const cleared = yield* Process.commit(self, emptyLog)
       if (cleared.length === 0) return
       yield* Effect.forEach(cleared.flatMap(partKeysOf), internalsOf(self).logParts!.remove, {
         ...CONCURRENCY,
         discard: true
       })
-      const remains = (parts: PartsOfLog): boolean => !cleared.some(({ id }) => id === parts.id)
+      const isStillStored = (parts: PartsOfLog): boolean => !cleared.some(({ id }) => id === parts.id)
       yield* Process.commit(
         self,
-        Effect.suspend(() => set(self, { ...get(self), cleared: get(self).cleared.filter(remains) }))
+        Effect.suspend(() => set(self, { ...get(self), cleared: get(self).cleared.filter(isStillStored) }))
       )
     })
   }

@@ -47,7 +47,11 @@ export interface NameQuery {
   readonly prefix?: string | undefined
   readonly group?: string | undefined
   readonly limit: number
-  /** Lets the store end a page early if the page gets too large, after at least one record. @internal */
+  /**
+   * Allows the store to return fewer than `limit` names if the page would get too large in bytes, but at least one.
+   *
+   * @internal
+   */
   readonly isBounded?: boolean | undefined
 }
 
@@ -62,10 +66,10 @@ export interface DueQuery {
   readonly limit: number
 }
 
-/** Selects the page of records to count. @internal */
+/** Selects the page of stored names that `NameStore.countPage` counts. @internal */
 export type CountQuery = Pick<NameQuery, "after" | "limit">
 
-/** The number of records in a page, and its last name. @internal */
+/** The result of `NameStore.countPage`: the number of stored names in a page, and the last of those names. @internal */
 export interface NameCount {
   readonly count: number
   /** The name after which the next page begins; `undefined` at the end. */
@@ -89,7 +93,7 @@ export interface NameStore {
    */
   readonly write: (records: ReadonlyArray<WrittenName>) => Effect.Effect<ReadonlyArray<boolean>, SnapshotStoreError>
   readonly list: (sworm: string, query: NameQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
-  /** Counts the records of a page of `list` without reading them. @internal */
+  /** Counts the names in the page that `list` would return, without reading their data. @internal */
   readonly countPage?: (sworm: string, query: CountQuery) => Effect.Effect<NameCount, SnapshotStoreError>
   /** Finds names by the time when they are due, earliest first. */
   readonly due: (sworm: string, query: DueQuery) => Effect.Effect<ReadonlyArray<StoredName>, SnapshotStoreError>
@@ -106,11 +110,11 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
   /** The sorted names of each sworm and of each group, without deleted processes, so that a page needs no scan. */
   const orders = new Map<string, SortedKeys>()
   const reorder = (before: StoredName | undefined, after: StoredName): void => {
-    for (const key of orderKeysOf(before)) {
+    for (const key of sortedListKeysOf(before)) {
       orders.get(key)?.delete(after.name)
       if (orders.get(key)?.isEmpty === true) orders.delete(key)
     }
-    for (const key of orderKeysOf(after)) getOrInsert(orders, key, () => new SortedKeys()).add(after.name)
+    for (const key of sortedListKeysOf(after)) getOrInsert(orders, key, () => new SortedKeys()).add(after.name)
   }
   const liveRecords = (sworm: string): Array<StoredName> =>
     [...records.values()].filter((entry) => entry.sworm === sworm && entry.endedMs === undefined)
@@ -130,7 +134,7 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
       ),
     list: (sworm, query) =>
       Effect.sync(() => {
-        const names = orders.get(orderKey(sworm, query.group))?.page(query) ?? []
+        const names = orders.get(sortedListKey(sworm, query.group))?.page(query) ?? []
         return names.map((name) => records.get(storageKey(sworm, name))!)
       }),
     due: (sworm, { after, limit, untilMs }) =>
@@ -147,12 +151,15 @@ export const makeMemory = (id: string = crypto.randomUUID()): NameStore => {
   })
 }
 
-const orderKey = (sworm: string, group: string | undefined): string => JSON.stringify([sworm, group])
+/**
+ * Returns the key of the sorted list that holds the names of a group, or of a whole sworm if `group` is `undefined`.
+ */
+const sortedListKey = (sworm: string, group: string | undefined): string => JSON.stringify([sworm, group])
 
-const orderKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
+const sortedListKeysOf = (record: StoredName | undefined): ReadonlyArray<string> =>
   record === undefined || record.endedMs !== undefined
     ? []
-    : [undefined, ...record.groups].map((group) => orderKey(record.sworm, group))
+    : [undefined, ...record.groups].map((group) => sortedListKey(record.sworm, group))
 
 const compareDue = (
   a: Pick<StoredName, "dueMs" | "name">,

@@ -63,7 +63,7 @@ const checkId = (id: string): Effect.Effect<string, InvalidInput> =>
     ? Effect.succeed(id)
     : Effect.fail(new InvalidInput({ what: "node id", detail: `"${id}" must be 1 to 128 visible ASCII characters` }))
 
-const OLDEST_NODE = 20
+const MIN_NODEJS_MAJOR = 20
 
 /**
  * Rejects old versions of Node.js, which lack functions that Sworm uses. Deno and Bun report the version of Node.js
@@ -72,8 +72,8 @@ const OLDEST_NODE = 20
 const checkRuntime: Effect.Effect<void, InvalidInput> = Effect.suspend(() => {
   const { process } = globalThis as { readonly process?: { readonly versions?: { readonly node?: string } } }
   const version = process?.versions?.node
-  return version === undefined || Number.parseInt(version) >= OLDEST_NODE ? Effect.void : Effect.fail(
-    new InvalidInput({ what: "runtime", detail: `Node ${version} is too old: use ${OLDEST_NODE} or later` })
+  return version === undefined || Number.parseInt(version) >= MIN_NODEJS_MAJOR ? Effect.void : Effect.fail(
+    new InvalidInput({ what: "runtime", detail: `Node ${version} is too old: use ${MIN_NODEJS_MAJOR} or later` })
   )
 })
 
@@ -86,7 +86,8 @@ export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> 
     yield* checkRuntime
     const id = yield* checkId(options.id ?? `${options.host ?? "node"}-${yield* randomSuffix}`)
     const cluster = yield* checkId(options.cluster ?? "default")
-    // A section id needs a boot above 0, but a `TestClock` begins at 0.
+    // The boot is at least 1, although a `TestClock` begins at 0. The id of this node's section (its part of the
+    // registry) is built from the boot, and requires a positive number.
     const boot = Math.max(1, yield* Clock.currentTimeMillis)
     return { id, boot, cluster, labels: options.labels ?? {}, section: sectionId(id, boot) }
   }

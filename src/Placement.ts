@@ -120,7 +120,7 @@ const highestScoring = (
 }
 
 const MAX_WEIGHT = 1e9
-/** The maximum number of points for one node on a ring, regardless of its weight. */
+/** The maximum number of points that one node gets on a consistent hashing ring, regardless of the node's weight. */
 const MAX_POINTS = 100_000
 
 /** Returns the `weight` label of a node as a number from 0 to 1e9, or 1 if the label is missing or invalid. */
@@ -143,8 +143,8 @@ export const weighted = (
   name: `weighted/${name}/${HASH_ID}`,
   pick: (key, candidates) => {
     const hash = hash32(key)
-    const eligible = candidates.filter((candidate) => weightOf(candidate) > 0)
-    return highestScoring(eligible, (candidate) => weightedScore(hash, candidate.hash, weightOf(candidate)))
+    const eligibleNodes = candidates.filter((candidate) => weightOf(candidate) > 0)
+    return highestScoring(eligibleNodes, (candidate) => weightedScore(hash, candidate.hash, weightOf(candidate)))
   },
   allows: (_, candidate) => weightOf(candidate) > 0
 })
@@ -234,10 +234,10 @@ export const leastLoaded: Placement = {
   allows: hasWeight,
   pick: (key, candidates) => {
     const hash = hash32(key)
-    const eligible = candidates.filter((candidate) => labelledWeight(candidate) > 0)
+    const eligibleNodes = candidates.filter((candidate) => labelledWeight(candidate) > 0)
     const relative = (candidate: Candidate): number => candidate.load / labelledWeight(candidate)
-    const lowest = Math.min(...eligible.map(relative))
-    return pickByScore(hash, eligible.filter((candidate) => relative(candidate) === lowest))
+    const lowest = Math.min(...eligibleNodes.map(relative))
+    return pickByScore(hash, eligibleNodes.filter((candidate) => relative(candidate) === lowest))
   }
 }
 
@@ -256,23 +256,26 @@ export const random: Placement = {
 const isAllowed = ({ allows }: Placement, key: string, candidate: Candidate): boolean =>
   allows?.(key, candidate) ?? true
 
-/** Returns a copy of `then` with some fields replaced. The copy checks the quorum of `then` before it picks a node. */
-const derive = (then: Placement, change: Omit<Placement, "quorum">): Placement => {
+/**
+ * Returns a placement that wraps the placement `then`, with the fields in `overrides` replaced. The new placement picks
+ * no node while there are fewer candidates than the quorum of `then`.
+ */
+const wrapPlacement = (then: Placement, overrides: Omit<Placement, "quorum">): Placement => {
   const { quorum = 0 } = then
-  const { pick } = change
-  const gated: Placement["pick"] = (key, candidates, context) =>
+  const { pick } = overrides
+  const pickIfQuorum: Placement["pick"] = (key, candidates, context) =>
     candidates.length < quorum ? undefined : pick(key, candidates, context)
   return {
     ...then,
-    ...change,
-    name: `${change.name}/${then.name}`,
-    pick: quorum === 0 ? pick : gatedPick(gated, pick)
+    ...overrides,
+    name: `${overrides.name}/${then.name}`,
+    pick: quorum === 0 ? pick : gatedPick(pickIfQuorum, pick)
   }
 }
 
 /** Selects the node that registers the process, if that node is eligible. Otherwise falls back to `then`. */
 export const preferLocal = (then: Placement = rendezvous): Placement =>
-  derive(then, {
+  wrapPlacement(then, {
     name: "prefer-local",
     isSticky: true,
     pick: (key, candidates, context) =>
@@ -288,7 +291,7 @@ export const where = (
   allows: (candidate: Candidate, key: string) => boolean,
   then: Placement = rendezvous
 ): Placement =>
-  derive(then, {
+  wrapPlacement(then, {
     name: `where/${name}`,
     pick: (key, candidates, context) =>
       pickOf(then)(key, candidates.filter((candidate) => allows(candidate, key)), context),
@@ -296,17 +299,19 @@ export const where = (
   })
 
 /**
- * Like `where`, for a filter that does not depend on the name. The filter runs once for each set of candidates, so that
- * the ring of the filtered set stays cached.
+ * Restricts the placement `then` to nodes that `allows` accepts, like `where`, but for a filter that doesn't depend on
+ * the process's name. The filtered array is memoized, because a hashing ring is cached by the identity of its array of
+ * candidates.
  */
-const filtered = (name: string, allows: (candidate: Candidate) => boolean, then: Placement): Placement => {
+const restrict = (name: string, allows: (candidate: Candidate) => boolean, then: Placement): Placement => {
   const allowed = Function.memoize((candidates: ReadonlyArray<Candidate>) => candidates.filter(allows))
   const { limit } = then
-  return derive(then, {
+  return wrapPlacement(then, {
     name,
     pick: (key, candidates, context) => pickOf(then)(key, allowed(candidates), context),
     allows: (key, candidate) => allows(candidate) && isAllowed(then, key, candidate),
-    // The limit is based on the average load of the allowed nodes only.
+    // A node's load limit is computed from the average load of the allowed nodes only, so the other nodes are filtered
+    // out.
     limit: limit === undefined ? undefined : (candidate, candidates) => limit(candidate, allowed(candidates))
   })
 }
@@ -326,7 +331,7 @@ const labelsName = (wanted: Labels): string =>
 
 /** Restricts the placement `then` to nodes with these labels, such as a role, a zone or a machine type. */
 export const labels = (wanted: Labels, then: Placement = rendezvous): Placement =>
-  filtered(`labels/${labelsName(wanted)}`, (candidate) => hasLabels(candidate, wanted), then)
+  restrict(`labels/${labelsName(wanted)}`, (candidate) => hasLabels(candidate, wanted), then)
 
 /**
  * Restricts the placement `then` to nodes on which a label has this value.
@@ -358,11 +363,11 @@ const patternsName = (patterns: ReadonlyArray<NodePattern>): string =>
 
 /** Restricts the placement `then` to nodes that match one of the patterns. */
 export const allow = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
-  filtered(`allow/${patternsName(patterns)}`, (candidate) => patterns.some((item) => isMatch(candidate, item)), then)
+  restrict(`allow/${patternsName(patterns)}`, (candidate) => patterns.some((item) => isMatch(candidate, item)), then)
 
 /** Restricts the placement `then` to nodes that match none of the patterns. */
 export const deny = (patterns: ReadonlyArray<NodePattern>, then: Placement = rendezvous): Placement =>
-  filtered(`deny/${patternsName(patterns)}`, (candidate) => !patterns.some((item) => isMatch(candidate, item)), then)
+  restrict(`deny/${patternsName(patterns)}`, (candidate) => !patterns.some((item) => isMatch(candidate, item)), then)
 
 /**
  * Runs processes only while at least `size` members host the sworm, so that the minority side of a network partition
@@ -376,7 +381,10 @@ export const quorum = (size: number, then: Placement = rendezvous): Placement =>
   if (!Number.isSafeInteger(size) || size < 1) {
     throw new RangeError(`Placement.quorum: ${String(size)} is not a number of nodes: give an integer of at least 1`)
   }
-  return derive({ ...then, quorum: Math.max(size, then.quorum ?? 0) }, { name: `quorum/${size}`, pick: pickOf(then) })
+  return wrapPlacement({ ...then, quorum: Math.max(size, then.quorum ?? 0) }, {
+    name: `quorum/${size}`,
+    pick: pickOf(then)
+  })
 }
 
 /**
@@ -393,7 +401,7 @@ export type SplitPolicy = (
 ) => boolean
 
 const withSplitPolicy = (name: string, survives: SplitPolicy, then: Placement): Placement =>
-  derive({ ...then, survives: (side, all) => survives(side, all) && (then.survives?.(side, all) ?? true) }, {
+  wrapPlacement({ ...then, survives: (side, all) => survives(side, all) && (then.survives?.(side, all) ?? true) }, {
     name,
     pick: pickOf(then)
   })
@@ -449,35 +457,36 @@ export interface SpreadOptions {
  * processes with its key.
  */
 export const spread = (options: SpreadOptions, then: Placement = rendezvous): Placement =>
-  spreading(reportOptions("Placement.spread", Known.spread, options), then)
+  makeSpreadPlacement(reportOptions("Placement.spread", Known.spread, options), then)
 
-const spreading = ({ across, of }: SpreadOptions, then: Placement): Placement =>
-  derive(then, {
+const makeSpreadPlacement = ({ across, of }: SpreadOptions, then: Placement): Placement =>
+  wrapPlacement(then, {
     name: `spread/${across ?? "node"}`,
     pick: (name, candidates, context) => {
       const { index, key } = of(name)
       const valueOf = (candidate: Candidate): string =>
         across === undefined ? candidate.id : candidate.labels[across] ?? ""
-      const eligible = candidates.filter((item) => isAllowed(then, name, item))
-      const free = new Set(eligible.map(valueOf))
-      const full = (context?.full ?? []).filter((item) => isAllowed(then, name, item)).map(valueOf)
-      const values = [...new Set([...free, ...full])]
+      const eligibleNodes = candidates.filter((item) => isAllowed(then, name, item))
+      const availableValues = new Set(eligibleNodes.map(valueOf))
+      const fullNodeValues = (context?.full ?? []).filter((item) => isAllowed(then, name, item)).map(valueOf)
+      const values = [...new Set([...availableValues, ...fullNodeValues])]
       const hash = hash32(key)
-      // The values are ordered by rendezvous score, so that adding or removing a value doesn't reorder the other
-      // values.
-      const ordered = values.map((value) => ({ value, score: score(hash, hash32(value)) }))
+      // The label values (such as zones) are sorted by their rendezvous hash score, so that adding or removing one
+      // value doesn't reorder the others.
+      const sortedValues = values.map((value) => ({ value, score: score(hash, hash32(value)) }))
         .sort((a, b) => b.score - a.score || compareText(a.value, b.value))
       const position = Number.isFinite(index) ? Math.abs(Math.trunc(index)) : 0
-      const slot = position % Math.max(1, ordered.length)
-      const preferredValue = ordered[slot]?.value
-      const valuesWithRoom = ordered.filter(({ value }) => free.has(value))
-      // A name whose label value has only full nodes gets another value. Such names take distinct values from the end
-      // of the order.
-      const fullValuesBefore = ordered.slice(0, slot).filter(({ value }) => !free.has(value)).length
-      const chosen = preferredValue === undefined || free.has(preferredValue)
+      const slot = position % Math.max(1, sortedValues.length)
+      const preferredValue = sortedValues[slot]?.value
+      const valuesWithRoom = sortedValues.filter(({ value }) => availableValues.has(value))
+      // If all nodes with the preferred label value (such as a zone) are full, the process gets a value that still has
+      // room. Fallback values are taken from the end of the sorted list, with a different offset for each full value,
+      // so that displaced processes stay apart.
+      const fullValuesBefore = sortedValues.slice(0, slot).filter(({ value }) => !availableValues.has(value)).length
+      const chosenValue = preferredValue === undefined || availableValues.has(preferredValue)
         ? preferredValue
         : valuesWithRoom.at(-1 - fullValuesBefore % Math.max(1, valuesWithRoom.length))?.value
-      return pickOf(then)(name, eligible.filter((candidate) => valueOf(candidate) === chosen), context)
+      return pickOf(then)(name, eligibleNodes.filter((candidate) => valueOf(candidate) === chosenValue), context)
     }
   })
 
@@ -486,7 +495,7 @@ const spreading = ({ across, of }: SpreadOptions, then: Placement): Placement =>
  * process. While its node is unavailable, a pinned process waits instead of failing over.
  */
 export const pin = (nodeOf: (name: string) => string | undefined, then: Placement = rendezvous): Placement =>
-  derive(then, {
+  wrapPlacement(then, {
     name: "pin",
     pick: (name, candidates, context) => {
       const id = nodeOf(name)

@@ -69,11 +69,7 @@ export interface DurableEntry<Metadata = unknown> extends Omit<Entry<Metadata>, 
   readonly isAsleep: boolean
 }
 
-/**
- * Selects stored names, in UTF-8 byte order.
- *
- * @internal
- */
+/** A query for the names of durable processes in the store. The results are sorted in UTF-8 byte order. @internal */
 export interface StoredQuery {
   /** Selects names after this name. */
   readonly after?: string | undefined
@@ -94,11 +90,7 @@ export interface DurableQuery<Metadata = unknown> {
   readonly where?: ((entry: DurableEntry<Metadata>) => boolean) | undefined
 }
 
-/**
- * The outcome of an attempt to wake a name.
- *
- * @internal
- */
+/** The outcome of an attempt to wake a sleeping process. @internal */
 export type WakeOutcome =
   | { readonly _tag: "Running" }
   /** The process has been deleted. */
@@ -106,36 +98,41 @@ export type WakeOutcome =
   /** The process could not be woken. If `isLasting` is set, further attempts fail, too, until an operator acts. */
   | { readonly _tag: "Failed"; readonly why: string; readonly isLasting: boolean }
 
-/**
- * The members of a group, as far as a node could list them.
- *
- * @internal
- */
+/** The names of a group's members. The list may be incomplete, for example if the store is unavailable. @internal */
 export interface GroupMembers {
   readonly names: ReadonlySet<string>
-  /** Set if the group may have further members. */
+  /** The reason why `names` may lack some members, or `undefined` if the list is complete. */
   readonly whyIncomplete: string | undefined
 }
 
 /**
- * Operations of a registry on names that no node runs, such as those of sleeping processes.
+ * The operations of a registry that also cover processes that are not running on any node, such as sleeping processes.
  *
  * @internal
  */
 export interface StoredNames {
   /** Declares that a sworm is durable, so that calls wait for a node that hosts the sworm. */
   readonly declare: (sworm: string) => Effect.Effect<void>
-  /** Returns the next stored names. */
+  /** Returns one page of the durable names in the store that match the query. */
   readonly page: (sworm: string, query?: StoredQuery) => Effect.Effect<ReadonlyArray<DurableEntry>, Unavailable>
-  /** Returns all stored names after `after`. On a strict backend this is much faster than requesting each page. */
+  /**
+   * Streams all durable names in the store that match the query. On a strict backend, this is much faster than calling
+   * `page` repeatedly.
+   */
   readonly all: (sworm: string, query?: Omit<StoredQuery, "limit">) => Stream.Stream<DurableEntry, Unavailable>
-  /** Lists all members of a group, whether they run or not. For a durable sworm, it waits a limited time if the store is unavailable. */
+  /**
+   * Lists all members of a group, including processes that are not running. If the sworm is durable and the store is
+   * unavailable, waits a limited time for the store.
+   */
   readonly members: (sworm: string, group: string, isDurable: boolean) => Effect.Effect<GroupMembers>
-  /** Logs that `publish` has skipped members, and emits `CastDropped` for each. An empty name stands for all unlisted members. */
+  /**
+   * Logs that `publish` has skipped some members of a group, and emits a `CastDropped` event for each. An empty string
+   * in `names` stands for all members that could not be listed.
+   */
   readonly skipped: (sworm: string, names: ReadonlyArray<string>, message: string, detail: string) => void
   /**
-   * Wakes processes, a bounded number at a time, and runs `use` with the outcome of each as soon as it is known. With
-   * `isUrgent`, they start before other waiting processes, as they would for a call.
+   * Wakes the named processes, a bounded number at a time, and calls `use` with each process's outcome as soon as it is
+   * known. With `isUrgent`, these processes start before others that wait to start, as they would for a call.
    */
   readonly wakeEach: <E>(
     sworm: string,
@@ -143,7 +140,10 @@ export interface StoredNames {
     use: (name: string, outcome: WakeOutcome) => Effect.Effect<void, E>,
     isUrgent?: boolean
   ) => Effect.Effect<void, E>
-  /** Called with each result of `whereisOrRegister` and `ensureAll`. A cron job is then woken after a deploy, to set its new schedule. */
+  /**
+   * Is called with the name of each process that `whereisOrRegister` or `ensureAll` returns. If the process is a
+   * sleeping cron job, the backend wakes it after a deploy, so that the job can set its new schedule.
+   */
   readonly found?: ((sworm: string, name: string) => void) | undefined
 }
 
@@ -381,8 +381,8 @@ export interface Registry {
 export type EnsureOutcome = Exit.Exit<ProcessRef, Exclude<RegisterError, NameTaken>>
 
 /**
- * Runs `find` again for the names whose processes are being deleted. For each name, `find` returns the existing
- * process, or otherwise the outcome of the registration.
+ * Runs `find`, and repeats it for every name whose process is being deleted, so that no caller gets a ref to such a
+ * process. For each name, `find` returns the existing process, or otherwise the outcome of registering the name.
  *
  * @internal
  */

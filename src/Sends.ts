@@ -82,7 +82,10 @@ type TypeOf<R> = R extends { readonly sworm: string; readonly type: infer Type e
 
 type MessagesOf<R> = TypeOf<R>["protocol"][number]
 
-/** The type of the names of the receiver that `To` selects. */
+/**
+ * The type of the process names that a send to `To` accepts. `To` is either a receiver, or a process type that selects
+ * one of `Receivers`.
+ */
 type KeyOf<Receivers, To> = To extends Receiver<infer _Type, infer Key> ? Key
   : Receivers extends Receiver<infer Type, infer Key> ? To extends Type ? Key : never
   : never

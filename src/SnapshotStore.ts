@@ -100,8 +100,8 @@ export const makeMemory = (): SnapshotStore => {
 
 /** Stores snapshots in memory: for tests, and for clusters within one program. */
 export const layerMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)(() => {
-  // The store omits `fenced`, because programs replace its `put` with their own, and conditional writes would bypass
-  // that replacement.
+  // The returned store omits `fenced`, the conditional writes. Some programs replace this store's `put` with their own
+  // function, and conditional writes would bypass that function.
   const { get, put, remove } = makeMemory()
   return markInMemory({ get, put, remove })
 })

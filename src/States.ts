@@ -82,12 +82,12 @@ export interface CheckResult {
   readonly unreadable: ReadonlyArray<UnreadableData>
 }
 
-const MAX_LISTED = 1000
+const MAX_LISTED_FAILURES = 1000
 
 const typeOf = ({ receiver }: SwormClass, name: string | undefined): HostedType | undefined =>
   declaredSworms.get(receiver)?.types.find((type) => type.name === name)
 
-const unreadable = ({ key }: SwormClass, name: string, why: string): SnapshotStoreError =>
+const unreadableError = ({ key }: SwormClass, name: string, why: string): SnapshotStoreError =>
   new SnapshotStoreError({
     detail: `"${name}" of "${key}" can't be read: ${why}. States.check lists all such names`,
     isDamaged: true
@@ -112,7 +112,7 @@ export const stream = <T extends Process.Any>(
         ),
         Stream.mapEffect(({ name, row }) =>
           Effect.fromResult(Result.mapBoth(stateIn(row, typeOf(sworm, type.name)), {
-            onFailure: (why) => unreadable(sworm, name, why),
+            onFailure: (why) => unreadableError(sworm, name, why),
             onSuccess: (state) => ({ name, state })
           }))
         )
@@ -131,14 +131,16 @@ export const entries = <State, Key, Value>(
   Stream.unwrap(Effect.gen(function* () {
     const store = yield* storeFor(sworm, collection.type)
     const found = yield* findRow(store, sworm.key, name)
-    if (found !== undefined && found.row === undefined) return yield* unreadable(sworm, name, "its snapshot is damaged")
+    if (found !== undefined && found.row === undefined) {
+      return yield* unreadableError(sworm, name, "its snapshot is damaged")
+    }
     const coder = new EntryCoder(collectionsOf(collection.type).get(collection.name)!)
     return found?.row?.type !== collection.type.name
       ? Stream.empty
       : Stream.mapEffect(scanEntries(store, sworm.key, found, collection.name), (entry) =>
         Effect.try({
           try: () => coder.entry(entry) as CollectionEntry<Key, Value>,
-          catch: (error) => unreadable(sworm, name, (error as Error).message)
+          catch: (error) => unreadableError(sworm, name, (error as Error).message)
         }))
   }))
 
@@ -154,7 +156,7 @@ export const check = (
     const store = yield* SnapshotStore
     const result = { states: 0, entries: 0, failures: 0, unreadable: [] as Array<UnreadableData> }
     const fail = (failure: UnreadableData): void =>
-      void (++result.failures <= MAX_LISTED && result.unreadable.push(failure))
+      void (++result.failures <= MAX_LISTED_FAILURES && result.unreadable.push(failure))
 
     const checkEntries = ({ name, row }: ScannedRow, type: HostedType, collection: string) => {
       const declared = collectionsOf(type.declared).get(collection)

@@ -40,15 +40,15 @@ import { declaredSworms } from "./model/hosted/collections.ts"
 export type Backend = Registry | Supervisor | Dispatch
 
 /**
- * The validation rules for a sworm's own options. `checkOptions` checks the options that are defaults for its
- * processes.
+ * The validation rules for the options that only a sworm has. A sworm also accepts defaults for the options of its
+ * processes, which `checkOptions` validates.
  */
-const rules: Rules<Omit<SwormOptions<[]>, keyof Process.ProcessOptions>> = {
+const optionRules: Rules<Omit<SwormOptions<[]>, keyof Process.ProcessOptions>> = {
   maxChildren: atLeast(0),
   maxResident: atLeast(0)
 }
 
-const NOT_PROVIDED =
+const MISSING_LAYER_HINT =
   "It is a sworm: provide its `layer`, or its `layerClient` on a node that runs none of its processes"
 
 /** Marks a process type as implemented, so that a missing implementation does not compile. Provided by `toLayer`. */
@@ -227,27 +227,31 @@ export interface ServiceClass<
   readonly receiver: <Q extends P>(type: Q) => Sends.Receiver<Q, Key>
 }
 
-// ---- implementations, found by the sworm's layer
+// ---- implementations of process types, which `toLayer` provides and the sworm's `layer` looks up
 
+/** The implementation of a process type, with the services that were available when its layer was built. */
 interface BoundImplementation {
   readonly implementation: ErasedImplementation
   readonly context: Context.Context<never>
 }
 
-const boundKey = (sworm: string, type: string): Context.Service<BoundImplementation, BoundImplementation> =>
+const implementationKey = (sworm: string, type: string): Context.Service<BoundImplementation, BoundImplementation> =>
   Context.Service<BoundImplementation>(`sworm/Implemented/${sworm}/${type}`)
 
-/** The compiled form of each receiver that `receiver` has returned. */
+/** Maps each object that a sworm's `receiver` function has returned to the internal description that sends use. */
 const receivers = new WeakMap<Sends.Declared, HostedReceiver>()
 
 const DUPLICATE_EFFECT_PACKAGE =
   "The program and Sworm use two copies of the package effect, whose schemas and services may not fit " +
   "each other. Keep one: npm ls effect shows them, and a clone of Sworm may have its own in node_modules"
 
-const isOfOtherEffect = ({ protocol }: Process.Any): boolean =>
+const usesOtherEffectPackage = ({ protocol }: Process.Any): boolean =>
   protocol.some((rpc) => (rpc as Rpc.Rpc<string>).annotate !== Rpc.make("").annotate)
 
-/** Finds unknown parts of an implementation, and handlers that don't match its protocol. */
+/**
+ * Returns a message for each unknown property of a process type's implementation, and for each message of the protocol
+ * that has no handler.
+ */
 const mistakesOfImplementation = (
   { name, protocol }: Process.Any,
   given: ErasedImplementation
@@ -296,7 +300,7 @@ export const Service = <Self>() =>
   options: SwormOptions<Processes> & SwormSchemas<Key, Metadata>
 ): ServiceClass<Self, Id, Processes[number], Key["Type"], Metadata["Type"]> => {
   type Client = SwormClient<Processes[number], Key["Type"], Metadata["Type"]>
-  const tag = withAdvice(Context.Service<Self, Client>()(id), NOT_PROVIDED)
+  const tag = withAdvice(Context.Service<Self, Client>()(id), MISSING_LAYER_HINT)
   const { durable } = options
   const { key, metadata, names = durable === true ? "durable" : undefined, ...defaults } = options
   const report = (mistakes: ReadonlyArray<string>): void => {
@@ -311,8 +315,8 @@ export const Service = <Self>() =>
       ? [`Option names: "memory" of sworm "${id}" contradicts durable: true`]
       : []
   ])
-  if (options.processes.some(isOfOtherEffect)) reportMistake(DUPLICATE_EFFECT_PACKAGE)
-  const checkedOptions = check(`sworm "${id}"`, options, rules)
+  if (options.processes.some(usesOtherEffectPackage)) reportMistake(DUPLICATE_EFFECT_PACKAGE)
+  const checkedOptions = check(`sworm "${id}"`, options, optionRules)
   const warnings = [
     ...checkedOptions.warnings,
     ...checkOptions(`sworm "${id}"`, defaults).warnings,
@@ -338,7 +342,8 @@ export const Service = <Self>() =>
   const client = Effect.gen(function* () {
     const [registry, supervisor, dispatch] = [yield* Registry, yield* Supervisor, yield* Dispatch]
     yield* Effect.forEach(warnings, warnOfMistake, { discard: true })
-    // `Layer.mock` puts a function without members in place of `stored`.
+    // `declare` is called with `?.`, because a registry from `Layer.mock` has a stub function as `stored`, which lacks
+    // `declare`.
     if (names === "durable") yield* registry.stored?.declare?.(id) ?? Effect.void
     yield* Effect.forEach(clientTypes, warnOfLookalikes, { discard: true })
     const made = makeClient({
@@ -359,7 +364,7 @@ export const Service = <Self>() =>
     const services = yield* Effect.context<never>()
     const types = new Map<string, HostedType>()
     for (const type of options.processes) {
-      const { context, implementation } = Context.getUnsafe(services, boundKey(id, type.name))
+      const { context, implementation } = Context.getUnsafe(services, implementationKey(id, type.name))
       const provided = Context.add(withoutSpan(context), tag, made) as Context.Context<never>
       const compiled = compileType(type, defaults, implementation, provided)
       const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
@@ -393,7 +398,7 @@ export const Service = <Self>() =>
     const { sends } = type as Partial<Sends.Sending<ReadonlyArray<Sends.Declared>>>
     for (const target of sends ?? []) if (receivers.has(target)) sendsTo.add(receivers.get(target)!)
     const implementation = sends === undefined ? given : { ...given, sends }
-    return Layer.effect(boundKey(id, type.name))(
+    return Layer.effect(implementationKey(id, type.name))(
       Effect.map(Effect.context<never>(), (context) => ({ implementation, context }))
     ) as unknown as Layer.Layer<never>
   }
@@ -412,7 +417,8 @@ export const Service = <Self>() =>
 }
 
 /**
- * Warns of the options that are not among `known`, as Sworm's own functions do. For modules that are built on Sworm.
+ * Logs a warning for each key of `options` that is not in `known`. Modules that are built on Sworm use this function to
+ * report misspelt options in the same way as Sworm.
  *
  * @internal
  */
@@ -420,8 +426,9 @@ export const warnOfUnknownOptions = (of: string, known: ReadonlyArray<string>, o
   mistakesIn(of, Object.fromEntries(known.map((name) => [name, {}])), options).forEach(reportMistake)
 
 /**
- * Runs a step of a shutdown whose work may be interrupted, and quickly advances a `TestClock` that nobody adjusts.
- * For modules that are built on Sworm.
+ * Runs one step of a shutdown, for a module that is built on Sworm. Use it for a step that waits for work that may be
+ * interrupted. Under a `TestClock` that nobody adjusts, the clock is advanced quickly, so that the step's time limits
+ * expire.
  *
  * @internal
  */

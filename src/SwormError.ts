@@ -228,7 +228,7 @@ const meanings: Readonly<Record<CallFailure, string>> = {
   UnknownMessage: "the process type has no such message"
 }
 
-const advice: Readonly<Partial<Record<CallFailure, string>>> = {
+const adviceByReason: Readonly<Partial<Record<CallFailure, string>>> = {
   MailboxFull: "Send less at a time, or raise mailboxCapacity",
   OutcomeUnknown: "It may have been executed: check before you repeat it",
   Reentrant: "Cast instead, or declare the process type reentrant"
@@ -247,7 +247,7 @@ export class CallError extends CallErrorBase {
     registerClass(this, "CallError")
   }
 
-  /** The code of a subclass, which is more specific than its reason. @internal */
+  /** The default `code` of a subclass's errors, which is more specific than their `reason`. @internal */
   static readonly defaultCode: CallCode | undefined
   /** The exact cause. A newer node may send a code that this release doesn't know. In that case, use `reason`. */
   declare readonly code: CallCode | (string & Record<never, never>)
@@ -271,10 +271,12 @@ export class CallError extends CallErrorBase {
   ) {
     super(props as never, options)
     const code = props.code ?? new.target.defaultCode ?? props.reason
-    // An error that is made from another error may be about another call.
+    // `mayHaveRun` is true unless the props say otherwise. It is also true if the props are another `CallError`,
+    // because that error's value may describe a different call.
     const mayHaveRun = props instanceof CallError || props.mayHaveRun !== false
     for (const [key, value] of Object.entries({ code, mayHaveRun })) {
-      // A program's subclass may have a member of the same name.
+      // A property is defined only if it doesn't exist yet, because a user's subclass may have a member of the same
+      // name.
       if (!(key in this)) Object.defineProperty(this, key, { value, configurable: true, writable: true })
     }
   }
@@ -295,8 +297,9 @@ export class CallError extends CallErrorBase {
   }
 
   /**
-   * Returns a copy with `mayHaveRun: true`. The copy has one of Sworm's classes, since a program's subclass may have
-   * any constructor.
+   * Returns a copy of this error with `mayHaveRun: true`. The copy is an instance of one of Sworm's own error classes,
+   * because a subclass that the user's program defines may have an incompatible constructor.
+   *
    * @internal
    */
   [withMayHaveRun](): CallError {
@@ -307,7 +310,7 @@ export class CallError extends CallErrorBase {
 
   override get message(): string {
     const { detail, name, reason } = this
-    const hint = advice[reason]
+    const hint = adviceByReason[reason]
     return `Call to "${name}" failed (${reason}): ${detail || meanings[reason]}${hint === undefined ? "" : `. ${hint}`}`
   }
 }
@@ -422,7 +425,7 @@ export const catchCode: {
 ) => Effect.catchIf(self, (error) => error instanceof CallError && [code].flat().includes(error.code), recover))
 
 /** The reasons of transient failures. `Crashed` is included because a paused process rejects calls with that reason. */
-const TRANSIENT: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped", "Timeout", "Crashed"]
+const TRANSIENT_REASONS: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped", "Timeout", "Crashed"]
 
 /**
  * Whether a retry is safe and may succeed: either the call has not run and the cause is transient, such as an overloaded node or an
@@ -431,7 +434,7 @@ const TRANSIENT: ReadonlyArray<CallFailure> = ["MailboxFull", "Stopped", "Timeou
  */
 export const isRetryable = (error: unknown): boolean => {
   if (!hasNotRun(error)) return error instanceof Repeatable
-  return !("isClosed" in Object(error)) && (!(error instanceof CallError) || TRANSIENT.includes(error.reason))
+  return !("isClosed" in Object(error)) && (!(error instanceof CallError) || TRANSIENT_REASONS.includes(error.reason))
 }
 
 /** The options of `retrySafely`. */
@@ -442,7 +445,7 @@ export interface RetryOptions {
   readonly times?: number | undefined
 }
 
-const backoff = (): Schedule.Schedule<unknown> =>
+const defaultBackoff = (): Schedule.Schedule<unknown> =>
   Schedule.jittered(Schedule.min([Schedule.exponential("100 millis"), Schedule.spaced("5 seconds")]))
 
 /**
@@ -456,7 +459,7 @@ export const retrySafely: {
   <A, E, R>(self: Effect.Effect<A, E, R>, options?: RetryOptions): Effect.Effect<A, E, R>
 } = /* @__PURE__ */ dual(
   (args) => Effect.isEffect(args[0]),
-  (self: Effect.Effect<unknown, unknown>, { schedule = backoff(), times = 5 }: RetryOptions = {}) =>
+  (self: Effect.Effect<unknown, unknown>, { schedule = defaultBackoff(), times = 5 }: RetryOptions = {}) =>
     Effect.suspend(() => {
       let mayHaveRun = false
       return self.pipe(
@@ -566,7 +569,7 @@ export class HandoffError extends HandoffErrorBase {
 }
 
 /**
- * Decodes the reason that another node sent. An unknown reason becomes `"Refused"`.
+ * Decodes the reason for a failed handoff that another node has sent. An unknown reason becomes `"Refused"`.
  *
  * @internal
  */
@@ -576,27 +579,22 @@ export const asHandoffFailure = (reason: unknown): HandoffFailure =>
 /** The errors with which `register` can fail. */
 export type RegisterError = NameTaken | StartFailed | TooManyProcesses | InvalidInput | Unregistered | Unavailable
 
-let union: Schema.Codec<RegisterError, unknown> | undefined
-
-/** The schema is built on first use, so that bundlers can omit these errors from the browser client. */
-const registerErrorSchema = (): Schema.Codec<RegisterError, unknown> =>
-  union ??= Schema.Union([NameTaken, StartFailed, TooManyProcesses, InvalidInput, Unregistered, Unavailable])
+let cachedSchema: Schema.Codec<RegisterError, unknown> | undefined
 
 /**
- * Encodes an error as plain data for another node.
- *
- * @internal
+ * Returns the schema of all errors of `register`. The schema is built on first use, so that bundlers can omit those
+ * error classes from the browser client.
  */
+const registerErrorSchema = (): Schema.Codec<RegisterError, unknown> =>
+  cachedSchema ??= Schema.Union([NameTaken, StartFailed, TooManyProcesses, InvalidInput, Unregistered, Unavailable])
+
+/** Encodes an error of `register` as serializable data, to be sent to another node. @internal */
 export const encodeRegisterError = (error: RegisterError): unknown => {
   const exit = Schema.encodeUnknownExit(registerErrorSchema())(error)
   return exit._tag === "Success" ? exit.value : { _tag: "Unavailable", operation: "register", detail: String(error) }
 }
 
-/**
- * Reads what `encodeRegisterError` has written.
- *
- * @internal
- */
+/** Decodes an error of `register` that another node has encoded with `encodeRegisterError`. @internal */
 export const decodeRegisterError = (data: unknown): RegisterError => {
   const exit = Schema.decodeUnknownExit(registerErrorSchema())(data)
   return exit._tag === "Success"

@@ -83,7 +83,8 @@ export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMid
   }
   const view = { type, name, schema, show, ...middleware.length > 0 && { middleware, recheckEvery } }
   const views = type.views as Map<string, Process.StateView>
-  // A second view with this name is rejected, because it could show what the first view hides.
+  // A second view with the same name is rejected, because clients select views by name, and the second view could
+  // expose state that the first view hides.
   if (views.has(name)) {
     throw new InvalidInput({ what: "view", detail: `"${type.name}" has a view "${name}" already: choose another name` })
   }

@@ -71,7 +71,11 @@ export const VirtualNetwork: Context.Service<VirtualNetwork, VirtualNetwork> = C
   "sworm/testing/VirtualNetwork"
 )
 
-const ownPace: Effect.Effect<Pace> = Effect.gen(function* () {
+/**
+ * Reads the time and schedules the delivery of frames with Effect's `Clock`. A network uses this unless it is given
+ * `pace`.
+ */
+const defaultPace: Effect.Effect<Pace> = Effect.gen(function* () {
   const clock = yield* Clock.Clock
   const context = yield* Effect.context<never>()
   return {
@@ -81,7 +85,7 @@ const ownPace: Effect.Effect<Pace> = Effect.gen(function* () {
   }
 })
 
-const rules: Rules<NetworkOptions> = {
+const optionRules: Rules<NetworkOptions> = {
   loss: atLeast(0),
   duplication: atLeast(0),
   reordering: atLeast(0),
@@ -94,9 +98,9 @@ const rules: Rules<NetworkOptions> = {
 export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> = Effect.fnUntraced(
   function* (given = {}) {
     const options = yield* Effect.orDie(
-      usableOptions("VirtualNetwork", reportOptions("VirtualNetwork", Known.network, given), rules)
+      usableOptions("VirtualNetwork", reportOptions("VirtualNetwork", Known.network, given), optionRules)
     )
-    const links = new VirtualLinks(options, options.pace ?? (yield* ownPace))
+    const links = new VirtualLinks(options, options.pace ?? (yield* defaultPace))
     const maxFrameBytes = options.maxFrameBytes ?? 1024 * 1024
     return {
       attach: (node, host = node.id) => attach(links, node, host, maxFrameBytes),

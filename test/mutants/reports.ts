@@ -193,7 +193,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "daemon-ends-silently",
     what: "a defect outside its effect ends a daemon on each node",
     rule: "reports",
-    edits: edit("src/Daemons.ts", "Effect.catchCause(Effect.ignore(runOnce), report)", "Effect.ignore(runOnce)"),
+    edits: edit("src/Daemons.ts", "Effect.catchCause(Effect.ignore(runOnce), logFailure)", "Effect.ignore(runOnce)"),
     test: ["test/engine/supervisor/daemonEnds.test.ts", "and stops with its node"]
   },
   {

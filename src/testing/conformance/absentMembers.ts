@@ -12,8 +12,10 @@ const GROUP = "absent members"
 const define = group(GROUP)
 const defineDurable = groupWithJournals(GROUP, journals("Members", { names: "durable" }), { needsStores: true })
 
-/** A name such as `x@b,c` runs only on b or c, and waits while neither hosts the sworm. */
-const Pinned = probes("PinnedMembers", {
+/**
+ * A sworm that places a name such as `x@b,c` only on node b or c. The process waits while neither node hosts the sworm.
+ */
+const PinnedSworm = probes("PinnedMembers", {
   placement: Placement.make(
     "conformance/only",
     (name, candidates) => candidates.find(({ id }) => name.split("@")[1]!.includes(id))
@@ -25,7 +27,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     [a, b, c],
     stage
   ) {
-    const [client] = yield* stage.hostAll([a, b], Pinned)
+    const [client] = yield* stage.hostAll([a, b], PinnedSworm)
     const names = ["running@a", "waiting@b,c"]
     for (const name of names) {
       yield* client.register(name, Probe, { start: 0 })
@@ -43,7 +45,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       client.multicall(Probe, "all", "Where", undefined, { timeout: FAILOVER_TIMEOUT_MS })
     )
     yield* eventuallyEqual(countOf(stage, client, "running@a"), 1, "the running member has the message first")
-    yield* stage.host(c, Pinned)
+    yield* stage.host(c, PinnedSworm)
     yield* equal(yield* Fiber.join(publishFiber), 2, "the number of recipients")
     const results = yield* Fiber.join(multicallFiber)
     yield* equal(results.map(({ exit }) => exit), [Exit.succeed("a"), Exit.succeed("c")], "the results of multicall")
@@ -59,7 +61,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.failLists
       const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: FAILOVER_TIMEOUT_MS })
       yield* check(results[0]?.exit._tag === "Success", `the running member is called: ${show(results)}`)
-      // A backend with all names in its registry can list them without the store.
+      // The remaining checks are skipped if processes never sleep and `multicall` has reported no failure. Such a
+      // backend has all names in its registry, and can list a group's members without the store.
       if (!stage.sleepingNames && results.length === 1) return
       yield* equal(results.map(({ ref }) => ref.name), ["running", ""], "the names of the results")
       yield* fails(results[1]!.exit, { _tag: "CallError", code: "StoreUnavailable" }, "the last result")

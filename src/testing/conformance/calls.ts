@@ -8,8 +8,9 @@ import { Counter, Echo, Journal, Narrow } from "./sworms.ts"
 const define = group("calls")
 
 /**
- * Waits until all earlier messages from `node` have arrived at `home`. One call suffices, because messages between two
- * nodes arrive in order, even if they are for different processes.
+ * Waits until all messages that `node` has sent so far have arrived at the node with the id `home`. Making one more
+ * call to that node suffices, because messages between two nodes arrive in order, even if they are for different
+ * processes.
  */
 const awaitDelivery = (node: TestNode, home: string): Effect.Effect<unknown, unknown> =>
   Effect.andThen(
@@ -115,12 +116,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const name = `slow@${home}`
         yield* a.workers.register(name, Counter, { start: 0 })
         for (const [i, node] of [a, b].entries()) {
-          const impatient = node.workers.client(Counter, name, { timeout: "100 millis" })
-          const call = callFails(impatient.Slow({ millis: 60_000 }), "Timeout", `${name}, ${node.id}`)
-          // On a busy machine, the deadline may pass before the handler begins. Nothing is interrupted then, so the
-          // call is retried.
-          const interrupted = Effect.andThen(call, node.counter(name).Interrupted())
-          yield* eventuallyEqual(interrupted, i + 1, `interrupted handlers of ${name}`)
+          const shortTimeoutClient = node.workers.client(Counter, name, { timeout: "100 millis" })
+          const call = callFails(shortTimeoutClient.Slow({ millis: 60_000 }), "Timeout", `${name}, ${node.id}`)
+          // The call is retried until the process has counted an interruption. On a busy machine, the call's deadline
+          // may pass before the handler begins, and then there is no handler to interrupt.
+          const callAndCountInterruptions = Effect.andThen(call, node.counter(name).Interrupted())
+          yield* eventuallyEqual(callAndCountInterruptions, i + 1, `interrupted handlers of ${name}`)
         }
       }
     },
@@ -136,11 +137,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* a.workers.register(name, Counter, { start: 0 })
         for (const [i, node] of [a, b].entries()) {
           const client = node.workers.client(Counter, name, { timeout: "30 seconds" })
-          const running = yield* forkNow(client.Slow({ millis: 30_000 }))
-          const waiting = yield* forkNow(client.Increment({ by: 100 }))
+          const runningCall = yield* forkNow(client.Slow({ millis: 30_000 }))
+          const waitingCall = yield* forkNow(client.Increment({ by: 100 }))
           yield* awaitDelivery(node, home)
-          yield* Fiber.interrupt(waiting)
-          yield* Fiber.interrupt(running)
+          yield* Fiber.interrupt(waitingCall)
+          yield* Fiber.interrupt(runningCall)
           yield* equal(yield* client.Interrupted(), i + 1, `interrupted handlers of ${name}, called from ${node.id}`)
           yield* equal(yield* client.Get(), 0, "what was no longer waited for")
         }
@@ -158,16 +159,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* a.workers.register(name, Narrow, { start: 0 })
         for (const node of [a, b]) {
           const client = node.workers.client(Narrow, name, { timeout: "20 seconds" })
-          const busy = yield* forkNow(client.Slow({ millis: 60_000 }))
-          const before = yield* client.Get().pipe(Effect.timeoutOption("20 millis"))
-          yield* check(before._tag === "None", "the process is busy")
+          const blockingCall = yield* forkNow(client.Slow({ millis: 60_000 }))
+          const earlyResponse = yield* client.Get().pipe(Effect.timeoutOption("20 millis"))
+          yield* check(earlyResponse._tag === "None", "the process is busy")
           const calls = yield* Effect.forEach(
             Array.from({ length: 10 }, () => client.Increment({ by: 1 })),
             (call) => forkNow(Effect.exit(call))
           )
-          const endedCount = Effect.sync(() => calls.filter((call) => call.pollUnsafe() !== undefined).length)
-          yield* eventuallyThat(endedCount, (count) => count >= 8, "those without room are refused")
-          yield* Fiber.interrupt(busy)
+          const countFinishedCalls = Effect.sync(() => calls.filter((call) => call.pollUnsafe() !== undefined).length)
+          yield* eventuallyThat(countFinishedCalls, (count) => count >= 8, "those without room are refused")
+          yield* Fiber.interrupt(blockingCall)
           const exits = yield* Effect.forEach(calls, Fiber.join)
           const successCount = exits.filter((exit) => exit._tag === "Success").length
           yield* equal(
@@ -200,8 +201,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[D4] [D5] a circle of calls ends in a typed error, on one node and across nodes", function* ([a]) {
     for (const [firstName, secondName] of [["x@a", "y@a"], ["u@a", "v@b"], ["p@b", "q@b"]] as const) {
       for (const name of [firstName, secondName]) yield* a.workers.register(name, Counter, { start: 0 })
-      const first = a.workers.client(Counter, firstName, { timeout: "20 seconds" })
-      const response = yield* first.Visit({ path: [secondName, firstName] })
+      const firstClient = a.workers.client(Counter, firstName, { timeout: "20 seconds" })
+      const response = yield* firstClient.Visit({ path: [secondName, firstName] })
       yield* check(
         response === "Reentrant" || response === "Timeout",
         `the circle ${firstName}, ${secondName} answered "${response}"`
@@ -213,8 +214,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "a call through several processes and nodes is answered", function* ([a]) {
     const path = ["p1@a", "p2@b", "p3@a", "p4@b"]
     for (const name of path) yield* a.workers.register(name, Counter, { start: 0 })
-    const first = a.workers.client(Counter, "p1@a", { timeout: "20 seconds" })
-    yield* equal(yield* first.Visit({ path: path.slice(1) }), "end", "the path")
+    const firstClient = a.workers.client(Counter, "p1@a", { timeout: "20 seconds" })
+    yield* equal(yield* firstClient.Visit({ path: path.slice(1) }), "end", "the path")
   }, { needs: ["reliable"] }),
 
   define(1, "a chain of 2,000 processes that call each other doesn't overflow the stack", function* ([a]) {
@@ -223,8 +224,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       (i) => a.workers.register(`chain-${i}`, Counter, { start: 0 }),
       { concurrency: 100, discard: true }
     )
-    const last = a.workers.client(Counter, "chain-1999", { timeout: "30 seconds" })
-    yield* equal(yield* last.Chain({ prefix: "chain-", left: 1999 }), 2000, "called")
+    const lastClient = a.workers.client(Counter, "chain-1999", { timeout: "30 seconds" })
+    yield* equal(yield* lastClient.Chain({ prefix: "chain-", left: 1999 }), 2000, "called")
   }),
 
   define(2, "[P24] casts of one sender to one process are handled once and in order", function* ([a, b], cluster) {
@@ -243,16 +244,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         { concurrency: "unbounded", discard: true }
       )
       for (const node of [a, b]) {
-        const sent = lines(node.id)
-        const ownLines = Effect.map(
+        const sentLines = lines(node.id)
+        const readOwnLines = Effect.map(
           cluster.retry(node.workers.client(Journal, name, { timeout: "2 seconds" }).Read()),
           (all) => all.filter((line) => line.startsWith(node.id))
         )
         if (cluster.reliable) {
-          yield* eventuallyEqual(ownLines, sent, `what ${name} has of ${node.id}`)
+          yield* eventuallyEqual(readOwnLines, sentLines, `what ${name} has of ${node.id}`)
         } else {
-          const seen = yield* ownLines
-          yield* equal(seen, sent.filter((line) => seen.includes(line)), `what ${name} has of ${node.id}, in order`)
+          const receivedLines = yield* readOwnLines
+          yield* equal(
+            receivedLines,
+            sentLines.filter((line) => receivedLines.includes(line)),
+            `what ${name} has of ${node.id}, in order`
+          )
         }
       }
     }
@@ -260,12 +265,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "handlers of one process run one at a time", function* ([a, b]) {
     yield* a.workers.register("one@b", Counter, { start: 0 })
-    const before = yield* Clock.currentTimeMillis
+    const startMs = yield* Clock.currentTimeMillis
     yield* Effect.forEach([a, b, a, b, a], (node) => node.counter("one@b").Slow({ millis: 40 }), {
       concurrency: "unbounded",
       discard: true
     })
-    const elapsedMs = (yield* Clock.currentTimeMillis) - before
+    const elapsedMs = (yield* Clock.currentTimeMillis) - startMs
     yield* check(elapsedMs >= 190, `5 messages of 40 ms each took ${elapsedMs} ms`)
   }, { needs: ["reliable"] }),
 

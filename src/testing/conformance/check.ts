@@ -12,6 +12,7 @@ type Assertion<R = never> = Effect.Effect<void, ConformanceFailure, R>
 export const failure = (message: string): Effect.Effect<never, ConformanceFailure> =>
   Effect.suspend(() => Effect.fail(new ConformanceFailure(message)))
 
+/** Formats a value for the message of a failed assertion. */
 export const show = (value: unknown): string => {
   if (Exit.isExit(value)) {
     return value._tag === "Success" ? `success ${show(value.value)}` : `failure ${Cause.pretty(value.cause)}`
@@ -48,7 +49,7 @@ export const fails = <A, E, R>(
       : failure(`${description}: expected the error ${show(expected)}, got ${show(reason.error)} ${show({ ...error })}`)
   })
 
-/** Asserts that a call fails for this reason. */
+/** Asserts that a call fails with a `CallError` that has the given `reason`. */
 export const callFails = <A, E, R>(
   call: Effect.Effect<A, E, R>,
   reason: CallError["reason"],
@@ -60,8 +61,8 @@ const POLL_MAX_MS = 25
 const TIME_LIMIT = Duration.seconds(60)
 
 /**
- * Repeats the effect until its value satisfies the predicate. A failure of the effect counts as "not yet". After the
- * time limit, the last result is reported.
+ * Repeats the effect until its value satisfies the predicate, also if the effect fails in between. After `TIME_LIMIT`,
+ * the assertion fails with a message that shows the effect's last result.
  */
 export const eventuallyThat = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
@@ -84,7 +85,7 @@ export const eventuallyThat = <A, E, R>(
 export const eventually = <E, R>(condition: Effect.Effect<boolean, E, R>, description: string): Assertion<R> =>
   eventuallyThat(condition, (holds) => holds, description)
 
-/** Waits until the value is the expected one. */
+/** Repeats the effect until its result equals `expected`. */
 export const eventuallyEqual = <A, E, R>(
   effect: Effect.Effect<A, E, R>,
   expected: A,
@@ -96,7 +97,7 @@ export const eventuallyEqual = <A, E, R>(
 export const eventuallySucceeds = <A, E, R>(effect: Effect.Effect<A, E, R>, description: string): Assertion<R> =>
   eventuallyThat(effect, () => true, description)
 
-/** Forks an effect, which runs up to its first wait before the case continues. */
+/** Forks an effect and starts it synchronously, so that the caller continues only when the effect first waits. */
 export const forkNow = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<Fiber.Fiber<A, E>, never, R> =>
   Effect.forkChild(effect, { startImmediately: true })
 
@@ -105,8 +106,8 @@ export const collect = <A>(
   stream: Stream.Stream<A>
 ): Effect.Effect<Effect.Effect<ReadonlyArray<A>>, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const seen = yield* Ref.make<ReadonlyArray<A>>([])
-    const add = (element: A): Effect.Effect<void> => Ref.update(seen, (all) => [...all, element])
+    const elements = yield* Ref.make<ReadonlyArray<A>>([])
+    const add = (element: A): Effect.Effect<void> => Ref.update(elements, (all) => [...all, element])
     yield* Effect.forkScoped(Stream.runForEach(stream, add), { startImmediately: true })
-    return Ref.get(seen)
+    return Ref.get(elements)
   })

@@ -1,5 +1,6 @@
 /**
- * Starts the nodes of one case through the harness, gives them the suite's sworms, and stops them together at the end.
+ * Manages the cluster of one conformance case: starts its nodes through the harness, hosts the test sworms `Workers`
+ * and `Settled` on them, and stops all nodes when the case has finished.
  */
 import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import { Handoff } from "../../Handoff.ts"
@@ -19,18 +20,20 @@ import {
   workersLayer
 } from "./sworms.ts"
 
-/** A node, as cases use it. */
+/** A running node of the tested backend, with the services and the clients that conformance cases use. */
 export interface TestNode {
   readonly id: string
   readonly membership: Membership
   readonly registry: Registry
   readonly supervisor: Supervisor
   readonly handoff: Handoff
+  /** The node's client of `Workers`, the sworm that most cases use. */
   readonly workers: WorkersClient
+  /** The node's client of `Settled`, a second sworm whose processes are not rebalanced. */
   readonly settled: SettledClient
   /** Returns a client of one counter. On an unreliable network, the client retries calls that get no response. */
   readonly counter: (name: string) => CounterClient
-  /** Closes the node's scope: a graceful leave. */
+  /** Closes the node's scope, so that the node leaves the cluster gracefully. */
   readonly stop: Effect.Effect<void>
   /** Kills the node. */
   readonly kill: Effect.Effect<void>
@@ -40,12 +43,15 @@ export type CounterClient = ReturnType<typeof counterClient>
 
 const counterClient = (workers: WorkersClient, name: string) => workers.client(Counter, name)
 
+/** The options with which a case starts a further node. */
 export interface StartNode {
   /** Whether the node hosts `Workers`. Otherwise the node is only a client of that sworm. Default `true`. */
   readonly hosts?: boolean
 }
 
+/** The cluster on which one conformance case runs. */
 export interface TestCluster {
+  /** Whether the network delivers every message between two live nodes. */
   readonly reliable: boolean
   /** Starts another node that joins the running ones, and waits until it is synced and all nodes see each other. */
   readonly start: (id: string, options?: StartNode) => Effect.Effect<TestNode, unknown>
@@ -67,38 +73,38 @@ const isUnanswered = (error: unknown): boolean =>
 
 const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.Scope> =>
   Effect.gen(function* () {
-    const running = new Map<string, RunningTestNode>()
+    const runningNodes = new Map<string, RunningTestNode>()
     const reliable = harness.missing?.reliable === undefined
     const retry: TestCluster["retry"] = (effect) =>
       reliable ? effect : Effect.retry(effect, { while: isUnanswered, times: 15 })
 
     yield* Effect.addFinalizer(() =>
-      Effect.forEach([...running.values()], ({ node }) => node.stop, { concurrency: "unbounded", discard: true })
+      Effect.forEach([...runningNodes.values()], ({ node }) => node.stop, { concurrency: "unbounded", discard: true })
     )
 
     const startNode = (id: string, { hosts = true }: StartNode): Effect.Effect<RunningTestNode, unknown> =>
       Effect.gen(function* () {
         const backendScope = yield* Scope.make()
-        const seeds = [...running.values()].map(({ backend }) => backend)
+        const seeds = [...runningNodes.values()].map(({ backend }) => backend)
         const backend = yield* Scope.provide(harness.start({ id, seeds }), backendScope)
-        const sworms = yield* Scope.make("parallel")
-        const build = <A, R>(layer: Layer.Layer<A, never, R>) =>
-          Layer.buildWithScope(Layer.provide(layer, Layer.succeedContext(backend.services)), sworms)
+        const swormsScope = yield* Scope.make("parallel")
+        const buildLayer = <A, R>(layer: Layer.Layer<A, never, R>) =>
+          Layer.buildWithScope(Layer.provide(layer, Layer.succeedContext(backend.services)), swormsScope)
         const workers = Context.get(
-          yield* build(Layer.fresh(hosts ? workersLayer : Workers.layerClient) as typeof workersLayer),
+          yield* buildLayer(Layer.fresh(hosts ? workersLayer : Workers.layerClient) as typeof workersLayer),
           Workers
         )
         const settled = Context.get(
-          yield* build(Layer.fresh(hosts ? settledLayer : Settled.layerClient) as typeof settledLayer),
+          yield* buildLayer(Layer.fresh(hosts ? settledLayer : Settled.layerClient) as typeof settledLayer),
           Settled
         )
-        let hasEnded = false
-        const close = Effect.andThen(Scope.close(sworms, Exit.void), Scope.close(backendScope, Exit.void))
-        const endOnce = (effect: Effect.Effect<void>): Effect.Effect<void> =>
+        let isShutDown = false
+        const close = Effect.andThen(Scope.close(swormsScope, Exit.void), Scope.close(backendScope, Exit.void))
+        const shutDownOnce = (effect: Effect.Effect<void>): Effect.Effect<void> =>
           Effect.suspend(() => {
-            if (hasEnded) return Effect.void
-            hasEnded = true
-            running.delete(id)
+            if (isShutDown) return Effect.void
+            isShutDown = true
+            runningNodes.delete(id)
             return effect
           })
         const counter = (name: string): CounterClient => {
@@ -119,9 +125,10 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
           workers,
           settled,
           counter,
-          stop: endOnce(close),
-          // The fibers of a killed node are closed in the background, because they can no longer reach other nodes.
-          kill: endOnce(
+          stop: shutDownOnce(close),
+          // `kill` closes the node's scopes in the background. There is no need to wait for them, because a killed node
+          // can't reach other nodes.
+          kill: shutDownOnce(
             Effect.andThen(
               backend.kill ?? Effect.die(new Error("this backend can't kill nodes")),
               Effect.asVoid(Effect.forkDetach(close))
@@ -132,12 +139,12 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
       })
 
     const nodes = (): Array<TestNode> =>
-      [...running.values()].map(({ node }) => node)
+      [...runningNodes.values()].map(({ node }) => node)
 
     const start: TestCluster["start"] = (id, options = {}) =>
       Effect.gen(function* () {
         const started = yield* startNode(id, options)
-        running.set(id, started)
+        runningNodes.set(id, started)
         yield* started.node.membership.awaitSynced
         yield* awaitJoined(nodes(), started.node)
         return started.node
@@ -152,7 +159,7 @@ export const aliveIds = (node: TestNode): Effect.Effect<ReadonlyArray<string>> =
 
 const isUp = ({ status, synced }: Member): boolean => status === "alive" && synced
 
-/** Waits until all nodes see each other, and know the new node's earlier writes. */
+/** Waits until all nodes see each other, and have received everything that `newNode` has written to the registry. */
 const awaitJoined = (nodes: ReadonlyArray<TestNode>, newNode: TestNode): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     const ids = nodes.map(({ id }) => id).sort()
@@ -164,7 +171,8 @@ const awaitJoined = (nodes: ReadonlyArray<TestNode>, newNode: TestNode): Effect.
       )
     }
     if (nodes.length === 1) return
-    // A node's writes are replicated in order, so a node that sees this name also knows the new node's sworms.
+    // The new node registers a marker name, and all nodes wait for it. A node's registry writes are replicated in
+    // order, so a node that sees the marker also knows which sworms the new node hosts.
     yield* Effect.scoped(Effect.gen(function* () {
       const name = `settled-${newNode.id}`
       yield* newNode.registry.adopt("conformance/settle", name)
@@ -185,7 +193,7 @@ export interface CaseOptions {
   readonly needs?: ReadonlyArray<Capability>
 }
 
-/** The steps of a case, as for `Effect.gen`. */
+/** The body of a conformance case: a generator function that yields effects, like the argument of `Effect.gen`. */
 export type CaseBody<Stage = TestCluster> = (nodes: Nodes, stage: Stage) => Effect.fn.Return<void, unknown, Scope.Scope>
 
 /** Defines a case that runs on the given number of nodes, which are named a, b, c and so on. */
@@ -196,7 +204,10 @@ export type Define<Stage = TestCluster> = (
   options?: CaseOptions
 ) => ConformanceCase
 
-/** The nodes of a case. Whatever the type says, only as many nodes exist as the case has requested. */
+/**
+ * The nodes of a conformance case. The type promises three nodes so that cases can destructure the list, but the list
+ * has only as many nodes as the case has requested.
+ */
 export type Nodes = readonly [TestNode, TestNode, TestNode, ...ReadonlyArray<TestNode>]
 
 export const describeCase = (
@@ -205,7 +216,7 @@ export const describeCase = (
   { needs = [], slow = false }: CaseOptions = {}
 ): Omit<ConformanceCase, "effect"> => ({ name, group, slow, needs })
 
-/** Starts the nodes of a case, and runs its steps. */
+/** Starts the given number of nodes, and runs the body of a conformance case on them. */
 export const runCase = (harness: Harness, nodes: number, body: CaseBody): Effect.Effect<void, unknown, Scope.Scope> =>
   Effect.gen(function* () {
     const cluster = yield* makeCluster(harness)
@@ -213,17 +224,18 @@ export const runCase = (harness: Harness, nodes: number, body: CaseBody): Effect
     yield* body(started as unknown as Nodes, cluster)
   })
 
+/** Returns a function that defines conformance cases, all of which belong to the group `topic`. */
 export const group = (topic: string): Define => (nodes, name, body, options) => ({
   ...describeCase(topic, name, options),
   effect: (harness) => runCase(harness, nodes, body)
 })
 
-// ---- helpers of several files
+// ---- helpers that several files of cases use
 
 export const whereis = (node: TestNode, name: string): Effect.Effect<ProcessRef | undefined> =>
   Effect.map(node.workers.whereis(name), Option.getOrUndefined)
 
-/** Waits until every node sees this holder. */
+/** Waits until every node resolves `name` to the node and epoch of `ref`, or to nothing if `ref` is `undefined`. */
 export const awaitSeenBy = (
   nodes: ReadonlyArray<TestNode>,
   name: string,
@@ -238,7 +250,7 @@ export const awaitSeenBy = (
 
 type Named = Pick<ProcessRef, "name">
 
-/** Returns the names of the listed processes, in the same order. */
+/** Runs an effect that lists processes, and returns the names of the processes in the same order. */
 export const namesIn = (listing: Effect.Effect<ReadonlyArray<Named>>): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(listing, (all) => all.map(({ name }) => name))
 

@@ -7,9 +7,9 @@ import { countOf, group, holderOf, namesOf, Probe, probes, type ProbesClient } f
 
 const define = group("crowds")
 
-const Many = probes("Many")
+const CrowdSworm = probes("Many")
 
-/** Registers this many names, alternating between the nodes. */
+/** Registers `count` probe processes through each of the clients in turn, and returns their names. */
 const registerMany = (clients: ReadonlyArray<ProbesClient>, count: number, nameOf: (i: number) => string) =>
   Effect.forEach(
     Array.from({ length: count }, (_, i) => nameOf(i)),
@@ -17,7 +17,7 @@ const registerMany = (clients: ReadonlyArray<ProbesClient>, count: number, nameO
     { concurrency: 32 }
   )
 
-/** Waits until every client finds all names, each running on one of `nodes`. */
+/** Waits until every client lists exactly `names`, and reports that each process runs on one of `nodes`. */
 const awaitAllFound = (
   clients: ReadonlyArray<ProbesClient>,
   names: ReadonlyArray<string>,
@@ -36,11 +36,11 @@ const awaitAllFound = (
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P93] a thousand transient processes that end normally run once each", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], Many, { run: (self) => self.stop })
+    const clients = yield* stage.hostAll([a, b], CrowdSworm, { run: (self) => self.stop })
     const names = numbered(1000, (i) => `task${i}`)
     yield* Effect.forEach(
       names,
-      // A process may end before its registration has returned.
+      // `Unregistered` is ignored, because a process may stop itself before its `register` call has returned.
       (name, i) =>
         Effect.catchTag(
           clients[i % 2]!.register(name, Probe, { start: 0 }, { restart: "transient" }),
@@ -60,7 +60,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P95] all 200 processes of two nodes run on the survivor when one node is killed",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Many)
+      const clients = yield* stage.hostAll([a, b], CrowdSworm)
       const names = yield* registerMany(clients, 200, (i) => `p${i}@${"ab"[i % 2]}`)
       yield* awaitAllFound([clients[0]], names, ["a", "b"])
       yield* b.kill
@@ -76,7 +76,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P98] [P105] all 2,000 processes of two nodes run on the other when one node stops",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Many)
+      const clients = yield* stage.hostAll([a, b], CrowdSworm)
       const names = yield* registerMany(clients, 2000, (i) => `worker${i}`)
       yield* awaitAllFound(clients, names, ["a", "b"])
       const counts = yield* clients[0].countChildren
@@ -91,7 +91,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     4,
     "[D2] no name is lost when nodes are killed one after the other, or when one joins in between",
     function* ([a, b, c, d], stage) {
-      const clients = yield* stage.hostAll([a, b, c, d!], Many)
+      const clients = yield* stage.hostAll([a, b, c, d!], CrowdSworm)
       const names = yield* registerMany(clients, 60, (i) => `kept${i}`)
       yield* awaitAllFound(clients, names, ["a", "b", "c", "d"])
       yield* d!.kill
@@ -99,7 +99,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* c.kill
       yield* awaitAllFound(clients.slice(0, 2), names, ["a", "b"])
       const e = yield* stage.cluster.start("e")
-      const onE = yield* stage.host(e, Many)
+      const onE = yield* stage.host(e, CrowdSworm)
       yield* awaitAllFound([clients[0], clients[1], onE], names, ["a", "b", "e"])
       yield* b.kill
       yield* awaitAllFound([clients[0], onE], names, ["a", "e"])

@@ -8,8 +8,11 @@ import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalStage } from "./jou
 
 const define = groupWithJournals("durable names", journals("Durable", { names: "durable" }), { needsStores: true })
 
-/** Ends all nodes, and then reaches one process by its name, one by its alias, and one by its group. */
-const survivesRestart = (how: "kill" | "stop"): CaseBody<JournalStage> =>
+/**
+ * Returns a case that kills or stops all nodes and starts new ones. The case then calls one durable process by its
+ * name, one by its alias, and one through its group.
+ */
+const makeRestartCase = (how: "kill" | "stop"): CaseBody<JournalStage> =>
   function* ([a, b], stage) {
     const names = ["called@a", "aliased@b", "member@b"]
     for (const name of names) {
@@ -44,29 +47,30 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a durable name outlives the crash of all nodes, with its state, args, metadata, groups, aliases and keyed answers",
-    survivesRestart("kill"),
+    makeRestartCase("kill"),
     { needs: ["kill"] }
   ),
 
-  define(2, "a durable name outlives the shutdown of all nodes, with all that it has", survivesRestart("stop")),
+  define(2, "a durable name outlives the shutdown of all nodes, with all that it has", makeRestartCase("stop")),
 
   define(
     2,
     "timers of durable names fire after the crash of all nodes, without a call, and commit once",
     function* ([a, b], stage) {
-      // The holds prevent both turns from committing before the crash, however late the crash happens.
+      // `hold` blocks the handlers of both timers, so that neither turn commits before the nodes are killed.
       yield* stage.hold("waiting", [a, b])
-      const running = yield* stage.hold("running", [a, b])
+      const runningHold = yield* stage.hold("running", [a, b])
       for (const [line, millis] of [["running", 200], ["waiting", 1000]] as const) {
         yield* stage.register(a, `${line}@a`)
         yield* stage.call(a, `${line}@a`, (journal) => journal.NoteAfter({ line, millis }))
-        yield* running.reached
+        yield* runningHold.reached
       }
       const [x, y] = yield* stage.restart("kill")
       for (const line of ["running", "waiting"]) yield* stage.diary.awaitCount("acquired", `${line}@a`, 2)
       for (const line of ["running", "waiting"]) {
         yield* stage.awaitLines(x, `${line}@a`, [line])
-        // If the timer fired twice, its second line would come before the line of this later timer.
+        // A further timer appends the line "last". If the first timer had fired twice, its line would appear twice
+        // before "last".
         yield* stage.call(y, `${line}@a`, (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
         yield* stage.awaitLines(y, `${line}@a`, [line, "last"])
       }
@@ -86,7 +90,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* stage.write(a, name, "second")
       }
       yield* stage.on(b).unregister("unregistered@a")
-      // A retried call would find no process, so on an unreliable network the call comes from the process's own node.
+      // `Close` deletes the process, so a retry of the call would fail. On an unreliable network, the call is therefore
+      // made on the process's own node, where the response can't be lost.
       yield* stage.call(stage.cluster.reliable ? a : b, "stopped@b", (journal) => journal.Close())
       const [x, y] = yield* stage.restart("kill")
       yield* equal(yield* stage.read(x, "kept"), ["first", "second"], "the name that has not ended")
@@ -114,8 +119,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const args = { title: "another" }
       yield* fails(stage.on(x).register("registered@a", Journal, args), { _tag: "NameTaken" }, "register")
       yield* stage.on(y).whereisOrRegister("found@b", Journal, args)
-      const ensured = stage.on(y).ensure(Journal, "ensured@a", args, { timeout: FAILOVER_TIMEOUT_MS })
-      yield* check((yield* stage.cluster.retry(ensured.Read())).length === 1, "ensure finds the state")
+      const ensuredClient = stage.on(y).ensure(Journal, "ensured@a", args, { timeout: FAILOVER_TIMEOUT_MS })
+      yield* check((yield* stage.cluster.retry(ensuredClient.Read())).length === 1, "ensure finds the state")
       for (const name of names) {
         yield* equal(yield* stage.call(x, name, (journal) => journal.Title()), name, "its args")
         yield* equal(yield* stage.read(y, name), ["first"], "its state")

@@ -1,6 +1,6 @@
 /**
- * Cases about deleted processes. The next instance of a name starts only after the previous one has released its
- * resources.
+ * Cases about deleted processes. A new process with the same name may start only after the deleted process has released
+ * its resources.
  */
 import { Effect } from "effect"
 import * as Placement from "../../Placement.ts"
@@ -12,26 +12,29 @@ import { crash, group, Probe, probes, type ProbesClient, withRetries } from "./p
 const define = group("ends")
 
 /**
- * Processes of this sworm start on the requesting node and stay there, so that the next instance can be on another
- * node.
+ * A sworm whose processes start on the node that registers them, and stay there. A case can thus choose the node on
+ * which a deleted process's name is used next.
  */
-const Ending = probes("Ending", { placement: Placement.preferLocal(), redistribution: "passive" })
+const LocalSworm = probes("Ending", { placement: Placement.preferLocal(), redistribution: "passive" })
 
-/** The delay gives a faulty backend enough time to start the next instance too early. */
+/**
+ * Slows down the `stop` hook and the finalizer of a process, so that a faulty backend has time to start the next
+ * process with the same name too early.
+ */
 const delay = () => Effect.sleep("100 millis")
 const slowHooks = { stop: delay, release: delay }
 
 /**
- * A way to end a process. `begin` returns when the process has begun to end. `onA` is a client on the process's node,
- * and `onB` is a client on another node.
+ * One of the ways in which a process gets deleted. `begin` triggers the deletion, and need not wait for it to finish.
+ * `onA` is a client on the process's node, and `onB` is a client on another node.
  */
-interface End {
+interface DeletionMethod {
   readonly how: string
   readonly options?: RegisterOptions
   readonly begin: (onA: ProbesClient, onB: ProbesClient, name: string) => Effect.Effect<unknown, unknown>
 }
 
-const ends: ReadonlyArray<End> = [
+const deletionMethods: ReadonlyArray<DeletionMethod> = [
   { how: "stops itself", begin: (onA, _, name) => onA.cast(Probe, name, "StopNormally") },
   { how: "is unregistered", begin: (onA, _, name) => Effect.forkChild(onA.unregister(name)) },
   { how: "is unregistered from elsewhere", begin: (_, onB, name) => Effect.forkChild(onB.unregister(name)) },
@@ -45,7 +48,8 @@ const ends: ReadonlyArray<End> = [
 ]
 
 /**
- * Retries the registration until the name is free. The name is taken until the end of the previous process is stored.
+ * Retries `register` while it fails with `NameTaken`. A name stays taken until the backend has stored the deletion of
+ * the previous process.
  */
 const registerNext = (nextClient: ProbesClient, name: string) =>
   eventually(
@@ -57,13 +61,14 @@ const registerNext = (nextClient: ProbesClient, name: string) =>
   )
 
 export const cases: ReadonlyArray<ConformanceCase> = [
-  ...ends.map(({ begin, how, options }) =>
+  ...deletionMethods.map(({ begin, how, options }) =>
     define(
       3,
       `the next copy of a process that ${how} starts when the last one has closed, on the same node or on another`,
       function* ([a, b, c], stage) {
-        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Ending, slowHooks)
-        // Several names are used, so that their registrars are on different nodes.
+        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], LocalSworm, slowHooks)
+        // The case uses six names, because each name has a registrar (the node that decides its registrations), and the
+        // registrars should be on different nodes.
         yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (nextClient, i) =>
           Effect.gen(function* () {
             const name = `${how} ${i}`

@@ -17,7 +17,7 @@ const defineDurable = groupWithJournals(GROUP, journals("Existing", { names: "du
 
 const UNAVAILABLE = { _tag: "Unavailable" }
 
-/** This is more names than the engine sorts in one step. */
+/** The number of names in the paging case. It exceeds the number of names that the engine sorts in one step. */
 const NAME_COUNT = 520
 const PAGE_SIZE = 150
 
@@ -42,12 +42,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b]) {
       if (a.registry.exists === undefined) return void (yield* fails(a.workers.exists("any"), UNAVAILABLE, "exists"))
       yield* registerAll(a)
-      const present = ["x/echo@a", "y/counter@b", "y/adopted", "alias"]
-      const queriedNames = [...present, "y/ended@b", "ended alias", "y/closed", "nobody"]
+      const existingNames = ["x/echo@a", "y/counter@b", "y/adopted", "alias"]
+      const queriedNames = [...existingNames, "y/ended@b", "ended alias", "y/closed", "nobody"]
       for (const { id, workers } of [a, b]) {
         yield* eventuallyEqual(
           Effect.filter(queriedNames, (name) => workers.exists(name)),
-          present,
+          existingNames,
           `the names on "${id}"`
         )
       }
@@ -82,8 +82,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "list returns many names page by page, and follows their changes between two lists", function* ([a, b]) {
     if (a.registry.list === undefined) return void (yield* fails(namesIn(a.workers.list()), UNAVAILABLE, "list"))
     const names = numbered(NAME_COUNT, (index) => `m${1000 + index}`)
-    const add = (name: string) => Effect.andThen(a.workers.adopt(name), a.workers.join("many", name))
-    yield* Effect.forEach(names.toReversed(), add, { concurrency: 50, discard: true })
+    const adoptAndJoin = (name: string) => Effect.andThen(a.workers.adopt(name), a.workers.join("many", name))
+    yield* Effect.forEach(names.toReversed(), adoptAndJoin, { concurrency: 50, discard: true })
     const expectPages = Effect.fnUntraced(function* (expected: ReadonlyArray<string>, query: ListingQuery) {
       for (const { id, workers } of [a, b]) {
         yield* eventuallyEqual(namesIn(workers.list(query)), expected, `the list by [${Object.keys(query)}] on "${id}"`)
@@ -95,7 +95,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     })
     yield* expectPages(names, {})
     yield* expectPages(names, { group: "many" })
-    yield* add("m0")
+    yield* adoptAndJoin("m0")
     yield* b.workers.unregister(names[0]!)
     yield* b.workers.leave("many", names[1]!)
     yield* expectPages(["m0", ...names.slice(1)], {})
@@ -108,7 +108,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* stage.on(a).adopt("adopted")
     yield* stage.register(a, "running")
     yield* stage.awaitIdle("idle")
-    const before = [...stage.diary.of("idle")]
+    const eventsBefore = [...stage.diary.of("idle")]
     for (const node of [a, b]) {
       const { exists, list } = stage.on(node)
       if (node.registry.exists) yield* eventuallyEqual(exists("idle"), true, `exists on "${node.id}"`)
@@ -116,6 +116,6 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* eventuallyEqual(namesIn(list()), ["adopted", "idle", "running"], `list on "${node.id}"`)
       }
     }
-    yield* equal([...stage.diary.of("idle")], before, "the starts and ends of the idle process")
+    yield* equal([...stage.diary.of("idle")], eventsBefore, "the starts and ends of the idle process")
   })
 ]

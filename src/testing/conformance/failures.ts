@@ -10,8 +10,8 @@ const define = group("failures")
 const needs = ["kill"] as const
 
 /**
- * Waits until every process runs on one of these nodes. Asserts that the processes of dead nodes have restarted from
- * their args at a higher epoch, and that the other processes are unchanged.
+ * Waits until every process in `before` runs on one of `nodes`. Asserts that the processes of dead nodes have restarted
+ * from their args at a higher epoch, and that the other processes have kept their state and epoch.
  */
 const awaitRecovery = (
   nodes: ReadonlyArray<TestNode>,
@@ -40,11 +40,15 @@ const awaitRecovery = (
       }
     }
     const children = yield* Effect.forEach(nodes, childrenOf)
-    const running = children.flat().map(({ ref }) => ref.name)
-    yield* equal([...running].sort(), allNames, "each runs once")
+    const runningNames = children.flat().map(({ ref }) => ref.name)
+    yield* equal([...runningNames].sort(), allNames, "each runs once")
   })
 
-const populate = (node: TestNode, count: number, deadNodeIds: string) =>
+/**
+ * Registers `count` counters on the nodes a, b and c, and adds 500 to each. Marks a counter as `dead` if its node is
+ * among `deadNodeIds`, which the case is going to kill.
+ */
+const registerCounters = (node: TestNode, count: number, deadNodeIds: string) =>
   Effect.forEach(
     numbered(count, (i) => `p${i}@${"abc"[i % 3]}`),
     (name, i) =>
@@ -62,7 +66,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[P103] the processes of a killed node run again on the survivors, from their args, with their groups",
     function* ([a, b, c]) {
-      const before = yield* populate(a, 60, "c")
+      const before = yield* registerCounters(a, 60, "c")
       yield* c.kill
       yield* awaitRecovery([a, b], before)
       const all = before.map(({ name }) => name).sort()
@@ -75,7 +79,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[D2] all processes run on the last of three nodes when the other two are killed at once",
     function* ([a, b, c]) {
-      const before = yield* populate(c, 30, "bc")
+      const before = yield* registerCounters(c, 30, "bc")
       for (const { name, epoch } of before) {
         yield* awaitSeenBy([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
       }
@@ -97,8 +101,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       )
       yield* equal(yield* node.counter("only@c").Get(), 6, "its state")
     }
-    const found = yield* Effect.forEach([a, b], (node) => whereis(node, "only@c"))
-    yield* equal(found[0], found[1], "the same holder on both")
+    const foundRefs = yield* Effect.forEach([a, b], (node) => whereis(node, "only@c"))
+    yield* equal(foundRefs[0], foundRefs[1], "the same holder on both")
   }, { needs }),
 
   define(
@@ -183,7 +187,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(3, "a node that joins after a death gets its share, and every name runs once", function* ([a, b, c], cluster) {
-    const before = yield* populate(a, 30, "c")
+    const before = yield* registerCounters(a, 30, "c")
     yield* c.kill
     yield* awaitRecovery([a, b], before)
     const d = yield* cluster.start("d")

@@ -113,16 +113,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       for (const name of names) {
         const { client } = nodes[1].workers
-        const read = cluster.retry(client(Journal, name, { timeout: "2 seconds" }).Read())
+        const readLines = cluster.retry(client(Journal, name, { timeout: "2 seconds" }).Read())
         if (cluster.reliable) {
-          yield* eventuallyEqual(Effect.map(read, (lines) => [...lines].sort()), ["a", "b", "c"], `what ${name} got`)
+          yield* eventuallyEqual(
+            Effect.map(readLines, (lines) => [...lines].sort()),
+            ["a", "b", "c"],
+            `what ${name} got`
+          )
         } else {
-          const lines = yield* read
+          const lines = yield* readLines
           yield* equal(new Set(lines).size, lines.length, `what ${name} got, each once: ${show(lines)}`)
         }
       }
-      const outside = nodes[0].workers.client(Journal, "outsider", { timeout: "2 seconds" })
-      yield* equal(yield* cluster.retry(outside.Read()), [], "outside the group")
+      const outsiderClient = nodes[0].workers.client(Journal, "outsider", { timeout: "2 seconds" })
+      yield* equal(yield* cluster.retry(outsiderClient.Read()), [], "outside the group")
     }
   ),
 
@@ -150,20 +154,22 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           Exit.isFailure,
           "m2 is busy"
         )
-        const partial = yield* node.workers.multicall(Counter, "asked", "Get", undefined, { timeout: "3 seconds" })
-        const tags = partial.map(({ exit }) => exit._tag)
+        const partialResults = yield* node.workers.multicall(Counter, "asked", "Get", undefined, {
+          timeout: "3 seconds"
+        })
+        const tags = partialResults.map(({ exit }) => exit._tag)
         yield* equal(
           tags,
           ["Success", "Failure", "Success", "Success"],
-          `answers with one slow member: ${show(partial)}`
+          `answers with one slow member: ${show(partialResults)}`
         )
-        yield* callFails(partial[1]!.exit, "Timeout", "the slow member")
+        yield* callFails(partialResults[1]!.exit, "Timeout", "the slow member")
         yield* check(slowCall.pollUnsafe() === undefined, "the slow member was slow until here")
         slowCall.interruptUnsafe()
         yield* eventuallySucceeds(node.workers.client(Counter, "m2@b").Get(), "m2 is free again")
       }
-      const crashes = yield* a.workers.multicall(Counter, "asked", "Crash", undefined)
-      for (const { exit } of crashes) {
+      const crashResults = yield* a.workers.multicall(Counter, "asked", "Crash", undefined)
+      for (const { exit } of crashResults) {
         yield* callFails(exit, "Crashed", "a crash")
       }
       for (const name of names) yield* eventuallySucceeds(a.counter(name).Get(), `"${name}" is back`)
@@ -213,13 +219,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "an adopted name goes to its next scope, on any node, while the last one closes", function* ([a, b]) {
     let scope = yield* Scope.make()
-    for (const [turn, node] of [a, a, b, b, a].entries()) {
+    for (const [round, node] of [a, a, b, b, a].entries()) {
       yield* Effect.forkChild(Scope.close(scope, Exit.void), { startImmediately: true })
       scope = yield* Scope.make()
-      const ref = yield* Scope.provide(node.workers.adopt("ear", Echo, { Say: () => Effect.succeed(`${turn}`) }), scope)
+      const ref = yield* Scope.provide(
+        node.workers.adopt("ear", Echo, { Say: () => Effect.succeed(`${round}`) }),
+        scope
+      )
       yield* awaitSeenBy([a, b], "ear", ref)
       for (const { id, workers } of [a, b]) {
-        yield* equal(yield* workers.client(Echo, "ear").Say({ text: "who" }), `${turn}`, `a call of ${id}`)
+        yield* equal(yield* workers.client(Echo, "ear").Say({ text: "who" }), `${round}`, `a call of ${id}`)
       }
     }
     yield* Scope.close(scope, Exit.void)
@@ -227,15 +236,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["reliable"] }),
 
   define(2, "an adopt with replace takes the name on any node, and the earlier holder is told", function* ([a, b]) {
-    const replacedTurns: Array<number> = []
-    for (const [turn, node] of [a, a, b, a].entries()) {
+    const replacedRounds: Array<number> = []
+    for (const [round, node] of [a, a, b, a].entries()) {
       const ref = yield* node.workers.adopt("ear", {
         replace: true,
-        onLost: Effect.sync(() => replacedTurns.push(turn))
+        onLost: Effect.sync(() => replacedRounds.push(round))
       })
       yield* awaitSeenBy([a, b], "ear", ref)
     }
-    yield* eventuallyEqual(Effect.succeed(replacedTurns), [0, 1, 2], "the holders that were told")
+    yield* eventuallyEqual(Effect.succeed(replacedRounds), [0, 1, 2], "the holders that were told")
   }, { needs: ["reliable"] }),
 
   define(3, "[P10] [P19] one of several concurrent adopts of a name succeeds", function* (nodes) {
@@ -265,10 +274,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitSeenBy([a], "borrowed", ref)
       yield* a.workers.unregister("borrowed")
       yield* awaitSeenBy([a, b], "borrowed", undefined)
-      const next = yield* a.workers.register("borrowed", Counter, { start: 1 })
-      yield* awaitSeenBy([b], "borrowed", next)
+      const nextRef = yield* a.workers.register("borrowed", Counter, { start: 1 })
+      yield* awaitSeenBy([b], "borrowed", nextRef)
       yield* Scope.close(scope, Exit.void)
-      yield* equal(yield* whereis(a, "borrowed"), next, "the next holder of the name")
+      yield* equal(yield* whereis(a, "borrowed"), nextRef, "the next holder of the name")
       yield* equal(yield* a.counter("borrowed").Get(), 1, "the next holder's state")
     }
   )

@@ -5,16 +5,20 @@ import type { ConformanceCase } from "./Harness.ts"
 import { Journal, journals, Text } from "./journals.ts"
 import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalStage.ts"
 
-const Idle = journals("IdleJournals", { names: "durable", idleTimeout: "50 millis" })
+const IdleSworm = journals("IdleJournals", { names: "durable", idleTimeout: "50 millis" })
 /**
- * A process of this sworm becomes passive only when another starts on its node, so that a case can count its starts.
+ * A sworm that keeps only one process active on each node. A process becomes passive only when another process starts
+ * on its node, so a case can predict how often each process starts.
  */
-const Crowded = journals("CrowdedJournals", { names: "durable", maxResident: 1 })
+const OneResidentSworm = journals("CrowdedJournals", { names: "durable", maxResident: 1 })
 
-const define = groupWithJournals("idle names", Idle, { needsStores: true })
-const defineCrowded = groupWithJournals("idle names", Crowded, { needsStores: true })
+const define = groupWithJournals("idle names", IdleSworm, { needsStores: true })
+const defineWithOneResident = groupWithJournals("idle names", OneResidentSworm, { needsStores: true })
 
-/** A delay of over 30 seconds, because a timer that is due sooner prevents its process from sleeping. */
+/**
+ * A timer delay that is long enough for the process to sleep in the meantime. A process stays in memory if it has a
+ * timer that is due within 30 seconds.
+ */
 const DISTANT_TIMER_MS = 33_000
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -30,8 +34,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.awaitIdle("idle@b")
       yield* equal(yield* stage.write(b, "alias", "first"), 1, "the answer to a repeated key")
       yield* stage.awaitIdle("idle@b")
-      const shown = yield* Stream.runHead(stage.on(a).follow(Text, "idle@b", { timeout: FAILOVER_TIMEOUT_MS }))
-      yield* equal(shown, Option.some(["first", "second"]), "what a follower sees")
+      const firstValue = yield* Stream.runHead(stage.on(a).follow(Text, "idle@b", { timeout: FAILOVER_TIMEOUT_MS }))
+      yield* equal(firstValue, Option.some(["first", "second"]), "what a follower sees")
     }
   ),
 
@@ -45,7 +49,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* stage.register(a, name)
         yield* stage.call(a, name, (journal) => journal.Join({ group: "all" }))
       }
-      // Reading would wake the processes, so the case counts the runs of their handlers instead.
+      // The case counts how often the `Note` handler runs, because a call that reads the state would wake the
+      // processes.
       let handledCount = 0
       for (const line of ["cast 2", "published"]) stage.intercept(line, () => Effect.sync(() => void handledCount++))
       yield* awaitAllIdle
@@ -75,7 +80,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* stage.register(a, "timed@b")
     const millis = stage.sleepingNames ? DISTANT_TIMER_MS : 1000
     yield* stage.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
-    // On a busy machine, the timer may be due too soon for the process to fall asleep at all.
+    // The case waits until the process is idle or the timer has fired. On a busy machine, the timer may become due
+    // before the process has fallen asleep.
     const awaitFiring = eventually(Effect.sync(() => hasFired), "the timer fires")
     yield* Effect.raceFirst(stage.awaitIdle("timed@b"), awaitFiring)
     yield* awaitFiring
@@ -84,7 +90,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* stage.awaitLines(a, "timed@b", ["due", "last"])
   }, { slow: true }),
 
-  defineCrowded(3, "an idle durable name starts once when all nodes call it at once", function* (nodes, stage) {
+  defineWithOneResident(3, "an idle durable name starts once when all nodes call it at once", function* (nodes, stage) {
     const [a] = nodes
     yield* stage.register(a, "wanted@b")
     yield* stage.write(a, "wanted@b", "first")

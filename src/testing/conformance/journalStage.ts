@@ -1,4 +1,7 @@
-/** Sets up cases whose nodes host a sworm of journals, with shared stores if the case needs them. */
+/**
+ * Sets up conformance cases whose nodes host `Journal` processes (see `journals.ts`). If a case needs stores, all its
+ * nodes share the same in-memory stores.
+ */
 import { Context, Deferred, Effect, Layer, Option, type Scope } from "effect"
 import { eventually, eventuallyEqual, eventuallySucceeds } from "./check.ts"
 import { type Define, describeCase, runCase, type TestCluster, type TestNode } from "./cluster.ts"
@@ -15,27 +18,30 @@ const journalClient = (client: JournalsClient, name: string, timeout: number) =>
 /** A call timeout that is longer than the leases of all harnesses, so that a single call outlasts a failover. */
 export const FAILOVER_TIMEOUT_MS = 40_000
 /** The timeout of each attempt of a call on an unreliable network. */
-const ATTEMPT_MS = 1000
+const ATTEMPT_TIMEOUT_MS = 1000
 
-/** A hook that runs inside a handler after the handler has appended a line. The argument is the id of the node. */
+/**
+ * A hook that runs inside a handler of a `Journal` process, after the handler has appended a line to the state. The
+ * argument is the id of the process's node.
+ */
 type Interception = (node: string) => Effect.Effect<void>
 
 /** The state that all nodes share during one run of a case. */
 class SharedCaseState {
   readonly diary: Diary = new Diary()
   readonly clients: Map<string, JournalsClient> = new Map()
-  /** The hook for each line. */
+  /** The hooks that run after a journal has appended a line, keyed by the text of the line. */
   readonly interceptions: Map<string, Interception> = new Map()
   readonly stores: SharedStores = new SharedStores()
 
-  /** Extends a harness, so that each of its nodes hosts the sworm from its start. */
+  /** Wraps a harness, so that every node that the harness starts also hosts `sworm`. */
   hosting(harness: Harness, sworm: JournalSworm, needsStores: boolean): Harness {
     const start: Harness["start"] = (options) =>
       Effect.gen({ self: this }, function* () {
         let isKilled = false
         const stores = this.stores.layer(() => isKilled)
         const backend = yield* harness.start(needsStores ? { ...options, stores } : options)
-        const layer = journalsLayer(sworm, this.#hooks(backend.id, () => isKilled))
+        const layer = journalsLayer(sworm, this.#makeHooks(backend.id, () => isKilled))
         const context = yield* Layer.build(Layer.provide(Layer.fresh(layer), Layer.succeedContext(backend.services)))
         this.clients.set(backend.id, Context.get(context, sworm))
         const kill = backend.kill && Effect.andThen(Effect.sync(() => isKilled = true), backend.kill)
@@ -44,7 +50,7 @@ class SharedCaseState {
     return { ...harness, start }
   }
 
-  #hooks(node: string, isKilled: () => boolean): JournalHooks {
+  #makeHooks(node: string, isKilled: () => boolean): JournalHooks {
     const whileAlive = (effect: () => Effect.Effect<void>): Effect.Effect<void> =>
       Effect.suspend(() => isKilled() ? Effect.void : effect())
     return {
@@ -55,36 +61,43 @@ class SharedCaseState {
   }
 }
 
-/** Controls handlers that are blocked after they have appended a line, and before their turn commits. */
+/**
+ * Controls a barrier that blocks a journal's handler after the handler has appended a line, and before its turn
+ * commits.
+ */
 export interface Hold {
-  /** Waits until a handler is held. */
+  /** Waits until a handler has arrived at the barrier. */
   readonly reached: Effect.Effect<void, unknown>
   readonly release: Effect.Effect<void>
 }
 
+/**
+ * The fixture of a conformance case with `Journal` processes. It registers, calls and moves the processes, intercepts
+ * their handlers, and restarts the cluster.
+ */
 export class JournalStage {
   readonly cluster: TestCluster
-  /** Records when instances of the journals start and end. */
+  /** The log of when the instances of `Journal` processes have started and stopped. */
   readonly diary: Diary
-  /** Whether idle durable names leave memory. */
+  /** Whether the tested backend lets idle durable processes sleep, which removes them from memory. */
   readonly sleepingNames: boolean
   readonly #sworm: JournalSworm
-  readonly #shared: SharedCaseState
+  readonly #caseState: SharedCaseState
 
-  constructor(harness: Harness, sworm: JournalSworm, shared: SharedCaseState, cluster: TestCluster) {
+  constructor(harness: Harness, sworm: JournalSworm, caseState: SharedCaseState, cluster: TestCluster) {
     this.cluster = cluster
-    this.diary = shared.diary
+    this.diary = caseState.diary
     this.sleepingNames = harness.sleepingNames === true
     this.#sworm = sworm
-    this.#shared = shared
+    this.#caseState = caseState
   }
 
-  /** Returns the node's client of the sworm. */
+  /** Returns a node's client of the sworm of `Journal` processes. */
   on(node: TestNode): JournalsClient {
-    return this.#shared.clients.get(node.id)!
+    return this.#caseState.clients.get(node.id)!
   }
 
-  /** Registers a journal whose title is its name. */
+  /** Registers a `Journal` process, and passes its name as the arg `title`. */
   register(node: TestNode, name: string): Effect.Effect<void, unknown> {
     return Effect.asVoid(this.on(node).register(name, Journal, { title: name }))
   }
@@ -93,7 +106,9 @@ export class JournalStage {
   call<A, E>(node: TestNode, name: string, call: (journal: JournalClient) => Effect.Effect<A, E>): Effect.Effect<A, E> {
     const { reliable, retry } = this.cluster
     return retry(
-      Effect.suspend(() => call(journalClient(this.on(node), name, reliable ? FAILOVER_TIMEOUT_MS : ATTEMPT_MS)))
+      Effect.suspend(() =>
+        call(journalClient(this.on(node), name, reliable ? FAILOVER_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS))
+      )
     )
   }
 
@@ -105,7 +120,7 @@ export class JournalStage {
     return this.call(node, name, (journal) => journal.Read())
   }
 
-  /** Waits until the journal has exactly these lines. */
+  /** Waits until the state of the `Journal` process `name` consists of exactly `lines`. */
   awaitLines(node: TestNode, name: string, lines: ReadonlyArray<string>): Effect.Effect<void, unknown> {
     return eventuallyEqual(this.read(node, name), lines, `the lines of "${name}"`)
   }
@@ -115,12 +130,15 @@ export class JournalStage {
     return this.cluster.reliable ? Effect.asVoid(move) : eventuallySucceeds(move, `"${name}" moves`)
   }
 
-  /** Runs an effect in each handler that has appended this line. */
+  /** Sets a hook that runs inside every handler that appends `line` to a journal, right after the append. */
   intercept(line: string, interception: Interception): void {
-    this.#shared.interceptions.set(line, interception)
+    this.#caseState.interceptions.set(line, interception)
   }
 
-  /** Blocks the handlers that append this line on these nodes, until the hold is released or the case ends. */
+  /**
+   * Blocks every handler that appends `line` to a journal on one of `nodes`, so that its turn can't commit. The
+   * handlers continue when the returned `Hold` is released, or when the case has finished.
+   */
   hold(line: string, nodes: ReadonlyArray<TestNode>): Effect.Effect<Hold, never, Scope.Scope> {
     return Effect.suspend(() => {
       const gate = Deferred.makeUnsafe<void>()
@@ -137,8 +155,8 @@ export class JournalStage {
   }
 
   /**
-   * Waits until the process is passive. If the backend lets processes sleep, also waits until it has left all nodes'
-   * memory.
+   * Waits until the process `name` is passive. If the backend lets processes sleep, also waits until no node has the
+   * process in memory.
    */
   awaitIdle(name: string): Effect.Effect<void, unknown> {
     const { cluster, diary } = this
@@ -156,7 +174,7 @@ export class JournalStage {
   }
 
   /** Makes every later `list` request to the name store fail. */
-  readonly failLists: Effect.Effect<void> = Effect.sync(() => void (this.#shared.stores.failsLists = true))
+  readonly failLists: Effect.Effect<void> = Effect.sync(() => void (this.#caseState.stores.failsLists = true))
 
   /** Stops or kills all nodes concurrently, and then starts the new nodes x and y. */
   restart(how: "kill" | "stop"): Effect.Effect<readonly [TestNode, TestNode], unknown> {
@@ -187,9 +205,10 @@ export const groupWithJournals = (
             new Error(`Skip the case "${name}", as Conformance.skipReason says: ${skipReason(testCase)}`)
           )
         }
-        const shared = new SharedCaseState()
-        const hosting = shared.hosting(harness, sworm, needsStores)
-        return runCase(hosting, nodes, (all, cluster) => body(all, new JournalStage(harness, sworm, shared, cluster)))
+        const caseState = new SharedCaseState()
+        const hostingHarness = caseState.hosting(harness, sworm, needsStores)
+        return runCase(hostingHarness, nodes, (all, cluster) =>
+          body(all, new JournalStage(harness, sworm, caseState, cluster)))
       })
   }
   return testCase

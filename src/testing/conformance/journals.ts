@@ -1,6 +1,6 @@
 /**
- * Defines a process type with `"eachCall"` snapshots. The state is a list of lines, which reveals any lost or repeated
- * turn.
+ * Defines `Journal`, a process type for conformance cases that saves a snapshot after each call. Its state is a list of
+ * lines to which handlers append, so a lost or repeated turn shows as a missing or duplicate line.
  */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -11,11 +11,11 @@ import * as View from "../../View.ts"
 import type { BackendServices } from "./Harness.ts"
 import { preferred } from "./probes.ts"
 
-const Line = { line: Schema.String }
+const LinePayload = { line: Schema.String }
 const Lines = Schema.Array(Schema.String)
 
-/** The pause between two steps of `Count`. */
-const STEP_MS = 20
+/** The delay of the timer with which the `Count` message schedules the next `Count` message. */
+const COUNT_INTERVAL_MS = 20
 
 export const Journal = Process.make("Journal", {
   args: { title: Schema.String },
@@ -23,16 +23,19 @@ export const Journal = Process.make("Journal", {
   snapshot: "eachCall",
   protocol: [
     /** Appends a line, and returns the number of lines. The line is also the idempotency key. */
-    Rpc.make("Write", { payload: Line, success: Schema.Int, primaryKey: ({ line }) => line }),
+    Rpc.make("Write", { payload: LinePayload, success: Schema.Int, primaryKey: ({ line }) => line }),
     /** Appends a line, without an idempotency key. */
-    Rpc.make("Note", { payload: Line }),
-    /** Fails if the journal lacks the line. The line is also the idempotency key. */
-    Rpc.make("Expect", { payload: Line, error: Schema.Literal("missing"), primaryKey: ({ line }) => line }),
-    /** Sets a timer that sends `Note`. */
-    Rpc.make("NoteAfter", { payload: { ...Line, millis: Schema.Int }, primaryKey: ({ line }) => line }),
-    /** Appends the step, and sets a timer for the next one. */
+    Rpc.make("Note", { payload: LinePayload }),
+    /** Fails with "missing" unless the state contains the payload's line. The line is also the idempotency key. */
+    Rpc.make("Expect", { payload: LinePayload, error: Schema.Literal("missing"), primaryKey: ({ line }) => line }),
+    /** Sets a timer that sends the message `Note` with the payload's line after `millis`. */
+    Rpc.make("NoteAfter", { payload: { ...LinePayload, millis: Schema.Int }, primaryKey: ({ line }) => line }),
+    /** Appends the number `step` as a line, and sets a timer that sends `Count` with `step + 1`. */
     Rpc.make("Count", { payload: { step: Schema.Int }, primaryKey: ({ step }) => String(step) }),
-    /** Joins a group within a turn, so that the response waits until the claim is stored. */
+    /**
+     * Makes the process join a group from within its handler, so that the response is sent only after the group
+     * membership has been stored.
+     */
     Rpc.make("Join", { payload: { group: Schema.String } }),
     Rpc.make("Read", { success: Lines }),
     Rpc.make("Title", { success: Schema.String }),
@@ -54,7 +57,10 @@ export type JournalOptions = Omit<Sworm.SwormOptions<readonly [typeof Journal]>,
 export type JournalSworm = Sworm.ServiceClass<Journals, string, typeof Journal>
 export type JournalsClient = SwormClient<typeof Journal>
 
-/** Declares a sworm of journals, which are placed by their names and stay where a case moves them. */
+/**
+ * Declares a sworm of `Journal` processes. By default, a name such as `x@b` is placed on node b, and rebalancing is
+ * off, so that a process stays on the node to which a case has moved it.
+ */
 export const journals = (id: string, options: JournalOptions = {}): JournalSworm =>
   Sworm.Service<Journals>()(`conformance/${id}` as string, {
     placement: preferred,
@@ -67,11 +73,11 @@ export const journals = (id: string, options: JournalOptions = {}): JournalSworm
 export interface JournalHooks {
   readonly onOpen: (name: string) => Effect.Effect<void>
   readonly onClose: (name: string) => Effect.Effect<void>
-  /** Runs in the handler, after it has changed the state. */
+  /** Runs inside a handler, after the handler has appended `line` to the state. */
   readonly onAppend: (line: string) => Effect.Effect<void>
 }
 
-/** Hosts a sworm of journals. */
+/** Returns the layer that hosts a sworm of `Journal` processes on one node, and calls the given hooks. */
 export const journalsLayer = (
   sworm: JournalSworm,
   { onAppend, onClose, onOpen }: JournalHooks
@@ -90,7 +96,10 @@ export const journalsLayer = (
         Effect.flatMap(Ref.get(state), (lines) => lines.includes(line) ? Effect.void : Effect.fail("missing" as const)),
       NoteAfter: ({ line, millis }, { timers }) => timers.after("Note", millis, { line }, { id: line }),
       Count: ({ step }, self) =>
-        Effect.andThen(self.timers.after("Count", STEP_MS, { step: step + 1 }), Effect.asVoid(append(`${step}`, self))),
+        Effect.andThen(
+          self.timers.after("Count", COUNT_INTERVAL_MS, { step: step + 1 }),
+          Effect.asVoid(append(`${step}`, self))
+        ),
       Join: ({ group }, { name }) => Effect.orDie(Effect.flatMap(sworm, (client) => client.join(group, name))),
       Read: (_, { state }) => Ref.get(state),
       Title: (_, { args }) => Effect.succeed(args.title),

@@ -1,4 +1,7 @@
-/** Cases about messages with an idempotency key, whose responses are saved only on replicas. */
+/**
+ * Cases about messages with an idempotency key. The processes are not durable, so the saved responses survive the loss
+ * of a node only on replicas.
+ */
 import { Effect, Fiber } from "effect"
 import { equal } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
@@ -15,14 +18,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* (nodes, stage) {
       const [a, b] = nodes
       yield* stage.register(a, "keyed@b")
-      const expect = (node: TestNode): Effect.Effect<unknown, unknown> =>
+      const callExpectForError = (node: TestNode): Effect.Effect<unknown, unknown> =>
         Effect.flip(stage.call(node, "keyed@b", (journal) => journal.Expect({ line: "once" })))
-      yield* equal(yield* expect(a), "missing", "the first error")
+      yield* equal(yield* callExpectForError(a), "missing", "the first error")
       const responses = yield* Effect.forEach([...nodes, ...nodes], (node) => stage.write(node, "keyed@b", "once"), {
         concurrency: "unbounded"
       })
       yield* equal(responses, [1, 1, 1, 1, 1, 1], "the answers")
-      for (const node of nodes) yield* equal(yield* expect(node), "missing", "the error of a repeated key")
+      for (const node of nodes) yield* equal(yield* callExpectForError(node), "missing", "the error of a repeated key")
       yield* equal(yield* stage.read(b, "keyed@b"), ["once"], "its lines")
     }
   ),
@@ -31,10 +34,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const name = "moving@a,b"
     const lines: Array<string> = []
     yield* stage.register(a, name)
-    for (const change of [stage.move(name, b), stage.move(name, c), c.stop]) {
+    for (const relocation of [stage.move(name, b), stage.move(name, c), c.stop]) {
       lines.push(`line ${lines.length + 1}`)
       yield* stage.write(a, name, lines.at(-1)!)
-      yield* change
+      yield* relocation
       for (const [i, line] of lines.entries()) yield* equal(yield* stage.write(b, name, line), i + 1, `"${line}"`)
     }
     yield* equal(yield* stage.read(a, name), lines, "its lines")
@@ -48,10 +51,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.register(a, name)
       yield* stage.write(a, name, "answered")
       const hold = yield* stage.hold("running", [c])
-      const running = yield* Effect.forkChild(stage.write(a, name, "running"))
+      const runningCall = yield* Effect.forkChild(stage.write(a, name, "running"))
       yield* hold.reached
       yield* c.kill
-      yield* equal(yield* Fiber.join(running), 2, "the answer to the running call")
+      yield* equal(yield* Fiber.join(runningCall), 2, "the answer to the running call")
       yield* equal(yield* stage.write(b, name, "answered"), 1, "the answer from before the loss")
       yield* equal(yield* stage.write(b, name, "running"), 2, "the answer to its repetition")
       yield* equal(yield* stage.read(a, name), ["answered", "running"], "its lines")

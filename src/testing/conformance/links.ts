@@ -18,9 +18,12 @@ import {
 
 const define = group("links")
 
-const Linked = probes("Linked", { restartLimit: { max: 10, within: "1 minute" } })
+const LinkSworm = probes("Linked", { restartLimit: { max: 10, within: "1 minute" } })
 
-/** Registers names, links them, and gives each process a state that differs from its initial one. */
+/**
+ * Registers a probe process for each name, links the processes, and sets each count to 5. A restart resets the count to
+ * 0.
+ */
 const registerLinked = (
   stage: Stage,
   clients: ReadonlyArray<ProbesClient>,
@@ -34,12 +37,13 @@ const registerLinked = (
       yield* clientAt(clients, name).client(Probe, name).Add({ by: 5 })
     }
     yield* client.link({ strategy, names })
-    // The link is part of each process's claim, so the case waits until all nodes have seen the claims.
+    // A link is replicated as part of each process's registry entry, so the case waits until all nodes have the
+    // entries.
     for (const name of names) yield* awaitFoundOn(clients, name, nodeOf(name))
     for (const name of names) yield* equal(yield* countOf(stage, client, name), 5, `"${name}" at first`)
   })
 
-/** Returns the node that a name such as `x@b` asks for. */
+/** Returns the id of the node on which a name such as `x@b` is placed, which is the letter after the `@`. */
 const nodeOf = (name: string): string => name.slice(name.indexOf("@") + 1, name.indexOf("@") + 2)
 const clientAt = (clients: ReadonlyArray<ProbesClient>, name: string): ProbesClient =>
   clients["abc".indexOf(nodeOf(name))]!
@@ -65,14 +69,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "one_for_all: all processes restart on their nodes when one crashes, once for each crash",
     function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], Linked)
+      const clients = yield* stage.hostAll([a, b, c], LinkSworm)
       const names = ["one@a", "two@b", "three@c"]
       yield* registerLinked(stage, clients, "one_for_all", names)
       for (const [round, name] of [...names, "one@a"].entries()) {
         yield* crash(clientAt(clients, name), name)
         for (const other of names) yield* stage.diary.awaitCount("serves", other, round + 2)
       }
-      // If a restart caused further restarts, the numbers of starts would be higher.
+      // Each process must have started five times: once initially, and once for each of the four crashes. A higher
+      // count would mean that a restart has triggered further restarts.
       for (const name of names) {
         yield* equal(stage.diary.count("acquired", name), 5, `starts of "${name}"`)
         yield* awaitFoundOn(clients, name, nodeOf(name))
@@ -85,15 +90,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "rest_for_one: processes after the crashed one restart, and those before it continue",
     function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], Linked)
+      const clients = yield* stage.hostAll([a, b, c], LinkSworm)
       yield* registerLinked(stage, clients, "rest_for_one", ["first@a", "second@b", "third@c"])
       yield* crash(clients[1], "second@b")
       yield* awaitStartCounts(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 2 })
-      const before = yield* epochOf(clients[0], "third@c")
+      const epochBefore = yield* epochOf(clients[0], "third@c")
       yield* crash(clients[2], "third@c")
       yield* awaitStartCounts(stage, clients[0], { "first@a": 1, "second@b": 2, "third@c": 3 })
-      // Node a must know about the restart, so that it counts the next failure as a later one.
-      yield* eventuallyThat(epochOf(clients[0], "third@c"), (epoch) => epoch > before, "a knows of it")
+      // The case waits until node a has seen the new epoch of "third@c". Only then does node a treat the next crash as
+      // having happened after that restart.
+      yield* eventuallyThat(epochOf(clients[0], "third@c"), (epoch) => epoch > epochBefore, "a knows of it")
       yield* crash(clients[0], "first@a")
       yield* stage.diary.awaitCount("serves", "first@a", 2)
       yield* awaitStartCounts(stage, clients[0], { "first@a": 2, "second@b": 3, "third@c": 4 })
@@ -104,7 +110,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "the loss of a node counts as a failure: processes linked to its own restart",
     function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], Linked)
+      const clients = yield* stage.hostAll([a, b, c], LinkSworm)
       yield* registerLinked(stage, clients, "rest_for_one", ["before@a", "lost@c,b", "after@b"])
       yield* registerLinked(stage, clients, "one_for_all", ["all1@a", "all2@c,a"])
       yield* c.kill
@@ -116,7 +122,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "a move is no failure: linked processes continue", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], Linked)
+    const clients = yield* stage.hostAll([a, b], LinkSworm)
     yield* registerLinked(stage, clients, "one_for_all", ["stays@a", "moves@b,a"])
     yield* b.stop
     yield* awaitFoundOn([clients[0]], "moves@b,a", "a")
@@ -131,7 +137,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["reliable"] }),
 
   define(2, "restarts because of a link don't count against the restart limit", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], Linked)
+    const clients = yield* stage.hostAll([a, b], LinkSworm)
     const [onA, onB] = clients
     yield* onA.register("leader@a", Probe, { start: 0 })
     yield* onA.register("follower@b", Probe, { start: 0 }, { restartLimit: { max: 1, within: "1 minute" } })
@@ -141,7 +147,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.diary.awaitCount("serves", "leader@a", i + 1)
       yield* stage.diary.awaitCount("serves", "follower@b", i + 1)
     }
-    // The follower's own limit of one restart is still unused.
+    // The restarts that the link has caused don't count against the limit of "follower@b". The process therefore
+    // restarts after its own first crash, and fails permanently after its second.
     yield* crash(onB, "follower@b")
     yield* stage.diary.awaitCount("serves", "follower@b", 6)
     yield* crash(onB, "follower@b")
@@ -151,10 +158,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }),
 
   define(2, "linked processes are given up together, and each can be reset", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], Linked)
+    const clients = yield* stage.hostAll([a, b], LinkSworm)
     const [onA, onB] = clients
-    const strict = { restartLimit: { max: 0, within: "1 minute" } } as const
-    yield* onA.register("one@a", Probe, { start: 1 }, strict)
+    const noRestartOptions = { restartLimit: { max: 0, within: "1 minute" } } as const
+    yield* onA.register("one@a", Probe, { start: 1 }, noRestartOptions)
     yield* onA.register("two@b", Probe, { start: 2 })
     yield* onA.register("other@b", Probe, { start: 3 })
     yield* onA.link({ strategy: "one_for_all", names: ["one@a", "two@b"] })
@@ -178,11 +185,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "link fails for an unknown name, a repeated one, or one that is linked already; unlink frees them",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Linked)
+      const clients = yield* stage.hostAll([a, b], LinkSworm)
       const [onA, onB] = clients
       yield* registerLinked(stage, clients, "one_for_all", ["one@a", "two@b", "three@b"])
-      const missing = onB.link({ strategy: "one_for_all", names: ["one@a", "nobody"] })
-      yield* fails(missing, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
+      const linkWithUnknownName = onB.link({ strategy: "one_for_all", names: ["one@a", "nobody"] })
+      yield* fails(linkWithUnknownName, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
       yield* fails(
         onB.link({ strategy: "one_for_all", names: ["one@a", "one@a"] }),
         { _tag: "InvalidInput" },

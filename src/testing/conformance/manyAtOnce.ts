@@ -1,4 +1,7 @@
-/** Cases about requests for many names. Each name must get the same result as in a request of its own. */
+/**
+ * Cases about the batch operations `registerAll`, `ensureAll` and `unregisterAll`. Each name in a batch must get the
+ * same result as it would in a separate request.
+ */
 import { Effect, Exit } from "effect"
 import type { Outcome } from "../../SwormClient.ts"
 import { equal, eventuallyEqual, fails } from "./check.ts"
@@ -9,9 +12,9 @@ import { group, namesOf, Probe, probes } from "./probes.ts"
 const define = group("manyAtOnce")
 
 const namesUpTo = (count: number): ReadonlyArray<string> => numbered(count, (i) => `many-${i}`)
-const toRegister = (names: ReadonlyArray<string>) => names.map((name) => ({ name, args: { start: 0 } }))
+const toRequests = (names: ReadonlyArray<string>) => names.map((name) => ({ name, args: { start: 0 } }))
 
-const valuesOf = <A>(outcomes: ReadonlyArray<Outcome<string, A, unknown>>): ReadonlyArray<A> =>
+const successValuesOf = <A>(outcomes: ReadonlyArray<Outcome<string, A, unknown>>): ReadonlyArray<A> =>
   outcomes.flatMap(({ exit }) => exit._tag === "Success" ? [exit.value] : [])
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -24,14 +27,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         init: (name) => name === "bad" ? Effect.fail("no") : Effect.void
       })
       const [onA] = clients
-      const taken = yield* onA.register("taken", Probe, { start: 0 })
+      const takenRef = yield* onA.register("taken", Probe, { start: 0 })
       const names = namesUpTo(300)
-      const outcomes = yield* onA.registerAll(Probe, toRegister([...names, "taken", "", "bad", names[0]!]))
+      const outcomes = yield* onA.registerAll(Probe, toRequests([...names, "taken", "", "bad", names[0]!]))
       yield* equal(outcomes.map(({ name }) => name), [...names, "taken", "", "bad", names[0]!], "their order")
-      const refs = valuesOf(outcomes)
+      const refs = successValuesOf(outcomes)
       yield* equal(refs.map(({ name }) => name), names, "those that were registered")
       const [takenExit, emptyExit, failedInitExit, duplicateExit] = outcomes.slice(names.length).map(({ exit }) => exit)
-      yield* fails(takenExit!, { _tag: "NameTaken", ref: taken }, "a name that is taken")
+      yield* fails(takenExit!, { _tag: "NameTaken", ref: takenRef }, "a name that is taken")
       yield* fails(emptyExit!, { _tag: "InvalidInput" }, "a name that is none")
       yield* fails(failedInitExit!, { _tag: "StartFailed" }, "one whose init fails")
       yield* fails(duplicateExit!, { _tag: "NameTaken", ref: refs[0] }, "a name given twice")
@@ -45,13 +48,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(3, "many names ensured by all nodes at once run once each", function* (nodes, stage) {
     const clients = yield* stage.hostAll(nodes, probes("Ensured"))
     const names = namesUpTo(200)
-    const outcomesByClient = yield* Effect.forEach(clients, (client) => client.ensureAll(Probe, toRegister(names)), {
+    const outcomesByClient = yield* Effect.forEach(clients, (client) => client.ensureAll(Probe, toRequests(names)), {
       concurrency: "unbounded"
     })
     for (const outcomes of outcomesByClient) {
-      yield* equal(valuesOf(outcomes), valuesOf(outcomesByClient[0]!), "what each was told")
+      yield* equal(successValuesOf(outcomes), successValuesOf(outcomesByClient[0]!), "what each was told")
     }
-    yield* equal(valuesOf(outcomesByClient[0]!).length, names.length, "how many run")
+    yield* equal(successValuesOf(outcomesByClient[0]!).length, names.length, "how many run")
     for (const name of names) yield* equal(stage.diary.count("serves", name), 1, `copies of "${name}"`)
   }),
 
@@ -59,11 +62,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const clients = yield* stage.hostAll(nodes, probes("Ended"))
     const [onA, onB = onA] = clients
     const names = namesUpTo(200)
-    yield* onA.registerAll(Probe, toRegister([...names, "stays"]))
+    yield* onA.registerAll(Probe, toRequests([...names, "stays"]))
     const outcomes = yield* onB.unregisterAll([...names, "nobody"])
-    yield* equal(valuesOf(outcomes).length, names.length, "how many were ended")
+    yield* equal(successValuesOf(outcomes).length, names.length, "how many were ended")
     yield* fails(outcomes.at(-1)!.exit, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
-    const secondOutcomes = yield* onB.registerAll(Probe, toRegister(names))
+    const secondOutcomes = yield* onB.registerAll(Probe, toRequests(names))
     yield* equal(secondOutcomes.filter(({ exit }) => Exit.isFailure(exit)), [], "names that are not free")
     for (const name of names) yield* equal(stage.diary.count("stopped", name), 1, `ends of "${name}"`)
     for (const client of clients) {

@@ -23,33 +23,37 @@ import { Counter, Journal, type WorkersClient } from "./sworms.ts"
 
 const { define, on } = groupHosting("messaging", () => sourcesLayer)
 
-const longTimeout = { timeout: "15 seconds" } as const
+const longTimeoutOptions = { timeout: "15 seconds" } as const
 
-/** Whether the process is busy, so that a message would have to wait. */
+/** Checks whether a process is busy in a handler, by testing whether a call to it times out after 50 ms. */
 const isBusy = (workers: WorkersClient, name: string): Effect.Effect<boolean> =>
   workers.client(Counter, name, { timeout: "50 millis" }).Get().pipe(
     Effect.as(false),
     Effect.catch(({ reason }) => Effect.succeed(reason === "Timeout"))
   )
 
-/** Sends ten messages to a busy process, and returns how many were accepted. */
+/** Blocks a process in a handler, sends it ten more messages, and returns how many of them its mailbox has accepted. */
 const countAccepted = Effect.fnUntraced(function* (node: TestNode, name: string) {
-  const client = on(node, Sources).client(Member, name, longTimeout)
-  const busy = yield* forkNow(Effect.exit(client.Ask()))
-  const impatient = on(node, Sources).client(Member, name, { timeout: "50 millis" })
-  yield* eventuallyThat(Effect.exit(impatient.Told()), Exit.isFailure, `"${name}" is busy`)
-  const waiting = yield* Effect.forEach(Array.from({ length: 10 }), () => forkNow(Effect.exit(client.Told())))
-  yield* eventually(Effect.sync(() => waiting.some((fiber) => fiber.pollUnsafe() !== undefined)), "some are refused")
-  const countRejected = Effect.sync(() => waiting.flatMap((fiber) => fiber.pollUnsafe() ?? []).length)
-  // Messages are handled in order, so all rejections have happened once this additional call has returned.
+  const client = on(node, Sources).client(Member, name, longTimeoutOptions)
+  const blockingCall = yield* forkNow(Effect.exit(client.Ask()))
+  const shortTimeoutClient = on(node, Sources).client(Member, name, { timeout: "50 millis" })
+  yield* eventuallyThat(Effect.exit(shortTimeoutClient.Told()), Exit.isFailure, `"${name}" is busy`)
+  const waitingCalls = yield* Effect.forEach(Array.from({ length: 10 }), () => forkNow(Effect.exit(client.Told())))
+  yield* eventually(
+    Effect.sync(() => waitingCalls.some((fiber) => fiber.pollUnsafe() !== undefined)),
+    "some are refused"
+  )
+  const countRejected = Effect.sync(() => waitingCalls.flatMap((fiber) => fiber.pollUnsafe() ?? []).length)
+  // One more call is made before the rejections are counted. Messages arrive in order, so when this call returns, each
+  // of the ten messages has been either queued or rejected.
   const rejectedCount = yield* Effect.andThen(Effect.exit(client.Told()), countRejected)
-  for (const fiber of waiting) {
+  for (const fiber of waitingCalls) {
     const exit = fiber.pollUnsafe()
     if (exit?._tag === "Success") {
       yield* callFails(exit.value, "MailboxFull", "a message too many")
     }
   }
-  yield* Fiber.interruptAll([busy, ...waiting])
+  yield* Fiber.interruptAll([blockingCall, ...waitingCalls])
   return 10 - rejectedCount
 })
 
@@ -63,13 +67,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const [first, ...rest] = path
         const cycle = [...rest, ...path]
         for (const node of [a, b]) {
-          const client = on(node, Sources).client(Loop, first!, longTimeout)
+          const client = on(node, Sources).client(Loop, first!, longTimeoutOptions)
           yield* equal(yield* client.Visit({ path: cycle }), "end", `the circle ${show(cycle)} from ${node.id}`)
           yield* equal(yield* client.Visit({ path: [...cycle, ...path] }), "end", "and round once more")
         }
       }
       yield* check(
-        (yield* cluster.retry(on(b, Sources).client(Loop, "x@a", longTimeout).Visits())) > 8,
+        (yield* cluster.retry(on(b, Sources).client(Loop, "x@a", longTimeoutOptions).Visits())) > 8,
         "they were visited"
       )
     },
@@ -84,7 +88,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (const name of path) yield* on(a, Sources).whereisOrRegister(name, Straight, {})
         const [first, ...rest] = path
         for (const node of [a, b]) {
-          const client = on(node, Sources).client(Straight, first!, longTimeout)
+          const client = on(node, Sources).client(Straight, first!, longTimeoutOptions)
           yield* equal(yield* client.Visit({ path: [...rest, first!] }), "Reentrant", `${show(path)} from ${node.id}`)
           yield* equal(yield* client.Visit({ path: rest }), "end", "without the circle")
         }
@@ -101,7 +105,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const name = `lazy@${home}`
         const clients = Array.from(
           { length: 20 },
-          (_, i) => [a, b][i % 2]!.workers.ensure(Counter, name, { start: 100 }, longTimeout)
+          (_, i) => [a, b][i % 2]!.workers.ensure(Counter, name, { start: 100 }, longTimeoutOptions)
         )
         yield* callFails(a.workers.client(Counter, name).Get(), "NotRegistered", "before")
         const counts = yield* Effect.forEach(clients, (client) => client.Increment({ by: 1 }), {
@@ -131,8 +135,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[P115] [P120] a node that joins later knows every group, and later changes of them",
     function* (nodes, cluster) {
-      const joined = numbered(12, (i) => `early-${i}`)
-      yield* Effect.forEach(joined, (name, i) =>
+      const earlyNames = numbered(12, (i) => `early-${i}`)
+      yield* Effect.forEach(earlyNames, (name, i) =>
         Effect.andThen(
           nodes[i % 3]!.workers.register(name, Counter, { start: i }),
           nodes[(i + 1) % 3]!.workers.join(`group-${i % 3}`, name)
@@ -141,7 +145,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const node of [...nodes, d]) {
         yield* eventuallyEqual(node.workers.groups, ["group-0", "group-1", "group-2"], `groups on ${node.id}`)
         for (let i = 0; i < 3; i++) {
-          const expected = joined.filter((_, index) => index % 3 === i).sort()
+          const expected = earlyNames.filter((_, index) => index % 3 === i).sort()
           yield* eventuallyEqual(memberNames(node, `group-${i}`), expected, `group-${i} on ${node.id}`)
         }
       }
@@ -168,13 +172,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* a.workers.join("counted", name)
       }
       yield* a.workers.register("outside@b", Counter, { start: 0 })
-      const perNode = (node: TestNode) =>
+      const countMembersPerNode = (node: TestNode) =>
         Effect.forEach(
           nodes,
           ({ id }) => Effect.map(node.workers.select({ group: "counted", node: id }), ({ length }) => length)
         )
       for (const node of nodes) {
-        yield* eventuallyEqual(perNode(node), [1, 2, 1], `members per node, asked from ${node.id}`)
+        yield* eventuallyEqual(countMembersPerNode(node), [1, 2, 1], `members per node, asked from ${node.id}`)
         yield* eventuallyEqual(Effect.map(node.workers.members("counted"), ({ length }) => length), 4, "in all")
         const isMember = (name: string) => Effect.map(memberNames(node, "counted"), (all) => all.includes(name))
         yield* equal([yield* isMember("m2@b"), yield* isMember("outside@b")], [true, false], "who is a member")
@@ -183,7 +187,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* a.workers.unregister("m2@b")
       yield* a.workers.leave("counted", "m4@c")
       for (const node of nodes) {
-        yield* eventuallyEqual(perNode(node), [1, 1, 0], `after an end and a leave, asked from ${node.id}`)
+        yield* eventuallyEqual(countMembersPerNode(node), [1, 1, 0], `after an end and a leave, asked from ${node.id}`)
       }
     }
   ),
@@ -209,7 +213,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           Object.keys(behaviours),
           `members on ${node.id}`
         )
-        // The case waits until the member that crashed in the previous round has restarted.
+        // The case waits until "m2@b" responds, because the previous iteration's multicall has crashed that process.
         yield* eventuallySucceeds(on(node, Sources).client(Member, "m2@b").Told(), "all answer")
         const results = yield* on(node, Sources).multicall(Member, "asked", "Ask", undefined, { timeout: "3 seconds" })
         yield* equal(results.map(({ ref }) => ref.name), Object.keys(behaviours), "who was asked")
@@ -240,13 +244,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* on(node, Sources).publish(Member, "told", "Tell", undefined), 3, `told from ${node.id}`)
       }
       for (const name of all) {
-        yield* eventuallyEqual(on(b, Sources).client(Member, name, longTimeout).Told(), 3, `what "${name}" was told`)
+        yield* eventuallyEqual(
+          on(b, Sources).client(Member, name, longTimeoutOptions).Told(),
+          3,
+          `what "${name}" was told`
+        )
       }
       yield* on(c, Sources).unregister("p3@c")
       yield* equal(yield* on(c, Sources).publish(Member, "told", "Tell", undefined), 2, "without the one that is gone")
       for (const name of ["p1@a", "p2@b"]) {
         yield* eventuallyEqual(
-          on(b, Sources).client(Member, name, longTimeout).Told(),
+          on(b, Sources).client(Member, name, longTimeoutOptions).Told(),
           4,
           `what "${name}" was told at last`
         )
@@ -274,14 +282,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P124] data of any shape and size that fits a frame arrives unchanged, in both directions",
     function* ([a, b], cluster) {
       yield* on(a, Sources).register("echo@b", Member, { does: "answer" })
-      const nested = Array.from(
+      const nestedData = Array.from(
         { length: 2000 },
         (_, i) => ({ i, text: `größe ${i} 🙂`, list: [null, true, -0.5, ""] })
       )
       const bytes = Uint8Array.from({ length: 100_000 }, (_, i) => i & 255)
-      for (const data of [null, 0, "", [], {}, nested, { deep: { deeper: { deepest: [[[]]] } } }]) {
+      for (const data of [null, 0, "", [], {}, nestedData, { deep: { deeper: { deepest: [[[]]] } } }]) {
         for (const node of [a, b]) {
-          const client = on(node, Sources).client(Member, "echo@b", longTimeout)
+          const client = on(node, Sources).client(Member, "echo@b", longTimeoutOptions)
           const response = yield* cluster.retry(client.Data({ data, bytes }))
           yield* equal<unknown>(response.data, data, `the data, from ${node.id}`)
           const isSame = response.bytes.length === bytes.length && response.bytes.every((byte, i) => byte === bytes[i])
@@ -297,22 +305,22 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P121] [P122] [P123] calls follow a process that moves, from any node, and are executed once",
     function* (nodes) {
       const [a, , c] = nodes
-      // `Settled` doesn't rebalance, so only the case moves its processes.
-      const counterOn = ({ settled }: TestNode) => settled.client(Counter, "wanderer@a", longTimeout)
+      // The sworm `Settled` has rebalancing turned off, so the process moves only when this case moves it.
+      const counterOn = ({ settled }: TestNode) => settled.client(Counter, "wanderer@a", longTimeoutOptions)
       yield* a.settled.register("wanderer@a", Counter, { start: 0 })
-      let sent = 0
+      let sentCount = 0
       for (const to of ["b", "c", "a", "c", "b"]) {
-        const moving = yield* forkNow(c.handoff.move("conformance/Settled", "wanderer@a", to))
+        const moveFiber = yield* forkNow(c.handoff.move("conformance/Settled", "wanderer@a", to))
         for (const node of nodes) {
           yield* counterOn(node).Increment({ by: 1 })
-          sent++
+          sentCount++
         }
-        yield* Fiber.join(moving)
+        yield* Fiber.join(moveFiber)
         for (const node of nodes) {
           yield* eventuallyEqual(counterOn(node).Where(), to, `where it answers ${node.id}`)
         }
       }
-      yield* equal(yield* counterOn(a).Get(), sent, "each call was executed once")
+      yield* equal(yield* counterOn(a).Get(), sentCount, "each call was executed once")
     },
     { needs: ["reliable"] }
   ),
@@ -325,14 +333,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const name = `late@${home}`
         yield* a.workers.register(name, Counter, { start: 0 })
         for (const node of [a, b]) {
-          const busy = yield* forkNow(
-            Effect.exit(node.workers.client(Counter, name, longTimeout).Slow({ millis: 60_000 }))
+          const blockingCall = yield* forkNow(
+            Effect.exit(node.workers.client(Counter, name, longTimeoutOptions).Slow({ millis: 60_000 }))
           )
           yield* eventually(isBusy(node.workers, name), `"${name}" is busy`)
-          const impatient = node.workers.client(Counter, name, { timeout: "100 millis" })
-          yield* callFails(impatient.Increment({ by: 1 }), "Timeout", "a call that waits")
-          yield* Fiber.interrupt(busy)
-          yield* equal(yield* node.workers.client(Counter, name, longTimeout).Get(), 0, "the call past its deadline")
+          const shortTimeoutClient = node.workers.client(Counter, name, { timeout: "100 millis" })
+          yield* callFails(shortTimeoutClient.Increment({ by: 1 }), "Timeout", "a call that waits")
+          yield* Fiber.interrupt(blockingCall)
+          yield* equal(
+            yield* node.workers.client(Counter, name, longTimeoutOptions).Get(),
+            0,
+            "the call past its deadline"
+          )
         }
       }
     },
@@ -362,8 +374,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           yield* equal(yield* readAllWays(node, name), all(true), `after its registration by ${node.id}`)
           yield* node.workers.unregister(name)
           yield* equal(yield* readAllWays(node, name), all(false), `after its end by ${node.id}`)
-          const other = node === a ? b : a
-          yield* eventuallyEqual(readAllWays(other, name), all(false), `on ${other.id}`)
+          const otherNode = node === a ? b : a
+          yield* eventuallyEqual(readAllWays(otherNode, name), all(false), `on ${otherNode.id}`)
         }
       }
     }

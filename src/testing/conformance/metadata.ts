@@ -1,4 +1,7 @@
-/** Cases about metadata, values of a sworm, leases, and schemas for keys and metadata. */
+/**
+ * Cases about the metadata of processes, a sworm's shared values (`putMeta`), the leases of names, and sworms with
+ * schemas for their keys and metadata.
+ */
 import { Clock, Effect, Exit, Option, Ref, Scope, Stream } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./check.ts"
 import { awaitSeenBy, group, metadataOf, type TestNode, whereis } from "./cluster.ts"
@@ -10,17 +13,19 @@ import { Counter } from "./sworms.ts"
 const define = group("metadata")
 const rooms = groupHosting("metadata", () => roomsLayer)
 
-const meta = (node: TestNode, key: string): Effect.Effect<unknown> =>
+const readSwormValue = (node: TestNode, key: string): Effect.Effect<unknown> =>
   Effect.map(node.workers.meta(key), Option.getOrUndefined)
 
-/** The time of the latest renewal, and the longest gap between two renewals. */
-interface Renewals {
+/**
+ * The time at which a name's lease was last renewed, and the longest gap between two renewals, both in milliseconds.
+ */
+interface RenewalTimes {
   readonly last: number
   readonly longest: number
 }
 
-/** Renews a lease until it is interrupted, and records the times. */
-const renewForever = (node: TestNode, name: string, renewals: Ref.Ref<Renewals>): Effect.Effect<never, unknown> =>
+/** Renews the lease of `name` every 50 ms until the effect is interrupted, and records the times in `renewals`. */
+const renewForever = (node: TestNode, name: string, renewals: Ref.Ref<RenewalTimes>): Effect.Effect<never, unknown> =>
   Effect.forever(Effect.gen(function* () {
     yield* Effect.sleep(50)
     yield* node.workers.renew(name)
@@ -38,28 +43,37 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [a, b, c] = nodes
       const ref = yield* a.workers.register("about@b", Counter, { start: 0 }, { metadata: { version: 1 } })
       for (const [i, node] of nodes.entries()) {
-        const next = { version: i + 2, by: node.id }
-        yield* node.workers.setMetadata("about@b", next)
-        yield* equal<unknown>(yield* metadataOf(node, "about@b"), next, "what the node that set it knows right after")
-        for (const other of nodes) yield* eventuallyEqual(metadataOf(other, "about@b"), next, `seen by ${other.id}`)
+        const nextMetadata = { version: i + 2, by: node.id }
+        yield* node.workers.setMetadata("about@b", nextMetadata)
+        yield* equal<unknown>(
+          yield* metadataOf(node, "about@b"),
+          nextMetadata,
+          "what the node that set it knows right after"
+        )
+        for (const other of nodes) {
+          yield* eventuallyEqual(metadataOf(other, "about@b"), nextMetadata, `seen by ${other.id}`)
+        }
       }
       yield* b.workers.setMetadata("about@b", 0)
-      const add = (data: unknown): number => Number(data) + 1
-      const updates = Effect.forEach(Array.from({ length: 50 }), () => b.workers.updateMetadata("about@b", add), {
+      const increment = (data: unknown): number => Number(data) + 1
+      const updates = Effect.forEach(Array.from({ length: 50 }), () => b.workers.updateMetadata("about@b", increment), {
         concurrency: "unbounded"
       })
       yield* equal<unknown>((yield* updates).toSorted((x, y) => Number(x) - Number(y))[49], 50, "the last new value")
       for (const node of nodes) yield* eventuallyEqual(metadataOf(node, "about@b"), 50, `all updates, on ${node.id}`)
       for (const node of [a, c]) {
-        yield* fails(node.workers.updateMetadata("about@b", add), { _tag: "NotOwner", ref }, `on ${node.id}`)
+        yield* fails(node.workers.updateMetadata("about@b", increment), { _tag: "NotOwner", ref }, `on ${node.id}`)
       }
-      for (const change of [a.workers.setMetadata("nobody", 1), b.workers.updateMetadata("nobody", add)]) {
+      for (const change of [a.workers.setMetadata("nobody", 1), b.workers.updateMetadata("nobody", increment)]) {
         yield* fails<unknown, unknown, never>(change, { _tag: "NotRegistered", name: "nobody" }, "of nobody")
       }
-      const throwing = yield* Effect.exit(b.workers.updateMetadata("about@b", () => {
+      const throwingUpdateExit = yield* Effect.exit(b.workers.updateMetadata("about@b", () => {
         throw new Error("no update")
       }))
-      yield* check(Exit.hasDies(throwing), `an update that throws is a defect of its caller: ${show(throwing)}`)
+      yield* check(
+        Exit.hasDies(throwingUpdateExit),
+        `an update that throws is a defect of its caller: ${show(throwingUpdateExit)}`
+      )
       yield* fails(a.workers.setMetadata("about@b", () => 1), { _tag: "InvalidInput" }, "what is no data")
       for (const node of nodes) yield* equal(yield* metadataOf(node, "about@b"), 50, "after what was refused")
       yield* equal(yield* a.counter("about@b").Get(), 0, "it goes on")
@@ -85,29 +99,31 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(3, "[P29] a value of the sworm can be set, read, replaced and deleted from every node", function* (nodes) {
     const [a, b, c] = nodes
-    for (const node of nodes) yield* equal(yield* meta(node, "limit"), undefined, "before it is put")
+    for (const node of nodes) yield* equal(yield* readSwormValue(node, "limit"), undefined, "before it is put")
     yield* a.workers.putMeta("limit", { max: 1 })
-    yield* equal<unknown>(yield* meta(a, "limit"), { max: 1 }, "right after, where it was put")
-    for (const node of nodes) yield* eventuallyEqual(meta(node, "limit"), { max: 1 }, `put, on ${node.id}`)
+    yield* equal<unknown>(yield* readSwormValue(a, "limit"), { max: 1 }, "right after, where it was put")
+    for (const node of nodes) yield* eventuallyEqual(readSwormValue(node, "limit"), { max: 1 }, `put, on ${node.id}`)
     yield* c.workers.putMeta("limit", [2])
-    for (const node of nodes) yield* eventuallyEqual(meta(node, "limit"), [2], `replaced by another, on ${node.id}`)
+    for (const node of nodes) {
+      yield* eventuallyEqual(readSwormValue(node, "limit"), [2], `replaced by another, on ${node.id}`)
+    }
     yield* equal(yield* Effect.map(a.settled.meta("limit"), Option.isNone), true, "another sworm's")
     yield* b.workers.deleteMeta("limit")
     yield* b.workers.deleteMeta("never put")
-    for (const node of nodes) yield* eventuallyEqual(meta(node, "limit"), undefined, `deleted, on ${node.id}`)
+    for (const node of nodes) yield* eventuallyEqual(readSwormValue(node, "limit"), undefined, `deleted, on ${node.id}`)
     yield* a.workers.putMeta("limit", 3)
-    for (const node of nodes) yield* eventuallyEqual(meta(node, "limit"), 3, `put again, on ${node.id}`)
+    for (const node of nodes) yield* eventuallyEqual(readSwormValue(node, "limit"), 3, `put again, on ${node.id}`)
     yield* fails(a.workers.putMeta("", 1), { _tag: "InvalidInput" }, "an empty key")
     yield* fails(a.workers.putMeta("limit", undefined), { _tag: "InvalidInput" }, "no value")
     yield* Effect.forEach(nodes, ({ id, workers }) => workers.putMeta("raced", id), { concurrency: "unbounded" })
-    const last = Effect.forEach(nodes, (node) => meta(node, "raced"))
+    const last = Effect.forEach(nodes, (node) => readSwormValue(node, "raced"))
     yield* eventuallyThat(last, ([x, y, z]) => x !== undefined && x === y && y === z, "all agree on a race")
   }),
 
   define(1, "[P29] a value of the sworm is known to a node that joins later", function* ([a], cluster) {
     yield* a.workers.putMeta("early", 1)
     const b = yield* cluster.start("b")
-    yield* eventuallyEqual(meta(b, "early"), 1, "on the new node")
+    yield* eventuallyEqual(readSwormValue(b, "early"), 1, "on the new node")
   }),
 
   define(
@@ -115,7 +131,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P44] a registration ends on all nodes if its lease isn't renewed, and continues if it is",
     function* ([a, b]) {
       const lease = `${LEASE_MS} millis` as const
-      const renewals = yield* Ref.make<Renewals>({ last: yield* Clock.currentTimeMillis, longest: 0 })
+      const renewals = yield* Ref.make<RenewalTimes>({ last: yield* Clock.currentTimeMillis, longest: 0 })
       const renewedRef = yield* a.workers.register("kept@b", Counter, { start: 3 }, { lease })
       yield* Effect.forkScoped(renewForever(a, "kept@b", renewals))
       const scope = yield* Scope.make()
@@ -130,7 +146,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [found, state] = [yield* whereis(a, "kept@b"), yield* Effect.exit(b.counter("kept@b").Get())]
       const { last, longest } = yield* Ref.get(renewals)
       const longestGapMs = Math.max(longest, (yield* Clock.currentTimeMillis) - last)
-      // If the machine was too slow to renew the lease in time, the outcome proves nothing.
+      // The case checks that the renewed process has survived only if all renewals were timely. If a slow machine has
+      // delayed a renewal, the lease may rightly have expired.
       if (longestGapMs < LEASE_MS / 2) {
         yield* equal(found, renewedRef, "what was renewed")
         yield* equal(state, Exit.succeed(3), "its state")
@@ -180,8 +197,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           (data) => data?.since.getTime() === sampleMetadata.since.getTime(),
           "a date, decoded"
         )
-        const large = yield* rooms.select({ where: ({ metadata }) => (metadata?.seats ?? 0) > 3 })
-        yield* equal(large.length, 1, "a predicate over what was decoded")
+        const largeRooms = yield* rooms.select({ where: ({ metadata }) => (metadata?.seats ?? 0) > 3 })
+        yield* equal(largeRooms.length, 1, "a predicate over what was decoded")
       }
       const invalidMetadata = { seats: 0.5, since: sampleMetadata.since }
       yield* fails(onA.setMetadata(key, invalidMetadata), { _tag: "InvalidInput" }, "setMetadata")
@@ -190,10 +207,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         { _tag: "InvalidInput" },
         "register"
       )
-      const holder = (yield* Effect.map(onA.whereis(key), Option.getOrThrow)).node === "a" ? onA : onB
-      yield* fails(holder.updateMetadata(key, () => invalidMetadata), { _tag: "InvalidInput" }, "updateMetadata")
-      const next = yield* holder.updateMetadata(key, (old) => ({ ...old!, seats: old!.seats + 1 }))
-      yield* equal([next.seats, next.since.getTime()], [5, sampleMetadata.since.getTime()], "the new value")
+      const hostClient = (yield* Effect.map(onA.whereis(key), Option.getOrThrow)).node === "a" ? onA : onB
+      yield* fails(hostClient.updateMetadata(key, () => invalidMetadata), { _tag: "InvalidInput" }, "updateMetadata")
+      const nextMetadata = yield* hostClient.updateMetadata(key, (old) => ({ ...old!, seats: old!.seats + 1 }))
+      yield* equal(
+        [nextMetadata.seats, nextMetadata.since.getTime()],
+        [5, sampleMetadata.since.getTime()],
+        "the new value"
+      )
     }
   )
 ]

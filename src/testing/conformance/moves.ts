@@ -19,8 +19,8 @@ import { Counter, Journal, Stateless } from "./sworms.ts"
 
 const define = group("moves")
 
-/** Starts counters with different states, half of them in a group. */
-const populate = (node: TestNode, count: number, nameOf: (i: number) => string) =>
+/** Registers `count` counter processes, gives each a different state, and adds every second one to the group "even". */
+const registerCounters = (node: TestNode, count: number, nameOf: (i: number) => string) =>
   Effect.forEach(
     Array.from({ length: count }, (_, i) => ({ name: nameOf(i), state: 1000 + i })),
     ({ name, state }, i) =>
@@ -33,12 +33,15 @@ const populate = (node: TestNode, count: number, nameOf: (i: number) => string) 
     { concurrency: 16 }
   )
 
-type Populated = Effect.Success<ReturnType<typeof populate>>
+type RegisteredCounters = Effect.Success<ReturnType<typeof registerCounters>>
 
-/** Waits until each counter runs once with its state and groups, and no node shows a lower epoch. */
-const awaitAllIntact = Effect.fnUntraced(function* (nodes: ReadonlyArray<TestNode>, before: Populated) {
+/**
+ * Waits until each counter in `before` has exactly one running instance on `nodes`, and asserts that the counters have
+ * kept their states and groups.
+ */
+const awaitAllIntact = Effect.fnUntraced(function* (nodes: ReadonlyArray<TestNode>, before: RegisteredCounters) {
   const allNames = before.map(({ name }) => name).sort()
-  const even = before.filter((_, i) => i % 2 === 0).map(({ name }) => name).sort()
+  const evenNames = before.filter((_, i) => i % 2 === 0).map(({ name }) => name).sort()
   const ids = nodes.map(({ id }) => id)
   for (const node of nodes) {
     yield* eventuallyThat(
@@ -47,34 +50,38 @@ const awaitAllIntact = Effect.fnUntraced(function* (nodes: ReadonlyArray<TestNod
       `"${node.id}" finds every name on one of ${ids.join(", ")}`
     )
     yield* equal(yield* names(node), allNames, `names on ${node.id}`)
-    yield* eventuallyEqual(memberNames(node, "even"), even, `the group on ${node.id}`)
+    yield* eventuallyEqual(memberNames(node, "even"), evenNames, `the group on ${node.id}`)
     for (const { name, state } of before) {
       yield* equal(yield* node.counter(name).Get(), state, `the state of "${name}" asked from ${node.id}`)
     }
   }
-  yield* eventually(runsOnce(nodes, allNames.length), "each runs once")
+  yield* eventually(runEachNameOnce(nodes, allNames.length), "each runs once")
 })
 
 /** Checks whether the nodes together run exactly `count` processes, each under a different name. */
-const runsOnce = (nodes: ReadonlyArray<TestNode>, count: number) =>
+const runEachNameOnce = (nodes: ReadonlyArray<TestNode>, count: number) =>
   Effect.map(
     Effect.forEach(nodes, childrenOf),
     (children) => {
-      const running = children.flat().filter(({ status }) => status === "running").map(({ ref }) => ref.name)
-      return running.length === count && new Set(running).size === count
+      const runningNames = children.flat().filter(({ status }) => status === "running").map(({ ref }) => ref.name)
+      return runningNames.length === count && new Set(runningNames).size === count
     }
   )
 
-/** Waits until this many processes run on a node that has joined. */
-const awaitShare = (node: TestNode, count: number) =>
+/** Waits until exactly `count` processes run on `node`, which has just joined and receives them through rebalancing. */
+const awaitProcessCount = (node: TestNode, count: number) =>
   eventuallyThat(
     childrenOf(node),
     (children) => children.filter(({ status }) => status === "running").length === count,
     `${node.id} runs the ${count} processes whose home it is`
   )
 
+/** A handle for the background fibers that keep calling `Increment` on counters. */
 interface Load {
-  /** Stops the load. Returns the acknowledged increments of each counter, and the total with an unknown outcome. */
+  /**
+   * Stops the calls. Returns the number of acknowledged increments for each counter, and the total number of calls
+   * whose outcome is unknown.
+   */
   readonly stop: Effect.Effect<
     { readonly acknowledged: ReadonlyMap<string, number>; readonly unknownOutcomes: number },
     unknown
@@ -82,8 +89,11 @@ interface Load {
   readonly acknowledged: () => number
 }
 
-/** Increments counters from all nodes until it is stopped. On a reliable network, every call must succeed. */
-const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, counterNames: ReadonlyArray<string>) =>
+/**
+ * Starts fibers on all `nodes` that increment random counters until `stop` runs. On a reliable network, every call must
+ * succeed.
+ */
+const startLoad = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, counterNames: ReadonlyArray<string>) =>
   Effect.gen(function* () {
     const acknowledged = new Map<string, number>(counterNames.map((name) => [name, 0]))
     let unknownOutcomes = 0
@@ -115,7 +125,10 @@ const load = (cluster: TestCluster, nodes: ReadonlyArray<TestNode>, counterNames
     return { stop, acknowledged: () => total } satisfies Load
   })
 
-/** Compares the counters with the acknowledged increments. No increment may be lost or executed twice. */
+/**
+ * Stops the background calls, and compares each counter's value with the number of its acknowledged increments. No
+ * increment may be lost or executed twice.
+ */
 const assertIncrementsMatch = Effect.fnUntraced(function* (cluster: TestCluster, node: TestNode, load: Load) {
   const { acknowledged, unknownOutcomes } = yield* load.stop
   let sum = 0
@@ -134,10 +147,10 @@ const assertIncrementsMatch = Effect.fnUntraced(function* (cluster: TestCluster,
   yield* check(acknowledgedTotal > 100, `there was load: ${acknowledgedTotal} increments`)
 })
 
-const awaitMoreCalls = (running: Load, callCount: number) =>
+const awaitMoreCalls = (callLoad: Load, callCount: number) =>
   Effect.suspend(() => {
-    const goal = running.acknowledged() + callCount
-    return eventually(Effect.sync(() => running.acknowledged() >= goal), `${callCount} more acknowledged calls`)
+    const targetCount = callLoad.acknowledged() + callCount
+    return eventually(Effect.sync(() => callLoad.acknowledged() >= targetCount), `${callCount} more acknowledged calls`)
   })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -145,7 +158,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[T9] [P107] [P112] a node that leaves hands its processes over with state and groups, at higher epochs",
     function* ([a, b, c]) {
-      const before = yield* populate(a, 60, (i) => `p${i}@${"abc"[i % 3]}`)
+      const before = yield* registerCounters(a, 60, (i) => `p${i}@${"abc"[i % 3]}`)
       for (const { name, node } of before) yield* check(name.endsWith(`@${node}`), `"${name}" is on ${node}`)
       yield* c.stop
       yield* awaitAllIntact([a, b], before)
@@ -161,7 +174,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "the last node has every process with its state after two others have left one after the other",
     function* ([a, b, c]) {
-      const before = yield* populate(b, 30, (i) => `p${i}`)
+      const before = yield* registerCounters(b, 30, (i) => `p${i}`)
       yield* c.stop
       yield* b.stop
       yield* awaitAllIntact([a], before)
@@ -169,7 +182,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(3, "the last node has every process with its state after two others have left at once", function* ([a, b, c]) {
-    const before = yield* populate(b, 30, (i) => `p${i}@${"abc"[i % 3]}`)
+    const before = yield* registerCounters(b, 30, (i) => `p${i}@${"abc"[i % 3]}`)
     yield* Effect.all([c.stop, b.stop], { concurrency: "unbounded" })
     yield* awaitAllIntact([a], before)
   }),
@@ -178,10 +191,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P100] [D17] a node that joins gets the processes whose home it has become, with their state, and no others",
     function* ([a, b], cluster) {
-      const before = yield* populate(a, 60, (i) => `p${i}@${"abc"[i % 3]}`)
+      const before = yield* registerCounters(a, 60, (i) => `p${i}@${"abc"[i % 3]}`)
       const homes = new Map(before.map(({ name, node }) => [name, node]))
       const c = yield* cluster.start("c")
-      yield* awaitShare(c, 20)
+      yield* awaitProcessCount(c, 20)
       yield* awaitAllIntact([a, b, c], before)
       for (const { epoch, name } of before) {
         const ref = yield* whereis(c, name)
@@ -212,23 +225,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* a.settled.client(Counter, "sent@a").Set({ to: 31 })
     yield* a.settled.join("movers", "sent@a")
     const moves = yield* collect(a.handoff.moves)
-    let latest = ref.epoch
+    let latestEpoch = ref.epoch
     for (const [from, target] of [[b, "c"], [a, "b"], [a, "a"], [b, "c"]] as const) {
-      const moved = yield* from.handoff.move("conformance/Settled", "sent@a", target)
-      yield* equal(moved.node, target, "where it is")
-      yield* check(moved.epoch > latest, `epoch ${moved.epoch} follows ${latest}`)
-      latest = moved.epoch
+      const movedRef = yield* from.handoff.move("conformance/Settled", "sent@a", target)
+      yield* equal(movedRef.node, target, "where it is")
+      yield* check(movedRef.epoch > latestEpoch, `epoch ${movedRef.epoch} follows ${latestEpoch}`)
+      latestEpoch = movedRef.epoch
       for (const node of nodes) {
         const counter = node.settled.client(Counter, "sent@a")
         yield* equal(yield* counter.Where(), target, `where it is, asked from ${node.id}`)
         yield* equal(yield* counter.Get(), 31, "its state")
-        yield* equal(yield* counter.Epoch(), moved.epoch, "its epoch")
+        yield* equal(yield* counter.Epoch(), movedRef.epoch, "its epoch")
         yield* eventuallyEqual(namesIn(node.settled.members("movers")), ["sent@a"], "its group")
       }
     }
-    const seen = yield* moves
+    const moveEvents = yield* moves
     yield* equal(
-      seen.map(({ from, to, withState }) => `${from}${to}${withState}`),
+      moveEvents.map(({ from, to, withState }) => `${from}${to}${withState}`),
       ["actrue", "actrue"],
       "moves told on a"
     )
@@ -289,14 +302,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "calls under constant load while a node joins are each answered and counted once",
     function* ([a, b], cluster) {
-      const all = numbered(30, (i) => `load${i}@${"abc"[i % 3]}`)
-      yield* Effect.forEach(all, (name) => a.workers.register(name, Counter, { start: 0 }), { concurrency: 10 })
-      const running = yield* load(cluster, [a, b], all)
-      yield* awaitMoreCalls(running, 200)
+      const allNames = numbered(30, (i) => `load${i}@${"abc"[i % 3]}`)
+      yield* Effect.forEach(allNames, (name) => a.workers.register(name, Counter, { start: 0 }), { concurrency: 10 })
+      const callLoad = yield* startLoad(cluster, [a, b], allNames)
+      yield* awaitMoreCalls(callLoad, 200)
       const c = yield* cluster.start("c")
-      yield* awaitShare(c, 10)
-      yield* awaitMoreCalls(running, 200)
-      yield* assertIncrementsMatch(cluster, c, running)
+      yield* awaitProcessCount(c, 10)
+      yield* awaitMoreCalls(callLoad, 200)
+      yield* assertIncrementsMatch(cluster, c, callLoad)
     }
   ),
 
@@ -304,13 +317,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "calls under constant load while a node leaves are each answered and counted once",
     function* ([a, b, c], cluster) {
-      const all = numbered(30, (i) => `load${i}@${"abc"[i % 3]}`)
-      yield* Effect.forEach(all, (name) => a.workers.register(name, Counter, { start: 0 }), { concurrency: 10 })
-      const running = yield* load(cluster, [a, b], all)
-      yield* awaitMoreCalls(running, 200)
+      const allNames = numbered(30, (i) => `load${i}@${"abc"[i % 3]}`)
+      yield* Effect.forEach(allNames, (name) => a.workers.register(name, Counter, { start: 0 }), { concurrency: 10 })
+      const callLoad = yield* startLoad(cluster, [a, b], allNames)
+      yield* awaitMoreCalls(callLoad, 200)
       yield* c.stop
-      yield* awaitMoreCalls(running, 200)
-      yield* assertIncrementsMatch(cluster, b, running)
+      yield* awaitMoreCalls(callLoad, 200)
+      yield* assertIncrementsMatch(cluster, b, callLoad)
       yield* equal((yield* names(a)).length, 30, "names")
     }
   ),
@@ -319,25 +332,25 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[P109] calls are each answered and counted once while processes move back and forth",
     function* ([a, b, c], cluster) {
-      const all = ["tofro0@a", "tofro1@b", "tofro2@c"]
-      yield* Effect.forEach(all, (name) => a.workers.register(name, Counter, { start: 0 }))
-      const running = yield* load(cluster, [a, b, c], all)
+      const allNames = ["tofro0@a", "tofro1@b", "tofro2@c"]
+      yield* Effect.forEach(allNames, (name) => a.workers.register(name, Counter, { start: 0 }))
+      const callLoad = yield* startLoad(cluster, [a, b, c], allNames)
       for (let round = 0; round < 6; round++) {
-        yield* awaitMoreCalls(running, 30)
-        yield* Effect.forEach(all, (name, i) => {
+        yield* awaitMoreCalls(callLoad, 30)
+        yield* Effect.forEach(allNames, (name, i) => {
           const target = "abc"[(i + round + 1) % 3]!
           return Effect.exit([a, b, c][round % 3]!.handoff.move("conformance/Workers", name, target))
         }, { concurrency: "unbounded" })
       }
-      yield* assertIncrementsMatch(cluster, b, running)
+      yield* assertIncrementsMatch(cluster, b, callLoad)
     }
   ),
 
   define(3, "drain moves every process of a node away with its state, and the node stays empty", function* ([a, b, c]) {
-    const before = yield* populate(a, 30, (i) => `p${i}@${"abc"[i % 3]}`)
-    const latest = Option.getOrThrow(yield* Stream.runLast(c.handoff.drain()))
+    const before = yield* registerCounters(a, 30, (i) => `p${i}@${"abc"[i % 3]}`)
+    const progress = Option.getOrThrow(yield* Stream.runLast(c.handoff.drain()))
     yield* equal(
-      [latest.moved, latest.left, latest.failed, latest.isFinal],
+      [progress.moved, progress.left, progress.failed, progress.isFinal],
       [10, 0, 0, true],
       "moved, left, failed, final"
     )
@@ -351,19 +364,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }),
 
   define(1, "[D11] a single node with processes stops, and at once", function* ([a]) {
-    yield* populate(a, 20, (i) => `p${i}`)
-    const stopped = yield* Effect.timeoutOption(a.stop, "4 seconds")
-    yield* check(stopped._tag === "Some", "it took longer than 4 s to stop")
+    yield* registerCounters(a, 20, (i) => `p${i}`)
+    const stopResult = yield* Effect.timeoutOption(a.stop, "4 seconds")
+    yield* check(stopResult._tag === "Some", "it took longer than 4 s to stop")
   }),
 
   define(3, "a registration while a node leaves ends up on a node that stays", function* ([a, b, c]) {
-    const stopping = yield* forkNow(c.stop)
+    const stopFiber = yield* forkNow(c.stop)
     const refs = yield* Effect.forEach(
       numbered(40, (i) => `late${i}@c`),
       (name, i) => [a, b][i % 2]!.workers.register(name, Counter, { start: i }),
       { concurrency: 8 }
     )
-    yield* Fiber.join(stopping)
+    yield* Fiber.join(stopFiber)
     for (const [i, { name }] of refs.entries()) {
       for (const node of [a, b]) {
         yield* eventuallyThat(whereis(node, name), (ref) => ref !== undefined && ref.node !== "c", `${name} stays`)

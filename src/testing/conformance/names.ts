@@ -1,4 +1,4 @@
-/** Cases about the further data of a name in the registry, such as aliases and metadata, and about queries. */
+/** Cases about aliases and metadata in the registry, and about the queries `select`, `count` and `whereis`. */
 import { Effect, Exit, Option } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
@@ -8,7 +8,7 @@ import { Counter, Echo, Sleeper, Temporary } from "./sworms.ts"
 
 const define = group("names")
 
-const selected = (node: TestNode, query: Parameters<TestNode["workers"]["select"]>[0]) =>
+const selectNames = (node: TestNode, query: Parameters<TestNode["workers"]["select"]>[0]) =>
   Effect.map(node.workers.select(query), (entries) => entries.map(({ ref }) => ref.name))
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -26,7 +26,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* node.workers.keys(ref), ["known@b"], "the names of its ref")
         const isPrinter = (entry: { readonly metadata: unknown }): boolean =>
           (entry.metadata as { readonly role?: string } | undefined)?.role === "printer"
-        yield* equal(yield* selected(node, { where: isPrinter }), ["known@b"], `printers, as ${node.id} knows them`)
+        yield* equal(yield* selectNames(node, { where: isPrinter }), ["known@b"], `printers, as ${node.id} knows them`)
       }
     }
   ),
@@ -87,8 +87,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* eventuallyEqual(node.workers.keys(ref), ["main@b", "y", "z"], `the names that stay, on ${node.id}`)
         yield* equal(yield* node.counter("y").Get(), 5, "a call by one that stays")
       }
-      const next = yield* b.workers.register("x", Counter, { start: 6 })
-      yield* awaitSeenBy(nodes, "x", next)
+      const nextRef = yield* b.workers.register("x", Counter, { start: 6 })
+      yield* awaitSeenBy(nodes, "x", nextRef)
       yield* a.workers.unregister("main@b")
       for (const name of ["main@b", "y", "z"]) {
         yield* awaitSeenBy(nodes, name, undefined)
@@ -102,15 +102,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "[P30] [P40] a process that ends frees all its names on every node", function* ([a, b]) {
     for (const home of ["a", "b"]) {
-      const stopping = `stopping@${home}`
-      const crashing = `crashing@${home}`
-      yield* a.workers.register(stopping, Counter, { start: 0 })
-      yield* b.workers.register(crashing, Temporary, { start: 0 })
-      yield* b.workers.alias(`s-${home}`, stopping)
-      yield* a.workers.alias(`c-${home}`, crashing)
+      const stoppingName = `stopping@${home}`
+      const crashingName = `crashing@${home}`
+      yield* a.workers.register(stoppingName, Counter, { start: 0 })
+      yield* b.workers.register(crashingName, Temporary, { start: 0 })
+      yield* b.workers.alias(`s-${home}`, stoppingName)
+      yield* a.workers.alias(`c-${home}`, crashingName)
       yield* Effect.ignore(a.workers.client(Counter, `s-${home}`).StopNormally())
       yield* Effect.ignore(a.workers.client(Temporary, `c-${home}`).Crash())
-      for (const name of [stopping, crashing, `s-${home}`, `c-${home}`]) yield* awaitSeenBy([a, b], name, undefined)
+      for (const name of [stoppingName, crashingName, `s-${home}`, `c-${home}`]) {
+        yield* awaitSeenBy([a, b], name, undefined)
+      }
       for (const node of [a, b]) yield* eventuallyEqual(names(node), [], `names on ${node.id}`)
     }
   }, { needs: ["reliable"] }),
@@ -119,7 +121,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[T10] [P9] names and metadata stay with a process through a crash and a move",
     function* ([a, b], cluster) {
-      const first = yield* a.workers.register("main@b", Counter, { start: 5 }, { metadata: "kept" })
+      const firstRef = yield* a.workers.register("main@b", Counter, { start: 5 }, { metadata: "kept" })
       yield* a.workers.alias("alias", "main@b")
       const isIntact = Effect.fnUntraced(function* (node: TestNode, after: ProcessRef) {
         const ref = yield* whereis(node, "alias")
@@ -127,10 +129,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           (yield* metadataOf(node, "alias")) === "kept"
       })
       yield* Effect.ignore(a.workers.client(Counter, "alias").Crash())
-      for (const node of [a, b]) yield* eventually(isIntact(node, first), `it is back on ${node.id} with all it had`)
-      const second = (yield* whereis(a, "alias"))!
+      for (const node of [a, b]) yield* eventually(isIntact(node, firstRef), `it is back on ${node.id} with all it had`)
+      const secondRef = (yield* whereis(a, "alias"))!
       yield* cluster.retry(a.handoff.move("conformance/Workers", "main@b", "a"))
-      for (const node of [a, b]) yield* eventually(isIntact(node, second), `it has moved, seen by ${node.id}`)
+      for (const node of [a, b]) yield* eventually(isIntact(node, secondRef), `it has moved, seen by ${node.id}`)
       yield* equal(yield* b.counter("alias").Get(), 5, "a call by its alias")
     },
     { needs: ["reliable"] }
@@ -141,7 +143,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P22] [P23] [P25] select filters by prefix, node, type, group and predicate, and by all of them together",
     function* (nodes) {
       const [a] = nodes
-      yield* equal(yield* selected(a, {}), [], "in an empty sworm")
+      yield* equal(yield* selectNames(a, {}), [], "in an empty sworm")
       for (const [i, name] of ["x/1@a", "x/2@b", "x/3@b", "y/1@b", "y/2@c"].entries()) {
         yield* a.workers.register(name, Counter, { start: i }, { metadata: i })
       }
@@ -152,7 +154,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* eventuallyThat(node.workers.count(), (count) => count === 7, `"${node.id}" knows them all`)
         yield* eventuallyThat(node.workers.members("even"), (all) => all.length === 3, "and the group")
         const isOdd = ({ metadata }: { readonly metadata: unknown }): boolean => Number(metadata) % 2 === 1
-        const expected: ReadonlyArray<readonly [Parameters<typeof selected>[1], ReadonlyArray<string>]> = [
+        const expected: ReadonlyArray<readonly [Parameters<typeof selectNames>[1], ReadonlyArray<string>]> = [
           [undefined, ["x/1@a", "x/2@b", "x/3@b", "x/by hand", "x/echo@b", "y/1@b", "y/2@c"]],
           [{ prefix: "x/" }, ["x/1@a", "x/2@b", "x/3@b", "x/by hand", "x/echo@b"]],
           [{ prefix: "z" }, []],
@@ -164,7 +166,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           [{ prefix: "x", node: "c", type: "Counter" }, []]
         ]
         for (const [query, names] of expected) {
-          yield* equal(yield* selected(node, query), names, `${show(query ?? "all")} on ${node.id}`)
+          yield* equal(yield* selectNames(node, query), names, `${show(query ?? "all")} on ${node.id}`)
         }
       }
       const failedSelect = yield* Effect.exit(a.workers.select({
@@ -176,8 +178,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         Exit.hasDies(failedSelect),
         `a predicate that throws is a defect of its caller: ${show(failedSelect)}`
       )
-      const matching = yield* nodes[1].workers.select({ prefix: "x/", type: "Counter" })
-      yield* Effect.forEach(matching, ({ ref }) => nodes[1].workers.unregister(ref.name), { discard: true })
+      const matchingEntries = yield* nodes[1].workers.select({ prefix: "x/", type: "Counter" })
+      yield* Effect.forEach(matchingEntries, ({ ref }) => nodes[1].workers.unregister(ref.name), { discard: true })
       for (const node of nodes) {
         yield* eventuallyEqual(names(node), ["x/by hand", "x/echo@b", "y/1@b", "y/2@c"], `what is left, ${node.id}`)
       }
@@ -210,8 +212,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* a.workers.unregister("two@b")
       yield* expectCounts([2, 1, 1, 0, 0], "unregister")
       for (const node of nodes) {
-        const running = (yield* childrenOf(node)).length
-        yield* equal(yield* node.workers.count(node.id), running, `what ${node.id} counts of itself, and runs`)
+        const runningCount = (yield* childrenOf(node)).length
+        yield* equal(yield* node.workers.count(node.id), runningCount, `what ${node.id} counts of itself, and runs`)
       }
     }
   ),
@@ -230,8 +232,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           { ref: Option.some(ref), guarantee: "owner" as const },
           `"${name}" right after register`
         )
-        const cached = yield* writer.workers.whereis(name, "cached")
-        yield* equal(cached, { ref: Option.some(ref), guarantee: "cached" as const }, "the copy of who registered it")
+        const cachedResult = yield* writer.workers.whereis(name, "cached")
+        yield* equal(
+          cachedResult,
+          { ref: Option.some(ref), guarantee: "cached" as const },
+          "the copy of who registered it"
+        )
         yield* writer.workers.unregister(name)
         const resultAfterEnd = yield* reader.workers.whereis(name, "owner")
         yield* equal(
@@ -246,22 +252,22 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(3, "[P16] whereis returns nothing while a process starts, and then its ref", function* (nodes) {
     for (const home of nodes) {
       const name = `starting@${home.id}`
-      const registering = yield* forkNow(nodes[0].workers.register(name, Sleeper, { millis: 200 }))
-      const found: Array<ProcessRef> = []
+      const registerFiber = yield* forkNow(nodes[0].workers.register(name, Sleeper, { millis: 200 }))
+      const foundRefs: Array<ProcessRef> = []
       yield* eventually(
         Effect.gen(function* () {
           for (const node of nodes) {
             const ref = yield* whereis(node, name)
-            if (ref !== undefined) found.push(ref)
+            if (ref !== undefined) foundRefs.push(ref)
           }
-          return registering.pollUnsafe() !== undefined && found.length > 0
+          return registerFiber.pollUnsafe() !== undefined && foundRefs.length > 0
         }),
         `"${name}" is found`
       )
-      for (const ref of found) {
-        yield* check(ref.name === name && ref.node === home.id && ref.epoch === found[0]!.epoch, show(ref))
+      for (const ref of foundRefs) {
+        yield* check(ref.name === name && ref.node === home.id && ref.epoch === foundRefs[0]!.epoch, show(ref))
       }
-      yield* assertRunsOn(found[0]!, home)
+      yield* assertRunsOn(foundRefs[0]!, home)
     }
   })
 ]

@@ -22,11 +22,16 @@ const define = group("placements")
 
 const register = (client: ProbesClient, name: string) => client.register(name, Probe, { start: 1 })
 
-/** Registers names, alternating between the three nodes, and returns where they run. */
-const homesOf = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>, concurrency: number) =>
+/**
+ * Registers the names through each of three clients in turn, and returns the id of the node on which each process runs.
+ */
+const registerAndGetNodes = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>, concurrency: number) =>
   Effect.forEach(names, (name, i) => Effect.map(register(clients[i % 3]!, name), ({ node }) => node), { concurrency })
 
-/** Registers names one by one, each after all nodes know the earlier ones. */
+/**
+ * Registers the names one by one, and waits after each registration until all nodes know of it. Returns the id of the
+ * node on which each process runs.
+ */
 const registerInTurn = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>) =>
   Effect.forEach(names, (name, i) =>
     Effect.gen(function* () {
@@ -35,44 +40,44 @@ const registerInTurn = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArr
       return node
     }))
 
-const tally = (nodes: ReadonlyArray<string>): Record<string, number> => {
+const countByNode = (nodes: ReadonlyArray<string>): Record<string, number> => {
   const counts: Record<string, number> = {}
   for (const node of nodes) counts[node] = (counts[node] ?? 0) + 1
   return counts
 }
 
-const countsOf = (client: ProbesClient) =>
+const processCountsOf = (client: ProbesClient) =>
   Effect.map(
     client.countChildren,
     (counts) => Object.fromEntries([...counts].filter(([, n]) => n > 0).sort()) as Record<string, number>
   )
 
-const Allowed = probes("Allowed", { placement: Placement.allow(["b", /^c$/]) })
-const Denied = probes("Denied", { placement: Placement.deny(["a*"]) })
-const Pinned = probes("Pinned", {
+const AllowListSworm = probes("Allowed", { placement: Placement.allow(["b", /^c$/]) })
+const DenyListSworm = probes("Denied", { placement: Placement.deny(["a*"]) })
+const PinnedSworm = probes("Pinned", {
   placement: Placement.pin((name) => name.startsWith("pinned-") ? name.slice("pinned-".length) : undefined)
 })
-const Spread = probes("Spread", {
+const SpreadSworm = probes("Spread", {
   placement: Placement.spread({ of: (name) => ({ key: name.split("/")[0]!, index: Number(name.split("/")[1]) }) })
 })
-const Local = probes("Local", { placement: Placement.preferLocal() })
-const Least = probes("Least", { placement: Placement.leastLoaded })
-const Bounded = probes("Bounded", { placement: Placement.boundedLoads({ epsilon: 0.25 }) })
-const Even = probes("Even", { placement: Placement.rendezvous })
-const Ring = probes("Ring", { placement: Placement.ring() })
-const Weighted = probes("Weighted", { placement: Placement.weighted(({ id }) => id === "a" ? 0 : 1, "not a") })
-const Active = probes("Active")
+const PreferLocalSworm = probes("Local", { placement: Placement.preferLocal() })
+const LeastLoadedSworm = probes("Least", { placement: Placement.leastLoaded })
+const BoundedLoadsSworm = probes("Bounded", { placement: Placement.boundedLoads({ epsilon: 0.25 }) })
+const RendezvousSworm = probes("Even", { placement: Placement.rendezvous })
+const RingSworm = probes("Ring", { placement: Placement.ring() })
+const WeightedSworm = probes("Weighted", { placement: Placement.weighted(({ id }) => id === "a" ? 0 : 1, "not a") })
+const RebalancingSworm = probes("Active")
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[P91] processes are spread over the nodes in the same way, whichever node registers them",
     function* ([a, b, c], stage) {
-      for (const sworm of [Even, Ring]) {
+      for (const sworm of [RendezvousSworm, RingSworm]) {
         const clients = yield* stage.hostAll([a, b, c], sworm)
         const names = numbered(60)
-        const homes = yield* homesOf(clients, names, 10)
-        const counts = tally(homes)
+        const homes = yield* registerAndGetNodes(clients, names, 10)
+        const counts = countByNode(homes)
         yield* equal(Object.keys(counts).sort(), ["a", "b", "c"], "each node has some")
         for (const name of names) yield* clients[0].unregister(name)
         for (const client of clients) yield* eventuallyEqual(namesOf(client), [], "names")
@@ -84,10 +89,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(3, "[D18] [P85] allow, deny and weight 0 keep processes off nodes", function* ([a, b, c], stage) {
-    for (const sworm of [Allowed, Denied, Weighted]) {
+    for (const sworm of [AllowListSworm, DenyListSworm, WeightedSworm]) {
       const clients = yield* stage.hostAll([a, b, c], sworm)
-      const homes = yield* homesOf(clients, numbered(40), 10)
-      yield* equal(Object.keys(tally(homes)).sort(), ["b", "c"], "the nodes that have some")
+      const homes = yield* registerAndGetNodes(clients, numbered(40), 10)
+      yield* equal(Object.keys(countByNode(homes)).sort(), ["b", "c"], "the nodes that have some")
     }
   }),
 
@@ -95,7 +100,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "a process whose last allowed node leaves waits for another, and starts there",
     function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], Pinned)
+      const clients = yield* stage.hostAll([a, b, c], PinnedSworm)
       const [onA, onB] = clients
       yield* onA.register("pinned-c", Probe, { start: 6 }, { metadata: "kept" })
       yield* register(onA, "free")
@@ -109,7 +114,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* check(why.includes("accepts none"), why)
       }
       const restartedNode = yield* stage.cluster.start("c")
-      const onC = yield* stage.host(restartedNode, Pinned)
+      const onC = yield* stage.host(restartedNode, PinnedSworm)
       yield* awaitFoundOn([onA, onB, onC], "pinned-c", "c")
       yield* equal(yield* countOf(stage, onA, "pinned-c"), 6, "its state")
       yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
@@ -120,11 +125,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[D18] spread keeps names of one key on different nodes, and starts again if there are more names",
     function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], Spread)
+      const clients = yield* stage.hostAll([a, b, c], SpreadSworm)
       for (const key of ["doc", "other", "third"]) {
-        const homes = yield* homesOf(clients, numbered(6, (i) => `${key}/${i}`), 1)
-        yield* equal(tally(homes.slice(0, 3)), { a: 1, b: 1, c: 1 }, `the first three of "${key}"`)
-        yield* equal(tally(homes), { a: 2, b: 2, c: 2 }, `all of "${key}"`)
+        const homes = yield* registerAndGetNodes(clients, numbered(6, (i) => `${key}/${i}`), 1)
+        yield* equal(countByNode(homes.slice(0, 3)), { a: 1, b: 1, c: 1 }, `the first three of "${key}"`)
+        yield* equal(countByNode(homes), { a: 2, b: 2, c: 2 }, `all of "${key}"`)
       }
     }
   ),
@@ -133,13 +138,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "preferLocal starts a process on the registering node, or elsewhere if that doesn't host it",
     function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b], Local)
+      const clients = yield* stage.hostAll([a, b], PreferLocalSworm)
       for (const [client, id] of [[clients[0], "a"], [clients[1], "b"]] as const) {
         for (const name of numbered(8, (i) => `${id}${i}`)) {
           yield* equal((yield* register(client, name)).node, id, `where "${name}" runs`)
         }
       }
-      const onC = yield* stage.use(c, Local)
+      const onC = yield* stage.use(c, PreferLocalSworm)
       yield* eventuallySucceeds(register(onC, "from c"), "a node that doesn't host it registers")
       const holder = yield* holderOf(onC, "from c")
       yield* check(holder === "a" || holder === "b", `it runs on ${holder}`)
@@ -147,15 +152,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(3, "[D18] leastLoaded is even, and moves the surplus to a node that joins", function* ([a, b, c], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b], Least)
+    const [onA, onB] = yield* stage.hostAll([a, b], LeastLoadedSworm)
     yield* registerInTurn([onA, onB], numbered(30))
-    yield* eventuallyEqual(countsOf(onA), { a: 15, b: 15 }, "how many each has")
+    yield* eventuallyEqual(processCountsOf(onA), { a: 15, b: 15 }, "how many each has")
     for (const name of numbered(30)) yield* countOf(stage, onA, name)
-    const onC = yield* stage.host(c, Least)
-    // A node may have 10% more than the average of ten processes.
+    const onC = yield* stage.host(c, LeastLoadedSworm)
+    // `leastLoaded` lets a node exceed the average load by 10%. With 30 processes on three nodes, nodes a and b may
+    // therefore keep 11 each, which leaves at least 8 for node c.
     for (const client of [onA, onB, onC]) {
       yield* eventuallyThat(
-        countsOf(client),
+        processCountsOf(client),
         (n) => n["a"]! <= 11 && n["b"]! <= 11 && (n["c"] ?? 0) >= 8,
         "c has its share"
       )
@@ -164,7 +170,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["reliable"] }),
 
   define(3, "[D18] boundedLoads gives no node more than a quarter above its share", function* ([a, b, c], stage) {
-    const clients = yield* stage.hostAll([a, b, c], Bounded)
+    const clients = yield* stage.hostAll([a, b, c], BoundedLoadsSworm)
     const counts: Record<string, number> = {}
     for (const [i, name] of numbered(36).entries()) {
       const [node] = yield* registerInTurn(clients, [name])
@@ -172,11 +178,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const highestCount = Math.max(...Object.values(counts))
       yield* check(highestCount <= Math.ceil(1.25 * (i + 1) / 3), `${highestCount} of ${i + 1} on one node`)
     }
-    for (const client of clients) yield* eventuallyEqual(countsOf(client), counts, "how many each has")
+    for (const client of clients) yield* eventuallyEqual(processCountsOf(client), counts, "how many each has")
   }),
 
   define(3, "[P109] a call reaches its process on any node, from any node", function* ([a, b, c], stage) {
-    const clients = yield* stage.hostAll([a, b, c], Active)
+    const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
     for (const name of ["p@a", "p@b", "p@c"]) {
       yield* register(clients[0], name)
       for (const client of clients) {
@@ -190,11 +196,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }),
 
   define(3, "plan shows what a change would move, and moves nothing", function* ([a, b, c], stage) {
-    const clients = yield* stage.hostAll([a, b, c], Active)
+    const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
     const [onA] = clients
     const names = ["one@a", "two@b,a", "three@c,b"]
-    const before = yield* Effect.forEach(names, (name) => register(onA, name))
-    for (const { name, node } of before) yield* awaitFoundOn(clients, name, node)
+    const refsBefore = yield* Effect.forEach(names, (name) => register(onA, name))
+    for (const { name, node } of refsBefore) yield* awaitFoundOn(clients, name, node)
     const plan = (change: Parameters<typeof onA.plan>[0]) => Effect.map(onA.plan(change), Option.getOrThrow)
     yield* equal((yield* plan({})).moves, [], "without a change")
     const planWithoutNodes = yield* plan({ without: ["b", "c"] })
@@ -206,22 +212,26 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       "with two nodes less"
     )
     yield* equal([...planWithoutNodes.loads], [["a", 3]], "loads")
-    const other = yield* plan({ placement: Placement.allow(["d"]) })
-    yield* equal([...other.homeless].sort(), [...names].sort(), "under a placement that accepts no node")
+    const planWithOtherPlacement = yield* plan({ placement: Placement.allow(["d"]) })
+    yield* equal(
+      [...planWithOtherPlacement.homeless].sort(),
+      [...names].sort(),
+      "under a placement that accepts no node"
+    )
     const planWithNewNode = yield* plan({
       placement: Placement.labels({ disk: "fast" }),
       with: [{ id: "d", labels: { disk: "fast" } }]
     })
     yield* equal(planWithNewNode.moves.map(({ to }) => to), ["d", "d", "d"], "with a node that alone fits")
     yield* equal(planWithNewNode.loads.get("d"), 3, "its load")
-    const quorum = yield* plan({ placement: Placement.quorum(4, preferred) })
-    yield* equal(quorum.homeless.length, 3, "without a quorum")
-    for (const { epoch, name, node } of before) {
+    const planWithQuorum = yield* plan({ placement: Placement.quorum(4, preferred) })
+    yield* equal(planWithQuorum.homeless.length, 3, "without a quorum")
+    for (const { epoch, name, node } of refsBefore) {
       const found = Option.getOrThrow(yield* onA.whereis(name))
       yield* equal([found.node, found.epoch], [node, epoch], `"${name}" afterwards`)
     }
     const d = yield* stage.cluster.start("d")
-    const onD = yield* stage.use(d, Active)
+    const onD = yield* stage.use(d, RebalancingSworm)
     yield* equal(Option.isNone(yield* onD.plan({})), true, "on a node that doesn't host the sworm")
   })
 ]

@@ -16,8 +16,9 @@ import { type Define, describeCase, namesIn, runCase, type TestCluster, type Tes
 import type { BackendNode, BackendServices, Harness } from "./Harness.ts"
 
 /**
- * Places a name such as `x@c,a` on c if c hosts the sworm, and otherwise on a. Other names are placed by rendezvous
- * hashing. A case thus decides where its processes run and move.
+ * A placement that reads the preferred nodes from a process's name, so that a case decides where its processes run and
+ * move. A name such as `x@c,a` is placed on node c if c hosts the sworm, and otherwise on node a. Other names are
+ * placed by rendezvous hashing.
  */
 export const preferred: Placement.Placement = Placement.make("conformance/preferred", (key, candidates) => {
   const separatorIndex = key.lastIndexOf("@")
@@ -28,7 +29,10 @@ export const preferred: Placement.Placement = Placement.make("conformance/prefer
   return Placement.rendezvous.pick(key, candidates)
 })
 
-/** The payload of a probe's timers. The date proves that the payload was encoded with its schema. */
+/**
+ * The payload of a probe's timers. It contains a `Date`, which arrives intact only if the backend encodes the payload
+ * with this schema.
+ */
 const TimerPayload = { what: Schema.String, when: Schema.Date }
 
 export const Probe = Process.make("Probe", {
@@ -41,18 +45,18 @@ export const Probe = Process.make("Probe", {
     Rpc.make("Epoch", { success: Schema.Number }),
     Rpc.make("Crash"),
     Rpc.make("StopNormally"),
-    /** Responds once the case opens the gate. */
+    /** Blocks until the case completes the deferred `ProbeBehaviour.gate`, and then responds. */
     Rpc.make("Wait"),
-    /** The message that timers send. */
+    /** Records `what` in the state and in the case's event log. All timers of a probe send this message. */
     Rpc.make("Hear", { payload: TimerPayload }),
     Rpc.make("Heard", { success: Schema.Array(Schema.String) }),
     Rpc.make("After", { payload: { id: Schema.String, millis: Schema.Int, what: Schema.String } }),
     Rpc.make("Every", { payload: { id: Schema.String, millis: Schema.Int, what: Schema.String } }),
     Rpc.make("At", { payload: { id: Schema.String, atMs: Schema.Int, what: Schema.String } }),
-    /** Like `After`, without an id. */
+    /** Sets a one-time timer like `After`, but without giving the timer an id. */
     Rpc.make("Soon", { payload: { millis: Schema.Int, what: Schema.String } }),
     Rpc.make("Cancel", { payload: { id: Schema.String } }),
-    /** Sets timers `0` to `count - 1`, far in the future. */
+    /** Sets `count` timers that are due in one day. Their ids are `0` to `count - 1`. */
     Rpc.make("Fill", { payload: { count: Schema.Int } })
   ]
 })
@@ -70,12 +74,18 @@ export type ProbeOptions = Omit<Sworm.SwormOptions<readonly [typeof Probe]>, "pr
 export type ProbeSworm = Sworm.ServiceClass<Probes, string, typeof Probe>
 export type ProbesClient = SwormClient<typeof Probe>
 
-/** Declares a sworm of probes, placed by their names unless another placement is given. */
+/**
+ * Declares a sworm of `Probe` processes. Unless `options` has a placement, a name such as `x@b` is placed on node b.
+ */
 export const probes = (id: string, options: ProbeOptions = {}): ProbeSworm =>
   Sworm.Service<Probes>()(`conformance/${id}` as string, { placement: preferred, ...options, processes: [Probe] })
 
 // ---- recorded events
 
+/**
+ * The events in the lifecycle of a probe: "acquired" and "released" for its resource, "serves" when its `run` effect
+ * begins, "heard" for a timer's message, and "stopping" and "stopped" before and after its `stop` hook.
+ */
 export type ProbeEvent = "acquired" | "serves" | "heard" | "stopping" | "stopped" | "released"
 
 export interface DiaryLine {
@@ -85,7 +95,7 @@ export interface DiaryLine {
   readonly detail: string
 }
 
-/** The events of a case's processes on all nodes, in order. */
+/** A log of the lifecycle events of a case's processes on all nodes, in the order in which the events happened. */
 export class Diary {
   readonly lines: Array<DiaryLine> = []
 
@@ -93,7 +103,9 @@ export class Diary {
     return Effect.sync(() => void this.lines.push({ node, name, what, detail }))
   }
 
-  /** Returns the events of a process, each as `what@node`. */
+  /**
+   * Returns the logged events of the process `name`, each as a string such as "acquired@b", where b is the node's id.
+   */
   of(name: string): ReadonlyArray<string> {
     return this.lines.filter((line) => line.name === name).map(({ node, what }) => `${what}@${node}`)
   }
@@ -126,16 +138,16 @@ export class Diary {
   }
 }
 
-/** Additional behaviour of a case's processes. */
+/** The hooks and options with which a conformance case customizes its `Probe` processes. */
 export interface ProbeBehaviour {
   readonly init?: (name: string, node: string) => Effect.Effect<unknown, unknown, Probes>
   readonly run?: (self: ProbeSelf) => Effect.Effect<unknown, unknown>
   readonly stop?: (name: string, node: string) => Effect.Effect<void>
-  /** The finalizer of the resource that `init` acquires. */
+  /** Runs when an instance releases its test resource, which every probe acquires when it starts. */
   readonly release?: (name: string, node: string) => Effect.Effect<void>
   /**
-   * Acquires the resource in the `acquire` argument of `toLayer` instead of in `init`. The acquisition fails on the
-   * nodes for which `refuses` is true.
+   * If this option is set, a probe acquires its test resource in the `acquire` argument of `toLayer` instead of in
+   * `init`. The acquisition fails on the nodes for which `refuses` returns true.
    */
   readonly holds?: { readonly refuses: (node: string) => boolean }
   /** The `Wait` message blocks until this deferred is completed. */
@@ -180,15 +192,15 @@ const handlersOf = (node: string, diary: Diary, behaviour: ProbeBehaviour) => ({
     )
 })
 
-const implementation = (sworm: ProbeSworm, node: string, diary: Diary, behaviour: ProbeBehaviour) => {
+const makeProbeLayer = (sworm: ProbeSworm, node: string, diary: Diary, behaviour: ProbeBehaviour) => {
   const acquire = ({ handoff, name }: Process.AcquireContext<unknown, ProbeState>) =>
     Effect.acquireRelease(
       diary.note(node, name, "acquired", handoff === undefined ? "" : `handoff ${handoff.count}`),
       () => Effect.andThen(behaviour.release?.(name, node) ?? Effect.void, diary.note(node, name, "released"))
     )
-  const hold = (context: Process.AcquireContext<unknown, ProbeState>) =>
+  const acquireUnlessRejected = (context: Process.AcquireContext<unknown, ProbeState>) =>
     behaviour.holds?.refuses(node) === true ? Effect.fail(`${node} refuses`) : acquire(context)
-  const code = {
+  const callbacks = {
     init: (context: Process.InitContext<{ readonly start: number }, ProbeState>) =>
       Effect.gen(function* () {
         if (behaviour.holds === undefined) yield* acquire(context)
@@ -205,17 +217,25 @@ const implementation = (sworm: ProbeSworm, node: string, diary: Diary, behaviour
         yield* diary.note(node, name, "stopped")
       })
   }
-  return behaviour.holds === undefined ? sworm.toLayer(Probe, code) : sworm.toLayer(Probe, hold, code)
+  return behaviour.holds === undefined
+    ? sworm.toLayer(Probe, callbacks)
+    : sworm.toLayer(Probe, acquireUnlessRejected, callbacks)
 }
 
 // ---- cases with probes
 
+/**
+ * The fixture of a conformance case with `Probe` processes. It hosts sworms on the case's nodes, and logs their events.
+ */
 export interface Stage {
   readonly cluster: TestCluster
   readonly diary: Diary
   /** Hosts a sworm on a node, until the node stops. */
   readonly host: (node: TestNode, sworm: ProbeSworm, behaviour?: ProbeBehaviour) => Effect.Effect<ProbesClient>
-  /** Hosts a sworm on all these nodes, and waits until each knows all hosts. */
+  /**
+   * Hosts a sworm on all `nodes`, waits until each node knows that the others host it, and returns a client for each
+   * node.
+   */
   readonly hostAll: <const N extends ReadonlyArray<TestNode>>(
     nodes: N,
     sworm: ProbeSworm,
@@ -230,7 +250,7 @@ export interface Stage {
   ) => Effect.Effect<void>
 }
 
-/** Waits until every client's node knows this many hosts. */
+/** Waits until the node of every client knows of exactly `count` nodes that host the client's sworm. */
 export const awaitHostCount = (clients: ReadonlyArray<ProbesClient>, count: number): Effect.Effect<void, unknown> =>
   Effect.forEach(clients, (client) =>
     eventuallyThat(
@@ -244,17 +264,17 @@ interface StartedNode {
   readonly scope: Scope.Scope
 }
 
-const makeStage = (started: ReadonlyMap<string, StartedNode>, cluster: TestCluster): Stage => {
+const makeStage = (startedNodes: ReadonlyMap<string, StartedNode>, cluster: TestCluster): Stage => {
   const diary = new Diary()
   const build = <A>(
     node: TestNode,
     layer: Layer.Layer<A, never, BackendServices>
   ): Effect.Effect<Context.Context<A>> => {
-    const { backend, scope } = started.get(node.id)!
+    const { backend, scope } = startedNodes.get(node.id)!
     return Layer.buildWithScope(Layer.fresh(Layer.provide(layer, Layer.succeedContext(backend.services))), scope)
   }
   const host: Stage["host"] = (node, sworm, behaviour = {}) => {
-    const layer = Layer.provide(sworm.layer, implementation(sworm, node.id, diary, behaviour))
+    const layer = Layer.provide(sworm.layer, makeProbeLayer(sworm, node.id, diary, behaviour))
     return Effect.map(build(node, layer), Context.get(sworm))
   }
   return {
@@ -275,16 +295,17 @@ const makeStage = (started: ReadonlyMap<string, StartedNode>, cluster: TestClust
 /** Like `group` in `cluster.ts`, but gives each case a `Stage`. */
 export const group = (topic: string): Define<Stage> => (nodes, name, body, options) => ({
   ...describeCase(topic, name, options),
-  // The state is created for each run, because a case may run on several harnesses concurrently.
+  // The map of started nodes is created each time the case runs, because one case may run on several harnesses
+  // concurrently.
   effect: (harness) =>
     Effect.suspend(() => {
-      const started = new Map<string, StartedNode>()
+      const startedNodes = new Map<string, StartedNode>()
       const start: Harness["start"] = Effect.fnUntraced(function* (options) {
         const backend = yield* harness.start(options)
-        started.set(options.id, { backend, scope: yield* Effect.scope })
+        startedNodes.set(options.id, { backend, scope: yield* Effect.scope })
         return backend
       })
-      return runCase({ ...harness, start }, nodes, (all, cluster) => body(all, makeStage(started, cluster)))
+      return runCase({ ...harness, start }, nodes, (all, cluster) => body(all, makeStage(startedNodes, cluster)))
     })
 })
 
@@ -297,10 +318,10 @@ export const crash = (client: ProbesClient, name: string): Effect.Effect<void, u
     (error) => error.reason === "Crashed" ? Effect.void : failure(`the call that crashes "${name}": ${error.message}`)
   )
 
-/** Returns the sorted names that a client's node knows. */
+/** Returns the sorted names of the registered processes, according to the registry of the client's node. */
 export const namesOf = (client: ProbesClient): Effect.Effect<ReadonlyArray<string>> => namesIn(client.registered)
 
-/** Returns the node that holds a name, according to a client's node. */
+/** Returns the id of the node that runs the process `name`, according to the registry of the client's node. */
 export const holderOf = (client: ProbesClient, name: string): Effect.Effect<string | undefined> =>
   Effect.map(client.whereis(name), (ref) => ref._tag === "Some" ? ref.value.node : undefined)
 
@@ -325,6 +346,6 @@ export const withRetries = <A, E, R>(stage: Stage, effect: Effect.Effect<A, E, R
 export const probe = (stage: Stage, client: ProbesClient, name: string) =>
   client.client(Probe, name, { timeout: stage.cluster.reliable ? "20 seconds" : "1 second" })
 
-/** Reads the count of a probe through a client. */
+/** Calls the probe process `name`, and returns the field `count` of its state. */
 export const countOf = (stage: Stage, client: ProbesClient, name: string): Effect.Effect<number, unknown> =>
   withRetries(stage, probe(stage, client, name).Get())

@@ -1,4 +1,6 @@
-/** Cases about sworms with a quorum, and about explanations of where a name is. */
+/**
+ * Cases about sworms that require a quorum of nodes, and about `explain`, which reports where a process runs and why.
+ */
 import { Effect, Option } from "effect"
 import * as Placement from "../../Placement.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, eventuallySucceeds, fails } from "./check.ts"
@@ -8,9 +10,9 @@ import { awaitFoundOn, countOf, group, namesOf, preferred, Probe, probes, type P
 
 const define = group("quorums")
 
-const Three = probes("Three", { placement: Placement.quorum(3, preferred) })
-const Two = probes("Two", { placement: Placement.quorum(2, preferred) })
-const Settled = probes("SettledProbes", { redistribution: "passive" })
+const QuorumOfThreeSworm = probes("Three", { placement: Placement.quorum(3, preferred) })
+const QuorumOfTwoSworm = probes("Two", { placement: Placement.quorum(2, preferred) })
+const NoRebalancingSworm = probes("SettledProbes", { redistribution: "passive" })
 
 const awaitNames = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>) =>
   Effect.forEach(clients, (client) => eventuallyEqual(namesOf(client), [...names].sort(), "names"), { discard: true })
@@ -20,7 +22,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P87] [P88] [P99] register fails with Unavailable below the quorum, without effect, and succeeds from then on",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Three)
+      const clients = yield* stage.hostAll([a, b], QuorumOfThreeSworm)
       for (const client of clients) {
         const error = yield* fails(
           client.register("one@a", Probe, { start: 0 }),
@@ -33,7 +35,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal((yield* client.explain("one@a")).status, "not registered", "what is told of it")
       }
       const c = yield* stage.cluster.start("c")
-      const onC = yield* stage.host(c, Three)
+      const onC = yield* stage.host(c, QuorumOfThreeSworm)
       const register = onC.register("one@a", Probe, { start: 5 })
       yield* eventuallySucceeds(register, "it starts")
       yield* awaitFoundOn([...clients, onC], "one@a", "a")
@@ -45,7 +47,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[P89] all processes end when the quorum is lost, and start again with metadata, groups and timers when it returns",
     function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], Three)
+      const clients = yield* stage.hostAll([a, b, c], QuorumOfThreeSworm)
       const [onA, onB] = clients
       const names = ["one@a", "two@b", "three@c", "four@c,a"]
       for (const [i, name] of names.entries()) {
@@ -73,11 +75,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       const tickCount = stage.diary.count("heard", "one@a")
       const restartedNode = yield* stage.cluster.start("c")
-      const restartedClient = yield* stage.host(restartedNode, Three)
-      const all = [onA, onB, restartedClient]
-      yield* awaitNames(all, names)
+      const restartedClient = yield* stage.host(restartedNode, QuorumOfThreeSworm)
+      const allClients = [onA, onB, restartedClient]
+      yield* awaitNames(allClients, names)
       for (const [i, name] of names.entries()) {
-        yield* awaitFoundOn(all, name, name.includes("@c") ? "c" : name.at(-1))
+        yield* awaitFoundOn(allClients, name, name.includes("@c") ? "c" : name.at(-1))
         yield* equal(yield* countOf(stage, onB, name), i, `the state of "${name}"`)
         yield* equal(Option.getOrThrow(yield* onB.entry(name)).metadata, { i }, `the metadata of "${name}"`)
       }
@@ -87,7 +89,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(3, "[P89] the quorum is lost with a killed node, and regained with another", function* ([a, b, c], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b, c], Three)
+    const [onA, onB] = yield* stage.hostAll([a, b, c], QuorumOfThreeSworm)
     const names = ["one@a", "two@b", "three@c"]
     for (const name of names) yield* onA.register(name, Probe, { start: 4 })
     yield* awaitNames([onB], names)
@@ -95,7 +97,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* awaitNames([onA, onB], [])
     for (const name of ["one@a", "two@b"]) yield* stage.diary.awaitCount("released", name, 1)
     const d = yield* stage.cluster.start("d")
-    const onD = yield* stage.host(d, Three)
+    const onD = yield* stage.host(d, QuorumOfThreeSworm)
     yield* awaitNames([onA, onB, onD], names)
     for (const name of names) yield* equal(yield* countOf(stage, onD, name), 4, `"${name}"`)
   }, { needs: ["kill"] }),
@@ -104,21 +106,22 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "the quorum isn't lost when an additional node joins and leaves",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Two)
+      const clients = yield* stage.hostAll([a, b], QuorumOfTwoSworm)
       yield* clients[0].register("one@a", Probe, { start: 4 })
       const c = yield* stage.cluster.start("c")
-      yield* stage.host(c, Two)
+      yield* stage.host(c, QuorumOfTwoSworm)
       yield* clients[0].register("two@c,b", Probe, { start: 4 })
       yield* c.stop
       yield* awaitFoundOn(clients, "two@c,b", "b")
       yield* equal(stage.diary.count("acquired", "one@a"), 1, "starts of the other")
     },
-    // Lost frames can make a node seem dead for a moment, which would cost the quorum.
+    // The case needs a reliable network, because lost frames can make a node seem dead for a moment, and the sworm
+    // would then lose its quorum.
     { needs: ["reliable"] }
   ),
 
   define(2, "explain shows where a name is and why, which node decides, and its history", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], Settled)
+    const clients = yield* stage.hostAll([a, b], NoRebalancingSworm)
     const [onA, onB] = clients
     for (const client of clients) {
       const { candidates, history, holder, home, status } = yield* client.explain("nobody@b")
@@ -136,18 +139,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         Effect.succeed(candidates.some(({ load, node }) => node === "b" && load === 1)),
         "the load of b"
       )
-      // A registration that takes more than a second gets its own entry in the history, before the start.
+      // The check ignores "registered" entries. The history has such an entry before the start only if the registration
+      // took more than a second.
       const starts = history.filter(({ what }) => what !== "registered")
       yield* check(starts.length === 1 && starts[0]!.what.includes(`started on "b"`), "its history")
       yield* check(aliveSince! > 0, "since when")
     }
     yield* equal(explanations[0]!.registrar, explanations[1]!.registrar, "the registrar, asked from both")
     yield* check(["a", "b"].includes(explanations[0]!.registrar!), "the registrar")
-    const moved = yield* b.handoff.move("conformance/SettledProbes", "told@b", "a")
+    const movedRef = yield* b.handoff.move("conformance/SettledProbes", "told@b", "a")
     yield* awaitFoundOn(clients, "told@b", "a")
     for (const client of clients) {
       const { aliveSince, history, holder, home, pendingMove, status, why } = yield* client.explain("told@b")
-      yield* equal([holder, home, status], [moved, "b", "running"] as const, "after a move")
+      yield* equal([holder, home, status], [movedRef, "b", "running"] as const, "after a move")
       yield* check(why.includes("passive"), why)
       yield* equal(aliveSince, explanations[0]!.aliveSince, "its state is unbroken")
       yield* check(history.at(-1)!.what.includes(`moved from "b" to "a"`), "its history")

@@ -14,17 +14,20 @@ const define = group("races")
  */
 const MAX_CONCURRENT_REGISTRATIONS = 4000
 
-/** Registers each name `racers` times concurrently, and returns the results by name. */
-const race = (
+/**
+ * Makes `attemptsPerName` concurrent attempts to register each name, spread over the nodes. Returns the results by
+ * name.
+ */
+const raceToRegister = (
   nodes: ReadonlyArray<TestNode>,
   names: ReadonlyArray<string>,
-  racers: number
+  attemptsPerName: number
 ): Effect.Effect<ReadonlyMap<string, ReadonlyArray<Exit.Exit<ProcessRef, unknown>>>> =>
   Effect.gen(function* () {
     const outcomes = new Map<string, Array<Exit.Exit<ProcessRef, unknown>>>(names.map((name) => [name, []]))
-    for (const wave of Arr.chunksOf(names, Math.floor(MAX_CONCURRENT_REGISTRATIONS / racers))) {
-      const attempts = wave.flatMap((name) =>
-        Array.from({ length: racers }, (_, i) => ({ name, node: nodes[i % nodes.length]! }))
+    for (const batch of Arr.chunksOf(names, Math.floor(MAX_CONCURRENT_REGISTRATIONS / attemptsPerName))) {
+      const attempts = batch.flatMap((name) =>
+        Array.from({ length: attemptsPerName }, (_, i) => ({ name, node: nodes[i % nodes.length]! }))
       )
       yield* Effect.forEach(attempts, ({ name, node }) =>
         Effect.map(Effect.exit(node.workers.register(name, Counter, { start: 0 })), (exit) => {
@@ -34,21 +37,21 @@ const race = (
     return outcomes
   })
 
-const raceCase = (count: number, racers: number): CaseBody =>
+const makeRaceCase = (count: number, attemptsPerName: number): CaseBody =>
   function* (nodes, cluster) {
-    const all = numbered(count, (i) => `raced-${i}`)
-    const outcomes = yield* race(nodes, all, racers)
+    const racedNames = numbered(count, (i) => `raced-${i}`)
+    const outcomes = yield* raceToRegister(nodes, racedNames, attemptsPerName)
     for (const [name, exits] of outcomes) {
-      yield* equal(exits.length, racers, `answers for "${name}"`)
+      yield* equal(exits.length, attemptsPerName, `answers for "${name}"`)
       yield* assertOneWinner(name, exits)
     }
-    const sorted = [...all].sort()
+    const sortedNames = [...racedNames].sort()
     for (const node of cluster.nodes()) {
-      yield* eventuallyEqual(names(node), sorted, `"${node.id}" knows each name once`)
+      yield* eventuallyEqual(names(node), sortedNames, `"${node.id}" knows each name once`)
     }
-    const running = yield* Effect.forEach(nodes, (node) =>
+    const processesByNode = yield* Effect.forEach(nodes, (node) =>
       Effect.map(childrenOf(node), (children) => children.filter(({ ref }) => ref.node === node.id)))
-    yield* equal(running.flat().length, count, "processes that run")
+    yield* equal(processesByNode.flat().length, count, "processes that run")
   }
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -63,14 +66,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   }),
 
-  define(3, "[P10] one of 100 concurrent registrations of a name succeeds, and 99 fail with its ref", raceCase(1, 100)),
+  define(
+    3,
+    "[P10] one of 100 concurrent registrations of a name succeeds, and 99 fail with its ref",
+    makeRaceCase(1, 100)
+  ),
 
-  define(3, "[P15] one of 20 concurrent registrations succeeds for each of 200 names", raceCase(200, 20)),
+  define(3, "[P15] one of 20 concurrent registrations succeeds for each of 200 names", makeRaceCase(200, 20)),
 
   define(
     3,
     "[P15] one of 100 concurrent registrations succeeds for each of 200 names",
-    raceCase(200, 100),
+    makeRaceCase(200, 100),
     { slow: true }
   ),
 
@@ -87,7 +94,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
       }, { concurrency: "unbounded", discard: true })
       for (let i = 0; i < 10; i++) yield* Effect.exit(nodes[2].workers.unregister(`busy-${i}`))
-      // A node that doesn't know yet that the name is free would return the previous holder.
+      // The case waits until every node has seen all unregistrations. Otherwise `whereisOrRegister` could return the
+      // ref of a process that has already been deleted.
       for (const node of nodes) yield* eventuallyEqual(names(node), [], `names on ${node.id}`)
       yield* nodes[1].workers.whereisOrRegister("busy-0", Counter, { start: 0 })
       for (const node of nodes) yield* eventuallyEqual(names(node), ["busy-0"], `names on ${node.id}`)

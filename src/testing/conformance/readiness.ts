@@ -9,7 +9,10 @@ import type { ConformanceCase } from "./Harness.ts"
 import { groupHosting } from "./hosting.ts"
 import { Closet, olderRoomsLayer, Room, Rooms, roomsLayer } from "./rooms.ts"
 
-/** Node b runs an older program, and node c only uses the sworm. */
+/**
+ * In these cases, node a hosts all types of the sworm `Rooms`. Node b runs an older program that lacks the type `Room`,
+ * and node c is only a client of the sworm.
+ */
 const { build, define, on } = groupHosting(
   "readiness",
   (node) =>
@@ -17,7 +20,7 @@ const { build, define, on } = groupHosting(
 )
 
 /** Returns the nodes that run processes of a type, according to `node`. */
-const holders = (node: TestNode, type: "Room" | "Closet"): Effect.Effect<ReadonlyArray<string>> =>
+const nodesRunningType = (node: TestNode, type: "Room" | "Closet"): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(on(node, Rooms).select({ type }), (entries) => [...new Set(entries.map(({ ref }) => ref.node))].sort())
 
 const processCountOn = (node: TestNode): Effect.Effect<number> =>
@@ -38,17 +41,21 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* cluster.retry(on(c, Rooms).client(Room, { floor, door: "room" }).Where()), "a", "a call")
       }
       for (const node of nodes) {
-        yield* eventuallyEqual(holders(node, "Room"), ["a"], `rooms, as ${node.id} knows them`)
-        yield* eventuallyEqual(holders(node, "Closet"), ["a", "b"], `closets, as ${node.id} knows them`)
+        yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a"], `rooms, as ${node.id} knows them`)
+        yield* eventuallyEqual(nodesRunningType(node, "Closet"), ["a", "b"], `closets, as ${node.id} knows them`)
       }
       yield* equal(yield* processCountOn(c), 0, "processes of a client")
       const d = yield* cluster.start("d")
-      const hasShare = Effect.map(holders(c, "Room"), (all) => all.includes("d"))
-      yield* eventually(hasShare, "a node that knows rooms gets its share")
+      const runsRoomsOnD = Effect.map(nodesRunningType(c, "Room"), (all) => all.includes("d"))
+      yield* eventually(runsRoomsOnD, "a node that knows rooms gets its share")
       yield* a.stop
       for (const node of [b, c, d]) {
-        yield* eventuallyEqual(holders(node, "Room"), ["d"], `rooms after a has left, as ${node.id} knows them`)
-        yield* eventuallyEqual(holders(node, "Closet"), ["b", "d"], `closets, as ${node.id} knows them`)
+        yield* eventuallyEqual(
+          nodesRunningType(node, "Room"),
+          ["d"],
+          `rooms after a has left, as ${node.id} knows them`
+        )
+        yield* eventuallyEqual(nodesRunningType(node, "Closet"), ["b", "d"], `closets, as ${node.id} knows them`)
       }
     }
   ),
@@ -67,8 +74,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* processCountOn(b), 0, "processes of the older program")
       const d = yield* cluster.start("d")
       for (const node of [b, c, d]) {
-        const where = Effect.map(on(node, Rooms).whereis(key), (ref) => Option.getOrUndefined(ref)?.node)
-        yield* eventuallyEqual(where, "d", `where it runs, as ${node.id} knows it`)
+        const readNodeId = Effect.map(on(node, Rooms).whereis(key), (ref) => Option.getOrUndefined(ref)?.node)
+        yield* eventuallyEqual(readNodeId, "d", `where it runs, as ${node.id} knows it`)
       }
       yield* equal(yield* cluster.retry(on(c, Rooms).client(Room, key).Where()), "d", "a call")
     }
@@ -80,17 +87,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c]) {
       const keys = Array.from({ length: 30 }, (_, floor) => ({ floor, door: "room" }))
       yield* Effect.forEach(keys, (key) => on(c, Rooms).register(key, Room, {}), { concurrency: 8 })
-      const initialHolders = yield* holders(c, "Room")
-      yield* equal(initialHolders, ["a"], "before c implements it")
-      const layer = yield* Scope.make()
-      const hosting = Context.get(yield* Scope.provide(build(c, roomsLayer), layer), Rooms)
+      const initialNodes = yield* nodesRunningType(c, "Room")
+      yield* equal(initialNodes, ["a"], "before c implements it")
+      const layerScope = yield* Scope.make()
+      const hostClient = Context.get(yield* Scope.provide(build(c, roomsLayer), layerScope), Rooms)
       for (const node of [a, b, c]) {
-        yield* eventuallyEqual(holders(node, "Room"), ["a", "c"], `with c, as ${node.id} knows it`)
+        yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a", "c"], `with c, as ${node.id} knows it`)
       }
-      yield* check((yield* processCountOn(c)) > 0, show(yield* hosting.registered))
-      yield* Scope.close(layer, Exit.void)
+      yield* check((yield* processCountOn(c)) > 0, show(yield* hostClient.registered))
+      yield* Scope.close(layerScope, Exit.void)
       for (const node of [a, b, c]) {
-        yield* eventuallyEqual(holders(node, "Room"), ["a"], `without c, as ${node.id} knows it`)
+        yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a"], `without c, as ${node.id} knows it`)
         yield* eventuallyEqual(on(node, Rooms).count(), keys.length, "none is lost")
       }
     }

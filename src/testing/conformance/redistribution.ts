@@ -8,27 +8,29 @@ import { awaitFoundOn, awaitHostCount, group, Probe, probes, type ProbesClient, 
 
 const define = group("redistribution")
 
-const Local = probes("StickyLocal", { placement: Placement.preferLocal() })
-const Chance = probes("Chance", { placement: Placement.random })
-const Passive = probes("Passive", { redistribution: "passive" })
-const Active = probes("Active")
+const PreferLocalSworm = probes("StickyLocal", { placement: Placement.preferLocal() })
+const RandomSworm = probes("Chance", { placement: Placement.random })
+const NoRebalancingSworm = probes("Passive", { redistribution: "passive" })
+const RebalancingSworm = probes("Active")
 
 const register = (client: ProbesClient, name: string) => client.register(name, Probe, { start: 1 })
 
-const Marker = probes("Marker")
+const MarkerSworm = probes("Marker")
 
 /**
- * Waits until each of these nodes has rebalanced after a join. Each node gets a marker process that belongs on the new
- * node, and the wait ends when all markers have moved there.
+ * Waits until each of `nodes` has rebalanced after `joinedNode` has joined. The function starts a marker process on
+ * each node, with a name that prefers `joinedNode`, and waits until all markers have moved there.
  */
-const awaitRebalancing = Effect.fnUntraced(function* (stage: Stage, nodes: ReadonlyArray<TestNode>, joined: TestNode) {
-  const clients = yield* Effect.forEach(nodes, (node) => stage.host(node, Marker))
-  yield* awaitHostCount(clients, nodes.length)
-  const names = nodes.map(({ id }) => `marker@${joined.id},${id}`)
-  for (const [i, name] of names.entries()) yield* register(clients[i]!, name)
-  yield* stage.host(joined, Marker)
-  for (const name of names) yield* awaitFoundOn(clients, name, joined.id)
-})
+const awaitRebalancing = Effect.fnUntraced(
+  function* (stage: Stage, nodes: ReadonlyArray<TestNode>, joinedNode: TestNode) {
+    const clients = yield* Effect.forEach(nodes, (node) => stage.host(node, MarkerSworm))
+    yield* awaitHostCount(clients, nodes.length)
+    const names = nodes.map(({ id }) => `marker@${joinedNode.id},${id}`)
+    for (const [i, name] of names.entries()) yield* register(clients[i]!, name)
+    yield* stage.host(joinedNode, MarkerSworm)
+    for (const name of names) yield* awaitFoundOn(clients, name, joinedNode.id)
+  }
+)
 
 const awaitCordonSeen = (nodes: ReadonlyArray<TestNode>, node: string, cordoned: boolean) =>
   Effect.forEach(nodes, ({ id, membership }) =>
@@ -43,20 +45,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[D17] [P100] sticky and passive placements leave processes where they are when a node joins",
     function* ([a, b], stage) {
-      const placed: Array<readonly [ProbesClient, string, string, number]> = []
-      const sworms = [Local, Chance, Passive]
+      const initialPlacements: Array<readonly [ProbesClient, string, string, number]> = []
+      const sworms = [PreferLocalSworm, RandomSworm, NoRebalancingSworm]
       for (const sworm of sworms) {
         const clients = yield* stage.hostAll([a, b], sworm)
         for (const [i, name] of numbered(12, (i) => `p${i}@c,${"ab"[i % 2]}`).entries()) {
           const { epoch, node } = yield* register(clients[i % 2]!, name)
           yield* awaitFoundOn(clients, name, node)
-          placed.push([clients[0], name, node, epoch])
+          initialPlacements.push([clients[0], name, node, epoch])
         }
       }
       const c = yield* stage.cluster.start("c")
       for (const sworm of sworms) yield* stage.host(c, sworm)
       yield* awaitRebalancing(stage, [a, b], c)
-      for (const [client, name, node, epoch] of placed) {
+      for (const [client, name, node, epoch] of initialPlacements) {
         const found = Option.getOrUndefined(yield* client.whereis(name))
         yield* equal([found?.node, found?.epoch], [node, epoch], `where "${name}" is, at which epoch`)
       }
@@ -67,15 +69,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P100] [D17] active redistribution moves to a joining node the processes that belong there, and no others",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Active)
+      const clients = yield* stage.hostAll([a, b], RebalancingSworm)
       const names = [
         ...numbered(8, (i) => `goes${i}@c,${"ab"[i % 2]}`),
         ...numbered(8, (i) => `stays${i}@${"ab"[i % 2]}`)
       ]
-      const before = yield* Effect.forEach(names, (name) => register(clients[0], name))
+      const refsBefore = yield* Effect.forEach(names, (name) => register(clients[0], name))
       const c = yield* stage.cluster.start("c")
-      const onC = yield* stage.host(c, Active)
-      for (const { epoch, name, node } of before) {
+      const onC = yield* stage.host(c, RebalancingSworm)
+      for (const { epoch, name, node } of refsBefore) {
         yield* awaitFoundOn([...clients, onC], name, name.startsWith("goes") ? "c" : node)
         const currentEpoch = Option.getOrThrow(yield* onC.whereis(name)).epoch
         yield* check(name.startsWith("goes") ? currentEpoch > epoch : currentEpoch === epoch, `the epoch of "${name}"`)
@@ -87,7 +89,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[P100] [D17] passive redistribution still takes over the processes of a killed node",
     function* ([a, b, c], stage) {
-      const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Passive)
+      const [onA, onB, onC] = yield* stage.hostAll([a, b, c], NoRebalancingSworm)
       const names = numbered(12, (i) => `p${i}@${"abc"[i % 3]},a`)
       for (const name of names) {
         const { node } = yield* register(onC, name)
@@ -100,13 +102,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "[P84] an adopted name isn't moved to a node that joins", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], Active)
+    const clients = yield* stage.hostAll([a, b], RebalancingSworm)
     const ref = yield* clients[0].adopt("by hand@c,b")
     yield* awaitFoundOn(clients, "by hand@c,b", "a")
     const { status, why } = yield* clients[1].explain("by hand@c,b")
     yield* equal(status, "adopted", why)
     const c = yield* stage.cluster.start("c")
-    const onC = yield* stage.host(c, Active)
+    const onC = yield* stage.host(c, RebalancingSworm)
     yield* awaitRebalancing(stage, [a, b], c)
     for (const client of [...clients, onC]) {
       yield* eventuallyThat(
@@ -121,8 +123,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[D21] a node that only uses a sworm never gets its processes, even when the hosts leave",
     function* ([a, b, c], stage) {
-      const [onA] = yield* stage.hostAll([a, b], Active)
-      const onC = yield* stage.use(c, Active)
+      const [onA] = yield* stage.hostAll([a, b], RebalancingSworm)
+      const onC = yield* stage.use(c, RebalancingSworm)
       yield* awaitHostCount([onC], 2)
       const names = numbered(12, (i) => `p${i}@c,${"ab"[i % 2]}`)
       for (const [i, name] of names.entries()) {
@@ -142,7 +144,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "a cordoned node keeps its processes, gets no new ones, and gets its share once it is uncordoned",
     function* (nodes, stage) {
       const [a, b, c] = nodes
-      const clients = yield* stage.hostAll([a, b, c], Active)
+      const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
       const existingRef = yield* register(clients[0], "kept@c,a")
       yield* equal(existingRef.node, "c", "where it runs at first")
       yield* a.handoff.cordon("c")
@@ -165,13 +167,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(3, "a node that another one drains hands everything to nodes that aren't cordoned", function* (nodes, stage) {
     const [a, b, c] = nodes
-    const clients = yield* stage.hostAll([a, b, c], Active)
+    const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
     const names = numbered(12, (i) => `p${i}@c,b,a`)
     for (const name of names) yield* register(clients[0], name)
     yield* b.handoff.cordon()
     yield* awaitCordonSeen(nodes, "b", true)
-    const last = Option.getOrThrow(yield* Stream.runLast(a.handoff.drain({ node: "c" })))
-    yield* equal([last.node, last.moved, last.left, last.isFinal], ["c", 12, 0, true], "node, moved, left, final")
+    const progress = Option.getOrThrow(yield* Stream.runLast(a.handoff.drain({ node: "c" })))
+    yield* equal(
+      [progress.node, progress.moved, progress.left, progress.isFinal],
+      ["c", 12, 0, true],
+      "node, moved, left, final"
+    )
     for (const name of names) yield* awaitFoundOn(clients, name, "a")
   })
 ]

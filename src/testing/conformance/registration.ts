@@ -9,7 +9,7 @@ import { Counter } from "./sworms.ts"
 
 const define = group("registration")
 
-const Unknown = Process.make("Unknown", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
+const UndeclaredType = Process.make("Unknown", { protocol: [Rpc.make("Get", { success: Schema.Int })] })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(1, "[P1] [P6] a registered name is found and listed, and is gone after unregister", function* ([a]) {
@@ -119,7 +119,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* workers.register("é".repeat(256), Counter, start)
     yield* fails(workers.register("half", Counter, { start: 0.5 }), { _tag: "InvalidInput" }, "args that don't fit")
     yield* fails(
-      workers.register("stranger", Unknown as unknown as typeof Counter, start),
+      workers.register("stranger", UndeclaredType as unknown as typeof Counter, start),
       { _tag: "InvalidInput" },
       "a process type of no sworm"
     )
@@ -170,8 +170,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       yield* equal((yield* childrenOf(c)).length, 0, "processes of c")
       yield* equal((yield* Effect.forEach([a, b], childrenOf)).flat().length, 40, "processes of a and b")
-      const steered = yield* c.workers.register("wants@c", Counter, { start: 0 })
-      yield* check(steered.node !== "c", "even a name that wants to")
+      const refPreferringC = yield* c.workers.register("wants@c", Counter, { start: 0 })
+      yield* check(refPreferringC.node !== "c", "even a name that wants to")
     }
   ),
 

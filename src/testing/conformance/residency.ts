@@ -7,9 +7,9 @@ import { awaitFoundOn, countOf, crash, group, Probe, probe, probes, type ProbesC
 
 const define = group("residency")
 
-const Idle = probes("Idle", { idleTimeout: "60 millis" })
-const Lasting = probes("Lasting")
-const Few = probes("Few", { maxResident: 3 })
+const IdleSworm = probes("Idle", { idleTimeout: "60 millis" })
+const NoIdleTimeoutSworm = probes("Lasting")
+const ThreeResidentsSworm = probes("Few", { maxResident: 3 })
 
 const statusOn = (client: ProbesClient, node: string, name: string) =>
   Effect.map(client.which(node), (all) => all.find(({ ref }) => ref.name === name)?.status)
@@ -22,76 +22,81 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "an idle process releases its resources and keeps name and state; a call wakes it, which init can see",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Idle)
+      const clients = yield* stage.hostAll([a, b], IdleSworm)
       for (const [i, name] of ["idle@a", "idle@b"].entries()) {
-        const home = clients[i]!
+        const homeClient = clients[i]!
         const ref = yield* clients[0].register(name, Probe, { start: 1 })
-        yield* home.join("sleepers", name)
-        yield* home.client(Probe, name).Add({ by: 10 })
+        yield* homeClient.join("sleepers", name)
+        yield* homeClient.client(Probe, name).Add({ by: 10 })
         for (let round = 1; round <= 3; round++) {
-          yield* awaitPassive(home, ref.node, name)
+          yield* awaitPassive(homeClient, ref.node, name)
           yield* stage.diary.awaitCount("released", name, round)
           for (const client of clients) yield* awaitFoundOn([client], name, ref.node)
           // The rounds alternate between waking the process from its own node and from another node.
-          const other = clients[(i + round) % 2]!
-          yield* equal(yield* countOf(stage, other, name), 11, "its state")
+          const wakingClient = clients[(i + round) % 2]!
+          yield* equal(yield* countOf(stage, wakingClient, name), 11, "its state")
           yield* check(stage.diary.count("acquired", name) > round, "it was started again")
         }
-        // The process may have become passive before the first call, so the number of starts can vary.
-        const [first, ...later] = stage.diary.details("acquired", name)
-        yield* equal(first, "", "what init was told at first")
-        yield* check(later.every((detail) => detail.startsWith("handoff")) && later.includes("handoff 11"), "and later")
+        // The checks don't depend on the number of starts, because the process may have become passive, and started
+        // again, before the first call.
+        const [firstDetail, ...laterDetails] = stage.diary.details("acquired", name)
+        yield* equal(firstDetail, "", "what init was told at first")
+        yield* check(
+          laterDetails.every((detail) => detail.startsWith("handoff")) && laterDetails.includes("handoff 11"),
+          "and later"
+        )
         yield* check(stage.diary.details("stopping", name).every((reason) => reason === "Idle"), "why it stopped")
-        yield* equal((yield* home.whereis(name))._tag, "Some", "its name")
-        yield* equal(yield* home.client(Probe, name).Epoch(), ref.epoch, "its epoch")
+        yield* equal((yield* homeClient.whereis(name))._tag, "Some", "its name")
+        yield* equal(yield* homeClient.client(Probe, name).Epoch(), ref.epoch, "its epoch")
       }
       yield* eventuallyEqual(Effect.map(clients[1].members("sleepers"), (refs) => refs.length), 2, "the group")
     }
   ),
 
   define(1, "[P108] the idle timeout of a registration overrides the sworm's", function* ([a], stage) {
-    const [lasting] = yield* stage.hostAll([a], Lasting)
-    const [idle] = yield* stage.hostAll([a], Idle)
-    yield* lasting.register("brief", Probe, { start: 0 }, { idleTimeout: "50 millis" })
-    yield* idle.register("long", Probe, { start: 0 }, { idleTimeout: "1 hour" })
-    yield* idle.register("short", Probe, { start: 0 })
-    yield* awaitPassive(lasting, "a", "brief")
-    yield* awaitPassive(idle, "a", "short")
-    yield* equal(yield* statusOn(idle, "a", "long"), "running", "the one with an hour")
+    const [noTimeoutClient] = yield* stage.hostAll([a], NoIdleTimeoutSworm)
+    const [idleClient] = yield* stage.hostAll([a], IdleSworm)
+    yield* noTimeoutClient.register("brief", Probe, { start: 0 }, { idleTimeout: "50 millis" })
+    yield* idleClient.register("long", Probe, { start: 0 }, { idleTimeout: "1 hour" })
+    yield* idleClient.register("short", Probe, { start: 0 })
+    yield* awaitPassive(noTimeoutClient, "a", "brief")
+    yield* awaitPassive(idleClient, "a", "short")
+    yield* equal(yield* statusOn(idleClient, "a", "long"), "running", "the one with an hour")
   }),
 
   define(1, "a busy process is not idle, however long its work takes", function* ([a], stage) {
     const gate = yield* Deferred.make<void>()
-    const [client] = yield* stage.hostAll([a], Idle, { gate })
+    const [client] = yield* stage.hostAll([a], IdleSworm, { gate })
     yield* client.register("working", Probe, { start: 2 })
     yield* client.register("idle", Probe, { start: 2 })
-    const working = yield* forkNow(client.client(Probe, "working", { timeout: "30 seconds" }).Wait())
-    // The control process has become passive twice by now, so the idle timeout has certainly elapsed.
+    const blockedCall = yield* forkNow(client.client(Probe, "working", { timeout: "30 seconds" }).Wait())
+    // The case waits until the process "idle" has become passive twice. By then, the process "working" has certainly
+    // been busy for longer than the idle timeout.
     yield* awaitPassive(client, "a", "idle")
     yield* client.client(Probe, "idle").Add({ by: 1 })
     yield* awaitPassive(client, "a", "idle")
     yield* equal(yield* statusOn(client, "a", "working"), "running", "the one at work")
     yield* Deferred.succeed(gate, undefined)
-    yield* Fiber.join(working)
+    yield* Fiber.join(blockedCall)
     yield* awaitPassive(client, "a", "working")
   }),
 
   define(1, "the resources of a passive process are released before init acquires them again", function* ([a], stage) {
     const gate = yield* Deferred.make<void>()
     const release = () => Deferred.await(gate)
-    const [client] = yield* stage.hostAll([a], Idle, { release })
+    const [client] = yield* stage.hostAll([a], IdleSworm, { release })
     yield* client.register("slow", Probe, { start: 4 }, { shutdownTimeout: "infinite" })
     yield* stage.diary.awaitCount("stopped", "slow", 1)
     const call = yield* forkNow(client.client(Probe, "slow", { timeout: "30 seconds" }).Get())
     yield* equal(stage.diary.count("acquired", "slow"), 1, "starts before the release")
     yield* Deferred.succeed(gate, undefined)
     yield* equal(yield* Fiber.join(call), 4, "its state")
-    const [, ...rest] = stage.diary.of("slow").filter((line) => !line.startsWith("stop"))
-    yield* equal(rest.slice(0, 3), ["serves@a", "released@a", "acquired@a"], "the order")
+    const [, ...laterEvents] = stage.diary.of("slow").filter((line) => !line.startsWith("stop"))
+    yield* equal(laterEvents.slice(0, 3), ["serves@a", "released@a", "acquired@a"], "the order")
   }),
 
   define(3, "a passive process moves with its state, and stays passive", function* ([a, b, c], stage) {
-    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
+    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], IdleSworm)
     yield* onA.register("moved@c,b", Probe, { start: 1 })
     yield* onC.client(Probe, "moved@c,b").Add({ by: 20 })
     yield* awaitPassive(onC, "c", "moved@c,b")
@@ -103,7 +108,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["reliable"] }),
 
   define(3, "a passive process whose node is killed runs again elsewhere, from its args", function* ([a, b, c], stage) {
-    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], Idle)
+    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], IdleSworm)
     yield* onA.register("lost@c,b", Probe, { start: 1 })
     yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
     yield* awaitPassive(onC, "c", "lost@c,b")
@@ -116,15 +121,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(1, "a process whose init fails when it wakes restarts with its state", function* ([a], stage) {
     let remainingFailures = 0
     const init = () => Effect.suspend(() => remainingFailures-- > 0 ? Effect.die("not now") : Effect.void)
-    const [client] = yield* stage.hostAll([a], Idle, { init })
+    const [client] = yield* stage.hostAll([a], IdleSworm, { init })
     yield* client.register("waking", Probe, { start: 3 })
     yield* client.client(Probe, "waking").Add({ by: 1 })
     yield* awaitPassive(client, "a", "waking")
-    const before = stage.diary.count("acquired", "waking")
+    const startsBefore = stage.diary.count("acquired", "waking")
     remainingFailures = 2
     yield* equal(yield* client.client(Probe, "waking").Get(), 4, "its state")
-    yield* equal(stage.diary.count("acquired", "waking"), before + 3, "starts")
-    // After a crash, in contrast, the process starts from its args.
+    yield* equal(stage.diary.count("acquired", "waking"), startsBefore + 3, "starts")
+    // A failed `init` has kept the state, but a crash in a handler makes the process start again from its args.
     yield* crash(client, "waking")
     yield* eventuallyThat(client.client(Probe, "waking").Get(), (n) => n === 3, "it is back")
   }),
@@ -133,19 +138,19 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "the least recently used processes beyond maxResident become passive, and wake when they are called",
     function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], Few)
+      const [onA, onB] = yield* stage.hostAll([a, b], ThreeResidentsSworm)
       const names = numbered(6, (i) => `p${i}@b`)
       for (const name of names) {
         yield* onA.register(name, Probe, { start: 0 })
         yield* onB.client(Probe, name).Add({ by: 7 })
       }
-      const passive = Effect.map(
+      const listPassiveNames = Effect.map(
         onB.which("b"),
         (all) => all.filter(({ status }) => status === "passive").map(({ ref }) => ref.name)
       )
-      yield* eventuallyEqual(passive, names.slice(0, 3), "those used first are passive")
+      yield* eventuallyEqual(listPassiveNames, names.slice(0, 3), "those used first are passive")
       yield* equal(yield* onB.client(Probe, "p0@b").Get(), 7, "the state of one that is woken")
-      yield* eventuallyEqual(passive, ["p1@b", "p2@b", "p3@b"], "another makes room for it")
+      yield* eventuallyEqual(listPassiveNames, ["p1@b", "p2@b", "p3@b"], "another makes room for it")
       for (const name of names) {
         yield* awaitFoundOn([onA, onB], name, "b")
       }

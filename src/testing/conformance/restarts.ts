@@ -22,7 +22,7 @@ type AnyCounter = typeof Counter | typeof Permanent | typeof Temporary | typeof 
 const crash = (workers: WorkersClient, type: AnyCounter, name: string) =>
   callFails(workers.client(type as typeof Counter, name).Crash(), "Crashed", `the call that crashes "${name}"`)
 
-const awaitGone = (nodes: ReadonlyArray<TestNode>, name: string) => awaitSeenBy(nodes, name, undefined)
+const awaitUnregistered = (nodes: ReadonlyArray<TestNode>, name: string) => awaitSeenBy(nodes, name, undefined)
 
 /** Waits until the process runs again, at a higher epoch and with its initial state. */
 const awaitRestarted = (node: TestNode, name: string, type: AnyCounter, epoch: number, start: number) =>
@@ -44,9 +44,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* a.workers.join("kept", name)
         yield* a.counter(name).Set({ to: 50 })
         for (const node of [a, b]) {
-          const before = (yield* whereis(a, name))?.epoch ?? 0
+          const epochBefore = (yield* whereis(a, name))?.epoch ?? 0
           yield* crash(node.workers, Counter, name)
-          yield* awaitRestarted(node, name, Counter, before, 5)
+          yield* awaitRestarted(node, name, Counter, epochBefore, 5)
           yield* equal((yield* whereis(node, name))?.node, ref.node, "it stays on its node")
         }
       }
@@ -60,14 +60,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(1, "messages that wait while a process crashes are answered by its next start", function* ([a]) {
     yield* a.workers.register("queue", Counter, { start: 1 })
     const client = a.workers.client(Counter, "queue")
-    const slow = yield* forkNow(client.Slow({ millis: 30 }))
-    const crashing = yield* forkNow(Effect.exit(client.Crash()))
-    const waiting = yield* forkNow(
+    const slowCall = yield* forkNow(client.Slow({ millis: 30 }))
+    const crashingCall = yield* forkNow(Effect.exit(client.Crash()))
+    const waitingCalls = yield* forkNow(
       Effect.forEach([1, 1, 1], (by) => client.Increment({ by }), { concurrency: "unbounded" })
     )
-    yield* Fiber.join(slow)
-    yield* callFails(yield* Fiber.join(crashing), "Crashed", "the one that crashes")
-    yield* equal(yield* Fiber.join(waiting), [2, 3, 4], "those that waited")
+    yield* Fiber.join(slowCall)
+    yield* callFails(yield* Fiber.join(crashingCall), "Crashed", "the one that crashes")
+    yield* equal(yield* Fiber.join(waitingCalls), [2, 3, 4], "those that waited")
   }),
 
   define(
@@ -79,7 +79,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitRestarted(a, "transient@b", Counter, epoch, 2)
       yield* a.workers.join("leaving", "transient@b")
       yield* a.counter("transient@b").StopNormally()
-      yield* awaitGone([a, b], "transient@b")
+      yield* awaitUnregistered([a, b], "transient@b")
       yield* eventuallyEqual(memberNames(a, "leaving"), [], "the group")
       yield* callFails(a.counter("transient@b").Get(), "NotRegistered", "a call after")
     },
@@ -100,17 +100,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const name of ["crashed@a", "crashed@b"]) {
       yield* a.workers.register(name, Temporary, { start: 2 })
       yield* crash(a.workers, Temporary, name)
-      yield* awaitGone([a, b], name)
+      yield* awaitUnregistered([a, b], name)
     }
     yield* a.workers.register("stopped@b", Temporary, { start: 2 })
     yield* a.workers.client(Temporary, "stopped@b").StopNormally()
-    yield* awaitGone([a, b], "stopped@b")
+    yield* awaitUnregistered([a, b], "stopped@b")
   }, { needs: ["reliable"] }),
 
   define(2, "[P104] the restart policy of a registration overrides the process type's", function* ([a, b]) {
     yield* a.workers.register("brief@b", Counter, { start: 0 }, { restart: "temporary" })
     yield* crash(a.workers, Counter, "brief@b")
-    yield* awaitGone([a, b], "brief@b")
+    yield* awaitUnregistered([a, b], "brief@b")
     const { epoch } = yield* a.workers.register("lasting@b", Temporary, { start: 3 }, { restart: "permanent" })
     yield* crash(a.workers, Temporary, "lasting@b")
     yield* awaitRestarted(a, "lasting@b", Temporary, epoch, 3)
@@ -131,7 +131,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           epoch = (yield* whereis(a, name))!.epoch
         }
         yield* crash(a.workers, Limited, name)
-        yield* awaitGone([a, b], name)
+        yield* awaitUnregistered([a, b], name)
         yield* eventuallyThat(
           events,
           (all) => all.some((event) => event._tag === "GivenUp" && event.ref.name === name),
@@ -139,8 +139,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
         const all = (yield* events).filter((event) => event._tag === "GivenUp" || event._tag === "Crashed")
         yield* equal(all.map(({ _tag }) => _tag), ["Crashed", "Crashed", "Crashed", "GivenUp"], "the events")
-        const last = all.at(-1)
-        yield* check(last?._tag === "GivenUp" && last.detail.includes("crash on purpose"), `why: ${show(last)}`)
+        const lastEvent = all.at(-1)
+        yield* check(
+          lastEvent?._tag === "GivenUp" && lastEvent.detail.includes("crash on purpose"),
+          `why: ${show(lastEvent)}`
+        )
         yield* eventuallyEqual(memberNames(a, "limited"), [], "the group")
         const nextRef = yield* a.workers.register(name, Limited, { start: 1 })
         yield* check(nextRef.epoch > epoch, "the freed name starts above the epochs it had")
@@ -150,26 +153,26 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(1, "[D10] a process's crashes neither count for others nor affect them", function* ([a]) {
-    const sibling = yield* a.workers.register("sibling", Limited, { start: 1 })
+    const siblingRef = yield* a.workers.register("sibling", Limited, { start: 1 })
     yield* a.workers.client(Limited, "sibling").Set({ to: 77 })
     for (let i = 0; i < 3; i++) {
       yield* a.workers.whereisOrRegister("wild", Limited, { start: 0 })
       yield* crash(a.workers, Limited, "wild")
       if (i < 2) yield* eventuallySucceeds(a.workers.client(Limited, "wild").Get(), "wild is back")
     }
-    yield* awaitGone([a], "wild")
+    yield* awaitUnregistered([a], "wild")
     yield* equal(yield* a.workers.client(Limited, "sibling").Get(), 77, "the sibling's state")
-    yield* equal(yield* a.workers.client(Limited, "sibling").Epoch(), sibling.epoch, "the sibling's epoch")
+    yield* equal(yield* a.workers.client(Limited, "sibling").Epoch(), siblingRef.epoch, "the sibling's epoch")
     yield* crash(a.workers, Limited, "sibling")
-    yield* awaitRestarted(a, "sibling", Limited, sibling.epoch, 1)
+    yield* awaitRestarted(a, "sibling", Limited, siblingRef.epoch, 1)
   }),
 
   define(1, "unregister ends a process that is restarting", function* ([a]) {
     for (let i = 0; i < 20; i++) {
       yield* a.workers.register("racing", Counter, { start: 0 })
-      const crashing = yield* forkNow(Effect.exit(a.workers.client(Counter, "racing").Crash()))
+      const crashingCall = yield* forkNow(Effect.exit(a.workers.client(Counter, "racing").Crash()))
       yield* a.workers.unregister("racing")
-      yield* Fiber.join(crashing)
+      yield* Fiber.join(crashingCall)
       yield* equal(yield* whereis(a, "racing"), undefined, "whereis")
       yield* equal((yield* childrenOf(a)).length, 0, "processes")
     }

@@ -1,4 +1,7 @@
-/** Defines a sworm of the rooms of a house, which has schemas for its keys and metadata. */
+/**
+ * Defines `Rooms`, a test sworm that has schemas for its keys and metadata. Its processes model the rooms of a house,
+ * and are unrelated to Sworm's rooms for connected clients.
+ */
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
@@ -18,7 +21,7 @@ export const Room = Process.make("Room", {
   ]
 })
 
-/** A second process type, which the older program implements too. */
+/** A second process type. Unlike `Room`, this type also exists in `OlderRooms`. */
 export const Closet = Process.make("Closet", { protocol: [Rpc.make("Where", { success: Schema.String })] })
 
 export class Rooms extends Sworm.Service<Rooms>()("conformance/Rooms", {
@@ -27,14 +30,14 @@ export class Rooms extends Sworm.Service<Rooms>()("conformance/Rooms", {
   metadata: RoomMetadata
 }) {}
 
-/** The same sworm in an older program, which lacks the type `Room`. */
+/** The sworm `Rooms` as an older version of the program would declare it, without the process type `Room`. */
 class OlderRooms extends Sworm.Service<OlderRooms>()("conformance/Rooms", {
   processes: [Closet],
   key: RoomKey,
   metadata: RoomMetadata
 }) {}
 
-const room = Rooms.toLayer(Room, {
+const roomLayer = Rooms.toLayer(Room, {
   init: () => Effect.succeed<ReadonlyArray<string>>([]),
   handlers: {
     Enter: ({ who }, { state }) =>
@@ -44,13 +47,13 @@ const room = Rooms.toLayer(Room, {
   }
 })
 
-const closet = {
+const closetImplementation = {
   init: () => Effect.void,
   handlers: { Where: (_: void, { node }: Process.Self<void>) => Effect.succeed(node) }
 }
 
-/** Hosts Rooms. */
-export const roomsLayer = Rooms.layer.pipe(Layer.provide([room, Rooms.toLayer(Closet, closet)]))
+/** The layer that hosts the sworm `Rooms` with both of its process types. */
+export const roomsLayer = Rooms.layer.pipe(Layer.provide([roomLayer, Rooms.toLayer(Closet, closetImplementation)]))
 
-/** Hosts the older program's version of the sworm. */
-export const olderRoomsLayer = OlderRooms.layer.pipe(Layer.provide(OlderRooms.toLayer(Closet, closet)))
+/** The layer that hosts `OlderRooms`, for a node that simulates an older version of the program. */
+export const olderRoomsLayer = OlderRooms.layer.pipe(Layer.provide(OlderRooms.toLayer(Closet, closetImplementation)))

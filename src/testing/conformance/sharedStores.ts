@@ -7,41 +7,42 @@ import type { HarnessStores } from "./Harness.ts"
 
 type StoreOperation<Args extends ReadonlyArray<unknown>, A> = (...args: Args) => Effect.Effect<A, SnapshotStoreError>
 
+/** An in-memory snapshot store and name store, which outlive the nodes of a conformance case. */
 export class SharedStores {
-  readonly #snapshots: SnapshotStore.SnapshotStore = SnapshotStore.makeMemory()
-  readonly #names: NameStore.NameStore = NameStore.makeMemory()
+  readonly #snapshotStore: SnapshotStore.SnapshotStore = SnapshotStore.makeMemory()
+  readonly #nameStore: NameStore.NameStore = NameStore.makeMemory()
   /** Whether the name store fails all `list` requests, as in an outage. */
   failsLists = false
 
   /**
-   * Returns the stores for one node. The fibers of a killed node keep running for a while, and must not reach the
-   * stores.
+   * Returns a layer with both stores for one node. Every operation fails once `isKilled` returns true, because the
+   * fibers of a killed node keep running for a while, and must not reach the stores.
    */
   layer(isKilled: () => boolean): Layer.Layer<HarnessStores> {
-    const guard =
+    const failIfKilled =
       <Args extends ReadonlyArray<unknown>, A>(operation: StoreOperation<Args, A>): StoreOperation<Args, A> =>
       (...args) =>
         Effect.suspend(() =>
           isKilled() ? Effect.fail(new SnapshotStoreError({ detail: "this node was killed" })) : operation(...args)
         )
-    const { fenced, get, put, remove } = this.#snapshots
-    const { due, forget, id, list, read, withAlias, write } = this.#names
+    const { fenced, get, put, remove } = this.#snapshotStore
+    const { due, forget, id, list, read, withAlias, write } = this.#nameStore
     return Layer.succeedContext(
       Context.make(SnapshotStore.SnapshotStore, {
-        get: guard(get),
-        put: guard(put),
-        remove: guard(remove),
-        fenced: fenced && { fence: guard(fenced.fence), put: guard(fenced.put) }
+        get: failIfKilled(get),
+        put: failIfKilled(put),
+        remove: failIfKilled(remove),
+        fenced: fenced && { fence: failIfKilled(fenced.fence), put: failIfKilled(fenced.put) }
       }).pipe(Context.add(NameStore.NameStore, {
         id,
-        due: guard(due),
-        forget: guard(forget),
-        list: guard((...args: Parameters<typeof list>) =>
+        due: failIfKilled(due),
+        forget: failIfKilled(forget),
+        list: failIfKilled((...args: Parameters<typeof list>) =>
           this.failsLists ? Effect.fail(new SnapshotStoreError({ detail: "the case has an outage" })) : list(...args)
         ),
-        read: guard(read),
-        withAlias: guard(withAlias),
-        write: guard(write)
+        read: failIfKilled(read),
+        withAlias: failIfKilled(withAlias),
+        write: failIfKilled(write)
       }))
     )
   }

@@ -8,10 +8,10 @@ import { awaitFoundOn, group, Probe, probe, probes } from "./probes.ts"
 const define = group("shutdowns")
 
 /** These sworms don't rebalance, so their processes stay on the node to which a case has moved them. */
-const Brutal = probes("Brutal", { shutdownTimeout: "brutal", redistribution: "passive" })
-const Hasty = probes("HastyStop", { shutdownTimeout: "50 millis", redistribution: "passive" })
-const Patient = probes("PatientStop", { shutdownTimeout: "infinite", redistribution: "passive" })
-const Leaving = probes("Leaving")
+const BrutalSworm = probes("Brutal", { shutdownTimeout: "brutal", redistribution: "passive" })
+const ShortTimeoutSworm = probes("HastyStop", { shutdownTimeout: "50 millis", redistribution: "passive" })
+const InfiniteTimeoutSworm = probes("PatientStop", { shutdownTimeout: "infinite", redistribution: "passive" })
+const DefaultTimeoutSworm = probes("Leaving")
 
 const needs = ["reliable"] as const
 
@@ -20,7 +20,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     `[P108] shutdownTimeout "brutal" doesn't call the stop hook, or wait for finalizers`,
     function* ([a, b], stage) {
-      const [onA] = yield* stage.hostAll([a, b], Brutal, { release: () => Effect.never })
+      const [onA] = yield* stage.hostAll([a, b], BrutalSworm, { release: () => Effect.never })
       yield* onA.register("brutal@a", Probe, { start: 0 })
       yield* onA.client(Probe, "brutal@a").Add({ by: 3 })
       yield* a.handoff.move("conformance/Brutal", "brutal@a", "b")
@@ -34,7 +34,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "[P108] shutdownTimeout limits how long a stop hook can delay a move", function* ([a, b], stage) {
-    const [onA] = yield* stage.hostAll([a, b], Hasty, { stop: () => Effect.never })
+    const [onA] = yield* stage.hostAll([a, b], ShortTimeoutSworm, { stop: () => Effect.never })
     yield* onA.register("hasty@a", Probe, { start: 0 })
     yield* onA.client(Probe, "hasty@a").Add({ by: 3 })
     yield* a.handoff.move("conformance/HastyStop", "hasty@a", "b")
@@ -49,10 +49,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], stage) {
       const gate = yield* Deferred.make<void>()
       const stop = (name: string) => name === "slow@a" ? Deferred.await(gate) : Effect.void
-      const [onA, onB] = yield* stage.hostAll([a, b], Patient, { stop })
+      const [onA, onB] = yield* stage.hostAll([a, b], InfiniteTimeoutSworm, { stop })
       for (const name of ["slow@a", "fast@a"]) yield* onA.register(name, Probe, { start: 8 })
       const move = (name: string) => a.handoff.move("conformance/PatientStop", name, "b")
-      const slow = yield* forkNow(move("slow@a"))
+      const slowMove = yield* forkNow(move("slow@a"))
       yield* stage.diary.awaitCount("stopping", "slow@a", 1)
       const call = yield* forkNow(onB.client(Probe, "slow@a", { timeout: "30 seconds" }).Where())
       // Another process must be able to move while the slow one is still stopping.
@@ -62,10 +62,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const explanation = yield* onB.explain("slow@a")
       yield* equal([explanation.status, explanation.holder?.node], ["moving", "b"], "what is told of it")
       yield* Deferred.succeed(gate, undefined)
-      yield* Fiber.join(slow)
+      yield* Fiber.join(slowMove)
       yield* equal(yield* Fiber.join(call), "b", "where the call was answered")
-      const order = stage.diary.of("slow@a")
-      yield* check(order.indexOf("released@a") < order.indexOf("serves@b"), `the order: ${order.join(" ")}`)
+      const eventOrder = stage.diary.of("slow@a")
+      yield* check(
+        eventOrder.indexOf("released@a") < eventOrder.indexOf("serves@b"),
+        `the order: ${eventOrder.join(" ")}`
+      )
     },
     { needs }
   ),
@@ -76,19 +79,25 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], stage) {
       const gate = yield* Deferred.make<void>()
       const stop = (name: string) => name.startsWith("slow") ? Deferred.await(gate) : Effect.void
-      const [onA] = yield* stage.hostAll([a, b], Leaving, { stop })
+      const [onA] = yield* stage.hostAll([a, b], DefaultTimeoutSworm, { stop })
       for (const name of ["slow@b,a", "fast@b,a"]) yield* onA.register(name, Probe, { start: 8 })
-      const stopping = yield* forkNow(b.stop)
+      const stopFiber = yield* forkNow(b.stop)
       yield* stage.diary.awaitCount("stopping", "slow@b,a", 1)
       yield* stage.diary.awaitCount("serves", "fast@b,a", 2)
-      const before = stage.diary.of("slow@b,a")
-      yield* check(!before.includes("serves@a") || before.includes("released@b"), `the slow one: ${before.join(" ")}`)
+      const earlierEvents = stage.diary.of("slow@b,a")
+      yield* check(
+        !earlierEvents.includes("serves@a") || earlierEvents.includes("released@b"),
+        `the slow one: ${earlierEvents.join(" ")}`
+      )
       yield* Deferred.succeed(gate, undefined)
-      yield* Fiber.join(stopping)
+      yield* Fiber.join(stopFiber)
       yield* awaitFoundOn([onA], "slow@b,a", "a")
       yield* stage.diary.awaitCount("serves", "slow@b,a", 2)
-      const order = stage.diary.of("slow@b,a")
-      yield* check(order.indexOf("released@b") < order.indexOf("serves@a"), `the order: ${order.join(" ")}`)
+      const eventOrder = stage.diary.of("slow@b,a")
+      yield* check(
+        eventOrder.indexOf("released@b") < eventOrder.indexOf("serves@a"),
+        `the order: ${eventOrder.join(" ")}`
+      )
     },
     { needs }
   ),
@@ -97,7 +106,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     1,
     "[P96] [P106] a single node that stops ends every process from the inside out: its hook, then its scope",
     function* ([a], stage) {
-      const [client] = yield* stage.hostAll([a], Leaving)
+      const [client] = yield* stage.hostAll([a], DefaultTimeoutSworm)
       const names = numbered(20, (i) => `p${i}`)
       yield* Effect.forEach(names, (name) => client.register(name, Probe, { start: 0 }), { concurrency: 10 })
       yield* a.stop
@@ -114,13 +123,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(1, "linked processes end one after the other, the last one first", function* ([a], stage) {
     const stop = () => Effect.andThen(Effect.yieldNow, Effect.sleep(10))
-    const [client] = yield* stage.hostAll([a], Leaving, { stop, release: stop })
+    const [client] = yield* stage.hostAll([a], DefaultTimeoutSworm, { stop, release: stop })
     for (const name of ["two", "one", "three"]) yield* client.register(name, Probe, { start: 0 })
     yield* client.link({ strategy: "rest_for_one", names: ["one", "two", "three"] })
     yield* a.stop
-    const ends = stage.diary.lines.filter(({ what }) => what === "stopping" || what === "released")
+    const stopEvents = stage.diary.lines.filter(({ what }) => what === "stopping" || what === "released")
     yield* equal(
-      ends.map(({ name, what }) => `${name} ${what}`),
+      stopEvents.map(({ name, what }) => `${name} ${what}`),
       ["three", "two", "one"].flatMap((name) => [`${name} stopping`, `${name} released`]),
       "the order"
     )
@@ -128,14 +137,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(1, "[D11] a node stops although hooks and finalizers of its processes never end", function* ([a], stage) {
     const never = () => Effect.never
-    for (const sworm of [Patient, Hasty]) {
+    for (const sworm of [InfiniteTimeoutSworm, ShortTimeoutSworm]) {
       const [client] = yield* stage.hostAll([a], sworm, { stop: never, release: never })
       yield* client.register("stuck", Probe, { start: 0 })
       yield* client.register("stuck too", Probe, { start: 0 })
-      if (sworm === Hasty) yield* client.link({ strategy: "one_for_all", names: ["stuck", "stuck too"] })
+      if (sworm === ShortTimeoutSworm) yield* client.link({ strategy: "one_for_all", names: ["stuck", "stuck too"] })
     }
-    const stopped = yield* Effect.timeoutOption(a.stop, "50 seconds")
-    yield* check(Option.isSome(stopped), "it has not stopped")
+    const stopResult = yield* Effect.timeoutOption(a.stop, "50 seconds")
+    yield* check(Option.isSome(stopResult), "it has not stopped")
     yield* a.stop
   }),
 
@@ -144,7 +153,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[D8] a process that is unregistered ends although its handler and its finalizers never do",
     function* ([a, b], stage) {
       const gate = yield* Deferred.make<void>()
-      const [onA, onB] = yield* stage.hostAll([a, b], Hasty, { gate, release: () => Effect.never })
+      const [onA, onB] = yield* stage.hostAll([a, b], ShortTimeoutSworm, { gate, release: () => Effect.never })
       yield* onA.register("stuck@b", Probe, { start: 1 })
       const call = yield* forkNow(Effect.flip(onB.client(Probe, "stuck@b", { timeout: "30 seconds" }).Wait()))
       yield* onA.unregister("stuck@b")

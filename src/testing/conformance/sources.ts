@@ -1,4 +1,7 @@
-/** Defines a sworm of processes that stream, call each other in cycles, or behave as their args say. */
+/**
+ * Defines `Sources`, the test sworm for the cases about streams and messaging. `Source` processes respond with streams,
+ * `Loop` and `Straight` processes call each other in cycles, and `Member` processes respond as their args specify.
+ */
 import { Effect, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
@@ -8,18 +11,20 @@ import { Refused, steered } from "./sworms.ts"
 
 const Tally = Schema.Struct({ produced: Schema.Int, ended: Schema.Int })
 
-/** Streams elements, and counts the elements and the ended streams. */
+/**
+ * A process type that responds with streams. Its state counts the elements produced and the streams that have finished.
+ */
 export const Source = Process.make("Source", {
   state: Tally,
   protocol: [
     Rpc.make("Count", { payload: { to: Schema.Int }, success: Schema.Int, stream: true }),
-    /** Streams this many strings of a given size. */
+    /** Streams `count` strings of `size` characters each. */
     Rpc.make("Pages", { payload: { count: Schema.Int, size: Schema.Int }, success: Schema.String, stream: true }),
     /** Streams one number, and never ends. */
     Rpc.make("Hang", { success: Schema.Int, stream: true }),
-    /** Streams numbers up to a limit, and then fails. */
+    /** Streams the numbers from 1 to `after`, and then fails with `Refused`. */
     Rpc.make("Refuse", { payload: { after: Schema.Int }, success: Schema.Int, error: Refused, stream: true }),
-    /** Streams numbers up to a limit, and then dies. */
+    /** Streams the numbers from 1 to `after`, and then dies with a defect. */
     Rpc.make("Break", { payload: { after: Schema.Int }, success: Schema.Int, stream: true }),
     Rpc.make("Tally", { success: Tally }),
     Rpc.make("Stop"),
@@ -27,7 +32,7 @@ export const Source = Process.make("Source", {
   ]
 })
 
-/** A view that omits the number of ended streams. */
+/** A view of a `Source` process that shows only how many stream elements the process has produced. */
 export const Produced = View.of(Source, "Produced", Schema.Struct({ produced: Schema.Int }), (tally) => tally)
 
 const makeLoopType = <const Name extends string>(name: Name, options: Process.ProcessOptions) =>
@@ -35,7 +40,10 @@ const makeLoopType = <const Name extends string>(name: Name, options: Process.Pr
     ...options,
     state: Schema.Int,
     protocol: [
-      /** Calls processes along a path. Returns "end", or the reason why the first failed call has failed. */
+      /**
+       * Sends `Visit` to the first process in `path`, with the rest of the path. Returns "end" if all calls along the
+       * path succeed, and otherwise the `reason` of the call that failed.
+       */
       Rpc.make("Visit", { payload: { path: Schema.Array(Schema.String) }, success: Schema.String }),
       Rpc.make("Visits", { success: Schema.Int })
     ]
@@ -44,7 +52,10 @@ const makeLoopType = <const Name extends string>(name: Name, options: Process.Pr
 export const Loop = makeLoopType("Loop", { reentrant: true })
 export const Straight = makeLoopType("Straight", {})
 
-/** Handles `Ask` as its args say. */
+/**
+ * A process type for group members. The arg `does` selects whether the handler of `Ask` responds, fails, dies or waits
+ * forever.
+ */
 export const Member = Process.make("Member", {
   args: { does: Schema.Literals(["answer", "refuse", "die", "wait"]) },
   state: Schema.Int,
@@ -74,10 +85,11 @@ const withTally = <A, E>({ state }: SourceSelf, stream: Stream.Stream<A, E>): St
     Stream.ensuring(Ref.update(state, (tally) => ({ ...tally, ended: tally.ended + 1 })))
   )
 
-const source = Sources.toLayer(Source, {
+const sourceLayer = Sources.toLayer(Source, {
   init: () => Effect.succeed({ produced: 0, ended: 0 }),
   handlers: {
-    // The elements are rechunked, because counting them one by one would otherwise send them one by one.
+    // `withTally` splits the stream into single elements, so the stream is regrouped into chunks of 100. Otherwise each
+    // element would be sent separately.
     Count: ({ to }, self) => Stream.rechunk(withTally(self, Stream.range(1, to)), 100),
     Pages: ({ count, size }, self) => {
       const page = (i: number) => String(i).padEnd(size, ".")
@@ -93,7 +105,7 @@ const source = Sources.toLayer(Source, {
   }
 })
 
-const loop = (type: typeof Loop | typeof Straight) => ({
+const makeLoopImplementation = (type: typeof Loop | typeof Straight) => ({
   init: () => Effect.succeed(0),
   handlers: {
     Visit: ({ path: [next, ...rest] }: { readonly path: ReadonlyArray<string> }, { state }: Process.Self<number>) =>
@@ -108,8 +120,9 @@ const loop = (type: typeof Loop | typeof Straight) => ({
   }
 })
 
-const member = Sources.toLayer(Member, {
-  // A negative state encodes the behaviour from the args. Any other state counts the `Tell` messages.
+const memberLayer = Sources.toLayer(Member, {
+  // The state is -1, -2 or -3 if the arg `does` is "refuse", "die" or "wait". For "answer", the state starts at 0 and
+  // counts the `Tell` messages.
   init: ({ args: { does } }) => Effect.succeed(does === "answer" ? 0 : -["refuse", "die", "wait"].indexOf(does) - 1),
   handlers: {
     Ask: (_, { name, state }) =>
@@ -124,10 +137,10 @@ const member = Sources.toLayer(Member, {
   }
 })
 
-/** Hosts Sources. */
+/** The layer that hosts the sworm `Sources` with all of its process types. */
 export const sourcesLayer = Sources.layer.pipe(Layer.provide([
-  source,
-  Sources.toLayer(Loop, loop(Loop)),
-  Sources.toLayer(Straight, loop(Straight)),
-  member
+  sourceLayer,
+  Sources.toLayer(Loop, makeLoopImplementation(Loop)),
+  Sources.toLayer(Straight, makeLoopImplementation(Straight)),
+  memberLayer
 ]))

@@ -1,4 +1,7 @@
-/** Cases about `init`: what it can do, and the result of a registration if it fails or is slow. */
+/**
+ * Cases about a process's `init` function: which requests it can make, and what `register` returns if `init` fails or
+ * is slow.
+ */
 import { Deferred, Effect, Fiber } from "effect"
 import { check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
 import { childrenOf, group, names, numbered, whereis } from "./cluster.ts"
@@ -8,7 +11,7 @@ import { Counter, Hasty, Starter } from "./sworms.ts"
 
 const define = group("starts")
 const defineWithProbes = groupWithProbes("starts")
-const Starting = probes("Starting")
+const ProbeSworm = probes("Starting")
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
@@ -48,7 +51,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c], stage) {
       const gate = yield* Deferred.make<void>()
       const init = (name: string) => name === "slow@b" ? Deferred.await(gate) : Effect.void
-      const [onA, onB] = yield* stage.hostAll([a, b, c], Starting, { init })
+      const [onA, onB] = yield* stage.hostAll([a, b, c], ProbeSworm, { init })
       const slowRegistration = yield* forkNow(onA.register("slow@b", Probe, { start: 0 }))
       yield* stage.diary.awaitCount("acquired", "slow@b", 1)
       const quickNames = ["a", "b", "c"].flatMap((home) => numbered(20, (i) => `quick-${i}@${home}`))
@@ -90,7 +93,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         Effect.timeout(a.workers.register("self@b", Starter, { init: "register", text: "self@b" }), "45 seconds")
       )
       yield* fails(exit, { _tag: "StartFailed" }, "a registration of itself")
-      // The registration that `init` made may have succeeded after the outer registration had failed.
+      // The case uses `whereisOrRegister`, because the name may be taken: the `register` call inside `init` may have
+      // succeeded after the case's own `register` call had failed.
       yield* a.workers.whereisOrRegister("self@b", Counter, { start: 0 })
       yield* eventuallyEqual(a.counter("self@b").Where(), "b", "the name is usable")
     }

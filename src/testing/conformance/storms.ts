@@ -19,7 +19,7 @@ import { Counter, Permanent, Temporary, Workers } from "./sworms.ts"
 
 const define = group("storms")
 
-/** The errors with which an operation may fail. */
+/** The tags of the errors that the public API documents. Any other error or defect fails a case in this file. */
 const documentedErrors = new Set([
   "NameTaken",
   "NotRegistered",
@@ -46,7 +46,10 @@ const assertTerminates = <A, E>(
     return exit
   })
 
-/** Reads the data on which all nodes must eventually agree. */
+/**
+ * Reads a node's view of the registry: its entries, groups and process counts. All nodes must eventually have the same
+ * view.
+ */
 const registryViewOf = (node: TestNode, nodes: ReadonlyArray<TestNode>): Effect.Effect<unknown> =>
   Effect.gen(function* () {
     const { count, entry, groups, members, registered } = node.workers
@@ -61,43 +64,55 @@ const registryViewOf = (node: TestNode, nodes: ReadonlyArray<TestNode>): Effect.
     }
   })
 
-/** Waits until all nodes agree, and each process runs exactly once, on the node that the registry names. */
+/**
+ * Waits until all nodes have the same view of the registry, and each process runs exactly once, on the node that the
+ * registry lists for it.
+ */
 const awaitAgreement = (cluster: TestCluster): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     const nodes = cluster.nodes()
-    const running = (node: TestNode) =>
+    const runningNamesOn = (node: TestNode) =>
       Effect.map(childrenOf(node), (children) => children.map(({ ref }) => ref.name).sort())
-    const isSettled = Effect.gen(function* () {
+    const doNodesAgree = Effect.gen(function* () {
       const views = yield* Effect.forEach(nodes, (node) => registryViewOf(node, nodes))
       if (new Set(views.map((view) => JSON.stringify(view))).size > 1) return false
       for (const node of nodes) {
         const localRefs = (yield* nodes[0]!.workers.registered).filter((ref) => ref.node === node.id)
-        if (JSON.stringify(localRefs.map(({ name }) => name)) !== JSON.stringify(yield* running(node))) return false
+        if (
+          JSON.stringify(localRefs.map(({ name }) => name)) !== JSON.stringify(yield* runningNamesOn(node))
+        ) return false
         if (localRefs.length !== (yield* node.workers.count(node.id))) return false
       }
-      const total = yield* nodes[0]!.workers.registered
-      return total.every((ref) => nodes.some(({ id }) => id === ref.node))
+      const allRefs = yield* nodes[0]!.workers.registered
+      return allRefs.every((ref) => nodes.some(({ id }) => id === ref.node))
     })
-    yield* Effect.catch(eventually(isSettled, "all nodes agree"), (error) =>
+    yield* Effect.catch(eventually(doNodesAgree, "all nodes agree"), (error) =>
       Effect.gen(function* () {
         const views = yield* Effect.forEach(
           nodes,
-          (node) => Effect.all([registryViewOf(node, nodes), running(node), aliveIds(node)])
+          (node) => Effect.all([registryViewOf(node, nodes), runningNamesOn(node), aliveIds(node)])
         )
         for (const view of views) yield* Effect.logError(JSON.stringify(view))
         return yield* Effect.fail(error)
       }))
     for (const ref of yield* nodes[0]!.workers.registered) {
       for (const node of nodes) {
-        // The process may still be moving, because its home has changed with the set of nodes.
-        const isThere = Effect.gen(function* () {
+        // The check is repeated until the responding node matches the registry. The process may still be moving,
+        // because nodes have joined or left.
+        const respondsFromListedNode = Effect.gen(function* () {
           return (yield* node.counter(ref.name).Where()) === (yield* whereis(node, ref.name))?.node
         })
-        yield* eventually(isThere, `"${ref.name}", called from ${node.id}, answers where it is known to be`)
+        yield* eventually(
+          respondsFromListedNode,
+          `"${ref.name}", called from ${node.id}, answers where it is known to be`
+        )
       }
     }
   })
 
+/**
+ * The state of a case that runs a seeded random sequence of operations. `started` counts the nodes that it has added.
+ */
 interface RandomWalk {
   readonly cluster: TestCluster
   readonly random: () => number
@@ -110,7 +125,7 @@ const ALIASES = ["also-0", "also-1", "also-2"]
 const GROUPS = ["g0", "g1"]
 
 /** Picks a random operation on a random name for `node`. */
-const operation = (
+const pickOperation = (
   { cluster, pick, random }: RandomWalk,
   node: TestNode
 ): readonly [what: string, Effect.Effect<unknown, unknown>] => {
@@ -142,11 +157,11 @@ const runRandomOperation = (walk: RandomWalk): Effect.Effect<void, unknown> =>
   Effect.suspend(() => {
     const { cluster, pick } = walk
     const node = pick(cluster.nodes())
-    const [description, effect] = operation(walk, node)
+    const [description, effect] = pickOperation(walk, node)
     const awaitNodeGone = Effect.repeat(
       Effect.andThen(Effect.sleep(20), Effect.sync(() => cluster.nodes().includes(node))),
       {
-        while: (isThere) => isThere
+        while: (isNodeRunning) => isNodeRunning
       }
     )
     return Effect.asVoid(Effect.raceFirst(assertTerminates(description, effect), awaitNodeGone))
@@ -165,28 +180,29 @@ const changeMembership = (walk: RandomWalk): Effect.Effect<void, unknown> => {
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(5, "[P15] one of 10 concurrent registrations succeeds for each of 200 names on five nodes", function* (nodes) {
-    const raced = numbered(200, (i) => `raced-${i}`)
-    const all = yield* Effect.forEach(raced, (name) =>
+    const racedNames = numbered(200, (i) => `raced-${i}`)
+    const all = yield* Effect.forEach(racedNames, (name) =>
       Effect.forEach(
         Array.from({ length: 10 }, (_, i) => nodes[i % 5]!),
         ({ workers }) => Effect.exit(workers.register(name, Counter, { start: 0 })),
         { concurrency: "unbounded" }
       ), { concurrency: "unbounded" })
-    for (const [i, exits] of all.entries()) yield* assertOneWinner(raced[i]!, exits)
-    for (const node of nodes) yield* eventuallyEqual(names(node), [...raced].sort(), `names on ${node.id}`)
+    for (const [i, exits] of all.entries()) yield* assertOneWinner(racedNames[i]!, exits)
+    for (const node of nodes) yield* eventuallyEqual(names(node), [...racedNames].sort(), `names on ${node.id}`)
   }),
 
   define(2, "[P36] a name can be registered again after each of 100 crashes that ended it", function* ([a, b]) {
     let epoch = 0
     for (let i = 0; i < 100; i++) {
       const node = i % 2 === 0 ? a : b
-      // The caller may learn about the crash before the registry does. The name is still taken until then.
+      // The registration is retried while it fails. The previous iteration's caller may see the crash before the
+      // registry has freed the name.
       yield* eventually(
         Effect.map(assertTerminates("register", node.workers.register("again@b", Temporary, { start: i })), (exit) => {
           if (exit._tag === "Failure") return false
-          const isAbove = exit.value.epoch > epoch
+          const hasHigherEpoch = exit.value.epoch > epoch
           epoch = exit.value.epoch
-          return isAbove
+          return hasHigherEpoch
         }),
         `registration ${i}, above epoch ${epoch}`
       )
@@ -202,14 +218,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       () => callFails(a.workers.client(Permanent, "restless@b").Crash(), "Crashed", "a crash"),
       { discard: true }
     )
-    const crashing = yield* forkNow(crashes)
-    while (crashing.pollUnsafe() === undefined) {
+    const crashFiber = yield* forkNow(crashes)
+    while (crashFiber.pollUnsafe() === undefined) {
       for (const node of [a, b]) {
         yield* fails(node.workers.register("restless@b", Permanent, { start: 2 }), { _tag: "NameTaken" }, node.id)
         yield* equal((yield* whereis(node, "restless@b"))?.node, "b", `whereis on ${node.id}`)
       }
     }
-    yield* Fiber.join(crashing)
+    yield* Fiber.join(crashFiber)
     const client = b.workers.client(Permanent, "restless@b")
     yield* equal(yield* client.Get(), 1, "its state, from its args")
     yield* check((yield* client.Epoch()) >= ref.epoch + 100, "each restart has an epoch of its own")
@@ -275,13 +291,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const requestsOf = (
         { handoff, id, workers }: TestNode
       ): ReadonlyArray<readonly [string, Effect.Effect<unknown, unknown>]> => {
-        const [name, ended, moved, aliased, slow] = heldNames
+        const [name, nameToUnregister, nameToMove, nameToAlias, slowName] = heldNames
         return [
           ["register", workers.register(`fresh-${id}@c`, Counter, { start: 0 })],
           ["whereisOrRegister", workers.whereisOrRegister("both@c", Counter, { start: 0 })],
           ["whereis", workers.whereis(name, "owner")],
           ["call", workers.client(Counter, name).Get()],
-          ["slow call", workers.client(Counter, slow).Slow({ millis: 60_000 })],
+          ["slow call", workers.client(Counter, slowName).Slow({ millis: 60_000 })],
           ["cast", workers.cast(Counter, name, "Increment", { by: 1 })],
           ["ensure", workers.ensure(Counter, `ensured-${id}@c`, { start: 0 }).Get()],
           ["multicall", workers.multicall(Counter, "held", "Get", undefined)],
@@ -290,11 +306,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           ["leave", workers.leave("held", name)],
           ["setMetadata", workers.setMetadata(name, 1)],
           ["updateMetadata", workers.updateMetadata(name, () => 1)],
-          ["alias", workers.alias(`alias-${id}`, aliased)],
+          ["alias", workers.alias(`alias-${id}`, nameToAlias)],
           ["renew", workers.renew(name)],
-          ["unregister", workers.unregister(ended)],
+          ["unregister", workers.unregister(nameToUnregister)],
           ["move there", handoff.move(Workers.key, name, "c")],
-          ["move from there", handoff.move(Workers.key, moved, id)],
+          ["move from there", handoff.move(Workers.key, nameToMove, id)],
           ["putMeta", workers.putMeta("key", 1)],
           ["explain", workers.explain(name)]
         ]
@@ -307,11 +323,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           discard: true
         }
       )
-      const before = yield* forkNow(runAllRequests)
+      const requestsBeforeKill = yield* forkNow(runAllRequests)
       yield* c.kill
-      const after = yield* forkNow(runAllRequests)
-      yield* Fiber.join(before)
-      yield* Fiber.join(after)
+      const requestsAfterKill = yield* forkNow(runAllRequests)
+      yield* Fiber.join(requestsBeforeKill)
+      yield* Fiber.join(requestsAfterKill)
     },
     { needs: ["kill"] }
   )

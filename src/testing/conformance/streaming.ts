@@ -1,6 +1,6 @@
 /**
- * Cases about streams, which must arrive completely and in order, follow their reader's pace, and end on either side's
- * request.
+ * Cases about streamed responses. A stream must arrive completely and in order, must slow down for a slow reader, and
+ * must end when either the reader or the process stops.
  */
 import { Deferred, Effect, Fiber, Option, Stream } from "effect"
 import { callFails, check, equal, eventually, eventuallyEqual, fails, forkNow } from "./check.ts"
@@ -11,12 +11,15 @@ import { Produced, Source, Sources, sourcesLayer } from "./sources.ts"
 
 const { define, on } = groupHosting("streaming", () => sourcesLayer)
 
-const longTimeout = { timeout: "15 seconds" } as const
+const longTimeoutOptions = { timeout: "15 seconds" } as const
 
-const sourceOn = (node: TestNode, name: string) => on(node, Sources).client(Source, name, longTimeout)
+const sourceOn = (node: TestNode, name: string) => on(node, Sources).client(Source, name, longTimeoutOptions)
 
-/** Runs `body` for a source on each node, once with a local reader and once with a remote reader. */
-const eachReader = (body: (reader: TestNode, name: string) => Effect.fn.Return<void, unknown>): CaseBody =>
+/**
+ * Returns a case that registers a `Source` process on each of two nodes, and runs `body` twice for each process: with
+ * the process's own node as the reader, and with the other node.
+ */
+const forEachReader = (body: (reader: TestNode, name: string) => Effect.fn.Return<void, unknown>): CaseBody =>
   function* ([a, b]) {
     for (const home of [a, b]) {
       const name = `source@${home.id}`
@@ -39,7 +42,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a stream arrives completely and in order, from a process on this node and on another",
-    eachReader(function* (reader, name) {
+    forEachReader(function* (reader, name) {
       for (const to of [1, 10, 20_000]) {
         const read = yield* Stream.runCollect(sourceOn(reader, name).Count({ to }))
         yield* equal(read.length, to, `elements of "${name}" on ${reader.id}`)
@@ -57,21 +60,22 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a slow reader slows its stream down, and gets all of it",
-    eachReader(function* (reader, name) {
+    forEachReader(function* (reader, name) {
       const count = 1500
       const gate = yield* Deferred.make<void>()
       const source = sourceOn(reader, name)
-      const before = (yield* source.Tally()).produced
+      const countBefore = (yield* source.Tally()).produced
       const read: Array<string> = []
-      const slow = Stream.runForEach(source.Pages({ count, size: 8192 }), (page) => {
+      const readSlowly = Stream.runForEach(source.Pages({ count, size: 8192 }), (page) => {
         read.push(page)
         return read.length === 1 ? Deferred.await(gate) : Effect.void
       })
-      const fiber = yield* forkNow(slow)
+      const fiber = yield* forkNow(readSlowly)
       yield* eventually(Effect.sync(() => read.length === 1), "the first page")
-      // These round trips give the source time to produce further elements, if backpressure doesn't work.
+      // The reader is blocked now. The 200 calls let time pass, during which a backend without backpressure would
+      // produce many more pages.
       for (let i = 0; i < 200; i++) yield* source.Tally()
-      const produced = (yield* source.Tally()).produced - before
+      const produced = (yield* source.Tally()).produced - countBefore
       yield* check(produced < count / 3, `${produced} of ${count} pages were made for a reader that has taken one`)
       yield* Deferred.succeed(gate, undefined)
       yield* Fiber.join(fiber)
@@ -84,17 +88,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a reader that stops early, or is interrupted, ends the stream at its process",
-    eachReader(function* (reader, name) {
+    forEachReader(function* (reader, name) {
       const source = sourceOn(reader, name)
-      const ended = Effect.map(source.Tally(), (tally) => tally.ended)
-      const before = yield* ended
+      const countFinishedStreams = Effect.map(source.Tally(), (tally) => tally.ended)
+      const countBefore = yield* countFinishedStreams
       const firstPages = yield* Stream.runCollect(Stream.take(source.Pages({ count: 1_000_000, size: 100 }), 3))
       yield* equal(firstPages.length, 3, "pages that were taken")
-      yield* eventuallyEqual(ended, before + 1, "ended by a reader's stop")
+      yield* eventuallyEqual(countFinishedStreams, countBefore + 1, "ended by a reader's stop")
       const { fiber, read } = yield* startReading(source.Hang())
       yield* eventually(Effect.sync(() => read.length === 1), "the only element")
       yield* Fiber.interrupt(fiber)
-      yield* eventuallyEqual(ended, before + 2, "ended by an interruption")
+      yield* eventuallyEqual(countFinishedStreams, countBefore + 2, "ended by an interruption")
       yield* equal((yield* Stream.runCollect(source.Count({ to: 5 }))).length, 5, "it goes on")
     }),
     { needs: ["reliable"] }
@@ -103,7 +107,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a stream fails with its declared error, after all elements before that",
-    eachReader(function* (reader, name) {
+    forEachReader(function* (reader, name) {
       const { fiber, read } = yield* startReading(sourceOn(reader, name).Refuse({ after: 300 }))
       const exit = yield* Fiber.join(fiber)
       yield* fails(exit, { _tag: "Refused", code: 300 }, `"${name}" on ${reader.id}`)
@@ -114,7 +118,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a stream that dies is Crashed for its reader, and its process continues",
-    eachReader(function* (reader, name) {
+    forEachReader(function* (reader, name) {
       const source = sourceOn(reader, name)
       const { produced } = yield* source.Tally()
       const { fiber, read } = yield* startReading(source.Break({ after: 20 }))
@@ -129,22 +133,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const home of ["a", "b"]) {
       const name = `ending@${home}`
       for (const reader of [a, b]) {
-        for (const end of ["unregister", "Stop", "Crash"] as const) {
+        for (const stopMethod of ["unregister", "Stop", "Crash"] as const) {
           const { unregister, whereisOrRegister } = on(reader, Sources)
           yield* whereisOrRegister(name, Source, {})
           const source = sourceOn(reader, name)
           const { fiber, read } = yield* startReading(source.Hang())
           yield* eventually(Effect.sync(() => read.length === 1), "the first element")
-          const ending: Effect.Effect<void, unknown> = end === "unregister"
+          const stopProcess: Effect.Effect<void, unknown> = stopMethod === "unregister"
             ? unregister(name)
-            : end === "Stop"
+            : stopMethod === "Stop"
             ? source.Stop()
             : source.Crash()
-          yield* Effect.exit(ending)
+          yield* Effect.exit(stopProcess)
           const exit = yield* Fiber.join(fiber)
-          yield* callFails(exit, "Stopped", `${end} of "${name}", read on ${reader.id}`)
+          yield* callFails(exit, "Stopped", `${stopMethod} of "${name}", read on ${reader.id}`)
           yield* Effect.ignore(unregister(name))
-          // The other node's registry may be out of date.
+          // The case waits until both nodes have seen the unregistration. Otherwise `whereisOrRegister` could find the
+          // deleted process in the next iteration.
           for (const node of [a, b]) {
             yield* eventuallyEqual(on(node, Sources).whereis(name), Option.none(), `"${name}" on ${node.id}`)
           }
@@ -179,13 +184,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a stream of an unknown name, or with an invalid payload, fails like a call",
-    eachReader(function* (reader, name) {
-      const nobody = Stream.runDrain(sourceOn(reader, "nobody").Count({ to: 1 }))
-      yield* fails(nobody, { _tag: "CallError", reason: "NotRegistered", name: "nobody" }, "of nobody")
+    forEachReader(function* (reader, name) {
+      const unknownNameCall = Stream.runDrain(sourceOn(reader, "nobody").Count({ to: 1 }))
+      yield* fails(unknownNameCall, { _tag: "CallError", reason: "NotRegistered", name: "nobody" }, "of nobody")
       const invalidCall = Stream.runDrain(sourceOn(reader, name).Count({ to: 0.5 }))
       yield* callFails(invalidCall, "Encoding", "what does not fit")
-      const ensured = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, longTimeout)
-      yield* equal((yield* Stream.runCollect(ensured.Count({ to: 3 }))).length, 3, "of one that it starts")
+      const ensuredClient = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, longTimeoutOptions)
+      yield* equal((yield* Stream.runCollect(ensuredClient.Count({ to: 3 }))).length, 3, "of one that it starts")
     })
   ),
 
@@ -195,15 +200,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c]) {
       yield* on(a, Sources).register("lost@c", Source, {})
       yield* on(a, Sources).register("kept@a", Source, {})
-      const lost = yield* startReading(sourceOn(b, "lost@c").Hang())
-      const kept = yield* startReading(sourceOn(c, "kept@a").Hang())
-      yield* eventually(Effect.sync(() => lost.read.length + kept.read.length === 2), "both are read")
+      const readerOfKilledHost = yield* startReading(sourceOn(b, "lost@c").Hang())
+      const readerOnKilledNode = yield* startReading(sourceOn(c, "kept@a").Hang())
+      yield* eventually(
+        Effect.sync(() => readerOfKilledHost.read.length + readerOnKilledNode.read.length === 2),
+        "both are read"
+      )
       yield* c.kill
-      yield* eventually(Effect.sync(() => lost.fiber.pollUnsafe() !== undefined), "the reader is told")
-      yield* callFails(yield* Fiber.join(lost.fiber), "OutcomeUnknown", "the stream of a lost node")
-      const ended = Effect.map(sourceOn(a, "kept@a").Tally(), (tally) => tally.ended)
-      yield* eventuallyEqual(ended, 1, "the stream that nobody reads any more")
-      yield* Fiber.interrupt(kept.fiber)
+      yield* eventually(Effect.sync(() => readerOfKilledHost.fiber.pollUnsafe() !== undefined), "the reader is told")
+      yield* callFails(yield* Fiber.join(readerOfKilledHost.fiber), "OutcomeUnknown", "the stream of a lost node")
+      const countFinishedStreams = Effect.map(sourceOn(a, "kept@a").Tally(), (tally) => tally.ended)
+      yield* eventuallyEqual(countFinishedStreams, 1, "the stream that nobody reads any more")
+      yield* Fiber.interrupt(readerOnKilledNode.fiber)
     },
     { needs: ["kill", "reliable"] }
   )

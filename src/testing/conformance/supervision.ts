@@ -10,27 +10,27 @@ import { awaitFoundOn, countOf, crash, group, namesOf, Probe, probe, probes } fr
 
 const define = group("supervision")
 
-const Plain = probes("Plain")
-/** A schedule that allows two restarts. */
-const Patient = probes("Patient", {
+const DefaultSworm = probes("Plain")
+/** A sworm whose backoff schedule allows two restarts, so that a process fails permanently at its third crash. */
+const TwoRestartsSworm = probes("Patient", {
   backoff: Schedule.recurs(2),
   restartLimit: { max: 100, within: "1 minute" }
 })
-const Waiting = probes("Waiting", { backoff: Schedule.spaced("1 hour") })
-// Rebalancing is off, because a process that has missed its full home would otherwise take the room that a case has
-// just freed.
-const Crowded = probes("Crowded", { maxChildren: 2, redistribution: "passive" })
-const Limited = probes("LimitedProbes", { restartLimit: { max: 1, within: "1 minute" } })
+const LongBackoffSworm = probes("Waiting", { backoff: Schedule.spaced("1 hour") })
+// This sworm allows two processes on each node. Rebalancing is off, because a process that was placed elsewhere while
+// its home was full would otherwise move there as soon as a case frees a slot.
+const TwoPerNodeSworm = probes("Crowded", { maxChildren: 2, redistribution: "passive" })
+const OneRestartSworm = probes("LimitedProbes", { restartLimit: { max: 1, within: "1 minute" } })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P108] the restart limit of a registration overrides the sworm's", function* ([a, b], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b], Plain)
-    const strict = { restartLimit: { max: 0, within: "1 minute" } } as const
-    yield* onA.register("strict@b", Probe, { start: 0 }, strict)
+    const [onA, onB] = yield* stage.hostAll([a, b], DefaultSworm)
+    const noRestartOptions = { restartLimit: { max: 0, within: "1 minute" } } as const
+    yield* onA.register("strict@b", Probe, { start: 0 }, noRestartOptions)
     yield* crash(onB, "strict@b")
     yield* awaitFoundOn([onA, onB], "strict@b", undefined)
-    const lenient = { restartLimit: { max: 6, within: "1 minute" } } as const
-    yield* onA.register("lenient@b", Probe, { start: 0 }, lenient)
+    const sixRestartsOptions = { restartLimit: { max: 6, within: "1 minute" } } as const
+    yield* onA.register("lenient@b", Probe, { start: 0 }, sixRestartsOptions)
     for (let i = 1; i <= 6; i++) {
       yield* crash(onB, "lenient@b")
       yield* stage.diary.awaitCount("serves", "lenient@b", i + 1)
@@ -41,14 +41,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(1, "[P108] the mailbox capacity of a registration overrides the process type's", function* ([a], stage) {
     const gate = yield* Deferred.make<void>()
-    const [client] = yield* stage.hostAll([a], Plain, { gate })
+    const [client] = yield* stage.hostAll([a], DefaultSworm, { gate })
     yield* client.register("narrow", Probe, { start: 0 }, { mailboxCapacity: 1 })
-    const narrow = client.client(Probe, "narrow", { timeout: "20 seconds" })
-    const busy = yield* forkNow(narrow.Wait())
-    const waitingCall = yield* forkNow(narrow.Add({ by: 1 }))
-    yield* callFails(narrow.Add({ by: 10 }), "MailboxFull", "one too many")
+    const narrowClient = client.client(Probe, "narrow", { timeout: "20 seconds" })
+    const blockingCall = yield* forkNow(narrowClient.Wait())
+    const waitingCall = yield* forkNow(narrowClient.Add({ by: 1 }))
+    yield* callFails(narrowClient.Add({ by: 10 }), "MailboxFull", "one too many")
     yield* Deferred.succeed(gate, undefined)
-    yield* Fiber.join(busy)
+    yield* Fiber.join(blockingCall)
     yield* equal(yield* Fiber.join(waitingCall), 1, "the one that waited")
   }),
 
@@ -56,7 +56,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P108] a back-off grows from crash to crash, and the process is given up at its end",
     function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], Patient)
+      const [onA, onB] = yield* stage.hostAll([a, b], TwoRestartsSworm)
       const events = yield* collect(b.supervisor.events)
       yield* onA.register("patient@b", Probe, { start: 0 })
       for (let i = 1; i <= 2; i++) {
@@ -74,7 +74,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "a process that waits for its restart is `restarting` and `down` on every node, and can be ended",
     function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], Waiting)
+      const [onA, onB] = yield* stage.hostAll([a, b], LongBackoffSworm)
       yield* onA.register("waiting@b", Probe, { start: 0 })
       yield* crash(onB, "waiting@b")
       for (const client of [onA, onB]) {
@@ -101,12 +101,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b], stage) {
       const init = Effect.fnUntraced(function* (name: string) {
         if (!name.startsWith("parent")) return
-        const sworm = yield* Plain
+        const sworm = yield* DefaultSworm
         yield* sworm.whereisOrRegister("child@a", Probe, { start: 4 })
         yield* sworm.join("family", name)
         yield* sworm.which()
       })
-      const [onA, onB] = yield* stage.hostAll([a, b], Plain, { init })
+      const [onA, onB] = yield* stage.hostAll([a, b], DefaultSworm, { init })
       yield* onA.register("parent@b", Probe, { start: 1 })
       for (let i = 1; i <= 3; i++) {
         yield* crash(onB, "parent@b")
@@ -119,7 +119,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "[P91] one spec under two names is two processes, on any nodes", function* ([a, b], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b], Plain)
+    const [onA, onB] = yield* stage.hostAll([a, b], DefaultSworm)
     for (const name of ["one@a", "two@a", "three@b"]) yield* onA.register(name, Probe, { start: 5 })
     yield* onA.client(Probe, "one@a").Add({ by: 1 })
     yield* equal(yield* countOf(stage, onB, "one@a"), 6, "the one that was called")
@@ -132,7 +132,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P92] which and countChildren cover all nodes, and terminate ends a process, from every node",
     function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], Plain)
+      const clients = yield* stage.hostAll([a, b], DefaultSworm)
       for (const client of clients) {
         yield* equal((yield* client.which()).length, 0, "processes at first")
         yield* equal([...yield* client.countChildren].filter(([, count]) => count > 0), [], "counts at first")
@@ -163,7 +163,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P108] a node with maxChildren processes is passed over, and register fails with TooManyProcesses if all are full",
     function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], Crowded)
+      const [onA, onB] = yield* stage.hostAll([a, b], TwoPerNodeSworm)
       const nodes = yield* Effect.forEach(
         ["one@b", "two@b", "three@b", "four@b"],
         (name, index) =>
@@ -187,7 +187,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "[P108] the processes of a killed node wait for room if the survivor already has maxChildren",
     function* ([a, b], stage) {
-      const [onA] = yield* stage.hostAll([a, b], Crowded)
+      const [onA] = yield* stage.hostAll([a, b], TwoPerNodeSworm)
       const events = yield* collect(a.supervisor.events)
       for (const name of ["one@a", "two@a", "three@b"]) yield* onA.register(name, Probe, { start: 3 })
       yield* b.kill
@@ -209,7 +209,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     3,
     "[D10] a process that was given up is listed on every node, and reset starts it again with metadata and groups",
     function* ([a, b, c], stage) {
-      const all = yield* stage.hostAll([a, b, c], Limited)
+      const all = yield* stage.hostAll([a, b, c], OneRestartSworm)
       const [onA, onB, onC] = all
       const { epoch } = yield* onA.register("given@b", Probe, { start: 7 }, { metadata: { team: "red" } })
       yield* onA.join("reds", "given@b")
@@ -224,11 +224,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
         yield* eventuallyEqual(Effect.map(client.members("reds"), (refs) => refs.length), 0, "the group meanwhile")
       }
-      const [found] = yield* onC.givenUp
-      yield* check(found!.detail.includes("crash on purpose"), `why: ${found!.detail}`)
-      yield* check(found!.epoch > epoch && found!.atMs > 0, "its last epoch, and when")
+      const [failedProcess] = yield* onC.givenUp
+      yield* check(failedProcess!.detail.includes("crash on purpose"), `why: ${failedProcess!.detail}`)
+      yield* check(failedProcess!.epoch > epoch && failedProcess!.atMs > 0, "its last epoch, and when")
       const ref = yield* onC.reset("given@b")
-      yield* check(ref.epoch > found!.epoch && ref.node === "b", "it starts above the epochs it had")
+      yield* check(ref.epoch > failedProcess!.epoch && ref.node === "b", "it starts above the epochs it had")
       for (const client of all) {
         yield* eventuallyEqual(Effect.map(client.givenUp, (failures) => failures.length), 0, "given up")
         yield* eventuallyEqual(
@@ -238,7 +238,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
       }
       yield* equal(yield* countOf(stage, onC, "given@b"), 7, "its state")
-      // `reset` has also reset the restart limit, so this crash causes a restart.
+      // `reset` has also cleared the process's count of restarts, so the next crash causes a restart instead of a
+      // permanent failure.
       yield* crash(onB, "given@b")
       yield* stage.diary.awaitCount("serves", "given@b", 4)
       yield* fails(onA.reset("given@b"), { _tag: "NotRegistered" }, "what was not given up")
@@ -246,7 +247,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "unregister deletes a process that was given up, so that reset can't start it", function* ([a, b], stage) {
-    const all = yield* stage.hostAll([a, b], Plain)
+    const all = yield* stage.hostAll([a, b], DefaultSworm)
     const [onA, onB] = all
     yield* onA.register("given@b", Probe, { start: 7 }, { restartLimit: { max: 0, within: "1 minute" } })
     yield* crash(onB, "given@b")

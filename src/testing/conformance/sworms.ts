@@ -1,6 +1,6 @@
 /**
- * Defines the sworms that most cases use: counters with different options, a journal, and types whose start fails or is
- * slow.
+ * Defines `Workers` and `Settled`, the sworms that most conformance cases use. Their process types include counters
+ * with different options, a journal of messages, and types whose `init` fails or is slow.
  */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -9,8 +9,8 @@ import * as Process from "../../Process.ts"
 import * as Sworm from "../../Sworm.ts"
 
 /**
- * Places a name that ends in `@<node>` on that node if the node hosts the sworm. Other names are placed by rendezvous
- * hashing. A case thus decides where its processes run.
+ * A placement that puts a name such as `x@b` on node b if b hosts the sworm, so that a case decides where its processes
+ * run. Other names are placed by rendezvous hashing.
  */
 export const steered: Placement.Placement = Placement.make("conformance/steered", (key, candidates) => {
   const id = key.slice(key.lastIndexOf("@") + 1)
@@ -35,13 +35,22 @@ const makeCounterType = <const Name extends string>(name: Name, options: Process
       Rpc.make("Token", { success: Token }),
       Rpc.make("Refuse", { payload: { code: Schema.Int }, error: Refused }),
       Rpc.make("Crash"),
-      /** Sleeps, and counts its interruptions. */
+      /**
+       * Waits for `millis`, and returns the count. If the handler is interrupted, it increments `interrupted` in the
+       * state.
+       */
       Rpc.make("Slow", { payload: { millis: Schema.Int }, success: Schema.Int }),
       Rpc.make("Interrupted", { success: Schema.Int }),
       Rpc.make("StopNormally"),
-      /** Calls processes along a path. Returns "end", or the reason why the first failed call has failed. */
+      /**
+       * Sends `Visit` to the first process in `path`, with the rest of the path. Returns "end" if all calls along the
+       * path succeed, and otherwise the `reason` of the call that failed.
+       */
       Rpc.make("Visit", { payload: { path: Schema.Array(Schema.String) }, success: Schema.String }),
-      /** Calls `<prefix><left - 1>`, which calls the next process, down to 0. Returns the length of the chain. */
+      /**
+       * Sends `Chain` to the process named `prefix` plus the number `left - 1`, which does the same until `left` is 0.
+       * Returns the number of processes in the chain.
+       */
       Rpc.make("Chain", { payload: { prefix: Schema.String, left: Schema.Int }, success: Schema.Int }),
       Rpc.make("JoinFromHandler", { payload: { group: Schema.String } }),
       Rpc.make("RegisterFromHandler", { payload: { name: Schema.String }, success: Schema.Number })
@@ -51,13 +60,13 @@ const makeCounterType = <const Name extends string>(name: Name, options: Process
 export const Counter = makeCounterType("Counter")
 export const Permanent = makeCounterType("Permanent", { restart: "permanent" })
 export const Temporary = makeCounterType("Temporary", { restart: "temporary" })
-/** A type that fails permanently at its third crash. */
+/** A counter type whose processes fail permanently at their third crash. */
 export const Limited = makeCounterType("Limited", { restartLimit: { max: 2, within: "1 minute" } })
 export const Narrow = makeCounterType("Narrow", { mailboxCapacity: 2 })
-/** A type without handoff, which starts from its args after a move. */
+/** A counter type that doesn't hand its state over, so that a process starts from its args after a move. */
 export const Stateless = makeCounterType("Stateless", { handoff: false })
 
-/** A type that remembers its messages in order. */
+/** A process type whose state lists the lines of its `Write` messages, in the order of their arrival. */
 export const Journal = Process.make("Journal", {
   state: Schema.Array(Schema.String),
   protocol: [
@@ -67,12 +76,15 @@ export const Journal = Process.make("Journal", {
   ]
 })
 
-/** A type without a state. */
+/** A process type without args or state, which responds with the text that it receives. */
 export const Echo = Process.make("Echo", {
   protocol: [Rpc.make("Say", { payload: { text: Schema.String }, success: Schema.String })]
 })
 
-/** A type whose `init` behaves as the args say. */
+/**
+ * A process type whose arg `init` selects what its `init` function does: fail, die, join a group, call another process,
+ * or register another process.
+ */
 export const Starter = Process.make("Starter", {
   args: { init: Schema.Literals(["fail", "die", "join", "call", "register"]), text: Schema.String },
   state: Schema.String,
@@ -81,7 +93,7 @@ export const Starter = Process.make("Starter", {
   protocol: [Rpc.make("Get", { success: Schema.String })]
 })
 
-/** Like Sleeper, with a short start timeout. */
+/** A process type whose `init` takes `millis` milliseconds, and whose start times out after two seconds. */
 export const Hasty = Process.make("Hasty", {
   args: { millis: Schema.Int },
   state: Schema.Int,
@@ -89,7 +101,7 @@ export const Hasty = Process.make("Hasty", {
   protocol: [Rpc.make("Get", { success: Schema.Int })]
 })
 
-/** A type with a slow start. */
+/** A process type whose `init` takes `millis` milliseconds. */
 export const Sleeper = Process.make("Sleeper", {
   args: { millis: Schema.Int },
   state: Schema.Int,
@@ -111,7 +123,7 @@ export class Settled extends Sworm.Service<Settled>()("conformance/Settled", {
 }) {}
 
 /** The timeout of the calls that processes make to each other. */
-const NESTED_TIMEOUT = "5 seconds"
+const NESTED_CALL_TIMEOUT = "5 seconds"
 const CHAIN_TIMEOUT = "25 seconds"
 
 type CounterState = (typeof Counter)["state"]["Type"]
@@ -140,7 +152,7 @@ const counterHandlers = {
       if (next === undefined) return "end"
       const { client } = yield* Workers
       return yield* Effect.catch(
-        client(Counter, next, { timeout: NESTED_TIMEOUT }).Visit({ path: rest }),
+        client(Counter, next, { timeout: NESTED_CALL_TIMEOUT }).Visit({ path: rest }),
         ({ reason }) => Effect.succeed(reason)
       )
     }),
@@ -166,7 +178,7 @@ const counterImplementation = {
   handlers: counterHandlers
 }
 
-const journal = Workers.toLayer(Journal, {
+const journalLayer = Workers.toLayer(Journal, {
   init: () => Effect.succeed<ReadonlyArray<string>>([]),
   handlers: {
     Write: ({ line }, { state }) => Ref.update(state, (lines) => [...lines, line]),
@@ -175,9 +187,12 @@ const journal = Workers.toLayer(Journal, {
   }
 })
 
-const echo = Workers.toLayer(Echo, { init: () => Effect.void, handlers: { Say: ({ text }) => Effect.succeed(text) } })
+const echoLayer = Workers.toLayer(Echo, {
+  init: () => Effect.void,
+  handlers: { Say: ({ text }) => Effect.succeed(text) }
+})
 
-const starter = Workers.toLayer(Starter, {
+const starterLayer = Workers.toLayer(Starter, {
   init: ({ args: { init, text }, name }) =>
     Effect.gen(function* () {
       const workers = yield* Workers
@@ -204,7 +219,7 @@ const slowStartImplementation = {
   handlers: { Get: (_: void, { state }: Process.Self<number>) => Ref.get(state) }
 }
 
-/** Hosts Workers. */
+/** The layer that hosts the sworm `Workers` with all of its process types. */
 export const workersLayer = Workers.layer.pipe(Layer.provide([
   Workers.toLayer(Counter, counterImplementation),
   Workers.toLayer(Permanent, counterImplementation),
@@ -212,18 +227,21 @@ export const workersLayer = Workers.layer.pipe(Layer.provide([
   Workers.toLayer(Limited, counterImplementation),
   Workers.toLayer(Narrow, counterImplementation),
   Workers.toLayer(Stateless, counterImplementation),
-  journal,
-  echo,
-  starter,
+  journalLayer,
+  echoLayer,
+  starterLayer,
   Workers.toLayer(Hasty, slowStartImplementation),
   Workers.toLayer(Sleeper, slowStartImplementation)
 ]))
 
-/** The shared handlers require a client of `Workers`, although no case sends those messages to `Settled`. */
-const settledCounter = Settled.toLayer(Counter, counterImplementation).pipe(Layer.provide(Workers.layerClient))
+/**
+ * The implementation of `Counter` for the sworm `Settled`. It is given a client of `Workers`, because some of
+ * `counterHandlers` require that client, although no case sends their messages to a process of `Settled`.
+ */
+const settledCounterLayer = Settled.toLayer(Counter, counterImplementation).pipe(Layer.provide(Workers.layerClient))
 
-/** Hosts Settled. */
-export const settledLayer = Settled.layer.pipe(Layer.provide(settledCounter))
+/** The layer that hosts the sworm `Settled`. */
+export const settledLayer = Settled.layer.pipe(Layer.provide(settledCounterLayer))
 
 export type WorkersClient = Context.Service.Shape<typeof Workers>
 export type SettledClient = Context.Service.Shape<typeof Settled>

@@ -1,4 +1,7 @@
-/** Cases about timers of `"eachCall"` processes: a timer fires at least once, and its turn commits once. */
+/**
+ * Cases about the timers of processes with `snapshot: "eachCall"`. A timer may fire more than once, but exactly one of
+ * its turns commits.
+ */
 import { Effect } from "effect"
 import { equal, eventually, eventuallyThat } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
@@ -16,8 +19,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const name = "counting@a,b"
       const assertStillCounting = (node: TestNode): Effect.Effect<void, unknown> =>
         Effect.gen(function* () {
-          const before = (yield* stage.read(node, name)).length
-          yield* eventuallyThat(stage.read(node, name), ({ length }) => length > before + 1, "it counts on")
+          const lineCountBefore = (yield* stage.read(node, name)).length
+          yield* eventuallyThat(stage.read(node, name), ({ length }) => length > lineCountBefore + 1, "it counts on")
           const lines = yield* stage.read(node, name)
           yield* equal(lines, lines.map((_, step) => `${step}`), "its steps")
         })
@@ -48,7 +51,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* hold.reached
       yield* c.kill
       yield* stage.awaitLines(a, name, ["committed", "running"])
-      // If the timer fired twice, its second line would come before the line of this later timer.
+      // A further timer appends the line "last". If an earlier timer had committed twice, its line would appear twice
+      // before "last".
       yield* noteAfter(b, "last")
       yield* stage.awaitLines(b, name, ["committed", "running", "last"])
     },
@@ -56,11 +60,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "a timer whose handler dies commits nothing, and fires again", function* ([a], stage) {
-    let firings = 0
-    stage.intercept("due", () => ++firings === 1 ? Effect.die(new Error("crash on purpose")) : Effect.void)
+    let firingCount = 0
+    stage.intercept("due", () => ++firingCount === 1 ? Effect.die(new Error("crash on purpose")) : Effect.void)
     yield* stage.register(a, "dying@b")
     yield* stage.call(a, "dying@b", (journal) => journal.NoteAfter({ line: "due", millis: 20 }))
-    yield* eventually(Effect.sync(() => firings === 2), "it fires again")
+    yield* eventually(Effect.sync(() => firingCount === 2), "it fires again")
     yield* equal(yield* stage.read(a, "dying@b"), ["due"], "its lines")
   })
 ]

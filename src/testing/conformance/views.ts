@@ -1,4 +1,4 @@
-/** Cases about followers of `"eachCall"` processes. */
+/** Cases about clients that follow a view of a process with `snapshot: "eachCall"`. */
 import { Effect, Fiber, type Scope, Stream } from "effect"
 import { check, eventuallyEqual, fails, show } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
@@ -22,7 +22,8 @@ const follow = (stage: JournalStage, node: TestNode, name: string): Effect.Effec
   })
 
 /**
- * Waits until all followers have these lines, and asserts that their earlier values were growing prefixes of the lines.
+ * Waits until the latest value of every follower equals `lines`. Asserts that each earlier value was a prefix of
+ * `lines`, and that no value was shorter than the one before it.
  */
 const awaitAllSee = (followers: ReadonlyArray<Follower>, lines: ReadonlyArray<string>): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
@@ -48,12 +49,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* stage.move(name, c)
       yield* stage.write(b, name, "moved")
       yield* awaitAllSee(followers, ["first", "moved"])
-      // The caller is on the node that is killed, so nobody retries the call.
+      // The call is made from node c, which is about to be killed, so that no retry of the call commits the line later.
       const hold = yield* stage.hold("uncommitted", [c])
       yield* Effect.forkScoped(stage.write(c, name, "uncommitted"))
       yield* hold.reached
-      // The pause gives a faulty backend time to show the uncommitted change. A correct backend passes without the
-      // pause.
+      // The pause gives a faulty backend time to send the uncommitted line to the followers. A correct backend passes
+      // with or without the pause.
       yield* Effect.sleep("100 millis")
       yield* c.kill
       yield* stage.write(b, name, "taken over")

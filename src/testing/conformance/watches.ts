@@ -17,7 +17,7 @@ const collect = <A, E>(stream: Stream.Stream<A, E>): Effect.Effect<ReadonlyArray
     return events
   })
 
-/** Describes an event by its tag, its name and its reason. */
+/** Formats a watch event as a string for comparisons, such as "Registered x". */
 const describeWatchEvent = (event: WatchEvent): string => {
   switch (event._tag) {
     case "Present":
@@ -59,26 +59,26 @@ const monitorAll = (nodes: ReadonlyArray<TestNode>, name: string) =>
   Effect.forEach(nodes, ({ workers }) => collect(workers.monitor(name)))
 
 /**
- * Replays the events of a watch. Returns the resulting names, and any contradictions, such as a name that is added
- * twice or is removed without having been added.
+ * Applies the events of a watch to an empty set of names. Returns the resulting names, and a description of any
+ * impossible events, such as a name that is registered twice, or unregistered without having been registered.
  */
 const replay = (
   events: ReadonlyArray<WatchEvent>
 ): { readonly names: ReadonlyArray<string>; readonly contradictions: string } => {
-  const present = new Set<string>()
+  const registeredNames = new Set<string>()
   let contradictions = ""
   for (const event of events) {
-    if (event._tag === "Present") { for (const { ref } of event.entries) present.add(ref.name) }
+    if (event._tag === "Present") { for (const { ref } of event.entries) registeredNames.add(ref.name) }
     else if (event._tag === "Registered") {
-      if (present.has(event.entry.ref.name)) contradictions += `${describeWatchEvent(event)} twice; `
-      present.add(event.entry.ref.name)
-    } else if (event._tag === "Unregistered" && !present.delete(event.before.ref.name)) {
+      if (registeredNames.has(event.entry.ref.name)) contradictions += `${describeWatchEvent(event)} twice; `
+      registeredNames.add(event.entry.ref.name)
+    } else if (event._tag === "Unregistered" && !registeredNames.delete(event.before.ref.name)) {
       contradictions += `${describeWatchEvent(event)}; `
-    } else if (event._tag === "Updated" && !present.has(event.entry.ref.name)) {
+    } else if (event._tag === "Updated" && !registeredNames.has(event.entry.ref.name)) {
       contradictions += `${describeWatchEvent(event)}; `
     }
   }
-  return { names: [...present].sort(), contradictions }
+  return { names: [...registeredNames].sort(), contradictions }
 }
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -87,33 +87,33 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P32] [P44] [P116] a watch reports what exists, then every registration, change and end, on every node",
     function* (nodes) {
       const [a, b, c] = nodes
-      const first = yield* a.workers.register("first@a", Counter, { start: 0 })
-      yield* awaitSeenBy(nodes, "first@a", first)
+      const firstRef = yield* a.workers.register("first@a", Counter, { start: 0 })
+      yield* awaitSeenBy(nodes, "first@a", firstRef)
       const watches = yield* Effect.forEach(nodes, ({ workers }) => collect(workers.watch("everything")))
       const expected = ["Present first@a"]
-      const events = Effect.fnUntraced(function* (event: string) {
+      const expectEvent = Effect.fnUntraced(function* (event: string) {
         expected.push(event)
         for (const [i, watch] of watches.entries()) {
           yield* eventuallyEqual(describeAll(watch), [...expected], `what was told on ${nodes[i]!.id}`)
         }
       })
       yield* a.workers.register("next@b", Counter, { start: 0 })
-      yield* events("Registered next@b")
+      yield* expectEvent("Registered next@b")
       yield* c.workers.join("group", "next@b")
-      yield* events("Updated next@b")
+      yield* expectEvent("Updated next@b")
       yield* a.workers.leave("group", "next@b")
-      yield* events("Updated next@b")
+      yield* expectEvent("Updated next@b")
       yield* a.workers.leave("group", "next@b")
       yield* a.workers.setMetadata("next@b", "new")
-      yield* events("Updated next@b")
+      yield* expectEvent("Updated next@b")
       yield* b.workers.alias("more", "next@b")
-      yield* events("Updated next@b")
+      yield* expectEvent("Updated next@b")
       yield* c.workers.unregister("first@a")
-      yield* events("Unregistered first@a Unregistered")
+      yield* expectEvent("Unregistered first@a Unregistered")
       for (const watch of watches) {
-        const joined = watch.find((event) => event._tag === "Updated")
-        yield* equal(joined?._tag === "Updated" ? joined.entry.groups : [], ["group"], "what the update says")
-        yield* equal(joined?._tag === "Updated" ? joined.before.groups : ["?"], [], "and what was before")
+        const joinEvent = watch.find((event) => event._tag === "Updated")
+        yield* equal(joinEvent?._tag === "Updated" ? joinEvent.entry.groups : [], ["group"], "what the update says")
+        yield* equal(joinEvent?._tag === "Updated" ? joinEvent.before.groups : ["?"], [], "and what was before")
       }
     }
   ),
@@ -132,7 +132,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (let i = 0; i < 3; i++) {
       yield* fails(a.workers.client(Limited, "limited@b").Crash(), { reason: "Crashed" }, "a crash")
     }
-    const ends = [
+    const expectedDeletions = [
       "Unregistered by hand Unregistered",
       "Unregistered crashed@b Crashed",
       "Unregistered leased@b LeaseExpired",
@@ -141,11 +141,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       "Unregistered unregistered@b Unregistered"
     ]
     for (const watch of watches) {
-      const ended = Effect.map(describeAll(watch), (all) => all.filter((event) => event.startsWith("Unreg")).sort())
-      // The adopted name causes no events on the other node if it is removed before its registration is replicated.
-      const expected = watch === watches[1] ? ends : ends.slice(1)
+      const readDeletions = Effect.map(
+        describeAll(watch),
+        (all) => all.filter((event) => event.startsWith("Unreg")).sort()
+      )
+      // The event for the adopted name is expected only on node b, which adopted it. Node a sees no event if the name
+      // is unregistered before its registration has been replicated.
+      const expected = watch === watches[1] ? expectedDeletions : expectedDeletions.slice(1)
       yield* eventuallyEqual(
-        Effect.map(ended, (all) => all.filter((event) => expected.includes(event))),
+        Effect.map(readDeletions, (all) => all.filter((event) => expected.includes(event))),
         expected,
         "why"
       )
@@ -188,20 +192,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const churn = Effect.forEach(Array.from({ length: 120 }, (_, i) => i), (i) => {
       const { workers } = nodes[i % 3]!
       const name = `churn-${i % 40}`
-      const isEnd = i >= 40 && i % 40 >= 30
-      const change = isEnd ? workers.unregister(name) : workers.register(name, Counter, { start: 0 })
+      const shouldUnregister = i >= 40 && i % 40 >= 30
+      const change = shouldUnregister ? workers.unregister(name) : workers.register(name, Counter, { start: 0 })
       return Effect.exit(change as Effect.Effect<unknown, unknown>)
     }, { concurrency: 8, discard: true })
-    const changing = yield* forkNow(churn)
+    const churnFiber = yield* forkNow(churn)
     const watches: Array<readonly [TestNode, ReadonlyArray<WatchEvent>]> = []
     for (let i = 0; i < 9; i++) {
       const node = nodes[i % 3]!
       watches.push([node, yield* collect(node.workers.watch({ prefix: "churn-" }))])
     }
-    yield* eventually(Effect.sync(() => changing.pollUnsafe() !== undefined), "the changes are over")
+    yield* eventually(Effect.sync(() => churnFiber.pollUnsafe() !== undefined), "the changes are over")
     for (const [node, events] of watches) {
-      const agrees = Effect.map(names(node), (knownNames) => show(replay(events).names) === show(knownNames))
-      yield* eventually(agrees, `a watch on ${node.id} leads to what is there`)
+      const matchesRegistry = Effect.map(names(node), (knownNames) => show(replay(events).names) === show(knownNames))
+      yield* eventually(matchesRegistry, `a watch on ${node.id} leads to what is there`)
       yield* equal(replay(events).contradictions, "", "what it told that can't be")
     }
   }),
@@ -226,8 +230,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       yield* b.workers.register("new@b", Counter, { start: 0 })
       yield* Deferred.succeed(gate, undefined)
-      const after = Effect.map(describeAll(events), (all) => all.slice(1).sort())
-      yield* eventuallyEqual(after, ["Registered new@b", "Updated busy@b"], "what the slow reader was told")
+      const readLaterEvents = Effect.map(describeAll(events), (all) => all.slice(1).sort())
+      yield* eventuallyEqual(readLaterEvents, ["Registered new@b", "Updated busy@b"], "what the slow reader was told")
       const update = events.find((event) => event._tag === "Updated")
       yield* equal<unknown>(update?._tag === "Updated" ? update.entry.metadata : undefined, 99, "the latest")
       yield* equal<unknown>(update?._tag === "Updated" ? update.before.metadata : undefined, -1, "since what was told")
@@ -253,8 +257,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* a.workers.setMetadata("seen@b", 1)
     yield* a.workers.unregister("seen@b")
     yield* expectNext("Down Unregistered for good")
-    const late = yield* monitorAll(twoNodes, "seen@b")
-    yield* awaitReported(late, ["Down Unregistered for good"])
+    const lateMonitors = yield* monitorAll(twoNodes, "seen@b")
+    yield* awaitReported(lateMonitors, ["Down Unregistered for good"])
     yield* a.workers.register("seen@b", Counter, { start: 0 })
     yield* expectNext("Up b")
     yield* a.workers.client(Counter, "seen@b").StopNormally()
@@ -272,13 +276,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   }, { needs: ["reliable"] }),
 
   define(2, "[P44] a monitor on any node reports moves", function* ([a, b]) {
-    // `Settled` doesn't rebalance, so only the case moves its processes.
+    // The sworm `Settled` has rebalancing turned off, so the process moves only when this case moves it.
     yield* a.settled.register("sent@b", Counter, { start: 0 })
     yield* eventuallyThat(b.settled.whereis("sent@b"), Option.isSome, "b knows it")
     const monitors = yield* Effect.forEach([a, b], ({ settled }) => collect(settled.monitor("sent@b")))
     const expected = ["Up b"]
-    for (const [by, from, to] of [[a, "b", "a"], [a, "a", "b"], [b, "b", "a"]] as const) {
-      yield* by.handoff.move("conformance/Settled", "sent@b", to)
+    for (const [requestingNode, from, to] of [[a, "b", "a"], [a, "a", "b"], [b, "b", "a"]] as const) {
+      yield* requestingNode.handoff.move("conformance/Settled", "sent@b", to)
       expected.push(`Moved ${from} ${to} with state`)
       yield* awaitReported(monitors, [...expected])
     }
@@ -295,8 +299,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const monitors = yield* monitorAll([a, b], "lost@c")
       yield* c.kill
       for (const events of monitors) {
-        // Only the first events count, because on a busy machine the next node may lose its lease and stop the process
-        // again.
+        // Only the first three events are compared. On a busy machine, the node that takes the process over may lose
+        // its lease and stop the process, which causes further events.
         const steps = Effect.sync(() =>
           events.slice(0, 3).map(describeMonitorEvent).map((element) => element.replace(/^Up [ab]$/, "Up elsewhere"))
         )
@@ -307,24 +311,24 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   ),
 
   define(2, "[P31] a monitor reports that an adopted name is gone when its node leaves", function* ([a, b]) {
-    // The scope stays open, so that only the node's leave ends the adopted process.
-    const adopted = yield* Scope.provide(b.workers.adopt("by hand"), yield* Scope.make())
-    yield* awaitSeenBy([a], "by hand", adopted)
+    // The scope of `adopt` is never closed, so that the name is freed only because node b leaves the cluster.
+    const adoptedRef = yield* Scope.provide(b.workers.adopt("by hand"), yield* Scope.make())
+    yield* awaitSeenBy([a], "by hand", adoptedRef)
     const [events] = yield* monitorAll([a], "by hand")
-    const seen = yield* collect(a.workers.watch("everything"))
+    const watchEvents = yield* collect(a.workers.watch("everything"))
     yield* b.stop
     yield* awaitSeenBy([a], "by hand", undefined)
     yield* eventually(
       Effect.sync(() => events!.map(describeMonitorEvent).at(-1)?.endsWith("for good") ?? false),
       "a final end"
     )
-    yield* eventually(Effect.sync(() => seen.at(-1)?._tag === "Unregistered"), "the watch tells it")
+    yield* eventually(Effect.sync(() => watchEvents.at(-1)?._tag === "Unregistered"), "the watch tells it")
     yield* a.workers.register("by hand", Counter, { start: 0 })
   }),
 
   define(3, "a monitor reports that an adopted name is gone for good when its node is killed", function* ([a, b, c]) {
-    const adopted = yield* Scope.provide(c.workers.adopt("by hand"), yield* Scope.make())
-    yield* awaitSeenBy([a, b], "by hand", adopted)
+    const adoptedRef = yield* Scope.provide(c.workers.adopt("by hand"), yield* Scope.make())
+    yield* awaitSeenBy([a, b], "by hand", adoptedRef)
     const monitors = yield* monitorAll([a, b], "by hand")
     yield* c.kill
     for (const events of monitors) {

@@ -27,10 +27,10 @@ const AXIS_WIDTH = 62
 const MIN_AXIS_MAXIMUM = 1
 const FONT = "12px system-ui, sans-serif"
 
-/** The allowed tick intervals of a memory axis. Powers of two give round labels in MiB. */
+/** The allowed distances between the ticks of a y-axis that shows bytes. Powers of two give round labels in MiB. */
 const BYTE_TICK_INTERVALS = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
-const axis = (label: (value: number, tickInterval: number) => string): uPlot.Axis => ({
+const makeAxis = (label: (value: number, tickInterval: number) => string): uPlot.Axis => ({
   font: FONT,
   stroke: () => colorOf("--faint"),
   grid: { stroke: () => colorOf("--grid"), width: 1 },
@@ -38,7 +38,7 @@ const axis = (label: (value: number, tickInterval: number) => string): uPlot.Axi
   values: (_, splits) => splits.map((value) => label(value, splits[1]! - splits[0]!))
 })
 
-const optionsOf = (
+const plotOptionsOf = (
   lines: ReadonlyArray<Line>,
   format: Format,
   width: number,
@@ -54,11 +54,16 @@ const optionsOf = (
   scales: { y: { range: (_, __, max) => [0, Math.max(max ?? 0, MIN_AXIS_MAXIMUM) * 1.1] } },
   axes: [
     {
-      ...axis((seconds, tickInterval) => (tickInterval < 60 ? formatTime : formatMinute)(seconds * 1000)),
+      ...makeAxis((seconds, tickInterval) => (tickInterval < 60 ? formatTime : formatMinute)(seconds * 1000)),
       space: 62,
       size: 26
     },
-    { ...axis(format), space: 35, size: AXIS_WIDTH, ...format === formatBytes ? { incrs: BYTE_TICK_INTERVALS } : {} }
+    {
+      ...makeAxis(format),
+      space: 35,
+      size: AXIS_WIDTH,
+      ...format === formatBytes ? { incrs: BYTE_TICK_INTERVALS } : {}
+    }
   ],
   series: [
     {},
@@ -89,7 +94,7 @@ const syncWithElement = (plot: uPlot, element: HTMLElement): () => void => {
   }
 }
 
-const latestOf = (values: Values): number | null => values.findLast((value) => value !== null) ?? null
+const latestValueOf = (values: Values): number | null => values.findLast((value) => value !== null) ?? null
 
 export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartProps) => {
   const latestMarks = useRef(marks)
@@ -103,7 +108,7 @@ export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartPro
     return [times, ...lines.map(({ values }) => [...values])]
   }, [fromMs, everyMs, ...lines.map(({ values }) => values)])
   useEffect(() => {
-    const options = optionsOf(lines, format, element.current!.clientWidth, setHoveredIndex, latestMarks)
+    const options = plotOptionsOf(lines, format, element.current!.clientWidth, setHoveredIndex, latestMarks)
     plot.current = new uPlot(options, data, element.current!)
     return syncWithElement(plot.current, element.current!)
   }, [])
@@ -114,7 +119,7 @@ export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartPro
         <strong>{title}</strong>
         {lines.map(({ color, label, values }) => (
           <span key={label} class={`legend ${color.slice(2)}`}>
-            {label} <b>{format(hoveredIndex === null ? latestOf(values) : values[hoveredIndex])}</b>
+            {label} <b>{format(hoveredIndex === null ? latestValueOf(values) : values[hoveredIndex])}</b>
           </span>
         ))}
         {hoveredIndex === null ? null : <time>{formatTime(fromMs + hoveredIndex * everyMs)}</time>}
@@ -126,7 +131,7 @@ export const Chart = ({ everyMs, format, fromMs, lines, marks, title }: ChartPro
 
 const SPARKLINE_SIZE = { width: 100, height: 20 }
 
-/** A small line without axes, for a row of a table. */
+/** A small line chart without axes, which fits into a row of a table. */
 export const Sparkline = ({ values: allValues }: { readonly values: Values }) => {
   const values = allValues.slice(startOf([allValues]))
   const maximum = Math.max(1e-3, ...values.map((value) => value ?? 0))

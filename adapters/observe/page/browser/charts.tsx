@@ -11,8 +11,8 @@ interface ChartsProps {
   readonly overview: OverviewResponse
 }
 
-/** Trims the series so that they begin at the first known value. */
-const trim = ({ overview: { everyMs, fromMs }, series }: ChartsProps) => {
+/** Removes the leading points for which no series has a value, and moves the start time of the charts accordingly. */
+const trimLeadingGaps = ({ overview: { everyMs, fromMs }, series }: ChartsProps) => {
   const start = startOf(Object.values(series))
   return {
     times: { everyMs, fromMs: fromMs + start * everyMs },
@@ -21,7 +21,7 @@ const trim = ({ overview: { everyMs, fromMs }, series }: ChartsProps) => {
 }
 
 export const Charts = (props: ChartsProps) => {
-  const { series, times } = useMemo(() => trim(props), [props.series])
+  const { series, times } = useMemo(() => trimLeadingGaps(props), [props.series])
   const commonProps = { ...times, marks: useMarks() }
   return (
     <div class="charts">

@@ -1,4 +1,4 @@
-/** The stored state of a process, and its collections. */
+/** Components that show the stored state of a process, and the entries of its collections. */
 import type { ContentsResponse } from "../../responses.ts"
 import { useLive } from "./live.ts"
 import { Loaded } from "./parts.tsx"
@@ -53,7 +53,10 @@ const Collections = ({ collection, collections, entries, hasMore }: ContentsResp
 interface ContentsProps {
   readonly sworm: string
   readonly name: string
-  /** Whether the page already shows views of the state. If so, a missing stored state needs no explanation. */
+  /**
+   * Whether the page already shows the process's declared views. If so, the "Stored state" section is hidden when the
+   * stored state can't be shown, instead of explaining why.
+   */
   readonly hasViews: boolean
 }
 

@@ -9,7 +9,7 @@ const REFRESH_MS = 2000
 const PAGE_SIZE = 100
 
 /** The filters that the user can choose, each with the kinds of event that it shows. */
-const GROUPS: Readonly<Record<string, { readonly label: string; readonly kinds: ReadonlyArray<string> }>> = {
+const EVENT_FILTERS: Readonly<Record<string, { readonly label: string; readonly kinds: ReadonlyArray<string> }>> = {
   "": { label: "All", kinds: [] },
   problems: {
     label: "Problems",
@@ -82,14 +82,14 @@ const keyOf = ({ atMs, kind, node, sworm = "", text }: HappenedEvent): string =>
 
 export const Events = () => {
   const { query: { before, group = "" } } = useRoute()
-  const kinds = GROUPS[group]?.kinds.join() ?? ""
+  const kinds = EVENT_FILTERS[group]?.kinds.join() ?? ""
   const live = useLive<HappenedResponse>("happened", { kinds, before, limit: PAGE_SIZE }, REFRESH_MS)
   return (
     <section aria-labelledby="events">
       <header>
         <h2 id="events">Events</h2>
         <nav class="choices" aria-label="Kinds of events">
-          {Object.entries(GROUPS).map(([id, { label }]) => (
+          {Object.entries(EVENT_FILTERS).map(([id, { label }]) => (
             <a key={id} href={hrefOf(["events"], { group: id })} aria-current={id === group ? "true" : undefined}>
               {label}
             </a>

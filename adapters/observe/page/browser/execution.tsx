@@ -1,4 +1,7 @@
-/** The view of one execution, with its status, its timeline and its values. */
+/**
+ * The dashboard page for one execution of a workflow, with its status, a timeline of its steps, and its payload, result
+ * and error.
+ */
 import { useState } from "preact/hooks"
 import type { TimelineResponse } from "../../responses.ts"
 import { Action } from "./confirm.tsx"
@@ -76,12 +79,12 @@ const Values = ({ timeline: { error, payload, result, showsValues } }: TimelineP
 
 export const Execution = ({ id, workflow }: { readonly workflow: string; readonly id: string }) => {
   const { from, whole } = useRoute().query
-  const [version, setVersion] = useState(0)
-  const live = useLive<TimelineResponse>("timeline", { workflow, id, from, whole }, REFRESH_MS, version)
+  const [refreshCount, setRefreshCount] = useState(0)
+  const live = useLive<TimelineResponse>("timeline", { workflow, id, from, whole }, REFRESH_MS, refreshCount)
   const name = live.data?.key || id
   const makeAction = (path: string) => async (): Promise<void> => {
     await request(path, { body: { workflow, id } })
-    setVersion((previous) => previous + 1)
+    setRefreshCount((previous) => previous + 1)
   }
   return (
     <section class="execution">

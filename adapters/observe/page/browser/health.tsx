@@ -1,4 +1,7 @@
-/** The health banner: one coloured line, with the problems and their advice below it. */
+/**
+ * The banner that shows the cluster's health as one coloured line. Below it are the current problems, with advice for
+ * each.
+ */
 import type { ClusterHealth, OverviewResponse } from "../../responses.ts"
 import { countOf } from "./format.ts"
 import type { Live } from "./live.ts"
@@ -7,17 +10,17 @@ import { NodeLink } from "./parts.tsx"
 
 const SYMBOLS: Readonly<Record<ClusterHealth["level"], string>> = { ok: "✓", warning: "!", critical: "✕" }
 
-const MAX_NODES = 8
+const MAX_LISTED_NODES = 8
 
-const NodesToLookAt = ({ nodes }: { readonly nodes: ReadonlyArray<NodeSummary> }) => (
+const UnhealthyNodes = ({ nodes }: { readonly nodes: ReadonlyArray<NodeSummary> }) => (
   <>
-    Look at {nodes.slice(0, MAX_NODES).map(({ node: { node }, status }, index) => (
+    Look at {nodes.slice(0, MAX_LISTED_NODES).map(({ node: { node }, status }, index) => (
       <span key={node}>
         {index === 0 ? "" : ", "}
         <NodeLink node={node} /> ({status})
       </span>
     ))}
-    {nodes.length > MAX_NODES ? ` and ${countOf(nodes.length - MAX_NODES, "more node")}` : null}
+    {nodes.length > MAX_LISTED_NODES ? ` and ${countOf(nodes.length - MAX_LISTED_NODES, "more node")}` : null}
   </>
 )
 
@@ -32,7 +35,7 @@ export const Health = ({ live: { data, error } }: { readonly live: Live<Overview
       <p role="status">
         <span aria-hidden="true">{SYMBOLS[level]}</span>{" "}
         {nodes.length === 0 ? text : reportedLevel === "ok" ? "" : `${text}. `}
-        {nodes.length === 0 ? null : <NodesToLookAt nodes={nodes} />}
+        {nodes.length === 0 ? null : <UnhealthyNodes nodes={nodes} />}
       </p>
       {findings.length === 0 ? null : (
         <details>

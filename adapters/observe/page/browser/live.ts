@@ -2,12 +2,15 @@
 import { useEffect, useState } from "preact/hooks"
 import { messageOf, type Parameters, request, TokenNeeded, withQuery } from "./requests.ts"
 
+/** The state of a request that a hook repeats, with the latest data and the latest error. */
 export interface Live<A> {
   /**
    * The latest data. After an error or a change of the parameters, the previous data remain until a request succeeds.
    */
   readonly data?: A
-  /** Whether the data belong to earlier parameters. */
+  /**
+   * Whether `data` was fetched before the request's parameters last changed, and so doesn't match the current request.
+   */
   readonly isStale?: boolean
   readonly error?: string
   readonly needsToken?: boolean
@@ -40,8 +43,8 @@ const whileVisible = (start: (signal: AbortSignal) => void): () => void => {
 
 type ResponseReader<A> = (response: Response, publish: (data: A) => void) => Promise<void>
 
-/** Repeats a request, with a pause of `pauseMs` after each response has ended. */
-const useRequests = <A>(url: string, pauseMs: number, version: number, receive: ResponseReader<A>): Live<A> => {
+/** Requests `url` repeatedly while the tab is visible, and pauses for `pauseMs` after each response has been read. */
+const useRequests = <A>(url: string, pauseMs: number, refreshCount: number, receive: ResponseReader<A>): Live<A> => {
   const [{ dataUrl, ...live }, setLive] = useState<Live<A> & { readonly dataUrl?: string }>({})
   useEffect(() =>
     whileVisible(async (signal) => {
@@ -61,16 +64,18 @@ const useRequests = <A>(url: string, pauseMs: number, version: number, receive: 
         }
         await new Promise((resolve) => setTimeout(resolve, pauseMs))
       }
-    }), [url, pauseMs, version])
+    }), [url, pauseMs, refreshCount])
   return { ...live, isStale: dataUrl !== url }
 }
 
-/** Polls the JSON of an endpoint. Changing `version` triggers a request immediately. */
-export const useLive = <A>(path: string, parameters: Parameters, pauseMs: number, version = 0): Live<A> =>
+/**
+ * Polls an endpoint, and returns its latest JSON response. A change of `refreshCount` triggers a request immediately.
+ */
+export const useLive = <A>(path: string, parameters: Parameters, pauseMs: number, refreshCount = 0): Live<A> =>
   useRequests<A>(
     withQuery(path, parameters),
     pauseMs,
-    version,
+    refreshCount,
     async (response, publish) => publish(await response.json())
   )
 

@@ -20,10 +20,10 @@ const REFRESH_MS = 3000
 
 const VIEWS = { "": "Overview", messages: "Messages", processes: "Processes", workflows: "Workflows", events: "Events" }
 
-/** The navigation tab that is highlighted for each view that has no tab of its own. */
+/** Maps each dashboard page that has no navigation tab of its own to the tab that is highlighted for it. */
 const PARENT_TABS: Readonly<Record<string, string>> = { node: "", process: "processes", execution: "workflows" }
 
-const viewOf = (route: Route, { data: overview }: Live<OverviewResponse>): ComponentChild => {
+const renderPage = (route: Route, { data: overview }: Live<OverviewResponse>): ComponentChild => {
   const [view = "", firstSegment = "", secondSegment = ""] = route.path
   const minutes = minutesOf(route)
   if (view === "messages") return <Messages minutes={minutes} />
@@ -57,8 +57,8 @@ const TokenForm = ({ onToken }: { readonly onToken: () => void }) => (
 )
 
 /**
- * Moves the focus to a newly opened view, so that screen readers announce it. During a search, the search field keeps
- * the focus.
+ * Moves the focus to a newly opened dashboard page, so that screen readers announce the page. On the page with search
+ * results, the search field keeps the focus.
  */
 const useFocus = (path: string): RefObject<HTMLElement> => {
   const main = useRef<HTMLElement>(null)
@@ -99,7 +99,7 @@ const App = ({ onToken }: { readonly onToken: () => void }) => {
       {overview.needsToken ? <TokenForm onToken={onToken} /> : (
         <>
           <Health live={overview} />
-          <main ref={main} tabIndex={-1}>{viewOf(route, overview)}</main>
+          <main ref={main} tabIndex={-1}>{renderPage(route, overview)}</main>
         </>
       )}
     </>
@@ -108,8 +108,8 @@ const App = ({ onToken }: { readonly onToken: () => void }) => {
 
 /** Remounts the app after the user has entered a token. */
 const Root = () => {
-  const [version, setVersion] = useState(0)
-  return <App key={version} onToken={() => setVersion(version + 1)} />
+  const [mountKey, setMountKey] = useState(0)
+  return <App key={mountKey} onToken={() => setMountKey(mountKey + 1)} />
 }
 
 render(<Root />, document.body)

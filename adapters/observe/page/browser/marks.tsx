@@ -1,4 +1,4 @@
-/** Marks on the charts for the times at which nodes joined, left or died. */
+/** Draws vertical lines ("marks") on the charts at the times when nodes joined, left or died. */
 import type uPlot from "uplot"
 import type { HappenedEvent, HappenedResponse } from "../../responses.ts"
 import { formatTime } from "./format.ts"
@@ -14,7 +14,7 @@ const MARK_STYLES: Readonly<Record<string, { readonly symbol: string; readonly c
 }
 
 const REFRESH_MS = 5000
-/** The legend lists this many of the latest marks. */
+/** The maximum number of node events (joins, departures and deaths) that the legend below the charts lists. */
 const MAX_LEGEND_ENTRIES = 6
 const NO_MARKS: Marks = []
 
@@ -24,7 +24,10 @@ export const useMarks = (): Marks =>
 
 export const colorOf = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name)
 
-/** Draws a dashed line for each mark. An event after the last value is drawn at the right edge. */
+/**
+ * Draws a dashed vertical line on a chart for each node event. An event that is newer than the chart's last value is
+ * drawn at the right edge.
+ */
 export const drawMarks = (plot: uPlot, marks: Marks): void => {
   const { bbox: { height, left, top, width }, ctx } = plot
   ctx.save()

@@ -1,4 +1,7 @@
-/** The view of call durations by message, which also shows the slowest phase of each message. */
+/**
+ * The dashboard page that shows how long calls take for each type of message, and in which phase they spend the most
+ * time.
+ */
 import type { MessagesResponse } from "../../responses.ts"
 import { countOf, formatMs, formatNumber } from "./format.ts"
 import { useLive } from "./live.ts"
@@ -69,9 +72,9 @@ const columns: ReadonlyArray<Column<Message>> = [
     label: "Slowest on",
     isText: true,
     isMinor: true,
-    value: (message) => slowestOf(message)?.node ?? "",
+    value: (message) => slowestNodeOf(message)?.node ?? "",
     render: (message) => {
-      const slowest = slowestOf(message)
+      const slowest = slowestNodeOf(message)
       return slowest === undefined ? null : (
         <>
           <NodeLink {...slowest} /> <small>{formatMs(slowest.p99)}</small>
@@ -81,9 +84,12 @@ const columns: ReadonlyArray<Column<Message>> = [
   }
 ]
 
-const slowestOf = ({ nodes }: Message) => nodes.toSorted((a, b) => b.p99 - a.p99)[0]
+const slowestNodeOf = ({ nodes }: Message) => nodes.toSorted((a, b) => b.p99 - a.p99)[0]
 
-/** Restricts messages to the calls that one node has handled. */
+/**
+ * Replaces the cluster-wide statistics of each message type with those of the node `id`. Omits the message types that
+ * the node has not handled.
+ */
 const restrictToNode = (messages: ReadonlyArray<Message>, id: string): ReadonlyArray<Message> =>
   messages.flatMap((message) => {
     const nodeTimes = message.nodes.find(({ node }) => node === id)

@@ -1,4 +1,7 @@
-/** The view of one node, with its charts, its slowest messages and processes, and buttons to cordon and drain it. */
+/**
+ * The dashboard page for one node, with its charts, its slowest messages and processes, and buttons to cordon and drain
+ * it.
+ */
 import type { DrainProgress } from "../../../../src/Handoff.ts"
 import type { Condition, Conditions } from "../../../../src/services/inspection/conditions.ts"
 import type { OverviewResponse } from "../../responses.ts"

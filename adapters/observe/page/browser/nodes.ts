@@ -4,10 +4,14 @@ import { compareNames } from "../../../../src/util/compareNames.ts"
 import { mapSeries, type Values } from "./series.ts"
 
 const RECENT_MS = 60_000
-/** A node counts as slow if its p99 exceeds both this multiple of the median node's p99, and `SLOW_MS`. */
+/**
+ * A node counts as slow if its p99 latency exceeds both `SLOW_MS` and this multiple of the median p99 latency of all
+ * nodes.
+ */
 const SLOW_FACTOR = 3
 const SLOW_MS = 50
-const BLOCKED_MS = 250
+/** A node counts as overloaded if its event loop typically lags by more than this. */
+const OVERLOADED_LAG_MS = 250
 
 export type Level = "ok" | "warning" | "critical" | "unknown"
 
@@ -16,7 +20,7 @@ export interface NodeSummary {
   readonly level: Level
   /** The status that the operator sees, such as "alive", "dead" or "slow". */
   readonly status: string
-  /** The medians of the last minute, which a single slow call can't distort. */
+  /** The median of each metric over the last minute. Medians are used because a single slow call can't distort them. */
   readonly recent: Readonly<Record<keyof Series, number | null>>
 }
 
@@ -25,20 +29,23 @@ const medianOf = (values: Values): number | null => {
   return knownValues[knownValues.length >> 1] ?? null
 }
 
-/** Returns the median only if most values are known, so that a node that is still warming up isn't marked as slow. */
+/**
+ * Returns the median of a metric, or `null` unless more than half of its values are known. A node that has just started
+ * is thus not marked as slow because of a few values.
+ */
 const reliableMedianOf = (values: Values): number | null =>
   values.filter((value) => value !== null).length > values.length / 2 ? medianOf(values) : null
 
 const levelAndStatusOf = (
   { cordoned, isSilent, status }: OverviewNode,
   { lag, p99 }: NodeSummary["recent"],
-  slowMs: number
+  slowThresholdMs: number
 ): readonly [Level, string] => {
   if (status === "dead") return ["critical", "dead"]
   if (status !== "alive") return ["warning", status]
   if (isSilent) return ["unknown", "no data"]
-  if (lag !== null && lag > BLOCKED_MS) return ["warning", "overloaded"]
-  if (p99 !== null && p99 > slowMs) return ["warning", "slow"]
+  if (lag !== null && lag > OVERLOADED_LAG_MS) return ["warning", "overloaded"]
+  if (p99 !== null && p99 > slowThresholdMs) return ["warning", "slow"]
   return ["ok", cordoned ? "cordoned" : "alive"]
 }
 
@@ -49,10 +56,10 @@ export const summarise = ({ everyMs, nodes }: OverviewResponse): ReadonlyArray<N
   const pointCount = Math.max(1, Math.round(RECENT_MS / everyMs))
   const recentSeries = nodes.map(({ series }) => mapSeries(series, (values) => values.slice(-pointCount)))
   const recentMedians = recentSeries.map((series) => mapSeries(series, medianOf))
-  const slowMs = Math.max(SLOW_MS, (medianOf(recentMedians.map(({ p99 }) => p99)) ?? 0) * SLOW_FACTOR)
+  const slowThresholdMs = Math.max(SLOW_MS, (medianOf(recentMedians.map(({ p99 }) => p99)) ?? 0) * SLOW_FACTOR)
   return nodes.map((node, index) => {
     const recent = recentMedians[index]!
-    const [level, status] = levelAndStatusOf(node, mapSeries(recentSeries[index]!, reliableMedianOf), slowMs)
+    const [level, status] = levelAndStatusOf(node, mapSeries(recentSeries[index]!, reliableMedianOf), slowThresholdMs)
     return { node, level, status, recent }
   }).sort((a, b) => LEVEL_ORDER[a.level] - LEVEL_ORDER[b.level] || compareNames(a.node.node, b.node.node))
 }

@@ -1,4 +1,4 @@
-/** Small elements that several views use. */
+/** Small components that several dashboard pages use. */
 import type { ComponentChildren } from "preact"
 import { formatDay, formatPrecise, formatTime } from "./format.ts"
 import type { Live } from "./live.ts"
@@ -17,7 +17,7 @@ export const ProcessLink = ({ class: className, name, sworm }: ProcessLinkProps)
   <a class={className} href={processHref(sworm, name)}>{name}</a>
 )
 
-/** A status with its colour. */
+/** Renders a status label in the colour of its severity level. */
 export const Status = ({ children, level }: { readonly level: Level; readonly children: ComponentChildren }) => (
   <span class={`status ${level}`}>{children}</span>
 )

@@ -1,4 +1,4 @@
-/** The view of one process: where it runs and why, its history, and its current work. */
+/** The dashboard page for one process: where the process runs and why, its history, and its current work. */
 import type { Details } from "../../../../src/services/inspection/details.ts"
 import type { Explanation } from "../../../../src/Supervisor.ts"
 import { compareNames } from "../../../../src/util/compareNames.ts"
@@ -131,8 +131,8 @@ const Actions = (
 }
 
 export const Process = ({ name, sworm }: ProcessAddress) => {
-  const [version, setVersion] = useState(0)
-  const live = useLive<ProcessReport>("why", { sworm, name }, REFRESH_MS, version)
+  const [refreshCount, setRefreshCount] = useState(0)
+  const live = useLive<ProcessReport>("why", { sworm, name }, REFRESH_MS, refreshCount)
   return (
     <section aria-labelledby="process">
       <header>
@@ -158,9 +158,14 @@ export const Process = ({ name, sworm }: ProcessAddress) => {
             <p>
               <strong>Why there?</strong> {report.why}
             </p>
-            {report.holder === undefined
-              ? null
-              : <Actions {...report} name={name} sworm={sworm} onDone={() => setVersion((previous) => previous + 1)} />}
+            {report.holder === undefined ? null : (
+              <Actions
+                {...report}
+                name={name}
+                sworm={sworm}
+                onDone={() => setRefreshCount((previous) => previous + 1)}
+              />
+            )}
             {report.sends === undefined ? null : <Sends {...report.sends} />}
             <div class="columns">
               <div hidden={report.history.length === 0}>

@@ -1,9 +1,9 @@
-/** Requests to the node that serves the page, with the token that its user has entered. */
+/** Sends HTTP requests to the node that serves the dashboard, with the access token that the user has entered. */
 
 const TOKEN_KEY = "sworm token"
 let token = sessionStorage.getItem(TOKEN_KEY) ?? ""
 
-/** Stores the token for the lifetime of this tab. */
+/** Stores the access token in `sessionStorage`, where it lasts until the browser tab is closed. */
 export const setToken = (newToken: string): void => {
   token = newToken
   sessionStorage.setItem(TOKEN_KEY, newToken)
@@ -21,7 +21,10 @@ interface Options {
   readonly signal?: AbortSignal
 }
 
-/** Sends a request. Fails with the reason that the node gives. */
+/**
+ * Sends an HTTP request to the node. If the status is not a success, throws an error with the message from the
+ * response.
+ */
 export const request = async (path: string, { body, signal }: Options = {}): Promise<Response> => {
   const headers: Record<string, string> = token === "" ? {} : { authorization: `Bearer ${token}` }
   if (body !== undefined) headers["content-type"] = "application/json"

@@ -9,8 +9,8 @@ import { hrefOf, navigate, processHref, useRoute } from "./routing.ts"
 
 const REFRESH_MS = 5000
 const PAGE_SIZE = 100
-/** The node stops counting matches at this number. */
-const MAX_COUNTED = 1000
+/** The node that runs a search stops counting the matching names at this number, so the real total may be higher. */
+const MAX_COUNTED_MATCHES = 1000
 const RESULTS_ID = "results"
 
 const resultLinks = (): ReadonlyArray<HTMLAnchorElement> => [
@@ -65,8 +65,11 @@ export const SearchField = () => {
   )
 }
 
-/** Moves the focus through the results, and from the first one back to the search field. */
-const onArrow = (event: TargetedKeyboardEvent<HTMLElement>): void => {
+/**
+ * Handles the arrow keys in the list of search results. ArrowUp on the first result moves the focus back to the search
+ * field.
+ */
+const onArrowKey = (event: TargetedKeyboardEvent<HTMLElement>): void => {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
   if (step === undefined) return
   event.preventDefault()
@@ -81,7 +84,10 @@ interface Query {
   readonly sworm: string
 }
 
-/** Lists the sleeping processes, whose names only the store has. The store can search only by prefix. */
+/**
+ * Lists the sleeping processes whose names begin with `text`. Their names exist only in the store, which can search
+ * only by prefix.
+ */
 const SleepingProcesses = ({ sworm, text }: Query) => {
   const live = useLive<StoredResponse>("stored", { sworm, prefix: text, limit: PAGE_SIZE }, REFRESH_MS)
   const names = live.data?.names.filter(({ isAsleep }) => isAsleep) ?? []
@@ -105,7 +111,7 @@ const Results = ({ isPartial, matches, names }: FindResponse) => (
   <>
     <p class="hint" role="status">
       {matches === 0 ? "No process in memory has such a name" : countOf(matches, "process", "processes")}
-      {matches === MAX_COUNTED ? " or more" : ""}
+      {matches === MAX_COUNTED_MATCHES ? " or more" : ""}
       {matches > names.length ? `, the first ${names.length} are shown` : ""}
       {isPartial ? ". There are too many names to search all of them: type the whole name" : ""}
     </p>
@@ -119,7 +125,7 @@ const Results = ({ isPartial, matches, names }: FindResponse) => (
           <th scope="col">Node</th>
         </tr>
       </thead>
-      <tbody id={RESULTS_ID} onKeyDown={onArrow}>
+      <tbody id={RESULTS_ID} onKeyDown={onArrowKey}>
         {names.map(({ name, node, sworm, type }) => (
           <tr key={JSON.stringify([sworm, name])}>
             <td>

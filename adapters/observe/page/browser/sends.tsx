@@ -1,4 +1,7 @@
-/** Shows the pending sends of a process, and the senders from which the process has recorded sends. */
+/**
+ * Shows the sends of a process that have not been confirmed yet, and the other processes from which it has received
+ * sends.
+ */
 import type { SendsSummary, SendSummary } from "../../../../src/services/inspection/pendingSends.ts"
 import { countOf, formatMs } from "./format.ts"
 import { ProcessLink } from "./parts.tsx"

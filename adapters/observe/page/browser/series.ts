@@ -1,9 +1,12 @@
-/** Columns of values over time. */
+/**
+ * Helpers for time series. A `Series` has one column (an array of values over time) for each metric, with `null` for
+ * unknown values.
+ */
 import type { Series } from "../../responses.ts"
 
 export type Values = ReadonlyArray<number | null>
 
-/** Applies a function to each column of a series. */
+/** Applies a function to the array of values of each metric in a `Series`. */
 export const mapSeries = <A>(series: Series, map: (values: Values) => A): Readonly<Record<keyof Series, A>> => {
   const columns = Object.entries(series) as ReadonlyArray<[keyof Series, Values]>
   return Object.fromEntries(columns.map(([name, values]) => [name, map(values)])) as Record<keyof Series, A>

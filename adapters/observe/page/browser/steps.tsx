@@ -1,4 +1,4 @@
-/** The steps of an execution on an axis of time, with a bar for each attempt. */
+/** Shows the steps of a workflow's execution on a time axis, with a bar for each attempt of a step. */
 import type { ShownValue, TimelineStep } from "../../../workflow/timelineSchema.ts"
 import { countOf, formatDuration, formatPrecise } from "./format.ts"
 import { Time } from "./parts.tsx"
@@ -72,7 +72,7 @@ interface TimeAxis {
   readonly nowMs: number
 }
 
-const endOf = ({ endMs, outcome, startMs }: TimelineStep["lastAttempts"][number], nowMs: number): number =>
+const endTimeOf = ({ endMs, outcome, startMs }: TimelineStep["lastAttempts"][number], nowMs: number): number =>
   Math.max(startMs, endMs ?? (outcome === "abandoned" ? startMs : nowMs))
 
 const Step = (
@@ -86,19 +86,21 @@ const Step = (
       <span class={`outcome ${outcome}`}>{outcome}</span>
       <span class="track">
         {lastAttempts.map((attempt, index) => {
-          const tookMs = endOf(attempt, nowMs) - attempt.startMs
+          const durationMs = endTimeOf(attempt, nowMs) - attempt.startMs
           return (
             <i
               key={index}
               class={attempt.outcome}
-              style={{ left: percentOfAxis(attempt.startMs - fromMs), width: percentOfAxis(tookMs) }}
-              title={`${formatPrecise(attempt.startMs)}: ${attempt.outcome}, ${formatDuration(tookMs)}`}
+              style={{ left: percentOfAxis(attempt.startMs - fromMs), width: percentOfAxis(durationMs) }}
+              title={`${formatPrecise(attempt.startMs)}: ${attempt.outcome}, ${formatDuration(durationMs)}`}
             />
           )
         })}
       </span>
       <span class="took number" title={isEstimated ? "Counted from the step before it" : undefined}>
-        {outcome === "abandoned" ? null : `${isEstimated ? "≈ " : ""}${formatDuration(endOf(step, nowMs) - startMs)}`}
+        {outcome === "abandoned"
+          ? null
+          : `${isEstimated ? "≈ " : ""}${formatDuration(endTimeOf(step, nowMs) - startMs)}`}
       </span>
     </>
   )
@@ -125,7 +127,7 @@ const Step = (
 export const Steps = ({ nowMs, steps }: { readonly steps: ReadonlyArray<TimelineStep>; readonly nowMs: number }) => {
   if (steps.length === 0) return <p class="empty">No steps</p>
   const fromMs = steps[0]!.startMs
-  const lengthMs = Math.max(1, ...steps.map((step) => endOf(step, nowMs) - fromMs))
+  const lengthMs = Math.max(1, ...steps.map((step) => endTimeOf(step, nowMs) - fromMs))
   return (
     <>
       <div class="step axis">

@@ -38,7 +38,7 @@ interface TableProps<Row> {
   readonly columns: ReadonlyArray<Column<Row>>
   readonly rows: ReadonlyArray<Row>
   readonly keyOf: (row: Row) => string
-  /** The order until the user chooses another. Default: the order of `rows`. */
+  /** The initial sort order: a column's id, with a leading "-" for descending order. Default: the order of `rows`. */
   readonly sort?: string
   /** The content that replaces the table if there are no rows. */
   readonly empty: ComponentChildren

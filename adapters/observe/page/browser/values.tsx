@@ -16,7 +16,7 @@ export const formatJson = (value: unknown): string => {
   return line.length <= MAX_ONE_LINE_LENGTH ? line : text
 }
 
-const rangeOf = (from: number, size: number, count: number): string =>
+const formatRange = (from: number, size: number, count: number): string =>
   `${formatNumber(Math.min(from + 1, count))}–${formatNumber(Math.min(from + size, count))} of ${formatNumber(count)}`
 
 /** Renders preformatted text, and paginates it if it is long. */
@@ -33,7 +33,7 @@ export const Code = ({ text }: { readonly text: string }) => {
           <button type="button" disabled={from === 0} onClick={() => setChosenOffset(from - LINES_PER_PAGE)}>
             Previous
           </button>
-          <span class="hint">Lines {rangeOf(from, LINES_PER_PAGE, lines.length)}</span>
+          <span class="hint">Lines {formatRange(from, LINES_PER_PAGE, lines.length)}</span>
           <button type="button" disabled={next >= lines.length} onClick={() => setChosenOffset(next)}>Next</button>
         </p>
       )}
@@ -41,7 +41,10 @@ export const Code = ({ text }: { readonly text: string }) => {
   )
 }
 
-/** Renders the links to the previous and the next page. The URL's parameter `from` has the current offset. */
+/**
+ * Renders the links to the previous and the next page of a list. The URL's query parameter `from` holds the offset of
+ * the current page.
+ */
 export const Pages = ({ count, size }: { readonly count: number; readonly size: number }) => {
   const { path, query } = useRoute()
   const from = Number(query["from"] ?? 0)
@@ -49,7 +52,7 @@ export const Pages = ({ count, size }: { readonly count: number; readonly size: 
   return from === 0 && count <= size ? null : (
     <p class="pages">
       <span>{from === 0 ? null : <a href={hrefAt(from - size)}>Previous page</a>}</span>
-      <span class="hint">{rangeOf(from, size, count)}</span>
+      <span class="hint">{formatRange(from, size, count)}</span>
       <span>{from + size >= count ? null : <a href={hrefAt(from + size)}>Next page</a>}</span>
     </p>
   )

@@ -1,4 +1,4 @@
-/** The view of workflows, with the number of executions by status and a list of the newest executions. */
+/** The dashboard page for workflows, with the number of executions by status and a list of the newest executions. */
 import type { ExecutionsResponse, NewestResponse } from "../../responses.ts"
 import { formatNumber } from "./format.ts"
 import { useLive } from "./live.ts"
@@ -71,7 +71,8 @@ const ExecutionTable = ({ executions, next, workflow }: WorkflowProps & Executio
 )
 
 /**
- * Lists all executions in the order of their ids. This list is read from the store, since memory has only the newest.
+ * Lists all executions of a workflow in the order of their ids. The node reads this list from the store, because it
+ * keeps only the newest executions in memory.
  */
 const ExecutionsById = ({ workflow }: WorkflowProps) => {
   const { path, query: { after, status } } = useRoute()
@@ -90,7 +91,7 @@ const ExecutionsById = ({ workflow }: WorkflowProps) => {
   )
 }
 
-const countWith = (counts: NewestResponse["counts"], status: string | undefined): number =>
+const countWithStatus = (counts: NewestResponse["counts"], status: string | undefined): number =>
   status === undefined ? Object.values(counts).reduce((a, b) => a + b) : counts[status as ExecutionStatus]
 
 const Counts = ({ counts }: Pick<NewestResponse, "counts">) => {
@@ -98,7 +99,7 @@ const Counts = ({ counts }: Pick<NewestResponse, "counts">) => {
   return (
     <nav class="counts" aria-label="Status">
       {[[undefined, "ok"], ...Object.entries(LEVELS)].map(([status, level]) => {
-        const count = countWith(counts, status)
+        const count = countWithStatus(counts, status)
         return (
           <a
             key={status}
@@ -126,7 +127,7 @@ const Executions = ({ workflow }: WorkflowProps) => {
             <>
               <ExecutionTable workflow={workflow} executions={executions} />
               <Pages count={listed} size={pageSize} />
-              {listed >= countWith(counts, status) ? null : (
+              {listed >= countWithStatus(counts, status) ? null : (
                 <p class="empty">
                   These are the newest. <a href={hrefOf(path, { status, order: "id" })}>List all by id</a>
                 </p>
