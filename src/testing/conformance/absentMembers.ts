@@ -4,18 +4,18 @@ import * as Placement from "../../Placement.ts"
 import { callFails, check, equal, eventuallyEqual, fails, forkNow, show } from "./check.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Journal, journals } from "./journals.ts"
-import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalStage.ts"
-import { countOf, group, Probe, probes } from "./probes.ts"
+import { Journal, makeJournalSworm } from "./journals.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalFixture.ts"
+import { countOf, group, makeProbeSworm, Probe } from "./probes.ts"
 
 const GROUP = "absent members"
 const define = group(GROUP)
-const defineDurable = groupWithJournals(GROUP, journals("Members", { names: "durable" }), { needsStores: true })
+const defineDurable = groupWithJournals(GROUP, makeJournalSworm("Members", { names: "durable" }), { needsStores: true })
 
 /**
  * A sworm that places a name such as `x@b,c` only on node b or c. The process waits while neither node hosts the sworm.
  */
-const PinnedSworm = probes("PinnedMembers", {
+const PinnedSworm = makeProbeSworm("PinnedMembers", {
   placement: Placement.make(
     "conformance/only",
     (name, candidates) => candidates.find(({ id }) => name.split("@")[1]!.includes(id))
@@ -25,9 +25,9 @@ const PinnedSworm = probes("PinnedMembers", {
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(3, "publish and multicall include a member that waits for a node, and members omits it", function* (
     [a, b, c],
-    stage
+    fixture
   ) {
-    const [client] = yield* stage.hostAll([a, b], PinnedSworm)
+    const [client] = yield* fixture.hostAll([a, b], PinnedSworm)
     const names = ["running@a", "waiting@b,c"]
     for (const name of names) {
       yield* client.register(name, Probe, { start: 0 })
@@ -44,26 +44,28 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const multicallFiber = yield* forkNow(
       client.multicall(Probe, "all", "Where", undefined, { timeout: FAILOVER_TIMEOUT_MS })
     )
-    yield* eventuallyEqual(countOf(stage, client, "running@a"), 1, "the running member has the message first")
-    yield* stage.host(c, PinnedSworm)
+    yield* eventuallyEqual(countOf(fixture, client, "running@a"), 1, "the running member has the message first")
+    yield* fixture.host(c, PinnedSworm)
     yield* equal(yield* Fiber.join(publishFiber), 2, "the number of recipients")
     const results = yield* Fiber.join(multicallFiber)
     yield* equal(results.map(({ exit }) => exit), [Exit.succeed("a"), Exit.succeed("c")], "the results of multicall")
-    yield* eventuallyEqual(countOf(stage, client, "waiting@b,c"), 1, "the other member has the message once it runs")
+    yield* eventuallyEqual(countOf(fixture, client, "waiting@b,c"), 1, "the other member has the message once it runs")
   }, { needs: ["reliable"] }),
 
   defineDurable(
     1,
     "multicall has a failure without a name if the store can't list the members",
-    function* ([a], stage) {
-      yield* stage.register(a, "running")
-      yield* stage.on(a).join("all", "running")
-      yield* stage.failLists
-      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: FAILOVER_TIMEOUT_MS })
+    function* ([a], fixture) {
+      yield* fixture.register(a, "running")
+      yield* fixture.on(a).join("all", "running")
+      yield* fixture.failNameListing
+      const results = yield* fixture.on(a).multicall(Journal, "all", "Read", undefined, {
+        timeout: FAILOVER_TIMEOUT_MS
+      })
       yield* check(results[0]?.exit._tag === "Success", `the running member is called: ${show(results)}`)
       // The remaining checks are skipped if processes never sleep and `multicall` has reported no failure. Such a
       // backend has all names in its registry, and can list a group's members without the store.
-      if (!stage.sleepingNames && results.length === 1) return
+      if (!fixture.sleepingNames && results.length === 1) return
       yield* equal(results.map(({ ref }) => ref.name), ["running", ""], "the names of the results")
       yield* fails(results[1]!.exit, { _tag: "CallError", code: "StoreUnavailable" }, "the last result")
     },

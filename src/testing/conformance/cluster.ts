@@ -44,7 +44,7 @@ export type CounterClient = ReturnType<typeof counterClient>
 const counterClient = (workers: WorkersClient, name: string) => workers.client(Counter, name)
 
 /** The options with which a case starts a further node. */
-export interface StartNode {
+export interface NodeSettings {
   /** Whether the node hosts `Workers`. Otherwise the node is only a client of that sworm. Default `true`. */
   readonly hosts?: boolean
 }
@@ -54,7 +54,7 @@ export interface TestCluster {
   /** Whether the network delivers every message between two live nodes. */
   readonly reliable: boolean
   /** Starts another node that joins the running ones, and waits until it is synced and all nodes see each other. */
-  readonly start: (id: string, options?: StartNode) => Effect.Effect<TestNode, unknown>
+  readonly start: (id: string, options?: NodeSettings) => Effect.Effect<TestNode, unknown>
   /** The running nodes. */
   readonly nodes: () => ReadonlyArray<TestNode>
   /** Retries an idempotent call that gets no response in time, if the network is unreliable. */
@@ -82,7 +82,7 @@ const makeCluster = (harness: Harness): Effect.Effect<TestCluster, never, Scope.
       Effect.forEach([...runningNodes.values()], ({ node }) => node.stop, { concurrency: "unbounded", discard: true })
     )
 
-    const startNode = (id: string, { hosts = true }: StartNode): Effect.Effect<RunningTestNode, unknown> =>
+    const startNode = (id: string, { hosts = true }: NodeSettings): Effect.Effect<RunningTestNode, unknown> =>
       Effect.gen(function* () {
         const backendScope = yield* Scope.make()
         const seeds = [...runningNodes.values()].map(({ backend }) => backend)
@@ -194,13 +194,16 @@ export interface CaseOptions {
 }
 
 /** The body of a conformance case: a generator function that yields effects, like the argument of `Effect.gen`. */
-export type CaseBody<Stage = TestCluster> = (nodes: Nodes, stage: Stage) => Effect.fn.Return<void, unknown, Scope.Scope>
+export type CaseBody<Fixture = TestCluster> = (
+  nodes: Nodes,
+  fixture: Fixture
+) => Effect.fn.Return<void, unknown, Scope.Scope>
 
 /** Defines a case that runs on the given number of nodes, which are named a, b, c and so on. */
-export type Define<Stage = TestCluster> = (
+export type Define<Fixture = TestCluster> = (
   nodes: number,
   name: string,
-  body: CaseBody<Stage>,
+  body: CaseBody<Fixture>,
   options?: CaseOptions
 ) => ConformanceCase
 

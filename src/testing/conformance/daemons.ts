@@ -46,28 +46,32 @@ const singletonLayer = (tracker: DaemonTracker, node: TestNode, work?: Effect.Ef
   Sworm.singleton("janitor", tracker.body(0, node.id, work), { backoff: Schedule.spaced("10 millis") })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
-  define(3, "a singleton runs on exactly one node, and on another when that one leaves", function* ([a, b, c], stage) {
-    const tracker = new DaemonTracker()
-    const nodes = [a, b, c]
-    for (const node of nodes) yield* stage.run(node, singletonLayer(tracker, node))
-    let remainingNodes: ReadonlyArray<TestNode> = nodes
-    while (remainingNodes.length > 0) {
-      yield* eventuallyThat(tracker.on(remainingNodes), (all) => all.length === 1, "one runs")
-      const [daemon] = yield* tracker.on(remainingNodes)
-      for (const node of remainingNodes) {
-        yield* eventuallyEqual(registeredOn(node, "singleton/janitor"), [daemon!], "registered")
+  define(
+    3,
+    "a singleton runs on exactly one node, and on another when that one leaves",
+    function* ([a, b, c], fixture) {
+      const tracker = new DaemonTracker()
+      const nodes = [a, b, c]
+      for (const node of nodes) yield* fixture.run(node, singletonLayer(tracker, node))
+      let remainingNodes: ReadonlyArray<TestNode> = nodes
+      while (remainingNodes.length > 0) {
+        yield* eventuallyThat(tracker.on(remainingNodes), (all) => all.length === 1, "one runs")
+        const [daemon] = yield* tracker.on(remainingNodes)
+        for (const node of remainingNodes) {
+          yield* eventuallyEqual(registeredOn(node, "singleton/janitor"), [daemon!], "registered")
+        }
+        const hostNode = remainingNodes.find(({ id }) => daemon!.endsWith(id))!
+        yield* hostNode.stop
+        yield* check(!tracker.active.has(daemon!), "it ended where its node has stopped")
+        remainingNodes = remainingNodes.filter((node) => node !== hostNode)
       }
-      const hostNode = remainingNodes.find(({ id }) => daemon!.endsWith(id))!
-      yield* hostNode.stop
-      yield* check(!tracker.active.has(daemon!), "it ended where its node has stopped")
-      remainingNodes = remainingNodes.filter((node) => node !== hostNode)
     }
-  }),
+  ),
 
-  define(3, "a singleton runs on another node when its own is killed", function* ([a, b, c], stage) {
+  define(3, "a singleton runs on another node when its own is killed", function* ([a, b, c], fixture) {
     const tracker = new DaemonTracker()
     const nodes = [a, b, c]
-    for (const node of nodes) yield* stage.run(node, singletonLayer(tracker, node))
+    for (const node of nodes) yield* fixture.run(node, singletonLayer(tracker, node))
     yield* eventuallyThat(
       Effect.forEach(nodes, (node) => registeredOn(node, "singleton/janitor")),
       (all) => all.every((found) => found.length === 1 && found[0] === all[0]![0]),
@@ -80,13 +84,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* eventuallyThat(tracker.on(remainingNodes), (all) => all.length === 1, "one runs")
   }, { needs: ["kill"] }),
 
-  define(2, "a singleton that fails or ends starts again", function* ([a, b], stage) {
+  define(2, "a singleton that fails or ends starts again", function* ([a, b], fixture) {
     const tracker = new DaemonTracker()
     let startCount = 0
     const work = Effect.suspend(() =>
       ++startCount > 6 ? Effect.never : startCount % 2 === 0 ? Effect.void : Effect.fail("no")
     )
-    for (const node of [a, b]) yield* stage.run(node, singletonLayer(tracker, node, work))
+    for (const node of [a, b]) yield* fixture.run(node, singletonLayer(tracker, node, work))
     yield* eventually(Effect.sync(() => startCount === 7), "it was begun seven times")
     yield* equal(tracker.active.size, 1, "it runs")
   }),
@@ -94,11 +98,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "a number of daemons run on different nodes, and all of them still run when a node leaves",
-    function* ([a, b, c], stage) {
+    function* ([a, b, c], fixture) {
       const tracker = new DaemonTracker()
       const nodes = [a, b, c]
       const poolLayer = Sworm.daemons("pool", { size: 3 }, ({ index, node }) => tracker.body(index, node))
-      for (const node of nodes) yield* stage.run(node, poolLayer)
+      for (const node of nodes) yield* fixture.run(node, poolLayer)
       const isSpread = (remainingNodes: ReadonlyArray<TestNode>, maxPerNode: number) =>
         Effect.map(tracker.on(remainingNodes), (all) => {
           const indexes = all.map((daemon) => daemon.split("@")[0])
@@ -117,10 +121,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   ),
 
-  define(3, "daemons of a killed node run on the others", function* ([a, b, c], stage) {
+  define(3, "daemons of a killed node run on the others", function* ([a, b, c], fixture) {
     const tracker = new DaemonTracker()
     const poolLayer = Sworm.daemons("pool", { size: 6 }, ({ index, node }) => tracker.body(index, node))
-    for (const node of [a, b, c]) yield* stage.run(node, poolLayer)
+    for (const node of [a, b, c]) yield* fixture.run(node, poolLayer)
     for (const node of [a, b, c]) {
       yield* eventuallyThat(tracker.on([node]), (all) => all.length === 2, `two run on ${node.id}`)
       yield* eventuallyThat(
@@ -137,13 +141,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     )
   }, { needs: ["kill"] }),
 
-  define(2, "a daemon on each node runs also on one that joins, and ends with its node", function* ([a, b], stage) {
+  define(2, "a daemon on each node runs also on one that joins, and ends with its node", function* ([a, b], fixture) {
     const tracker = new DaemonTracker()
     const daemonPerNode = Sworm.daemons("each", { size: "each node" }, ({ index, node }) => tracker.body(index, node))
-    for (const node of [a, b]) yield* stage.run(node, daemonPerNode)
+    for (const node of [a, b]) yield* fixture.run(node, daemonPerNode)
     yield* eventuallyEqual(tracker.on([a, b]), ["0@a", "0@b"], "those that run")
-    const c = yield* stage.cluster.start("c")
-    yield* stage.run(c, daemonPerNode)
+    const c = yield* fixture.cluster.start("c")
+    yield* fixture.run(c, daemonPerNode)
     yield* eventuallyEqual(tracker.on([a, b, c]), ["0@a", "0@b", "0@c"], "those that run")
     for (const node of [a, b, c]) {
       yield* eventuallyEqual(registeredOn(node, "daemons/each"), ["a@a", "b@b", "c@c"], "registered")

@@ -3,40 +3,45 @@ import { Effect, Exit, Option } from "effect"
 import { check, equal, eventuallyEqual, fails } from "./check.ts"
 import type { CaseBody } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Journal, journals } from "./journals.ts"
-import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalStage } from "./journalStage.ts"
+import { Journal, makeJournalSworm } from "./journals.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalFixture } from "./journalFixture.ts"
 
-const define = groupWithJournals("durable names", journals("Durable", { names: "durable" }), { needsStores: true })
+const define = groupWithJournals("durable names", makeJournalSworm("Durable", { names: "durable" }), {
+  needsStores: true
+})
 
 /**
  * Returns a case that kills or stops all nodes and starts new ones. The case then calls one durable process by its
  * name, one by its alias, and one through its group.
  */
-const makeRestartCase = (how: "kill" | "stop"): CaseBody<JournalStage> =>
-  function* ([a, b], stage) {
+const makeRestartCase = (how: "kill" | "stop"): CaseBody<JournalFixture> =>
+  function* ([a, b], fixture) {
     const names = ["called@a", "aliased@b", "member@b"]
     for (const name of names) {
-      yield* stage.on(a).register(name, Journal, { title: `title of ${name}` }, { metadata: { about: name } })
-      yield* stage.on(b).alias(`alias of ${name}`, name)
-      yield* stage.call(a, name, (journal) => journal.Join({ group: `group of ${name}` }))
-      yield* stage.write(a, name, "first")
-      yield* stage.write(b, name, "second")
+      yield* fixture.on(a).register(name, Journal, { title: `title of ${name}` }, { metadata: { about: name } })
+      yield* fixture.on(b).alias(`alias of ${name}`, name)
+      yield* fixture.call(a, name, (journal) => journal.Join({ group: `group of ${name}` }))
+      yield* fixture.write(a, name, "first")
+      yield* fixture.write(b, name, "second")
     }
-    const [x, y] = yield* stage.restart(how)
+    const [x, y] = yield* fixture.restart(how)
     const lines = ["first", "second"]
-    yield* equal(yield* stage.read(x, "called@a"), lines, "the state, by its name")
-    yield* equal(yield* stage.read(y, "alias of aliased@b"), lines, "the state, by its alias")
-    const results = yield* stage.on(y).multicall(Journal, "group of member@b", "Read", undefined, {
+    yield* equal(yield* fixture.read(x, "called@a"), lines, "the state, by its name")
+    yield* equal(yield* fixture.read(y, "alias of aliased@b"), lines, "the state, by its alias")
+    const results = yield* fixture.on(y).multicall(Journal, "group of member@b", "Read", undefined, {
       timeout: FAILOVER_TIMEOUT_MS
     })
     yield* equal(results.map(({ ref }) => ref.name), ["member@b"], "the members of its group")
-    if (stage.cluster.reliable) yield* equal(results[0]!.exit, Exit.succeed(lines), "the state, by its group")
+    if (fixture.cluster.reliable) yield* equal(results[0]!.exit, Exit.succeed(lines), "the state, by its group")
     for (const name of names) {
-      yield* equal(yield* stage.write(y, name, "first"), 1, "the answer to a repeated key")
-      yield* equal(yield* stage.write(x, name, "third"), 3, "the answer to a new key")
-      yield* equal(yield* stage.call(x, name, (journal) => journal.Title()), `title of ${name}`, "its args")
+      yield* equal(yield* fixture.write(y, name, "first"), 1, "the answer to a repeated key")
+      yield* equal(yield* fixture.write(x, name, "third"), 3, "the answer to a new key")
+      yield* equal(yield* fixture.call(x, name, (journal) => journal.Title()), `title of ${name}`, "its args")
       yield* eventuallyEqual(
-        Effect.map(stage.on(x).entry(name), Option.map(({ groups, metadata, names }) => ({ groups, metadata, names }))),
+        Effect.map(
+          fixture.on(x).entry(name),
+          Option.map(({ groups, metadata, names }) => ({ groups, metadata, names }))
+        ),
         Option.some({ groups: [`group of ${name}`], metadata: { about: name }, names: [name, `alias of ${name}`] }),
         "its entry"
       )
@@ -56,23 +61,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "timers of durable names fire after the crash of all nodes, without a call, and commit once",
-    function* ([a, b], stage) {
+    function* ([a, b], fixture) {
       // `hold` blocks the handlers of both timers, so that neither turn commits before the nodes are killed.
-      yield* stage.hold("waiting", [a, b])
-      const runningHold = yield* stage.hold("running", [a, b])
+      yield* fixture.hold("waiting", [a, b])
+      const runningHold = yield* fixture.hold("running", [a, b])
       for (const [line, millis] of [["running", 200], ["waiting", 1000]] as const) {
-        yield* stage.register(a, `${line}@a`)
-        yield* stage.call(a, `${line}@a`, (journal) => journal.NoteAfter({ line, millis }))
+        yield* fixture.register(a, `${line}@a`)
+        yield* fixture.call(a, `${line}@a`, (journal) => journal.NoteAfter({ line, millis }))
         yield* runningHold.reached
       }
-      const [x, y] = yield* stage.restart("kill")
-      for (const line of ["running", "waiting"]) yield* stage.diary.awaitCount("acquired", `${line}@a`, 2)
+      const [x, y] = yield* fixture.restart("kill")
+      for (const line of ["running", "waiting"]) yield* fixture.eventLog.awaitCount("acquired", `${line}@a`, 2)
       for (const line of ["running", "waiting"]) {
-        yield* stage.awaitLines(x, `${line}@a`, [line])
+        yield* fixture.awaitLines(x, `${line}@a`, [line])
         // A further timer appends the line "last". If the first timer had fired twice, its line would appear twice
         // before "last".
-        yield* stage.call(y, `${line}@a`, (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
-        yield* stage.awaitLines(y, `${line}@a`, [line, "last"])
+        yield* fixture.call(y, `${line}@a`, (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
+        yield* fixture.awaitLines(y, `${line}@a`, [line, "last"])
       }
     },
     { needs: ["kill"] }
@@ -81,26 +86,26 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "a durable name that has ended stays ended after the crash of all nodes, and its next registration starts afresh",
-    function* ([a, b], stage) {
+    function* ([a, b], fixture) {
       const names = ["unregistered@a", "stopped@b"]
       for (const name of [...names, "kept"]) {
-        yield* stage.register(a, name)
-        yield* stage.on(a).alias(`alias of ${name}`, name)
-        yield* stage.write(a, name, "first")
-        yield* stage.write(a, name, "second")
+        yield* fixture.register(a, name)
+        yield* fixture.on(a).alias(`alias of ${name}`, name)
+        yield* fixture.write(a, name, "first")
+        yield* fixture.write(a, name, "second")
       }
-      yield* stage.on(b).unregister("unregistered@a")
+      yield* fixture.on(b).unregister("unregistered@a")
       // `Close` deletes the process, so a retry of the call would fail. On an unreliable network, the call is therefore
       // made on the process's own node, where the response can't be lost.
-      yield* stage.call(stage.cluster.reliable ? a : b, "stopped@b", (journal) => journal.Close())
-      const [x, y] = yield* stage.restart("kill")
-      yield* equal(yield* stage.read(x, "kept"), ["first", "second"], "the name that has not ended")
+      yield* fixture.call(fixture.cluster.reliable ? a : b, "stopped@b", (journal) => journal.Close())
+      const [x, y] = yield* fixture.restart("kill")
+      yield* equal(yield* fixture.read(x, "kept"), ["first", "second"], "the name that has not ended")
       for (const name of names) {
-        yield* fails(stage.read(x, name), { reason: "NotRegistered" }, `a call to "${name}"`)
-        yield* fails(stage.read(y, `alias of ${name}`), { reason: "NotRegistered" }, "a call to its alias")
-        yield* equal(stage.diary.count("acquired", name), 1, "its starts")
-        yield* stage.register(y, name)
-        yield* equal(yield* stage.write(x, name, "second"), 1, "the answer to a key of the last registration")
+        yield* fails(fixture.read(x, name), { reason: "NotRegistered" }, `a call to "${name}"`)
+        yield* fails(fixture.read(y, `alias of ${name}`), { reason: "NotRegistered" }, "a call to its alias")
+        yield* equal(fixture.eventLog.count("acquired", name), 1, "its starts")
+        yield* fixture.register(y, name)
+        yield* equal(yield* fixture.write(x, name, "second"), 1, "the answer to a key of the last registration")
       }
     },
     { needs: ["kill"] }
@@ -109,21 +114,21 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "register of a durable name is NameTaken after the crash of all nodes, and ensure finds the process that was there",
-    function* ([a], stage) {
+    function* ([a], fixture) {
       const names = ["registered@a", "found@b", "ensured@a"]
       for (const name of names) {
-        yield* stage.register(a, name)
-        yield* stage.write(a, name, "first")
+        yield* fixture.register(a, name)
+        yield* fixture.write(a, name, "first")
       }
-      const [x, y] = yield* stage.restart("kill")
+      const [x, y] = yield* fixture.restart("kill")
       const args = { title: "another" }
-      yield* fails(stage.on(x).register("registered@a", Journal, args), { _tag: "NameTaken" }, "register")
-      yield* stage.on(y).whereisOrRegister("found@b", Journal, args)
-      const ensuredClient = stage.on(y).ensure(Journal, "ensured@a", args, { timeout: FAILOVER_TIMEOUT_MS })
-      yield* check((yield* stage.cluster.retry(ensuredClient.Read())).length === 1, "ensure finds the state")
+      yield* fails(fixture.on(x).register("registered@a", Journal, args), { _tag: "NameTaken" }, "register")
+      yield* fixture.on(y).whereisOrRegister("found@b", Journal, args)
+      const ensuredClient = fixture.on(y).ensure(Journal, "ensured@a", args, { timeout: FAILOVER_TIMEOUT_MS })
+      yield* check((yield* fixture.cluster.retry(ensuredClient.Read())).length === 1, "ensure finds the state")
       for (const name of names) {
-        yield* equal(yield* stage.call(x, name, (journal) => journal.Title()), name, "its args")
-        yield* equal(yield* stage.read(y, name), ["first"], "its state")
+        yield* equal(yield* fixture.call(x, name, (journal) => journal.Title()), name, "its args")
+        yield* equal(yield* fixture.read(y, name), ["first"], "its state")
       }
     },
     { needs: ["kill"] }

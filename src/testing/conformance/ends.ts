@@ -7,7 +7,7 @@ import * as Placement from "../../Placement.ts"
 import type { RegisterOptions } from "../../SwormClient.ts"
 import { equal, eventually } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { crash, group, Probe, probes, type ProbesClient, withRetries } from "./probes.ts"
+import { crash, group, makeProbeSworm, Probe, type ProbesClient, withRetries } from "./probes.ts"
 
 const define = group("ends")
 
@@ -15,7 +15,7 @@ const define = group("ends")
  * A sworm whose processes start on the node that registers them, and stay there. A case can thus choose the node on
  * which a deleted process's name is used next.
  */
-const LocalSworm = probes("Ending", { placement: Placement.preferLocal(), redistribution: "passive" })
+const LocalSworm = makeProbeSworm("Ending", { placement: Placement.preferLocal(), redistribution: "passive" })
 
 /**
  * Slows down the `stop` hook and the finalizer of a process, so that a faulty backend has time to start the next
@@ -65,8 +65,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     define(
       3,
       `the next copy of a process that ${how} starts when the last one has closed, on the same node or on another`,
-      function* ([a, b, c], stage) {
-        const [onA, onB, onC] = yield* stage.hostAll([a, b, c], LocalSworm, slowHooks)
+      function* ([a, b, c], fixture) {
+        const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], LocalSworm, slowHooks)
         // The case uses six names, because each name has a registrar (the node that decides its registrations), and the
         // registrars should be on different nodes.
         yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (nextClient, i) =>
@@ -74,15 +74,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
             const name = `${how} ${i}`
             yield* onA.register(name, Probe, { start: 1 }, options)
             yield* begin(onA, onB, name)
-            yield* stage.diary.awaitCount("stopping", name, 1)
+            yield* fixture.eventLog.awaitCount("stopping", name, 1)
             if (i > 2) yield* registerNext(nextClient, name)
-            const timeout = stage.cluster.reliable ? "20 seconds" : "3 seconds"
+            const timeout = fixture.cluster.reliable ? "20 seconds" : "3 seconds"
             const nextProcess = nextClient.ensure(Probe, name, { start: 2 }, { timeout })
-            yield* equal(yield* withRetries(stage, nextProcess.Get()), 2, `the state of the next "${name}"`)
+            yield* equal(yield* withRetries(fixture, nextProcess.Get()), 2, `the state of the next "${name}"`)
             yield* equal(
-              stage.diary.maxOpenInstances(name),
+              fixture.eventLog.maxOpenInstances(name),
               1,
-              `copies of "${name}" open at once: ${stage.diary.of(name)}`
+              `copies of "${name}" open at once: ${fixture.eventLog.of(name)}`
             )
           }), { concurrency: "unbounded", discard: true })
       }

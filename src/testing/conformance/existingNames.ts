@@ -7,13 +7,15 @@ import type { ListingQuery } from "../../SwormClient.ts"
 import { equal, eventuallyEqual, fails } from "./check.ts"
 import { group, numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Journal, journals } from "./journals.ts"
-import { groupWithJournals } from "./journalStage.ts"
+import { Journal, makeJournalSworm } from "./journals.ts"
+import { groupWithJournals } from "./journalFixture.ts"
 import { Counter, Echo } from "./sworms.ts"
 
 const GROUP = "existing names"
 const define = group(GROUP)
-const defineDurable = groupWithJournals(GROUP, journals("Existing", { names: "durable" }), { needsStores: true })
+const defineDurable = groupWithJournals(GROUP, makeJournalSworm("Existing", { names: "durable" }), {
+  needsStores: true
+})
 
 const UNAVAILABLE = { _tag: "Unavailable" }
 
@@ -103,19 +105,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* expectPages(names.slice(100, 200), { prefix: "m11" })
   }),
 
-  defineDurable(2, "exists and list see an idle durable name, and don't start its process", function* ([a, b], stage) {
-    yield* stage.on(a).register("idle", Journal, { title: "" }, { idleTimeout: "50 millis" })
-    yield* stage.on(a).adopt("adopted")
-    yield* stage.register(a, "running")
-    yield* stage.awaitIdle("idle")
-    const eventsBefore = [...stage.diary.of("idle")]
-    for (const node of [a, b]) {
-      const { exists, list } = stage.on(node)
-      if (node.registry.exists) yield* eventuallyEqual(exists("idle"), true, `exists on "${node.id}"`)
-      if (node.registry.list) {
-        yield* eventuallyEqual(namesIn(list()), ["adopted", "idle", "running"], `list on "${node.id}"`)
+  defineDurable(
+    2,
+    "exists and list see an idle durable name, and don't start its process",
+    function* ([a, b], fixture) {
+      yield* fixture.on(a).register("idle", Journal, { title: "" }, { idleTimeout: "50 millis" })
+      yield* fixture.on(a).adopt("adopted")
+      yield* fixture.register(a, "running")
+      yield* fixture.awaitIdle("idle")
+      const eventsBefore = [...fixture.eventLog.of("idle")]
+      for (const node of [a, b]) {
+        const { exists, list } = fixture.on(node)
+        if (node.registry.exists) yield* eventuallyEqual(exists("idle"), true, `exists on "${node.id}"`)
+        if (node.registry.list) {
+          yield* eventuallyEqual(namesIn(list()), ["adopted", "idle", "running"], `list on "${node.id}"`)
+        }
       }
+      yield* equal([...fixture.eventLog.of("idle")], eventsBefore, "the starts and ends of the idle process")
     }
-    yield* equal([...stage.diary.of("idle")], eventsBefore, "the starts and ends of the idle process")
-  })
+  )
 ]

@@ -2,15 +2,15 @@
 import { Effect, Exit, Option, Stream } from "effect"
 import { equal, eventually, eventuallyEqual, fails } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Journal, journals, Text } from "./journals.ts"
-import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalStage.ts"
+import { Journal, makeJournalSworm, Text } from "./journals.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals } from "./journalFixture.ts"
 
-const IdleSworm = journals("IdleJournals", { names: "durable", idleTimeout: "50 millis" })
+const IdleSworm = makeJournalSworm("IdleJournals", { names: "durable", idleTimeout: "50 millis" })
 /**
  * A sworm that keeps only one process active on each node. A process becomes passive only when another process starts
  * on its node, so a case can predict how often each process starts.
  */
-const OneResidentSworm = journals("CrowdedJournals", { names: "durable", maxResident: 1 })
+const OneResidentSworm = makeJournalSworm("CrowdedJournals", { names: "durable", maxResident: 1 })
 
 const define = groupWithJournals("idle names", IdleSworm, { needsStores: true })
 const defineWithOneResident = groupWithJournals("idle names", OneResidentSworm, { needsStores: true })
@@ -25,16 +25,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "an idle durable name is reached by a call, by its alias and by a follower, with its state and keyed answers",
-    function* ([a, b], stage) {
-      yield* stage.register(a, "idle@b")
-      yield* stage.on(a).alias("alias", "idle@b")
-      yield* stage.write(a, "idle@b", "first")
-      yield* stage.awaitIdle("idle@b")
-      yield* equal(yield* stage.write(a, "idle@b", "second"), 2, "the answer to a new key")
-      yield* stage.awaitIdle("idle@b")
-      yield* equal(yield* stage.write(b, "alias", "first"), 1, "the answer to a repeated key")
-      yield* stage.awaitIdle("idle@b")
-      const firstValue = yield* Stream.runHead(stage.on(a).follow(Text, "idle@b", { timeout: FAILOVER_TIMEOUT_MS }))
+    function* ([a, b], fixture) {
+      yield* fixture.register(a, "idle@b")
+      yield* fixture.on(a).alias("alias", "idle@b")
+      yield* fixture.write(a, "idle@b", "first")
+      yield* fixture.awaitIdle("idle@b")
+      yield* equal(yield* fixture.write(a, "idle@b", "second"), 2, "the answer to a new key")
+      yield* fixture.awaitIdle("idle@b")
+      yield* equal(yield* fixture.write(b, "alias", "first"), 1, "the answer to a repeated key")
+      yield* fixture.awaitIdle("idle@b")
+      const firstValue = yield* Stream.runHead(fixture.on(a).follow(Text, "idle@b", { timeout: FAILOVER_TIMEOUT_MS }))
       yield* equal(firstValue, Option.some(["first", "second"]), "what a follower sees")
     }
   ),
@@ -42,29 +42,31 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "idle durable names are reached by casts, in order, and by publish and multicall to their group",
-    function* ([a, b], stage) {
+    function* ([a, b], fixture) {
       const names = ["one@a", "two@b"]
-      const awaitAllIdle = Effect.forEach(names, (name) => stage.awaitIdle(name))
+      const awaitAllIdle = Effect.forEach(names, (name) => fixture.awaitIdle(name))
       for (const name of names) {
-        yield* stage.register(a, name)
-        yield* stage.call(a, name, (journal) => journal.Join({ group: "all" }))
+        yield* fixture.register(a, name)
+        yield* fixture.call(a, name, (journal) => journal.Join({ group: "all" }))
       }
       // The case counts how often the `Note` handler runs, because a call that reads the state would wake the
       // processes.
       let handledCount = 0
-      for (const line of ["cast 2", "published"]) stage.intercept(line, () => Effect.sync(() => void handledCount++))
+      for (const line of ["cast 2", "published"]) fixture.intercept(line, () => Effect.sync(() => void handledCount++))
       yield* awaitAllIdle
       for (const name of names) {
         for (const line of ["cast 1", "cast 2"]) {
-          yield* equal(yield* stage.on(a).cast(Journal, name, "Note", { line }), true, "whether the name exists")
+          yield* equal(yield* fixture.on(a).cast(Journal, name, "Note", { line }), true, "whether the name exists")
         }
       }
       yield* eventuallyEqual(Effect.sync(() => handledCount), 2, "the casts are handled")
       yield* awaitAllIdle
-      yield* equal(yield* stage.on(b).publish(Journal, "all", "Note", { line: "published" }), 2, "members reached")
+      yield* equal(yield* fixture.on(b).publish(Journal, "all", "Note", { line: "published" }), 2, "members reached")
       yield* eventuallyEqual(Effect.sync(() => handledCount), 4, "the published message is handled")
       yield* awaitAllIdle
-      const results = yield* stage.on(a).multicall(Journal, "all", "Read", undefined, { timeout: FAILOVER_TIMEOUT_MS })
+      const results = yield* fixture.on(a).multicall(Journal, "all", "Read", undefined, {
+        timeout: FAILOVER_TIMEOUT_MS
+      })
       yield* equal(
         results.map(({ exit, ref }) => [ref.name, exit]),
         names.map((name) => [name, Exit.succeed(["cast 1", "cast 2", "published"])]),
@@ -74,58 +76,62 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     { needs: ["reliable"] }
   ),
 
-  define(2, "an idle durable name is woken by its timer, whose turn commits once", function* ([a, b], stage) {
+  define(2, "an idle durable name is woken by its timer, whose turn commits once", function* ([a, b], fixture) {
     let hasFired = false
-    stage.intercept("due", () => Effect.sync(() => void (hasFired = true)))
-    yield* stage.register(a, "timed@b")
-    const millis = stage.sleepingNames ? DISTANT_TIMER_MS : 1000
-    yield* stage.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
+    fixture.intercept("due", () => Effect.sync(() => void (hasFired = true)))
+    yield* fixture.register(a, "timed@b")
+    const millis = fixture.sleepingNames ? DISTANT_TIMER_MS : 1000
+    yield* fixture.call(a, "timed@b", (journal) => journal.NoteAfter({ line: "due", millis }))
     // The case waits until the process is idle or the timer has fired. On a busy machine, the timer may become due
     // before the process has fallen asleep.
     const awaitFiring = eventually(Effect.sync(() => hasFired), "the timer fires")
-    yield* Effect.raceFirst(stage.awaitIdle("timed@b"), awaitFiring)
+    yield* Effect.raceFirst(fixture.awaitIdle("timed@b"), awaitFiring)
     yield* awaitFiring
-    yield* stage.awaitIdle("timed@b")
-    yield* stage.call(b, "timed@b", (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
-    yield* stage.awaitLines(a, "timed@b", ["due", "last"])
+    yield* fixture.awaitIdle("timed@b")
+    yield* fixture.call(b, "timed@b", (journal) => journal.NoteAfter({ line: "last", millis: 50 }))
+    yield* fixture.awaitLines(a, "timed@b", ["due", "last"])
   }, { slow: true }),
 
-  defineWithOneResident(3, "an idle durable name starts once when all nodes call it at once", function* (nodes, stage) {
-    const [a] = nodes
-    yield* stage.register(a, "wanted@b")
-    yield* stage.write(a, "wanted@b", "first")
-    yield* stage.register(a, "other@b")
-    yield* stage.awaitIdle("wanted@b")
-    const calls = nodes.flatMap((node) => [1, 2, 3].map((i) => ({ node, line: `${node.id}${i}` })))
-    const responses = yield* Effect.forEach(calls, ({ line, node }) => stage.write(node, "wanted@b", line), {
-      concurrency: "unbounded"
-    })
-    const lines = yield* stage.read(a, "wanted@b")
-    yield* equal(responses.map((count) => lines[count - 1]), calls.map(({ line }) => line), "the line of each answer")
-    yield* equal(lines.length, 1 + calls.length, "its lines")
-    yield* equal(stage.diary.of("wanted@b"), ["acquired@b", "released@b", "acquired@b"], "its starts and ends")
-  }),
+  defineWithOneResident(
+    3,
+    "an idle durable name starts once when all nodes call it at once",
+    function* (nodes, fixture) {
+      const [a] = nodes
+      yield* fixture.register(a, "wanted@b")
+      yield* fixture.write(a, "wanted@b", "first")
+      yield* fixture.register(a, "other@b")
+      yield* fixture.awaitIdle("wanted@b")
+      const calls = nodes.flatMap((node) => [1, 2, 3].map((i) => ({ node, line: `${node.id}${i}` })))
+      const responses = yield* Effect.forEach(calls, ({ line, node }) => fixture.write(node, "wanted@b", line), {
+        concurrency: "unbounded"
+      })
+      const lines = yield* fixture.read(a, "wanted@b")
+      yield* equal(responses.map((count) => lines[count - 1]), calls.map(({ line }) => line), "the line of each answer")
+      yield* equal(lines.length, 1 + calls.length, "its lines")
+      yield* equal(fixture.eventLog.of("wanted@b"), ["acquired@b", "released@b", "acquired@b"], "its starts and ends")
+    }
+  ),
 
-  define(2, "an idle durable name is taken, and can be changed and unregistered", function* ([a, b], stage) {
-    yield* stage.register(a, "idle@b")
-    yield* stage.write(a, "idle@b", "first")
-    yield* stage.awaitIdle("idle@b")
-    yield* fails(stage.register(a, "idle@b"), { _tag: "NameTaken" }, "register")
-    yield* stage.awaitIdle("idle@b")
-    yield* stage.on(a).setMetadata("idle@b", "changed")
-    yield* stage.awaitIdle("idle@b")
+  define(2, "an idle durable name is taken, and can be changed and unregistered", function* ([a, b], fixture) {
+    yield* fixture.register(a, "idle@b")
+    yield* fixture.write(a, "idle@b", "first")
+    yield* fixture.awaitIdle("idle@b")
+    yield* fails(fixture.register(a, "idle@b"), { _tag: "NameTaken" }, "register")
+    yield* fixture.awaitIdle("idle@b")
+    yield* fixture.on(a).setMetadata("idle@b", "changed")
+    yield* fixture.awaitIdle("idle@b")
     yield* eventuallyEqual(
       Effect.andThen(
-        stage.read(b, "idle@b"),
-        Effect.map(stage.on(b).entry("idle@b"), Option.map(({ metadata }) => metadata))
+        fixture.read(b, "idle@b"),
+        Effect.map(fixture.on(b).entry("idle@b"), Option.map(({ metadata }) => metadata))
       ),
       Option.some("changed"),
       "its metadata"
     )
-    yield* stage.awaitIdle("idle@b")
-    yield* stage.on(a).unregister("idle@b")
-    yield* fails(stage.read(a, "idle@b"), { reason: "NotRegistered" }, "a call after unregister")
-    yield* stage.register(b, "idle@b")
-    yield* equal(yield* stage.read(a, "idle@b"), [], "the state of the next registration")
+    yield* fixture.awaitIdle("idle@b")
+    yield* fixture.on(a).unregister("idle@b")
+    yield* fails(fixture.read(a, "idle@b"), { reason: "NotRegistered" }, "a call after unregister")
+    yield* fixture.register(b, "idle@b")
+    yield* equal(yield* fixture.read(a, "idle@b"), [], "the state of the next registration")
   })
 ]

@@ -9,7 +9,7 @@ import * as Sworm from "../../Sworm.ts"
 import type { SwormClient } from "../../SwormClient.ts"
 import * as View from "../../View.ts"
 import type { BackendServices } from "./Harness.ts"
-import { preferred } from "./probes.ts"
+import { preferredNodesPlacement } from "./probes.ts"
 
 const LinePayload = { line: Schema.String }
 const Lines = Schema.Array(Schema.String)
@@ -61,9 +61,9 @@ export type JournalsClient = SwormClient<typeof Journal>
  * Declares a sworm of `Journal` processes. By default, a name such as `x@b` is placed on node b, and rebalancing is
  * off, so that a process stays on the node to which a case has moved it.
  */
-export const journals = (id: string, options: JournalOptions = {}): JournalSworm =>
+export const makeJournalSworm = (id: string, options: JournalOptions = {}): JournalSworm =>
   Sworm.Service<Journals>()(`conformance/${id}` as string, {
-    placement: preferred,
+    placement: preferredNodesPlacement,
     redistribution: "passive",
     ...options,
     processes: [Journal]

@@ -7,7 +7,7 @@ import type { Outcome } from "../../SwormClient.ts"
 import { equal, eventuallyEqual, fails } from "./check.ts"
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { group, namesOf, Probe, probes } from "./probes.ts"
+import { group, makeProbeSworm, namesOf, Probe } from "./probes.ts"
 
 const define = group("manyAtOnce")
 
@@ -21,9 +21,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "many names registered at once are found on all nodes, each with its own outcome",
-    function* (nodes, stage) {
-      const sworm = probes("Many")
-      const clients = yield* stage.hostAll(nodes, sworm, {
+    function* (nodes, fixture) {
+      const sworm = makeProbeSworm("Many")
+      const clients = yield* fixture.hostAll(nodes, sworm, {
         init: (name) => name === "bad" ? Effect.fail("no") : Effect.void
       })
       const [onA] = clients
@@ -45,8 +45,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   ),
 
-  define(3, "many names ensured by all nodes at once run once each", function* (nodes, stage) {
-    const clients = yield* stage.hostAll(nodes, probes("Ensured"))
+  define(3, "many names ensured by all nodes at once run once each", function* (nodes, fixture) {
+    const clients = yield* fixture.hostAll(nodes, makeProbeSworm("Ensured"))
     const names = namesUpTo(200)
     const outcomesByClient = yield* Effect.forEach(clients, (client) => client.ensureAll(Probe, toRequests(names)), {
       concurrency: "unbounded"
@@ -55,11 +55,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(successValuesOf(outcomes), successValuesOf(outcomesByClient[0]!), "what each was told")
     }
     yield* equal(successValuesOf(outcomesByClient[0]!).length, names.length, "how many run")
-    for (const name of names) yield* equal(stage.diary.count("serves", name), 1, `copies of "${name}"`)
+    for (const name of names) yield* equal(fixture.eventLog.count("serves", name), 1, `copies of "${name}"`)
   }),
 
-  define(3, "many names ended at once are free on all nodes", function* (nodes, stage) {
-    const clients = yield* stage.hostAll(nodes, probes("Ended"))
+  define(3, "many names ended at once are free on all nodes", function* (nodes, fixture) {
+    const clients = yield* fixture.hostAll(nodes, makeProbeSworm("Ended"))
     const [onA, onB = onA] = clients
     const names = namesUpTo(200)
     yield* onA.registerAll(Probe, toRequests([...names, "stays"]))
@@ -68,7 +68,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* fails(outcomes.at(-1)!.exit, { _tag: "NotRegistered", name: "nobody" }, "a name that nobody has")
     const secondOutcomes = yield* onB.registerAll(Probe, toRequests(names))
     yield* equal(secondOutcomes.filter(({ exit }) => Exit.isFailure(exit)), [], "names that are not free")
-    for (const name of names) yield* equal(stage.diary.count("stopped", name), 1, `ends of "${name}"`)
+    for (const name of names) yield* equal(fixture.eventLog.count("stopped", name), 1, `ends of "${name}"`)
     for (const client of clients) {
       yield* eventuallyEqual(namesOf(client), [...names, "stays"].sort(), "the names that each node knows")
     }

@@ -9,11 +9,11 @@ import {
   countOf,
   group,
   holderOf,
+  makeProbeSworm,
   namesOf,
-  preferred,
+  preferredNodesPlacement,
   Probe,
   probe,
-  probes,
   type ProbesClient,
   withRetries
 } from "./probes.ts"
@@ -52,29 +52,31 @@ const processCountsOf = (client: ProbesClient) =>
     (counts) => Object.fromEntries([...counts].filter(([, n]) => n > 0).sort()) as Record<string, number>
   )
 
-const AllowListSworm = probes("Allowed", { placement: Placement.allow(["b", /^c$/]) })
-const DenyListSworm = probes("Denied", { placement: Placement.deny(["a*"]) })
-const PinnedSworm = probes("Pinned", {
+const AllowListSworm = makeProbeSworm("Allowed", { placement: Placement.allow(["b", /^c$/]) })
+const DenyListSworm = makeProbeSworm("Denied", { placement: Placement.deny(["a*"]) })
+const PinnedSworm = makeProbeSworm("Pinned", {
   placement: Placement.pin((name) => name.startsWith("pinned-") ? name.slice("pinned-".length) : undefined)
 })
-const SpreadSworm = probes("Spread", {
+const SpreadSworm = makeProbeSworm("Spread", {
   placement: Placement.spread({ of: (name) => ({ key: name.split("/")[0]!, index: Number(name.split("/")[1]) }) })
 })
-const PreferLocalSworm = probes("Local", { placement: Placement.preferLocal() })
-const LeastLoadedSworm = probes("Least", { placement: Placement.leastLoaded })
-const BoundedLoadsSworm = probes("Bounded", { placement: Placement.boundedLoads({ epsilon: 0.25 }) })
-const RendezvousSworm = probes("Even", { placement: Placement.rendezvous })
-const RingSworm = probes("Ring", { placement: Placement.ring() })
-const WeightedSworm = probes("Weighted", { placement: Placement.weighted(({ id }) => id === "a" ? 0 : 1, "not a") })
-const RebalancingSworm = probes("Active")
+const PreferLocalSworm = makeProbeSworm("Local", { placement: Placement.preferLocal() })
+const LeastLoadedSworm = makeProbeSworm("Least", { placement: Placement.leastLoaded })
+const BoundedLoadsSworm = makeProbeSworm("Bounded", { placement: Placement.boundedLoads({ epsilon: 0.25 }) })
+const RendezvousSworm = makeProbeSworm("Even", { placement: Placement.rendezvous })
+const RingSworm = makeProbeSworm("Ring", { placement: Placement.ring() })
+const WeightedSworm = makeProbeSworm("Weighted", {
+  placement: Placement.weighted(({ id }) => id === "a" ? 0 : 1, "not a")
+})
+const RebalancingSworm = makeProbeSworm("Active")
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[P91] processes are spread over the nodes in the same way, whichever node registers them",
-    function* ([a, b, c], stage) {
+    function* ([a, b, c], fixture) {
       for (const sworm of [RendezvousSworm, RingSworm]) {
-        const clients = yield* stage.hostAll([a, b, c], sworm)
+        const clients = yield* fixture.hostAll([a, b, c], sworm)
         const names = numbered(60)
         const homes = yield* registerAndGetNodes(clients, names, 10)
         const counts = countByNode(homes)
@@ -88,9 +90,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   ),
 
-  define(3, "[D18] [P85] allow, deny and weight 0 keep processes off nodes", function* ([a, b, c], stage) {
+  define(3, "[D18] [P85] allow, deny and weight 0 keep processes off nodes", function* ([a, b, c], fixture) {
     for (const sworm of [AllowListSworm, DenyListSworm, WeightedSworm]) {
-      const clients = yield* stage.hostAll([a, b, c], sworm)
+      const clients = yield* fixture.hostAll([a, b, c], sworm)
       const homes = yield* registerAndGetNodes(clients, numbered(40), 10)
       yield* equal(Object.keys(countByNode(homes)).sort(), ["b", "c"], "the nodes that have some")
     }
@@ -99,8 +101,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "a process whose last allowed node leaves waits for another, and starts there",
-    function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], PinnedSworm)
+    function* ([a, b, c], fixture) {
+      const clients = yield* fixture.hostAll([a, b, c], PinnedSworm)
       const [onA, onB] = clients
       yield* onA.register("pinned-c", Probe, { start: 6 }, { metadata: "kept" })
       yield* register(onA, "free")
@@ -113,10 +115,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal([status, home], ["waiting", undefined], `what is told of it: ${why}`)
         yield* check(why.includes("accepts none"), why)
       }
-      const restartedNode = yield* stage.cluster.start("c")
-      const onC = yield* stage.host(restartedNode, PinnedSworm)
+      const restartedNode = yield* fixture.cluster.start("c")
+      const onC = yield* fixture.host(restartedNode, PinnedSworm)
       yield* awaitFoundOn([onA, onB, onC], "pinned-c", "c")
-      yield* equal(yield* countOf(stage, onA, "pinned-c"), 6, "its state")
+      yield* equal(yield* countOf(fixture, onA, "pinned-c"), 6, "its state")
       yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
     }
   ),
@@ -124,8 +126,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[D18] spread keeps names of one key on different nodes, and starts again if there are more names",
-    function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], SpreadSworm)
+    function* ([a, b, c], fixture) {
+      const clients = yield* fixture.hostAll([a, b, c], SpreadSworm)
       for (const key of ["doc", "other", "third"]) {
         const homes = yield* registerAndGetNodes(clients, numbered(6, (i) => `${key}/${i}`), 1)
         yield* equal(countByNode(homes.slice(0, 3)), { a: 1, b: 1, c: 1 }, `the first three of "${key}"`)
@@ -137,26 +139,26 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "preferLocal starts a process on the registering node, or elsewhere if that doesn't host it",
-    function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b], PreferLocalSworm)
+    function* ([a, b, c], fixture) {
+      const clients = yield* fixture.hostAll([a, b], PreferLocalSworm)
       for (const [client, id] of [[clients[0], "a"], [clients[1], "b"]] as const) {
         for (const name of numbered(8, (i) => `${id}${i}`)) {
           yield* equal((yield* register(client, name)).node, id, `where "${name}" runs`)
         }
       }
-      const onC = yield* stage.use(c, PreferLocalSworm)
+      const onC = yield* fixture.use(c, PreferLocalSworm)
       yield* eventuallySucceeds(register(onC, "from c"), "a node that doesn't host it registers")
       const holder = yield* holderOf(onC, "from c")
       yield* check(holder === "a" || holder === "b", `it runs on ${holder}`)
     }
   ),
 
-  define(3, "[D18] leastLoaded is even, and moves the surplus to a node that joins", function* ([a, b, c], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b], LeastLoadedSworm)
+  define(3, "[D18] leastLoaded is even, and moves the surplus to a node that joins", function* ([a, b, c], fixture) {
+    const [onA, onB] = yield* fixture.hostAll([a, b], LeastLoadedSworm)
     yield* registerInTurn([onA, onB], numbered(30))
     yield* eventuallyEqual(processCountsOf(onA), { a: 15, b: 15 }, "how many each has")
-    for (const name of numbered(30)) yield* countOf(stage, onA, name)
-    const onC = yield* stage.host(c, LeastLoadedSworm)
+    for (const name of numbered(30)) yield* countOf(fixture, onA, name)
+    const onC = yield* fixture.host(c, LeastLoadedSworm)
     // `leastLoaded` lets a node exceed the average load by 10%. With 30 processes on three nodes, nodes a and b may
     // therefore keep 11 each, which leaves at least 8 for node c.
     for (const client of [onA, onB, onC]) {
@@ -169,8 +171,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   }, { needs: ["reliable"] }),
 
-  define(3, "[D18] boundedLoads gives no node more than a quarter above its share", function* ([a, b, c], stage) {
-    const clients = yield* stage.hostAll([a, b, c], BoundedLoadsSworm)
+  define(3, "[D18] boundedLoads gives no node more than a quarter above its share", function* ([a, b, c], fixture) {
+    const clients = yield* fixture.hostAll([a, b, c], BoundedLoadsSworm)
     const counts: Record<string, number> = {}
     for (const [i, name] of numbered(36).entries()) {
       const [node] = yield* registerInTurn(clients, [name])
@@ -181,13 +183,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const client of clients) yield* eventuallyEqual(processCountsOf(client), counts, "how many each has")
   }),
 
-  define(3, "[P109] a call reaches its process on any node, from any node", function* ([a, b, c], stage) {
-    const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
+  define(3, "[P109] a call reaches its process on any node, from any node", function* ([a, b, c], fixture) {
+    const clients = yield* fixture.hostAll([a, b, c], RebalancingSworm)
     for (const name of ["p@a", "p@b", "p@c"]) {
       yield* register(clients[0], name)
       for (const client of clients) {
         yield* equal(
-          yield* withRetries(stage, probe(stage, client, name).Where()),
+          yield* withRetries(fixture, probe(fixture, client, name).Where()),
           name.slice(2),
           `where "${name}" answers`
         )
@@ -195,8 +197,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   }),
 
-  define(3, "plan shows what a change would move, and moves nothing", function* ([a, b, c], stage) {
-    const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
+  define(3, "plan shows what a change would move, and moves nothing", function* ([a, b, c], fixture) {
+    const clients = yield* fixture.hostAll([a, b, c], RebalancingSworm)
     const [onA] = clients
     const names = ["one@a", "two@b,a", "three@c,b"]
     const refsBefore = yield* Effect.forEach(names, (name) => register(onA, name))
@@ -224,14 +226,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     })
     yield* equal(planWithNewNode.moves.map(({ to }) => to), ["d", "d", "d"], "with a node that alone fits")
     yield* equal(planWithNewNode.loads.get("d"), 3, "its load")
-    const planWithQuorum = yield* plan({ placement: Placement.quorum(4, preferred) })
+    const planWithQuorum = yield* plan({ placement: Placement.quorum(4, preferredNodesPlacement) })
     yield* equal(planWithQuorum.homeless.length, 3, "without a quorum")
     for (const { epoch, name, node } of refsBefore) {
       const found = Option.getOrThrow(yield* onA.whereis(name))
       yield* equal([found.node, found.epoch], [node, epoch], `"${name}" afterwards`)
     }
-    const d = yield* stage.cluster.start("d")
-    const onD = yield* stage.use(d, RebalancingSworm)
+    const d = yield* fixture.cluster.start("d")
+    const onD = yield* fixture.use(d, RebalancingSworm)
     yield* equal(Option.isNone(yield* onD.plan({})), true, "on a node that doesn't host the sworm")
   })
 ]

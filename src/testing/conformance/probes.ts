@@ -20,14 +20,17 @@ import type { BackendNode, BackendServices, Harness } from "./Harness.ts"
  * move. A name such as `x@c,a` is placed on node c if c hosts the sworm, and otherwise on node a. Other names are
  * placed by rendezvous hashing.
  */
-export const preferred: Placement.Placement = Placement.make("conformance/preferred", (key, candidates) => {
-  const separatorIndex = key.lastIndexOf("@")
-  for (const id of separatorIndex < 0 ? [] : key.slice(separatorIndex + 1).split(",")) {
-    const found = candidates.find((candidate) => candidate.id === id)
-    if (found !== undefined) return found
+export const preferredNodesPlacement: Placement.Placement = Placement.make(
+  "conformance/preferred",
+  (key, candidates) => {
+    const separatorIndex = key.lastIndexOf("@")
+    for (const id of separatorIndex < 0 ? [] : key.slice(separatorIndex + 1).split(",")) {
+      const found = candidates.find((candidate) => candidate.id === id)
+      if (found !== undefined) return found
+    }
+    return Placement.rendezvous.pick(key, candidates)
   }
-  return Placement.rendezvous.pick(key, candidates)
-})
+)
 
 /**
  * The payload of a probe's timers. It contains a `Date`, which arrives intact only if the backend encodes the payload
@@ -77,8 +80,12 @@ export type ProbesClient = SwormClient<typeof Probe>
 /**
  * Declares a sworm of `Probe` processes. Unless `options` has a placement, a name such as `x@b` is placed on node b.
  */
-export const probes = (id: string, options: ProbeOptions = {}): ProbeSworm =>
-  Sworm.Service<Probes>()(`conformance/${id}` as string, { placement: preferred, ...options, processes: [Probe] })
+export const makeProbeSworm = (id: string, options: ProbeOptions = {}): ProbeSworm =>
+  Sworm.Service<Probes>()(`conformance/${id}` as string, {
+    placement: preferredNodesPlacement,
+    ...options,
+    processes: [Probe]
+  })
 
 // ---- recorded events
 
@@ -88,7 +95,7 @@ export const probes = (id: string, options: ProbeOptions = {}): ProbeSworm =>
  */
 export type ProbeEvent = "acquired" | "serves" | "heard" | "stopping" | "stopped" | "released"
 
-export interface DiaryLine {
+export interface LoggedProbeEvent {
   readonly name: string
   readonly node: string
   readonly what: ProbeEvent
@@ -96,10 +103,10 @@ export interface DiaryLine {
 }
 
 /** A log of the lifecycle events of a case's processes on all nodes, in the order in which the events happened. */
-export class Diary {
-  readonly lines: Array<DiaryLine> = []
+export class ProbeEventLog {
+  readonly lines: Array<LoggedProbeEvent> = []
 
-  note(node: string, name: string, what: ProbeEvent, detail = ""): Effect.Effect<void> {
+  record(node: string, name: string, what: ProbeEvent, detail = ""): Effect.Effect<void> {
     return Effect.sync(() => void this.lines.push({ node, name, what, detail }))
   }
 
@@ -156,7 +163,7 @@ export interface ProbeBehaviour {
 
 const SAMPLE_DATE = new Date(1_000_000)
 
-const handlersOf = (node: string, diary: Diary, behaviour: ProbeBehaviour) => ({
+const handlersOf = (node: string, eventLog: ProbeEventLog, behaviour: ProbeBehaviour) => ({
   Add: ({ by }: { readonly by: number }, { state }: ProbeSelf) =>
     Ref.modify(state, (s) => [s.count + by, { ...s, count: s.count + by }]),
   Get: (_: void, { state }: ProbeSelf) => Effect.map(Ref.get(state), ({ count }) => count),
@@ -168,7 +175,12 @@ const handlersOf = (node: string, diary: Diary, behaviour: ProbeBehaviour) => ({
   Hear: ({ what, when }: { readonly what: string; readonly when: Date }, self: ProbeSelf) =>
     Effect.andThen(
       Ref.update(self.state, (s) => ({ ...s, heard: [...s.heard, what] })),
-      diary.note(node, self.name, "heard", when.getTime() === SAMPLE_DATE.getTime() ? what : `${what}, at another date`)
+      eventLog.record(
+        node,
+        self.name,
+        "heard",
+        when.getTime() === SAMPLE_DATE.getTime() ? what : `${what}, at another date`
+      )
     ),
   Heard: (_: void, { state }: ProbeSelf) => Effect.map(Ref.get(state), ({ heard }) => heard),
   After: (
@@ -192,11 +204,11 @@ const handlersOf = (node: string, diary: Diary, behaviour: ProbeBehaviour) => ({
     )
 })
 
-const makeProbeLayer = (sworm: ProbeSworm, node: string, diary: Diary, behaviour: ProbeBehaviour) => {
+const makeProbeLayer = (sworm: ProbeSworm, node: string, eventLog: ProbeEventLog, behaviour: ProbeBehaviour) => {
   const acquire = ({ handoff, name }: Process.AcquireContext<unknown, ProbeState>) =>
     Effect.acquireRelease(
-      diary.note(node, name, "acquired", handoff === undefined ? "" : `handoff ${handoff.count}`),
-      () => Effect.andThen(behaviour.release?.(name, node) ?? Effect.void, diary.note(node, name, "released"))
+      eventLog.record(node, name, "acquired", handoff === undefined ? "" : `handoff ${handoff.count}`),
+      () => Effect.andThen(behaviour.release?.(name, node) ?? Effect.void, eventLog.record(node, name, "released"))
     )
   const acquireUnlessRejected = (context: Process.AcquireContext<unknown, ProbeState>) =>
     behaviour.holds?.refuses(node) === true ? Effect.fail(`${node} refuses`) : acquire(context)
@@ -207,14 +219,14 @@ const makeProbeLayer = (sworm: ProbeSworm, node: string, diary: Diary, behaviour
         yield* behaviour.init?.(context.name, node) ?? Effect.void
         return { count: context.args.start, heard: [] }
       }),
-    handlers: handlersOf(node, diary, behaviour),
+    handlers: handlersOf(node, eventLog, behaviour),
     run: (self: ProbeSelf) =>
-      Effect.andThen(diary.note(node, self.name, "serves"), behaviour.run?.(self) ?? Effect.void),
+      Effect.andThen(eventLog.record(node, self.name, "serves"), behaviour.run?.(self) ?? Effect.void),
     stop: (reason: Process.StopReason, { name }: ProbeSelf) =>
       Effect.gen(function* () {
-        yield* diary.note(node, name, "stopping", reason)
+        yield* eventLog.record(node, name, "stopping", reason)
         yield* behaviour.stop?.(name, node) ?? Effect.void
-        yield* diary.note(node, name, "stopped")
+        yield* eventLog.record(node, name, "stopped")
       })
   }
   return behaviour.holds === undefined
@@ -227,9 +239,9 @@ const makeProbeLayer = (sworm: ProbeSworm, node: string, diary: Diary, behaviour
 /**
  * The fixture of a conformance case with `Probe` processes. It hosts sworms on the case's nodes, and logs their events.
  */
-export interface Stage {
+export interface ProbeFixture {
   readonly cluster: TestCluster
-  readonly diary: Diary
+  readonly eventLog: ProbeEventLog
   /** Hosts a sworm on a node, until the node stops. */
   readonly host: (node: TestNode, sworm: ProbeSworm, behaviour?: ProbeBehaviour) => Effect.Effect<ProbesClient>
   /**
@@ -264,8 +276,8 @@ interface StartedNode {
   readonly scope: Scope.Scope
 }
 
-const makeStage = (startedNodes: ReadonlyMap<string, StartedNode>, cluster: TestCluster): Stage => {
-  const diary = new Diary()
+const makeProbeFixture = (startedNodes: ReadonlyMap<string, StartedNode>, cluster: TestCluster): ProbeFixture => {
+  const eventLog = new ProbeEventLog()
   const build = <A>(
     node: TestNode,
     layer: Layer.Layer<A, never, BackendServices>
@@ -273,13 +285,13 @@ const makeStage = (startedNodes: ReadonlyMap<string, StartedNode>, cluster: Test
     const { backend, scope } = startedNodes.get(node.id)!
     return Layer.buildWithScope(Layer.fresh(Layer.provide(layer, Layer.succeedContext(backend.services))), scope)
   }
-  const host: Stage["host"] = (node, sworm, behaviour = {}) => {
-    const layer = Layer.provide(sworm.layer, makeProbeLayer(sworm, node.id, diary, behaviour))
+  const host: ProbeFixture["host"] = (node, sworm, behaviour = {}) => {
+    const layer = Layer.provide(sworm.layer, makeProbeLayer(sworm, node.id, eventLog, behaviour))
     return Effect.map(build(node, layer), Context.get(sworm))
   }
   return {
     cluster,
-    diary,
+    eventLog,
     host,
     hostAll: (nodes, sworm, behaviour) =>
       Effect.gen(function* () {
@@ -292,8 +304,8 @@ const makeStage = (startedNodes: ReadonlyMap<string, StartedNode>, cluster: Test
   }
 }
 
-/** Like `group` in `cluster.ts`, but gives each case a `Stage`. */
-export const group = (topic: string): Define<Stage> => (nodes, name, body, options) => ({
+/** Like `group` in `cluster.ts`, but gives each case a `ProbeFixture`. */
+export const group = (topic: string): Define<ProbeFixture> => (nodes, name, body, options) => ({
   ...describeCase(topic, name, options),
   // The map of started nodes is created each time the case runs, because one case may run on several harnesses
   // concurrently.
@@ -305,7 +317,7 @@ export const group = (topic: string): Define<Stage> => (nodes, name, body, optio
         startedNodes.set(options.id, { backend, scope: yield* Effect.scope })
         return backend
       })
-      return runCase({ ...harness, start }, nodes, (all, cluster) => body(all, makeStage(startedNodes, cluster)))
+      return runCase({ ...harness, start }, nodes, (all, cluster) => body(all, makeProbeFixture(startedNodes, cluster)))
     })
 })
 
@@ -339,13 +351,13 @@ export const awaitFoundOn = (
     ), { discard: true })
 
 /** Retries an idempotent call whose response was lost. */
-export const withRetries = <A, E, R>(stage: Stage, effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  stage.cluster.retry(effect)
+export const withRetries = <A, E, R>(fixture: ProbeFixture, effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  fixture.cluster.retry(effect)
 
 /** Returns a client of one probe. On an unreliable network, its calls time out early enough to be retried. */
-export const probe = (stage: Stage, client: ProbesClient, name: string) =>
-  client.client(Probe, name, { timeout: stage.cluster.reliable ? "20 seconds" : "1 second" })
+export const probe = (fixture: ProbeFixture, client: ProbesClient, name: string) =>
+  client.client(Probe, name, { timeout: fixture.cluster.reliable ? "20 seconds" : "1 second" })
 
 /** Calls the probe process `name`, and returns the field `count` of its state. */
-export const countOf = (stage: Stage, client: ProbesClient, name: string): Effect.Effect<number, unknown> =>
-  withRetries(stage, probe(stage, client, name).Get())
+export const countOf = (fixture: ProbeFixture, client: ProbesClient, name: string): Effect.Effect<number, unknown> =>
+  withRetries(fixture, probe(fixture, client, name).Get())

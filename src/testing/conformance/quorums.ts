@@ -6,13 +6,22 @@ import * as Placement from "../../Placement.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, eventuallySucceeds, fails } from "./check.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, countOf, group, namesOf, preferred, Probe, probes, type ProbesClient } from "./probes.ts"
+import {
+  awaitFoundOn,
+  countOf,
+  group,
+  makeProbeSworm,
+  namesOf,
+  preferredNodesPlacement,
+  Probe,
+  type ProbesClient
+} from "./probes.ts"
 
 const define = group("quorums")
 
-const QuorumOfThreeSworm = probes("Three", { placement: Placement.quorum(3, preferred) })
-const QuorumOfTwoSworm = probes("Two", { placement: Placement.quorum(2, preferred) })
-const NoRebalancingSworm = probes("SettledProbes", { redistribution: "passive" })
+const QuorumOfThreeSworm = makeProbeSworm("Three", { placement: Placement.quorum(3, preferredNodesPlacement) })
+const QuorumOfTwoSworm = makeProbeSworm("Two", { placement: Placement.quorum(2, preferredNodesPlacement) })
+const NoRebalancingSworm = makeProbeSworm("SettledProbes", { redistribution: "passive" })
 
 const awaitNames = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArray<string>) =>
   Effect.forEach(clients, (client) => eventuallyEqual(namesOf(client), [...names].sort(), "names"), { discard: true })
@@ -21,8 +30,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "[P87] [P88] [P99] register fails with Unavailable below the quorum, without effect, and succeeds from then on",
-    function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], QuorumOfThreeSworm)
+    function* ([a, b], fixture) {
+      const clients = yield* fixture.hostAll([a, b], QuorumOfThreeSworm)
       for (const client of clients) {
         const error = yield* fails(
           client.register("one@a", Probe, { start: 0 }),
@@ -34,20 +43,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* namesOf(client), [], "names")
         yield* equal((yield* client.explain("one@a")).status, "not registered", "what is told of it")
       }
-      const c = yield* stage.cluster.start("c")
-      const onC = yield* stage.host(c, QuorumOfThreeSworm)
+      const c = yield* fixture.cluster.start("c")
+      const onC = yield* fixture.host(c, QuorumOfThreeSworm)
       const register = onC.register("one@a", Probe, { start: 5 })
       yield* eventuallySucceeds(register, "it starts")
       yield* awaitFoundOn([...clients, onC], "one@a", "a")
-      yield* equal(yield* countOf(stage, clients[1], "one@a"), 5, "its state")
+      yield* equal(yield* countOf(fixture, clients[1], "one@a"), 5, "its state")
     }
   ),
 
   define(
     3,
     "[P89] all processes end when the quorum is lost, and start again with metadata, groups and timers when it returns",
-    function* ([a, b, c], stage) {
-      const clients = yield* stage.hostAll([a, b, c], QuorumOfThreeSworm)
+    function* ([a, b, c], fixture) {
+      const clients = yield* fixture.hostAll([a, b, c], QuorumOfThreeSworm)
       const [onA, onB] = clients
       const names = ["one@a", "two@b", "three@c", "four@c,a"]
       for (const [i, name] of names.entries()) {
@@ -58,7 +67,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitNames(clients, names)
       yield* c.stop
       yield* awaitNames([onA, onB], [])
-      for (const name of names) yield* stage.diary.awaitCount("released", name, 1)
+      for (const name of names) yield* fixture.eventLog.awaitCount("released", name, 1)
       for (const client of [onA, onB]) {
         yield* equal((yield* client.which()).length, 0, "processes")
         for (const name of names) {
@@ -73,55 +82,55 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
         yield* fails(client.register("one@a", Probe, { start: 0 }), { _tag: "NameTaken" }, "its name meanwhile")
       }
-      const tickCount = stage.diary.count("heard", "one@a")
-      const restartedNode = yield* stage.cluster.start("c")
-      const restartedClient = yield* stage.host(restartedNode, QuorumOfThreeSworm)
+      const tickCount = fixture.eventLog.count("heard", "one@a")
+      const restartedNode = yield* fixture.cluster.start("c")
+      const restartedClient = yield* fixture.host(restartedNode, QuorumOfThreeSworm)
       const allClients = [onA, onB, restartedClient]
       yield* awaitNames(allClients, names)
       for (const [i, name] of names.entries()) {
         yield* awaitFoundOn(allClients, name, name.includes("@c") ? "c" : name.at(-1))
-        yield* equal(yield* countOf(stage, onB, name), i, `the state of "${name}"`)
+        yield* equal(yield* countOf(fixture, onB, name), i, `the state of "${name}"`)
         yield* equal(Option.getOrThrow(yield* onB.entry(name)).metadata, { i }, `the metadata of "${name}"`)
       }
       yield* eventuallyEqual(namesIn(restartedClient.members("all")), [...names].sort(), "the group")
-      yield* eventually(Effect.sync(() => stage.diary.count("heard", "one@a") > tickCount), "its timer goes on")
+      yield* eventually(Effect.sync(() => fixture.eventLog.count("heard", "one@a") > tickCount), "its timer goes on")
     }
   ),
 
-  define(3, "[P89] the quorum is lost with a killed node, and regained with another", function* ([a, b, c], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b, c], QuorumOfThreeSworm)
+  define(3, "[P89] the quorum is lost with a killed node, and regained with another", function* ([a, b, c], fixture) {
+    const [onA, onB] = yield* fixture.hostAll([a, b, c], QuorumOfThreeSworm)
     const names = ["one@a", "two@b", "three@c"]
     for (const name of names) yield* onA.register(name, Probe, { start: 4 })
     yield* awaitNames([onB], names)
     yield* c.kill
     yield* awaitNames([onA, onB], [])
-    for (const name of ["one@a", "two@b"]) yield* stage.diary.awaitCount("released", name, 1)
-    const d = yield* stage.cluster.start("d")
-    const onD = yield* stage.host(d, QuorumOfThreeSworm)
+    for (const name of ["one@a", "two@b"]) yield* fixture.eventLog.awaitCount("released", name, 1)
+    const d = yield* fixture.cluster.start("d")
+    const onD = yield* fixture.host(d, QuorumOfThreeSworm)
     yield* awaitNames([onA, onB, onD], names)
-    for (const name of names) yield* equal(yield* countOf(stage, onD, name), 4, `"${name}"`)
+    for (const name of names) yield* equal(yield* countOf(fixture, onD, name), 4, `"${name}"`)
   }, { needs: ["kill"] }),
 
   define(
     2,
     "the quorum isn't lost when an additional node joins and leaves",
-    function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], QuorumOfTwoSworm)
+    function* ([a, b], fixture) {
+      const clients = yield* fixture.hostAll([a, b], QuorumOfTwoSworm)
       yield* clients[0].register("one@a", Probe, { start: 4 })
-      const c = yield* stage.cluster.start("c")
-      yield* stage.host(c, QuorumOfTwoSworm)
+      const c = yield* fixture.cluster.start("c")
+      yield* fixture.host(c, QuorumOfTwoSworm)
       yield* clients[0].register("two@c,b", Probe, { start: 4 })
       yield* c.stop
       yield* awaitFoundOn(clients, "two@c,b", "b")
-      yield* equal(stage.diary.count("acquired", "one@a"), 1, "starts of the other")
+      yield* equal(fixture.eventLog.count("acquired", "one@a"), 1, "starts of the other")
     },
     // The case needs a reliable network, because lost frames can make a node seem dead for a moment, and the sworm
     // would then lose its quorum.
     { needs: ["reliable"] }
   ),
 
-  define(2, "explain shows where a name is and why, which node decides, and its history", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], NoRebalancingSworm)
+  define(2, "explain shows where a name is and why, which node decides, and its history", function* ([a, b], fixture) {
+    const clients = yield* fixture.hostAll([a, b], NoRebalancingSworm)
     const [onA, onB] = clients
     for (const client of clients) {
       const { candidates, history, holder, home, status } = yield* client.explain("nobody@b")

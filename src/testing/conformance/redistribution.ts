@@ -4,30 +4,38 @@ import * as Placement from "../../Placement.ts"
 import { check, equal, eventuallyThat, fails } from "./check.ts"
 import { numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, awaitHostCount, group, Probe, probes, type ProbesClient, type Stage } from "./probes.ts"
+import {
+  awaitFoundOn,
+  awaitHostCount,
+  group,
+  makeProbeSworm,
+  Probe,
+  type ProbeFixture,
+  type ProbesClient
+} from "./probes.ts"
 
 const define = group("redistribution")
 
-const PreferLocalSworm = probes("StickyLocal", { placement: Placement.preferLocal() })
-const RandomSworm = probes("Chance", { placement: Placement.random })
-const NoRebalancingSworm = probes("Passive", { redistribution: "passive" })
-const RebalancingSworm = probes("Active")
+const PreferLocalSworm = makeProbeSworm("StickyLocal", { placement: Placement.preferLocal() })
+const RandomSworm = makeProbeSworm("Chance", { placement: Placement.random })
+const NoRebalancingSworm = makeProbeSworm("Passive", { redistribution: "passive" })
+const RebalancingSworm = makeProbeSworm("Active")
 
 const register = (client: ProbesClient, name: string) => client.register(name, Probe, { start: 1 })
 
-const MarkerSworm = probes("Marker")
+const MarkerSworm = makeProbeSworm("Marker")
 
 /**
  * Waits until each of `nodes` has rebalanced after `joinedNode` has joined. The function starts a marker process on
  * each node, with a name that prefers `joinedNode`, and waits until all markers have moved there.
  */
 const awaitRebalancing = Effect.fnUntraced(
-  function* (stage: Stage, nodes: ReadonlyArray<TestNode>, joinedNode: TestNode) {
-    const clients = yield* Effect.forEach(nodes, (node) => stage.host(node, MarkerSworm))
+  function* (fixture: ProbeFixture, nodes: ReadonlyArray<TestNode>, joinedNode: TestNode) {
+    const clients = yield* Effect.forEach(nodes, (node) => fixture.host(node, MarkerSworm))
     yield* awaitHostCount(clients, nodes.length)
     const names = nodes.map(({ id }) => `marker@${joinedNode.id},${id}`)
     for (const [i, name] of names.entries()) yield* register(clients[i]!, name)
-    yield* stage.host(joinedNode, MarkerSworm)
+    yield* fixture.host(joinedNode, MarkerSworm)
     for (const name of names) yield* awaitFoundOn(clients, name, joinedNode.id)
   }
 )
@@ -44,20 +52,20 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "[D17] [P100] sticky and passive placements leave processes where they are when a node joins",
-    function* ([a, b], stage) {
+    function* ([a, b], fixture) {
       const initialPlacements: Array<readonly [ProbesClient, string, string, number]> = []
       const sworms = [PreferLocalSworm, RandomSworm, NoRebalancingSworm]
       for (const sworm of sworms) {
-        const clients = yield* stage.hostAll([a, b], sworm)
+        const clients = yield* fixture.hostAll([a, b], sworm)
         for (const [i, name] of numbered(12, (i) => `p${i}@c,${"ab"[i % 2]}`).entries()) {
           const { epoch, node } = yield* register(clients[i % 2]!, name)
           yield* awaitFoundOn(clients, name, node)
           initialPlacements.push([clients[0], name, node, epoch])
         }
       }
-      const c = yield* stage.cluster.start("c")
-      for (const sworm of sworms) yield* stage.host(c, sworm)
-      yield* awaitRebalancing(stage, [a, b], c)
+      const c = yield* fixture.cluster.start("c")
+      for (const sworm of sworms) yield* fixture.host(c, sworm)
+      yield* awaitRebalancing(fixture, [a, b], c)
       for (const [client, name, node, epoch] of initialPlacements) {
         const found = Option.getOrUndefined(yield* client.whereis(name))
         yield* equal([found?.node, found?.epoch], [node, epoch], `where "${name}" is, at which epoch`)
@@ -68,15 +76,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "[P100] [D17] active redistribution moves to a joining node the processes that belong there, and no others",
-    function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], RebalancingSworm)
+    function* ([a, b], fixture) {
+      const clients = yield* fixture.hostAll([a, b], RebalancingSworm)
       const names = [
         ...numbered(8, (i) => `goes${i}@c,${"ab"[i % 2]}`),
         ...numbered(8, (i) => `stays${i}@${"ab"[i % 2]}`)
       ]
       const refsBefore = yield* Effect.forEach(names, (name) => register(clients[0], name))
-      const c = yield* stage.cluster.start("c")
-      const onC = yield* stage.host(c, RebalancingSworm)
+      const c = yield* fixture.cluster.start("c")
+      const onC = yield* fixture.host(c, RebalancingSworm)
       for (const { epoch, name, node } of refsBefore) {
         yield* awaitFoundOn([...clients, onC], name, name.startsWith("goes") ? "c" : node)
         const currentEpoch = Option.getOrThrow(yield* onC.whereis(name)).epoch
@@ -88,8 +96,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[P100] [D17] passive redistribution still takes over the processes of a killed node",
-    function* ([a, b, c], stage) {
-      const [onA, onB, onC] = yield* stage.hostAll([a, b, c], NoRebalancingSworm)
+    function* ([a, b, c], fixture) {
+      const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], NoRebalancingSworm)
       const names = numbered(12, (i) => `p${i}@${"abc"[i % 3]},a`)
       for (const name of names) {
         const { node } = yield* register(onC, name)
@@ -101,15 +109,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     { needs: ["kill"] }
   ),
 
-  define(2, "[P84] an adopted name isn't moved to a node that joins", function* ([a, b], stage) {
-    const clients = yield* stage.hostAll([a, b], RebalancingSworm)
+  define(2, "[P84] an adopted name isn't moved to a node that joins", function* ([a, b], fixture) {
+    const clients = yield* fixture.hostAll([a, b], RebalancingSworm)
     const ref = yield* clients[0].adopt("by hand@c,b")
     yield* awaitFoundOn(clients, "by hand@c,b", "a")
     const { status, why } = yield* clients[1].explain("by hand@c,b")
     yield* equal(status, "adopted", why)
-    const c = yield* stage.cluster.start("c")
-    const onC = yield* stage.host(c, RebalancingSworm)
-    yield* awaitRebalancing(stage, [a, b], c)
+    const c = yield* fixture.cluster.start("c")
+    const onC = yield* fixture.host(c, RebalancingSworm)
+    yield* awaitRebalancing(fixture, [a, b], c)
     for (const client of [...clients, onC]) {
       yield* eventuallyThat(
         client.whereis("by hand@c,b"),
@@ -122,9 +130,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[D21] a node that only uses a sworm never gets its processes, even when the hosts leave",
-    function* ([a, b, c], stage) {
-      const [onA] = yield* stage.hostAll([a, b], RebalancingSworm)
-      const onC = yield* stage.use(c, RebalancingSworm)
+    function* ([a, b, c], fixture) {
+      const [onA] = yield* fixture.hostAll([a, b], RebalancingSworm)
+      const onC = yield* fixture.use(c, RebalancingSworm)
       yield* awaitHostCount([onC], 2)
       const names = numbered(12, (i) => `p${i}@c,${"ab"[i % 2]}`)
       for (const [i, name] of names.entries()) {
@@ -142,9 +150,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "a cordoned node keeps its processes, gets no new ones, and gets its share once it is uncordoned",
-    function* (nodes, stage) {
+    function* (nodes, fixture) {
       const [a, b, c] = nodes
-      const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
+      const clients = yield* fixture.hostAll([a, b, c], RebalancingSworm)
       const existingRef = yield* register(clients[0], "kept@c,a")
       yield* equal(existingRef.node, "c", "where it runs at first")
       yield* a.handoff.cordon("c")
@@ -165,19 +173,23 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   ),
 
-  define(3, "a node that another one drains hands everything to nodes that aren't cordoned", function* (nodes, stage) {
-    const [a, b, c] = nodes
-    const clients = yield* stage.hostAll([a, b, c], RebalancingSworm)
-    const names = numbered(12, (i) => `p${i}@c,b,a`)
-    for (const name of names) yield* register(clients[0], name)
-    yield* b.handoff.cordon()
-    yield* awaitCordonSeen(nodes, "b", true)
-    const progress = Option.getOrThrow(yield* Stream.runLast(a.handoff.drain({ node: "c" })))
-    yield* equal(
-      [progress.node, progress.moved, progress.left, progress.isFinal],
-      ["c", 12, 0, true],
-      "node, moved, left, final"
-    )
-    for (const name of names) yield* awaitFoundOn(clients, name, "a")
-  })
+  define(
+    3,
+    "a node that another one drains hands everything to nodes that aren't cordoned",
+    function* (nodes, fixture) {
+      const [a, b, c] = nodes
+      const clients = yield* fixture.hostAll([a, b, c], RebalancingSworm)
+      const names = numbered(12, (i) => `p${i}@c,b,a`)
+      for (const name of names) yield* register(clients[0], name)
+      yield* b.handoff.cordon()
+      yield* awaitCordonSeen(nodes, "b", true)
+      const progress = Option.getOrThrow(yield* Stream.runLast(a.handoff.drain({ node: "c" })))
+      yield* equal(
+        [progress.node, progress.moved, progress.left, progress.isFinal],
+        ["c", 12, 0, true],
+        "node, moved, left, final"
+      )
+      for (const name of names) yield* awaitFoundOn(clients, name, "a")
+    }
+  )
 ]

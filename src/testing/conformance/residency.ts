@@ -3,13 +3,23 @@ import { Deferred, Effect, Fiber } from "effect"
 import { check, equal, eventuallyEqual, eventuallyThat, forkNow } from "./check.ts"
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, countOf, crash, group, Probe, probe, probes, type ProbesClient, withRetries } from "./probes.ts"
+import {
+  awaitFoundOn,
+  countOf,
+  crash,
+  group,
+  makeProbeSworm,
+  Probe,
+  probe,
+  type ProbesClient,
+  withRetries
+} from "./probes.ts"
 
 const define = group("residency")
 
-const IdleSworm = probes("Idle", { idleTimeout: "60 millis" })
-const NoIdleTimeoutSworm = probes("Lasting")
-const ThreeResidentsSworm = probes("Few", { maxResident: 3 })
+const IdleSworm = makeProbeSworm("Idle", { idleTimeout: "60 millis" })
+const NoIdleTimeoutSworm = makeProbeSworm("Lasting")
+const ThreeResidentsSworm = makeProbeSworm("Few", { maxResident: 3 })
 
 const statusOn = (client: ProbesClient, node: string, name: string) =>
   Effect.map(client.which(node), (all) => all.find(({ ref }) => ref.name === name)?.status)
@@ -21,8 +31,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "an idle process releases its resources and keeps name and state; a call wakes it, which init can see",
-    function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], IdleSworm)
+    function* ([a, b], fixture) {
+      const clients = yield* fixture.hostAll([a, b], IdleSworm)
       for (const [i, name] of ["idle@a", "idle@b"].entries()) {
         const homeClient = clients[i]!
         const ref = yield* clients[0].register(name, Probe, { start: 1 })
@@ -30,22 +40,22 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* homeClient.client(Probe, name).Add({ by: 10 })
         for (let round = 1; round <= 3; round++) {
           yield* awaitPassive(homeClient, ref.node, name)
-          yield* stage.diary.awaitCount("released", name, round)
+          yield* fixture.eventLog.awaitCount("released", name, round)
           for (const client of clients) yield* awaitFoundOn([client], name, ref.node)
           // The rounds alternate between waking the process from its own node and from another node.
           const wakingClient = clients[(i + round) % 2]!
-          yield* equal(yield* countOf(stage, wakingClient, name), 11, "its state")
-          yield* check(stage.diary.count("acquired", name) > round, "it was started again")
+          yield* equal(yield* countOf(fixture, wakingClient, name), 11, "its state")
+          yield* check(fixture.eventLog.count("acquired", name) > round, "it was started again")
         }
         // The checks don't depend on the number of starts, because the process may have become passive, and started
         // again, before the first call.
-        const [firstDetail, ...laterDetails] = stage.diary.details("acquired", name)
+        const [firstDetail, ...laterDetails] = fixture.eventLog.details("acquired", name)
         yield* equal(firstDetail, "", "what init was told at first")
         yield* check(
           laterDetails.every((detail) => detail.startsWith("handoff")) && laterDetails.includes("handoff 11"),
           "and later"
         )
-        yield* check(stage.diary.details("stopping", name).every((reason) => reason === "Idle"), "why it stopped")
+        yield* check(fixture.eventLog.details("stopping", name).every((reason) => reason === "Idle"), "why it stopped")
         yield* equal((yield* homeClient.whereis(name))._tag, "Some", "its name")
         yield* equal(yield* homeClient.client(Probe, name).Epoch(), ref.epoch, "its epoch")
       }
@@ -53,9 +63,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
   ),
 
-  define(1, "[P108] the idle timeout of a registration overrides the sworm's", function* ([a], stage) {
-    const [noTimeoutClient] = yield* stage.hostAll([a], NoIdleTimeoutSworm)
-    const [idleClient] = yield* stage.hostAll([a], IdleSworm)
+  define(1, "[P108] the idle timeout of a registration overrides the sworm's", function* ([a], fixture) {
+    const [noTimeoutClient] = yield* fixture.hostAll([a], NoIdleTimeoutSworm)
+    const [idleClient] = yield* fixture.hostAll([a], IdleSworm)
     yield* noTimeoutClient.register("brief", Probe, { start: 0 }, { idleTimeout: "50 millis" })
     yield* idleClient.register("long", Probe, { start: 0 }, { idleTimeout: "1 hour" })
     yield* idleClient.register("short", Probe, { start: 0 })
@@ -64,9 +74,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* equal(yield* statusOn(idleClient, "a", "long"), "running", "the one with an hour")
   }),
 
-  define(1, "a busy process is not idle, however long its work takes", function* ([a], stage) {
+  define(1, "a busy process is not idle, however long its work takes", function* ([a], fixture) {
     const gate = yield* Deferred.make<void>()
-    const [client] = yield* stage.hostAll([a], IdleSworm, { gate })
+    const [client] = yield* fixture.hostAll([a], IdleSworm, { gate })
     yield* client.register("working", Probe, { start: 2 })
     yield* client.register("idle", Probe, { start: 2 })
     const blockedCall = yield* forkNow(client.client(Probe, "working", { timeout: "30 seconds" }).Wait())
@@ -81,54 +91,63 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* awaitPassive(client, "a", "working")
   }),
 
-  define(1, "the resources of a passive process are released before init acquires them again", function* ([a], stage) {
-    const gate = yield* Deferred.make<void>()
-    const release = () => Deferred.await(gate)
-    const [client] = yield* stage.hostAll([a], IdleSworm, { release })
-    yield* client.register("slow", Probe, { start: 4 }, { shutdownTimeout: "infinite" })
-    yield* stage.diary.awaitCount("stopped", "slow", 1)
-    const call = yield* forkNow(client.client(Probe, "slow", { timeout: "30 seconds" }).Get())
-    yield* equal(stage.diary.count("acquired", "slow"), 1, "starts before the release")
-    yield* Deferred.succeed(gate, undefined)
-    yield* equal(yield* Fiber.join(call), 4, "its state")
-    const [, ...laterEvents] = stage.diary.of("slow").filter((line) => !line.startsWith("stop"))
-    yield* equal(laterEvents.slice(0, 3), ["serves@a", "released@a", "acquired@a"], "the order")
-  }),
+  define(
+    1,
+    "the resources of a passive process are released before init acquires them again",
+    function* ([a], fixture) {
+      const gate = yield* Deferred.make<void>()
+      const release = () => Deferred.await(gate)
+      const [client] = yield* fixture.hostAll([a], IdleSworm, { release })
+      yield* client.register("slow", Probe, { start: 4 }, { shutdownTimeout: "infinite" })
+      yield* fixture.eventLog.awaitCount("stopped", "slow", 1)
+      const call = yield* forkNow(client.client(Probe, "slow", { timeout: "30 seconds" }).Get())
+      yield* equal(fixture.eventLog.count("acquired", "slow"), 1, "starts before the release")
+      yield* Deferred.succeed(gate, undefined)
+      yield* equal(yield* Fiber.join(call), 4, "its state")
+      const [, ...laterEvents] = fixture.eventLog.of("slow").filter((line) => !line.startsWith("stop"))
+      yield* equal(laterEvents.slice(0, 3), ["serves@a", "released@a", "acquired@a"], "the order")
+    }
+  ),
 
-  define(3, "a passive process moves with its state, and stays passive", function* ([a, b, c], stage) {
-    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], IdleSworm)
+  define(3, "a passive process moves with its state, and stays passive", function* ([a, b, c], fixture) {
+    const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], IdleSworm)
     yield* onA.register("moved@c,b", Probe, { start: 1 })
     yield* onC.client(Probe, "moved@c,b").Add({ by: 20 })
     yield* awaitPassive(onC, "c", "moved@c,b")
     yield* c.stop
     yield* awaitFoundOn([onA, onB], "moved@c,b", "b")
-    yield* equal(yield* countOf(stage, onA, "moved@c,b"), 21, "its state")
-    yield* equal(yield* withRetries(stage, probe(stage, onA, "moved@c,b").Where()), "b", "where it is")
+    yield* equal(yield* countOf(fixture, onA, "moved@c,b"), 21, "its state")
+    yield* equal(yield* withRetries(fixture, probe(fixture, onA, "moved@c,b").Where()), "b", "where it is")
     yield* awaitPassive(onB, "b", "moved@c,b")
   }, { needs: ["reliable"] }),
 
-  define(3, "a passive process whose node is killed runs again elsewhere, from its args", function* ([a, b, c], stage) {
-    const [onA, onB, onC] = yield* stage.hostAll([a, b, c], IdleSworm)
-    yield* onA.register("lost@c,b", Probe, { start: 1 })
-    yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
-    yield* awaitPassive(onC, "c", "lost@c,b")
-    yield* awaitFoundOn([onA, onB], "lost@c,b", "c")
-    yield* c.kill
-    yield* awaitFoundOn([onA, onB], "lost@c,b", "b")
-    yield* equal(yield* countOf(stage, onA, "lost@c,b"), 1, "its state")
-  }, { needs: ["kill"] }),
+  define(
+    3,
+    "a passive process whose node is killed runs again elsewhere, from its args",
+    function* ([a, b, c], fixture) {
+      const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], IdleSworm)
+      yield* onA.register("lost@c,b", Probe, { start: 1 })
+      yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
+      yield* awaitPassive(onC, "c", "lost@c,b")
+      yield* awaitFoundOn([onA, onB], "lost@c,b", "c")
+      yield* c.kill
+      yield* awaitFoundOn([onA, onB], "lost@c,b", "b")
+      yield* equal(yield* countOf(fixture, onA, "lost@c,b"), 1, "its state")
+    },
+    { needs: ["kill"] }
+  ),
 
-  define(1, "a process whose init fails when it wakes restarts with its state", function* ([a], stage) {
+  define(1, "a process whose init fails when it wakes restarts with its state", function* ([a], fixture) {
     let remainingFailures = 0
     const init = () => Effect.suspend(() => remainingFailures-- > 0 ? Effect.die("not now") : Effect.void)
-    const [client] = yield* stage.hostAll([a], IdleSworm, { init })
+    const [client] = yield* fixture.hostAll([a], IdleSworm, { init })
     yield* client.register("waking", Probe, { start: 3 })
     yield* client.client(Probe, "waking").Add({ by: 1 })
     yield* awaitPassive(client, "a", "waking")
-    const startsBefore = stage.diary.count("acquired", "waking")
+    const startsBefore = fixture.eventLog.count("acquired", "waking")
     remainingFailures = 2
     yield* equal(yield* client.client(Probe, "waking").Get(), 4, "its state")
-    yield* equal(stage.diary.count("acquired", "waking"), startsBefore + 3, "starts")
+    yield* equal(fixture.eventLog.count("acquired", "waking"), startsBefore + 3, "starts")
     // A failed `init` has kept the state, but a crash in a handler makes the process start again from its args.
     yield* crash(client, "waking")
     yield* eventuallyThat(client.client(Probe, "waking").Get(), (n) => n === 3, "it is back")
@@ -137,8 +156,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "the least recently used processes beyond maxResident become passive, and wake when they are called",
-    function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], ThreeResidentsSworm)
+    function* ([a, b], fixture) {
+      const [onA, onB] = yield* fixture.hostAll([a, b], ThreeResidentsSworm)
       const names = numbered(6, (i) => `p${i}@b`)
       for (const name of names) {
         yield* onA.register(name, Probe, { start: 0 })

@@ -12,7 +12,7 @@ export class SharedStores {
   readonly #snapshotStore: SnapshotStore.SnapshotStore = SnapshotStore.makeMemory()
   readonly #nameStore: NameStore.NameStore = NameStore.makeMemory()
   /** Whether the name store fails all `list` requests, as in an outage. */
-  failsLists = false
+  isListingFailing = false
 
   /**
    * Returns a layer with both stores for one node. Every operation fails once `isKilled` returns true, because the
@@ -38,7 +38,9 @@ export class SharedStores {
         due: failIfKilled(due),
         forget: failIfKilled(forget),
         list: failIfKilled((...args: Parameters<typeof list>) =>
-          this.failsLists ? Effect.fail(new SnapshotStoreError({ detail: "the case has an outage" })) : list(...args)
+          this.isListingFailing
+            ? Effect.fail(new SnapshotStoreError({ detail: "the case has an outage" }))
+            : list(...args)
         ),
         read: failIfKilled(read),
         withAlias: failIfKilled(withAlias),

@@ -7,7 +7,7 @@ import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
 import * as Sworm from "../../Sworm.ts"
 import * as View from "../../View.ts"
-import { Refused, steered } from "./sworms.ts"
+import { namedNodePlacement, Refused } from "./sworms.ts"
 
 const Tally = Schema.Struct({ produced: Schema.Int, ended: Schema.Int })
 
@@ -73,7 +73,7 @@ export const Member = Process.make("Member", {
 
 export class Sources extends Sworm.Service<Sources>()("conformance/Sources", {
   processes: [Source, Loop, Straight, Member],
-  placement: steered,
+  placement: namedNodePlacement,
   mailboxCapacity: 3
 }) {}
 

@@ -6,12 +6,12 @@ import { Deferred, Effect, Fiber } from "effect"
 import { check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
 import { childrenOf, group, names, numbered, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, group as groupWithProbes, holderOf, Probe, probes } from "./probes.ts"
+import { awaitFoundOn, group as groupWithProbes, holderOf, makeProbeSworm, Probe } from "./probes.ts"
 import { Counter, Hasty, Starter } from "./sworms.ts"
 
 const define = group("starts")
 const defineWithProbes = groupWithProbes("starts")
-const ProbeSworm = probes("Starting")
+const ProbeSworm = makeProbeSworm("Starting")
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
@@ -48,12 +48,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   defineWithProbes(
     3,
     "[P16] [D5] a slow init does not hold up other names, and is not found before it is done",
-    function* ([a, b, c], stage) {
+    function* ([a, b, c], fixture) {
       const gate = yield* Deferred.make<void>()
       const init = (name: string) => name === "slow@b" ? Deferred.await(gate) : Effect.void
-      const [onA, onB] = yield* stage.hostAll([a, b, c], ProbeSworm, { init })
+      const [onA, onB] = yield* fixture.hostAll([a, b, c], ProbeSworm, { init })
       const slowRegistration = yield* forkNow(onA.register("slow@b", Probe, { start: 0 }))
-      yield* stage.diary.awaitCount("acquired", "slow@b", 1)
+      yield* fixture.eventLog.awaitCount("acquired", "slow@b", 1)
       const quickNames = ["a", "b", "c"].flatMap((home) => numbered(20, (i) => `quick-${i}@${home}`))
       yield* Effect.forEach(quickNames, (name) => onA.register(name, Probe, { start: 0 }), {
         concurrency: "unbounded",

@@ -3,10 +3,12 @@ import { Effect, Stream } from "effect"
 import type { StoredQuery } from "../../Registry.ts"
 import { equal, eventuallyEqual } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { Journal, journals, type JournalsClient } from "./journals.ts"
-import { groupWithJournals } from "./journalStage.ts"
+import { Journal, type JournalsClient, makeJournalSworm } from "./journals.ts"
+import { groupWithJournals } from "./journalFixture.ts"
 
-const define = groupWithJournals("stored names", journals("Listed", { names: "durable" }), { needsStores: true })
+const define = groupWithJournals("stored names", makeJournalSworm("Listed", { names: "durable" }), {
+  needsStores: true
+})
 
 const storedNames = (
   client: JournalsClient,
@@ -18,14 +20,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "stored lists running and idle durable names in order, by prefix and by group, on every node",
-    function* ([a, b], stage) {
-      for (const name of ["b/running", "a/running", "b/ended"]) yield* stage.register(a, name)
-      yield* stage.on(a).register("b/idle", Journal, { title: "" }, { idleTimeout: "50 millis", metadata: "about" })
-      yield* stage.on(a).alias("alias", "b/idle")
-      for (const name of ["a/running", "b/idle", "b/ended"]) yield* stage.on(b).join("some", name)
-      yield* stage.on(b).unregister("b/ended")
-      yield* stage.awaitIdle("b/idle")
-      for (const client of [stage.on(a), stage.on(b)]) {
+    function* ([a, b], fixture) {
+      for (const name of ["b/running", "a/running", "b/ended"]) yield* fixture.register(a, name)
+      yield* fixture.on(a).register("b/idle", Journal, { title: "" }, { idleTimeout: "50 millis", metadata: "about" })
+      yield* fixture.on(a).alias("alias", "b/idle")
+      for (const name of ["a/running", "b/idle", "b/ended"]) yield* fixture.on(b).join("some", name)
+      yield* fixture.on(b).unregister("b/ended")
+      yield* fixture.awaitIdle("b/idle")
+      for (const client of [fixture.on(a), fixture.on(b)]) {
         yield* eventuallyEqual(storedNames(client), ["a/running", "b/idle", "b/running"], "all")
         yield* eventuallyEqual(storedNames(client, { prefix: "b/" }), ["b/idle", "b/running"], "by prefix")
         yield* eventuallyEqual(storedNames(client, { group: "some" }), ["a/running", "b/idle"], "by group")
@@ -35,16 +37,16 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           ["b/idle", "Journal", "about", ["some"], ["b/idle", "alias"]],
           "the entry of the idle name"
         )
-        if (stage.sleepingNames) yield* equal(idle?.isAsleep, true, "whether it is asleep")
+        if (fixture.sleepingNames) yield* equal(idle?.isAsleep, true, "whether it is asleep")
       }
     }
   ),
 
-  define(2, "stored lists the durable names at once after the crash of all nodes", function* ([a, b], stage) {
-    for (const name of ["one@a", "two@b", "ended@b"]) yield* stage.register(a, name)
-    yield* stage.on(b).unregister("ended@b")
-    for (const node of yield* stage.restart("kill")) {
-      yield* equal(yield* storedNames(stage.on(node)), ["one@a", "two@b"], `the names on "${node.id}"`)
+  define(2, "stored lists the durable names at once after the crash of all nodes", function* ([a, b], fixture) {
+    for (const name of ["one@a", "two@b", "ended@b"]) yield* fixture.register(a, name)
+    yield* fixture.on(b).unregister("ended@b")
+    for (const node of yield* fixture.restart("kill")) {
+      yield* equal(yield* storedNames(fixture.on(node)), ["one@a", "two@b"], `the names on "${node.id}"`)
     }
   }, { needs: ["kill"] })
 ]

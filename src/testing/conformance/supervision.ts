@@ -6,25 +6,25 @@ import { Deferred, Effect, Fiber, Option, Schedule } from "effect"
 import { callFails, check, collect, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, countOf, crash, group, namesOf, Probe, probe, probes } from "./probes.ts"
+import { awaitFoundOn, countOf, crash, group, makeProbeSworm, namesOf, Probe, probe } from "./probes.ts"
 
 const define = group("supervision")
 
-const DefaultSworm = probes("Plain")
+const DefaultSworm = makeProbeSworm("Plain")
 /** A sworm whose backoff schedule allows two restarts, so that a process fails permanently at its third crash. */
-const TwoRestartsSworm = probes("Patient", {
+const TwoRestartsSworm = makeProbeSworm("Patient", {
   backoff: Schedule.recurs(2),
   restartLimit: { max: 100, within: "1 minute" }
 })
-const LongBackoffSworm = probes("Waiting", { backoff: Schedule.spaced("1 hour") })
+const LongBackoffSworm = makeProbeSworm("Waiting", { backoff: Schedule.spaced("1 hour") })
 // This sworm allows two processes on each node. Rebalancing is off, because a process that was placed elsewhere while
 // its home was full would otherwise move there as soon as a case frees a slot.
-const TwoPerNodeSworm = probes("Crowded", { maxChildren: 2, redistribution: "passive" })
-const OneRestartSworm = probes("LimitedProbes", { restartLimit: { max: 1, within: "1 minute" } })
+const TwoPerNodeSworm = makeProbeSworm("Crowded", { maxChildren: 2, redistribution: "passive" })
+const OneRestartSworm = makeProbeSworm("LimitedProbes", { restartLimit: { max: 1, within: "1 minute" } })
 
 export const cases: ReadonlyArray<ConformanceCase> = [
-  define(2, "[P108] the restart limit of a registration overrides the sworm's", function* ([a, b], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b], DefaultSworm)
+  define(2, "[P108] the restart limit of a registration overrides the sworm's", function* ([a, b], fixture) {
+    const [onA, onB] = yield* fixture.hostAll([a, b], DefaultSworm)
     const noRestartOptions = { restartLimit: { max: 0, within: "1 minute" } } as const
     yield* onA.register("strict@b", Probe, { start: 0 }, noRestartOptions)
     yield* crash(onB, "strict@b")
@@ -33,15 +33,15 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* onA.register("lenient@b", Probe, { start: 0 }, sixRestartsOptions)
     for (let i = 1; i <= 6; i++) {
       yield* crash(onB, "lenient@b")
-      yield* stage.diary.awaitCount("serves", "lenient@b", i + 1)
+      yield* fixture.eventLog.awaitCount("serves", "lenient@b", i + 1)
     }
     yield* crash(onB, "lenient@b")
     yield* awaitFoundOn([onA, onB], "lenient@b", undefined)
   }),
 
-  define(1, "[P108] the mailbox capacity of a registration overrides the process type's", function* ([a], stage) {
+  define(1, "[P108] the mailbox capacity of a registration overrides the process type's", function* ([a], fixture) {
     const gate = yield* Deferred.make<void>()
-    const [client] = yield* stage.hostAll([a], DefaultSworm, { gate })
+    const [client] = yield* fixture.hostAll([a], DefaultSworm, { gate })
     yield* client.register("narrow", Probe, { start: 0 }, { mailboxCapacity: 1 })
     const narrowClient = client.client(Probe, "narrow", { timeout: "20 seconds" })
     const blockingCall = yield* forkNow(narrowClient.Wait())
@@ -55,26 +55,26 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "[P108] a back-off grows from crash to crash, and the process is given up at its end",
-    function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], TwoRestartsSworm)
+    function* ([a, b], fixture) {
+      const [onA, onB] = yield* fixture.hostAll([a, b], TwoRestartsSworm)
       const events = yield* collect(b.supervisor.events)
       yield* onA.register("patient@b", Probe, { start: 0 })
       for (let i = 1; i <= 2; i++) {
         yield* crash(onB, "patient@b")
-        yield* stage.diary.awaitCount("serves", "patient@b", i + 1)
+        yield* fixture.eventLog.awaitCount("serves", "patient@b", i + 1)
       }
       yield* crash(onB, "patient@b")
       yield* awaitFoundOn([onA, onB], "patient@b", undefined)
       yield* eventuallyThat(events, (all) => all.some(({ _tag }) => _tag === "GivenUp"), "a GivenUp event")
-      yield* equal(stage.diary.count("acquired", "patient@b"), 3, "starts")
+      yield* equal(fixture.eventLog.count("acquired", "patient@b"), 3, "starts")
     }
   ),
 
   define(
     2,
     "a process that waits for its restart is `restarting` and `down` on every node, and can be ended",
-    function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], LongBackoffSworm)
+    function* ([a, b], fixture) {
+      const [onA, onB] = yield* fixture.hostAll([a, b], LongBackoffSworm)
       yield* onA.register("waiting@b", Probe, { start: 0 })
       yield* crash(onB, "waiting@b")
       for (const client of [onA, onB]) {
@@ -91,14 +91,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       }
       yield* onA.unregister("waiting@b")
       yield* awaitFoundOn([onA, onB], "waiting@b", undefined)
-      yield* equal(stage.diary.count("acquired", "waiting@b"), 1, "starts")
+      yield* equal(fixture.eventLog.count("acquired", "waiting@b"), 1, "starts")
     }
   ),
 
   define(
     2,
     "[P102] an init that calls the supervisor while its process restarts gets its responses",
-    function* ([a, b], stage) {
+    function* ([a, b], fixture) {
       const init = Effect.fnUntraced(function* (name: string) {
         if (!name.startsWith("parent")) return
         const sworm = yield* DefaultSworm
@@ -106,33 +106,33 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* sworm.join("family", name)
         yield* sworm.which()
       })
-      const [onA, onB] = yield* stage.hostAll([a, b], DefaultSworm, { init })
+      const [onA, onB] = yield* fixture.hostAll([a, b], DefaultSworm, { init })
       yield* onA.register("parent@b", Probe, { start: 1 })
       for (let i = 1; i <= 3; i++) {
         yield* crash(onB, "parent@b")
-        yield* stage.diary.awaitCount("serves", "parent@b", i + 1)
-        yield* equal(yield* probe(stage, onA, "child@a").Get(), 4, "the child's state")
+        yield* fixture.eventLog.awaitCount("serves", "parent@b", i + 1)
+        yield* equal(yield* probe(fixture, onA, "child@a").Get(), 4, "the child's state")
       }
       yield* eventuallyEqual(namesIn(onA.members("family")), ["parent@b"], "the group")
     },
     { needs: ["reliable"] }
   ),
 
-  define(2, "[P91] one spec under two names is two processes, on any nodes", function* ([a, b], stage) {
-    const [onA, onB] = yield* stage.hostAll([a, b], DefaultSworm)
+  define(2, "[P91] one spec under two names is two processes, on any nodes", function* ([a, b], fixture) {
+    const [onA, onB] = yield* fixture.hostAll([a, b], DefaultSworm)
     for (const name of ["one@a", "two@a", "three@b"]) yield* onA.register(name, Probe, { start: 5 })
     yield* onA.client(Probe, "one@a").Add({ by: 1 })
-    yield* equal(yield* countOf(stage, onB, "one@a"), 6, "the one that was called")
+    yield* equal(yield* countOf(fixture, onB, "one@a"), 6, "the one that was called")
     for (const name of ["two@a", "three@b"]) {
-      yield* equal(yield* countOf(stage, onA, name), 5, `"${name}"`)
+      yield* equal(yield* countOf(fixture, onA, name), 5, `"${name}"`)
     }
   }),
 
   define(
     2,
     "[P92] which and countChildren cover all nodes, and terminate ends a process, from every node",
-    function* ([a, b], stage) {
-      const clients = yield* stage.hostAll([a, b], DefaultSworm)
+    function* ([a, b], fixture) {
+      const clients = yield* fixture.hostAll([a, b], DefaultSworm)
       for (const client of clients) {
         yield* equal((yield* client.which()).length, 0, "processes at first")
         yield* equal([...yield* client.countChildren].filter(([, count]) => count > 0), [], "counts at first")
@@ -153,8 +153,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* clients[0].terminate("p1@b")
       yield* clients[1].terminate("p0@a")
       for (const client of clients) yield* eventuallyEqual(namesOf(client), ["p2@a", "p3@b", "p4@b"], "those left")
-      yield* stage.diary.awaitCount("released", "p1@b", 1)
-      yield* stage.diary.awaitCount("released", "p0@a", 1)
+      yield* fixture.eventLog.awaitCount("released", "p1@b", 1)
+      yield* fixture.eventLog.awaitCount("released", "p0@a", 1)
       yield* fails(clients[0].terminate("p0@a"), { _tag: "NotRegistered" }, "once more")
     }
   ),
@@ -162,8 +162,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "[P108] a node with maxChildren processes is passed over, and register fails with TooManyProcesses if all are full",
-    function* ([a, b], stage) {
-      const [onA, onB] = yield* stage.hostAll([a, b], TwoPerNodeSworm)
+    function* ([a, b], fixture) {
+      const [onA, onB] = yield* fixture.hostAll([a, b], TwoPerNodeSworm)
       const nodes = yield* Effect.forEach(
         ["one@b", "two@b", "three@b", "four@b"],
         (name, index) =>
@@ -186,8 +186,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "[P108] the processes of a killed node wait for room if the survivor already has maxChildren",
-    function* ([a, b], stage) {
-      const [onA] = yield* stage.hostAll([a, b], TwoPerNodeSworm)
+    function* ([a, b], fixture) {
+      const [onA] = yield* fixture.hostAll([a, b], TwoPerNodeSworm)
       const events = yield* collect(a.supervisor.events)
       for (const name of ["one@a", "two@a", "three@b"]) yield* onA.register(name, Probe, { start: 3 })
       yield* b.kill
@@ -200,7 +200,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* fails(onA.register("three@b", Probe, { start: 0 }), { _tag: "NameTaken" }, "its name meanwhile")
       yield* onA.unregister("one@a")
       yield* awaitFoundOn([onA], "three@b", "a")
-      yield* equal(yield* probe(stage, onA, "three@b").Get(), 3, "its state")
+      yield* equal(yield* probe(fixture, onA, "three@b").Get(), 3, "its state")
     },
     { needs: ["kill"] }
   ),
@@ -208,13 +208,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "[D10] a process that was given up is listed on every node, and reset starts it again with metadata and groups",
-    function* ([a, b, c], stage) {
-      const all = yield* stage.hostAll([a, b, c], OneRestartSworm)
+    function* ([a, b, c], fixture) {
+      const all = yield* fixture.hostAll([a, b, c], OneRestartSworm)
       const [onA, onB, onC] = all
       const { epoch } = yield* onA.register("given@b", Probe, { start: 7 }, { metadata: { team: "red" } })
       yield* onA.join("reds", "given@b")
       yield* crash(onB, "given@b")
-      yield* stage.diary.awaitCount("serves", "given@b", 2)
+      yield* fixture.eventLog.awaitCount("serves", "given@b", 2)
       yield* crash(onB, "given@b")
       for (const client of all) {
         yield* eventuallyEqual(
@@ -237,28 +237,32 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           "the group, with its metadata"
         )
       }
-      yield* equal(yield* countOf(stage, onC, "given@b"), 7, "its state")
+      yield* equal(yield* countOf(fixture, onC, "given@b"), 7, "its state")
       // `reset` has also cleared the process's count of restarts, so the next crash causes a restart instead of a
       // permanent failure.
       yield* crash(onB, "given@b")
-      yield* stage.diary.awaitCount("serves", "given@b", 4)
+      yield* fixture.eventLog.awaitCount("serves", "given@b", 4)
       yield* fails(onA.reset("given@b"), { _tag: "NotRegistered" }, "what was not given up")
     }
   ),
 
-  define(2, "unregister deletes a process that was given up, so that reset can't start it", function* ([a, b], stage) {
-    const all = yield* stage.hostAll([a, b], DefaultSworm)
-    const [onA, onB] = all
-    yield* onA.register("given@b", Probe, { start: 7 }, { restartLimit: { max: 0, within: "1 minute" } })
-    yield* crash(onB, "given@b")
-    yield* eventuallyEqual(namesIn(onA.givenUp), ["given@b"], "given up")
-    yield* onA.unregister("given@b")
-    yield* fails(onA.unregister("given@b"), { _tag: "NotRegistered" }, "a second unregister")
-    for (const client of all) {
-      yield* eventuallyEqual(namesIn(client.givenUp), [], "given up after unregister")
-      yield* fails(client.reset("given@b"), { _tag: "NotRegistered" }, "reset")
+  define(
+    2,
+    "unregister deletes a process that was given up, so that reset can't start it",
+    function* ([a, b], fixture) {
+      const all = yield* fixture.hostAll([a, b], DefaultSworm)
+      const [onA, onB] = all
+      yield* onA.register("given@b", Probe, { start: 7 }, { restartLimit: { max: 0, within: "1 minute" } })
+      yield* crash(onB, "given@b")
+      yield* eventuallyEqual(namesIn(onA.givenUp), ["given@b"], "given up")
+      yield* onA.unregister("given@b")
+      yield* fails(onA.unregister("given@b"), { _tag: "NotRegistered" }, "a second unregister")
+      for (const client of all) {
+        yield* eventuallyEqual(namesIn(client.givenUp), [], "given up after unregister")
+        yield* fails(client.reset("given@b"), { _tag: "NotRegistered" }, "reset")
+      }
+      yield* onB.register("given@b", Probe, { start: 8 })
+      yield* equal(yield* countOf(fixture, onA, "given@b"), 8, "the state of the next registration")
     }
-    yield* onB.register("given@b", Probe, { start: 8 })
-    yield* equal(yield* countOf(stage, onA, "given@b"), 8, "the state of the next registration")
-  })
+  )
 ]

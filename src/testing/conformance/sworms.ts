@@ -12,7 +12,7 @@ import * as Sworm from "../../Sworm.ts"
  * A placement that puts a name such as `x@b` on node b if b hosts the sworm, so that a case decides where its processes
  * run. Other names are placed by rendezvous hashing.
  */
-export const steered: Placement.Placement = Placement.make("conformance/steered", (key, candidates) => {
+export const namedNodePlacement: Placement.Placement = Placement.make("conformance/steered", (key, candidates) => {
   const id = key.slice(key.lastIndexOf("@") + 1)
   return candidates.find((candidate) => candidate.id === id) ?? Placement.rendezvous.pick(key, candidates)
 })
@@ -112,13 +112,13 @@ const counterTypes = [Counter, Permanent, Temporary, Limited, Narrow, Stateless]
 
 export class Workers extends Sworm.Service<Workers>()("conformance/Workers", {
   processes: [...counterTypes, Journal, Echo, Starter, Hasty, Sleeper],
-  placement: steered
+  placement: namedNodePlacement
 }) {}
 
 /** A second sworm, whose processes are not rebalanced. */
 export class Settled extends Sworm.Service<Settled>()("conformance/Settled", {
   processes: [Counter],
-  placement: steered,
+  placement: namedNodePlacement,
   redistribution: "passive"
 }) {}
 

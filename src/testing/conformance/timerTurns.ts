@@ -6,28 +6,28 @@ import { Effect } from "effect"
 import { equal, eventually, eventuallyThat } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { journals } from "./journals.ts"
-import { groupWithJournals } from "./journalStage.ts"
+import { makeJournalSworm } from "./journals.ts"
+import { groupWithJournals } from "./journalFixture.ts"
 
-const define = groupWithJournals("timers' turns", journals("TimerTurns"))
+const define = groupWithJournals("timers' turns", makeJournalSworm("TimerTurns"))
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "a chain of timers skips and repeats no turn across moves and the loss of a node",
-    function* ([a, b, c], stage) {
+    function* ([a, b, c], fixture) {
       const name = "counting@a,b"
       const assertStillCounting = (node: TestNode): Effect.Effect<void, unknown> =>
         Effect.gen(function* () {
-          const lineCountBefore = (yield* stage.read(node, name)).length
-          yield* eventuallyThat(stage.read(node, name), ({ length }) => length > lineCountBefore + 1, "it counts on")
-          const lines = yield* stage.read(node, name)
+          const lineCountBefore = (yield* fixture.read(node, name)).length
+          yield* eventuallyThat(fixture.read(node, name), ({ length }) => length > lineCountBefore + 1, "it counts on")
+          const lines = yield* fixture.read(node, name)
           yield* equal(lines, lines.map((_, step) => `${step}`), "its steps")
         })
-      yield* stage.register(a, name)
-      yield* stage.call(a, name, (journal) => journal.Count({ step: 0 }))
+      yield* fixture.register(a, name)
+      yield* fixture.call(a, name, (journal) => journal.Count({ step: 0 }))
       for (const node of [b, c]) {
-        yield* stage.move(name, node)
+        yield* fixture.move(name, node)
         yield* assertStillCounting(node)
       }
       yield* c.kill
@@ -39,32 +39,32 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "a timer whose node is lost during its turn fires again, and one that has committed does not",
-    function* ([a, b, c], stage) {
+    function* ([a, b, c], fixture) {
       const name = "lost@c,b"
       const noteAfter = (node: TestNode, line: string): Effect.Effect<void, unknown> =>
-        stage.call(node, name, (journal) => journal.NoteAfter({ line, millis: 50 }))
-      const hold = yield* stage.hold("running", [c])
-      yield* stage.register(a, name)
+        fixture.call(node, name, (journal) => journal.NoteAfter({ line, millis: 50 }))
+      const hold = yield* fixture.hold("running", [c])
+      yield* fixture.register(a, name)
       yield* noteAfter(c, "committed")
-      yield* stage.awaitLines(a, name, ["committed"])
+      yield* fixture.awaitLines(a, name, ["committed"])
       yield* noteAfter(c, "running")
       yield* hold.reached
       yield* c.kill
-      yield* stage.awaitLines(a, name, ["committed", "running"])
+      yield* fixture.awaitLines(a, name, ["committed", "running"])
       // A further timer appends the line "last". If an earlier timer had committed twice, its line would appear twice
       // before "last".
       yield* noteAfter(b, "last")
-      yield* stage.awaitLines(b, name, ["committed", "running", "last"])
+      yield* fixture.awaitLines(b, name, ["committed", "running", "last"])
     },
     { needs: ["kill"] }
   ),
 
-  define(2, "a timer whose handler dies commits nothing, and fires again", function* ([a], stage) {
+  define(2, "a timer whose handler dies commits nothing, and fires again", function* ([a], fixture) {
     let firingCount = 0
-    stage.intercept("due", () => ++firingCount === 1 ? Effect.die(new Error("crash on purpose")) : Effect.void)
-    yield* stage.register(a, "dying@b")
-    yield* stage.call(a, "dying@b", (journal) => journal.NoteAfter({ line: "due", millis: 20 }))
+    fixture.intercept("due", () => ++firingCount === 1 ? Effect.die(new Error("crash on purpose")) : Effect.void)
+    yield* fixture.register(a, "dying@b")
+    yield* fixture.call(a, "dying@b", (journal) => journal.NoteAfter({ line: "due", millis: 20 }))
     yield* eventually(Effect.sync(() => firingCount === 2), "it fires again")
-    yield* equal(yield* stage.read(a, "dying@b"), ["due"], "its lines")
+    yield* equal(yield* fixture.read(a, "dying@b"), ["due"], "its lines")
   })
 ]

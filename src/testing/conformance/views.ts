@@ -3,20 +3,20 @@ import { Effect, Fiber, type Scope, Stream } from "effect"
 import { check, eventuallyEqual, fails, show } from "./check.ts"
 import type { TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { journals, Text } from "./journals.ts"
-import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalStage } from "./journalStage.ts"
+import { makeJournalSworm, Text } from "./journals.ts"
+import { FAILOVER_TIMEOUT_MS, groupWithJournals, type JournalFixture } from "./journalFixture.ts"
 
-const define = groupWithJournals("views", journals("Followed"))
+const define = groupWithJournals("views", makeJournalSworm("Followed"))
 
 interface Follower {
   readonly seen: ReadonlyArray<ReadonlyArray<string>>
   readonly fiber: Fiber.Fiber<void, unknown>
 }
 
-const follow = (stage: JournalStage, node: TestNode, name: string): Effect.Effect<Follower, never, Scope.Scope> =>
+const follow = (fixture: JournalFixture, node: TestNode, name: string): Effect.Effect<Follower, never, Scope.Scope> =>
   Effect.gen(function* () {
     const seen: Array<ReadonlyArray<string>> = []
-    const values = stage.on(node).follow(Text, name, { timeout: FAILOVER_TIMEOUT_MS })
+    const values = fixture.on(node).follow(Text, name, { timeout: FAILOVER_TIMEOUT_MS })
     const fiber = yield* Effect.forkScoped(Stream.runForEach(values, (lines) => Effect.sync(() => seen.push(lines))))
     return { seen, fiber }
   })
@@ -40,24 +40,24 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     3,
     "followers stay with a process across a move and the loss of its node, and see only what is committed",
-    function* ([a, b, c], stage) {
+    function* ([a, b, c], fixture) {
       const name = "followed@a,b"
-      yield* stage.register(a, name)
-      yield* stage.write(a, name, "first")
-      const followers = [yield* follow(stage, a, name), yield* follow(stage, b, name)]
+      yield* fixture.register(a, name)
+      yield* fixture.write(a, name, "first")
+      const followers = [yield* follow(fixture, a, name), yield* follow(fixture, b, name)]
       yield* awaitAllSee(followers, ["first"])
-      yield* stage.move(name, c)
-      yield* stage.write(b, name, "moved")
+      yield* fixture.move(name, c)
+      yield* fixture.write(b, name, "moved")
       yield* awaitAllSee(followers, ["first", "moved"])
       // The call is made from node c, which is about to be killed, so that no retry of the call commits the line later.
-      const hold = yield* stage.hold("uncommitted", [c])
-      yield* Effect.forkScoped(stage.write(c, name, "uncommitted"))
+      const hold = yield* fixture.hold("uncommitted", [c])
+      yield* Effect.forkScoped(fixture.write(c, name, "uncommitted"))
       yield* hold.reached
       // The pause gives a faulty backend time to send the uncommitted line to the followers. A correct backend passes
       // with or without the pause.
       yield* Effect.sleep("100 millis")
       yield* c.kill
-      yield* stage.write(b, name, "taken over")
+      yield* fixture.write(b, name, "taken over")
       yield* awaitAllSee(followers, ["first", "moved", "taken over"])
     },
     { needs: ["kill"] }
@@ -66,12 +66,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(
     2,
     "followers get Stopped after the last value of a process that ends, and later ones NotRegistered",
-    function* ([a, b], stage) {
-      yield* stage.register(a, "ending@b")
-      const followers = [yield* follow(stage, a, "ending@b"), yield* follow(stage, b, "ending@b")]
+    function* ([a, b], fixture) {
+      yield* fixture.register(a, "ending@b")
+      const followers = [yield* follow(fixture, a, "ending@b"), yield* follow(fixture, b, "ending@b")]
       yield* awaitAllSee(followers, [])
-      yield* stage.write(a, "ending@b", "last")
-      yield* stage.on(a).unregister("ending@b")
+      yield* fixture.write(a, "ending@b", "last")
+      yield* fixture.on(a).unregister("ending@b")
       for (const { fiber } of followers) {
         yield* fails(
           Effect.timeout(Fiber.join(fiber), FAILOVER_TIMEOUT_MS),
@@ -79,8 +79,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
           "the end of a follower"
         )
       }
-      if (stage.cluster.reliable) yield* awaitAllSee(followers, ["last"])
-      yield* fails(Fiber.join((yield* follow(stage, a, "ending@b")).fiber), { reason: "NotRegistered" }, "a later one")
+      if (fixture.cluster.reliable) yield* awaitAllSee(followers, ["last"])
+      yield* fails(
+        Fiber.join((yield* follow(fixture, a, "ending@b")).fiber),
+        { reason: "NotRegistered" },
+        "a later one"
+      )
     }
   )
 ]

@@ -7,7 +7,7 @@ import { eventually, eventuallyEqual, eventuallySucceeds } from "./check.ts"
 import { type Define, describeCase, runCase, type TestCluster, type TestNode } from "./cluster.ts"
 import { type ConformanceCase, type Harness, skipReason } from "./Harness.ts"
 import { Journal, type JournalHooks, type JournalsClient, journalsLayer, type JournalSworm } from "./journals.ts"
-import { Diary } from "./probes.ts"
+import { ProbeEventLog } from "./probes.ts"
 import { SharedStores } from "./sharedStores.ts"
 
 export type JournalClient = ReturnType<typeof journalClient>
@@ -28,7 +28,7 @@ type Interception = (node: string) => Effect.Effect<void>
 
 /** The state that all nodes share during one run of a case. */
 class SharedCaseState {
-  readonly diary: Diary = new Diary()
+  readonly eventLog: ProbeEventLog = new ProbeEventLog()
   readonly clients: Map<string, JournalsClient> = new Map()
   /** The hooks that run after a journal has appended a line, keyed by the text of the line. */
   readonly interceptions: Map<string, Interception> = new Map()
@@ -54,8 +54,8 @@ class SharedCaseState {
     const whileAlive = (effect: () => Effect.Effect<void>): Effect.Effect<void> =>
       Effect.suspend(() => isKilled() ? Effect.void : effect())
     return {
-      onOpen: (name) => whileAlive(() => this.diary.note(node, name, "acquired")),
-      onClose: (name) => whileAlive(() => this.diary.note(node, name, "released")),
+      onOpen: (name) => whileAlive(() => this.eventLog.record(node, name, "acquired")),
+      onClose: (name) => whileAlive(() => this.eventLog.record(node, name, "released")),
       onAppend: (line) => whileAlive(() => this.interceptions.get(line)?.(node) ?? Effect.void)
     }
   }
@@ -75,10 +75,10 @@ export interface Hold {
  * The fixture of a conformance case with `Journal` processes. It registers, calls and moves the processes, intercepts
  * their handlers, and restarts the cluster.
  */
-export class JournalStage {
+export class JournalFixture {
   readonly cluster: TestCluster
   /** The log of when the instances of `Journal` processes have started and stopped. */
-  readonly diary: Diary
+  readonly eventLog: ProbeEventLog
   /** Whether the tested backend lets idle durable processes sleep, which removes them from memory. */
   readonly sleepingNames: boolean
   readonly #sworm: JournalSworm
@@ -86,7 +86,7 @@ export class JournalStage {
 
   constructor(harness: Harness, sworm: JournalSworm, caseState: SharedCaseState, cluster: TestCluster) {
     this.cluster = cluster
-    this.diary = caseState.diary
+    this.eventLog = caseState.eventLog
     this.sleepingNames = harness.sleepingNames === true
     this.#sworm = sworm
     this.#caseState = caseState
@@ -159,8 +159,8 @@ export class JournalStage {
    * process in memory.
    */
   awaitIdle(name: string): Effect.Effect<void, unknown> {
-    const { cluster, diary } = this
-    const isClosed = Effect.sync(() => diary.count("acquired", name) === diary.count("released", name))
+    const { cluster, eventLog } = this
+    const isClosed = Effect.sync(() => eventLog.count("acquired", name) === eventLog.count("released", name))
     const isAsleep = Effect.suspend(() =>
       Effect.map(
         Effect.forEach(cluster.nodes(), (node) => this.on(node).whereis(name)),
@@ -174,7 +174,9 @@ export class JournalStage {
   }
 
   /** Makes every later `list` request to the name store fail. */
-  readonly failLists: Effect.Effect<void> = Effect.sync(() => void (this.#caseState.stores.failsLists = true))
+  readonly failNameListing: Effect.Effect<void> = Effect.sync(() =>
+    void (this.#caseState.stores.isListingFailing = true)
+  )
 
   /** Stops or kills all nodes concurrently, and then starts the new nodes x and y. */
   restart(how: "kill" | "stop"): Effect.Effect<readonly [TestNode, TestNode], unknown> {
@@ -193,7 +195,7 @@ export const groupWithJournals = (
   topic: string,
   sworm: JournalSworm,
   { needsStores = false }: Pick<ConformanceCase, "needsStores"> = {}
-): Define<JournalStage> =>
+): Define<JournalFixture> =>
 (nodes, name, body, options) => {
   const testCase: ConformanceCase = {
     ...describeCase(topic, name, options),
@@ -208,7 +210,7 @@ export const groupWithJournals = (
         const caseState = new SharedCaseState()
         const hostingHarness = caseState.hosting(harness, sworm, needsStores)
         return runCase(hostingHarness, nodes, (all, cluster) =>
-          body(all, new JournalStage(harness, sworm, caseState, cluster)))
+          body(all, new JournalFixture(harness, sworm, caseState, cluster)))
       })
   }
   return testCase
