@@ -118,10 +118,14 @@ export class ProcessHandlers {
     return this.#concurrent?.nested === undefined ? current : [...current, ...this.#concurrent.nested.values()]
   }
 
-  /** The fibers of all running handlers. */
+  /**
+   * The fibers of all running handlers, outermost first. If a nested call were interrupted first, the handler that waits
+   * for it could catch the error, and acknowledge changes that the closing instance has already left out of its state.
+   */
   fibers(): Array<HandlerFiber> {
     const { nested, reads } = this.#concurrent ?? {}
-    return [...nested?.values() ?? []].map(({ fiber }) => fiber!).concat(this.#fiber ?? [], [...reads?.values() ?? []])
+    const nestedFibers = [...nested?.values() ?? []].map(({ fiber }) => fiber!)
+    return [...this.#fiber === undefined ? [] : [this.#fiber], ...nestedFibers, ...reads?.values() ?? []]
   }
 
   /**
