@@ -2235,3 +2235,90 @@ holds("a process fails with a process that it has linked after the crash", {
     }
   ]
 })
+
+holds("a node begins to leave while a move waits for its stop hook", {
+  seed: 509113,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["w", "x"],
+  options: { shutdownTimeout: "infinite" },
+  hooks: [
+    {
+      place: "acquire",
+      times: 2,
+      body: [{ kind: "resource", body: [{ kind: "sleep", ms: 100 }] }]
+    },
+    { place: "stop", times: 4, body: [{ kind: "call", target: "w", body: [] }] }
+  ],
+  clients: [
+    {
+      node: 1,
+      atMs: 1500,
+      body: [
+        {
+          kind: "stream",
+          target: "w",
+          variant: "push",
+          count: 2,
+          ms: 0,
+          body: [
+            {
+              kind: "stream",
+              target: "x",
+              variant: "pull",
+              count: 1,
+              ms: 1200,
+              body: [
+                {
+                  kind: "fault",
+                  target: "w",
+                  fault: { kind: "deployVersion", forMs: 500, isLocal: true }
+                }
+              ]
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a lost lease interrupts a handler before its nested call", {
+  seed: 509467,
+  backend: "strict",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["v"],
+  options: { idleTimeout: 30, reentrant: true },
+  hooks: [{ place: "stop", times: 1, body: [{ kind: "call", target: "self", body: [] }] }],
+  clients: [
+    {
+      node: 1,
+      atMs: 1,
+      body: [
+        {
+          kind: "call",
+          target: "v",
+          body: [{ kind: "fault", target: "v", fault: { kind: "databaseOutage", forMs: 40000 } }]
+        }
+      ]
+    },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "v",
+          body: [
+            { kind: "mark" },
+            { kind: "call", target: "self", body: [{ kind: "sleep", ms: 4500 }] }
+          ]
+        }
+      ]
+    }
+  ]
+})

@@ -74,9 +74,13 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
 }, {
   id: "node leaves",
   cites: ["guarantees", "a move waits for the hook and the finalizers only for handoffTimeout."],
-  explains: (run, earlier, { faults }) =>
-    run.node !== earlier.node &&
-    run.startMs >= faults.uptimeOf(earlier).leavingMs + Math.min(T.STANDSTILL_MS, T.HANDOFF_MS)
+  explains: (run, earlier, facts) => {
+    const { leavingMs } = facts.faults.uptimeOf(earlier)
+    // A move that was waiting already when its node began to leave counts from the start of the close.
+    const sinceMs = Math.min(leavingMs, closingMsOf(earlier, facts))
+    return run.node !== earlier.node && run.startMs >= leavingMs &&
+      run.startMs >= sinceMs + Math.min(T.STANDSTILL_MS, T.HANDOFF_MS)
+  }
 }, {
   id: "two instances on gossip",
   cites: ["other-setups", "On gossip, two instances of a process can run at the same time in three situations"],
