@@ -55,7 +55,7 @@ await measure("growth", (step) => forNames(step, (at) => replica.writeCold(shape
 
 await measure("deletion", (step) => {
   if (step % SWEPT_AFTER === 0) replica.sweep(replica.version(own))
-  else replica.discardMore()
+  else replica.runCleanupBatch()
   // two of three names, so that each chunk is worth compacting and has much to copy
   return forNames(step, (at) => at % 3 !== 0 && replica.write(nameKey(shape.sworm, `name-${at}`), undefined))
 })

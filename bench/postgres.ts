@@ -1,7 +1,7 @@
 /** Figures of the PostgreSQL backend, on a real server that this starts; without one they are left out. */
 import { Effect, type Scope } from "effect"
 import process from "node:process"
-import { connectionsTo } from "../adapters/postgres/connections.ts"
+import { connectToServer } from "../adapters/postgres/connections.ts"
 import { openStore } from "../adapters/postgres/opening.ts"
 import { harnessOn } from "../test/postgres/nodes.ts"
 import { type Server, startServer, withPostgres } from "../test/postgres/servers.ts"
@@ -23,7 +23,7 @@ const spread = <On, A, E>(
 const register = Effect.fnUntraced(function* (nodes: ReadonlyArray<Hosting>, server: Server, options: Options) {
   const stores = yield* Effect.forEach(
     nodes,
-    () => Effect.map(openStore(connectionsTo([server.url]), { tablePrefix: "raw_" }), ({ store }) => store)
+    () => Effect.map(openStore(connectToServer([server.url]), { tablePrefix: "raw_" }), ({ store }) => store)
   )
   const rounds: Array<readonly [number, number]> = []
   for (let round = 0; round <= roundsOf(options); round++) {

@@ -54,7 +54,7 @@ import {
 } from "./model/hosted/collections.ts"
 import { internalsOf } from "./model/hosted/ownCode.ts"
 import { type EntryKey, keyAfter, MAX_PAGE_ENTRIES } from "./protocol/rules/collections.ts"
-import { EntryCoder, UnfitEntry } from "./model/schemas/entryCoder.ts"
+import { EntryCoder, InvalidEntryError } from "./model/schemas/entryCoder.ts"
 import { versionedCodec } from "./model/schemas/versionedCodec.ts"
 import { errorForMistakes, reportOptions } from "./util/mistakes.ts"
 import { mistakesIn } from "./util/optionMistakes.ts"
@@ -189,7 +189,8 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
           ? use(entries)
           : entries.reject(`"${name}" was declared for another process type`)
       ),
-      (error) => error instanceof UnfitEntry ? entries.reject(`in "${name}", ${error.message}`) : Effect.die(error)
+      (error) =>
+        error instanceof InvalidEntryError ? entries.reject(`in "${name}", ${error.message}`) : Effect.die(error)
     )
   }
   const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>

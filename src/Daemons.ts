@@ -120,7 +120,7 @@ export const singleton = <E, R>(
   )
 
 /**
- * Like `singleton`, but runs several instances of an effect: either `size` instances, on different nodes if there are
+ * Runs several instances of an effect: either `size` instances, on different nodes if there are
  * enough, or one on every node that has this layer.
  *
  * The instances are registered in the sworm `daemons/<name>`, under the names `0` to `size - 1` or under the ids of

@@ -106,7 +106,7 @@ export const layerMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)
   return markInMemory({ get, put, remove })
 })
 
-/** Like `layerMemory`, but with conditional writes, which stored sends need. */
+/** Provides a snapshot store in memory. Unlike `layerMemory`, it has conditional writes, which stored sends need. */
 export const layerFencedMemory: Layer.Layer<SnapshotStore> = Layer.sync(SnapshotStore)(makeMemory)
 
 /**

@@ -36,7 +36,7 @@ import { collectionsOf, declaredSworms } from "./model/hosted/collections.ts"
 import { decodeKey } from "./protocol/rules/collections.ts"
 import { EntryCoder } from "./model/schemas/entryCoder.ts"
 import {
-  collectionsIn,
+  collectionNamesInRow,
   findRow,
   scanEntries,
   type ScannedRow,
@@ -182,7 +182,7 @@ export const check = (
         for (const detail of yield* unreadableInRow(checked, { name, row })) fail({ name, detail })
         const type = typeOf(sworm, row?.type)
         if (type !== undefined) {
-          yield* Effect.forEach(collectionsIn(row!), (collectionName) =>
+          yield* Effect.forEach(collectionNamesInRow(row!), (collectionName) =>
             checkEntries({ name, row }, type, collectionName))
         }
       })

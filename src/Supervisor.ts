@@ -242,7 +242,7 @@ export interface Supervisor {
    * once `init` has finished and a second node has stored the registration.
    */
   readonly start: (request: StartRequest) => Effect.Effect<ProcessRef, RegisterError>
-  /** Like `start`, for many processes of one sworm. Returns the result of each, in the same order. */
+  /** Starts many processes of one sworm, as `start` does for one. Returns the result of each, in the same order. */
   readonly startAll: (
     requests: ReadonlyArray<StartRequest>
   ) => Effect.Effect<ReadonlyArray<Exit.Exit<ProcessRef, RegisterError>>>

@@ -125,7 +125,7 @@ export const make: (options?: NetworkOptions) => Effect.Effect<VirtualNetwork> =
 export const layer = (options?: NetworkOptions): Layer.Layer<VirtualNetwork> =>
   Layer.effect(VirtualNetwork)(make(options))
 
-/** Like `layerTransport`, but attaches the node under the given `host` (see `attach`). */
+/** Provides a transport that attaches the node to the virtual network under the given `host` (see `attach`). */
 export const layerTransportOn = (host?: string): Layer.Layer<Transport, never, VirtualNetwork | Node> =>
   Layer.effect(Transport)(
     Effect.gen(function* () {

@@ -5,7 +5,7 @@ import process from "node:process"
 import { asLine } from "../../src/protocol/wire/text.ts"
 import { type CopyProgress, copyStore } from "../sql/copy/copy.ts"
 import { faint, green } from "./output.ts"
-import { databaseAt, isAddress, isAmbiguous, withoutPassword } from "./postgres.ts"
+import { isAddress, isAmbiguous, openDatabaseSession, withoutPassword } from "./postgres.ts"
 import { CommandError, ExitCode } from "./request.ts"
 import { mayBeAddress, pathIn } from "../sql/location.ts"
 
@@ -44,7 +44,7 @@ const run = Effect.fnUntraced(function* ({ fromPrefix, locations, prefix, schema
     return yield* new CommandError({ code: ExitCode.usage, message })
   }
   const runCopy = Effect.flatMap(
-    databaseAt(address),
+    openDatabaseSession(address),
     (database) => copyStore({ file, fromPrefix, database, prefix, schema, onProgress: makeProgress() })
   )
   const { endedNames, names, snapshots, wasComplete } = yield* Effect.mapError(

@@ -13,7 +13,7 @@ import { red } from "./output.ts"
 import { commandConsole, stderr, stdout } from "./writing.ts"
 
 /** A placeholder for the services that Effect's CLI requires, but that this command never calls. */
-const unusedService = Effect.die("The command asks for nothing")
+const placeholderService = Effect.die("The command asks for nothing")
 
 const Environment = Layer.mergeAll(
   CliConfig.layer({ builtIns: [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] }),
@@ -27,12 +27,12 @@ const Environment = Layer.mergeAll(
   Layer.succeed(Terminal.Terminal)(Terminal.make({
     columns: Effect.sync(() => process.stdout.columns ?? 80),
     rows: Effect.sync(() => process.stdout.rows ?? 24),
-    size: unusedService,
-    readInput: unusedService,
-    readLine: unusedService,
+    size: placeholderService,
+    readInput: placeholderService,
+    readLine: placeholderService,
     display: (text) => Effect.sync(() => stdout.write(text))
   })),
-  Layer.succeed(ChildProcessSpawner.ChildProcessSpawner)(ChildProcessSpawner.make(() => unusedService))
+  Layer.succeed(ChildProcessSpawner.ChildProcessSpawner)(ChildProcessSpawner.make(() => placeholderService))
 )
 
 /** Runs the command with the given command-line arguments, and returns the exit code. */

@@ -55,7 +55,7 @@ export interface RunningNode {
   readonly startedMs: number
   readonly ended: Deferred.Deferred<void>
   /** Completes when the node logs that its processes fail to start. */
-  readonly failsStarts: Deferred.Deferred<void>
+  readonly startFailureLogged: Deferred.Deferred<void>
   /** The time at which the node logged that it is ready. */
   readyLoggedMs: number | undefined
   /** Whether the node has logged that it is waiting to see whether nodes with another backend use its store. */
@@ -161,7 +161,7 @@ export class LocalNodes {
       requestLeave: leaveRequestOf(child),
       startedMs: performance.now(),
       ended: Deferred.makeUnsafe<void>(),
-      failsStarts: Deferred.makeUnsafe<void>(),
+      startFailureLogged: Deferred.makeUnsafe<void>(),
       readyLoggedMs: undefined,
       hasWaited: false,
       hasPortConflict: false,
@@ -182,7 +182,7 @@ export class LocalNodes {
       createInterface({ input: output }).on("line", (line) => {
         if (READY_LINE.test(line)) node.readyLoggedMs ??= performance.now()
         if (WAITING_LINE.test(line)) node.hasWaited = true
-        if (STARTS_FAILING_LINE.test(line)) Deferred.doneUnsafe(node.failsStarts, Effect.void)
+        if (STARTS_FAILING_LINE.test(line)) Deferred.doneUnsafe(node.startFailureLogged, Effect.void)
         if (PORT_IN_USE_LINE.test(line)) node.hasPortConflict = true
         log(position, this.#webPorts.withPublicUrls(position, line))
       })
@@ -212,13 +212,13 @@ export class LocalNodes {
   }
 
   /** Waits until a node is ready. Returns `false` if the node exits first, or takes too long. */
-  becomesReady(node: RunningNode, settle: Duration.Input = SETTLE_TIME): Effect.Effect<boolean> {
+  awaitNodeReady(node: RunningNode, settle: Duration.Input = SETTLE_TIME): Effect.Effect<boolean> {
     const addresses = { listen: this.#addressOf(node.position), shownAt: this.#dashboardAddressOf(node.position) }
     return Effect.sync(() => void (node.isStarting = true)).pipe(
       Effect.andThen(awaitReady(addresses, () => node.readyLoggedMs, () => node.hasWaited)),
       Effect.andThen(Effect.sleep(settle)),
       Effect.andThen(Effect.map(probeReady(addresses.shownAt), (isReady) => isReady !== false)),
-      Effect.raceFirst(Effect.as(Deferred.await(node.failsStarts), false)),
+      Effect.raceFirst(Effect.as(Deferred.await(node.startFailureLogged), false)),
       Effect.raceFirst(Effect.as(Deferred.await(node.ended), false)),
       Effect.timeoutOrElse({ duration: READY_WITHIN, orElse: () => Effect.succeed(false) }),
       Effect.ensuring(Effect.sync(() => void (node.isStarting = false)))

@@ -43,14 +43,14 @@ const readManifest = (file: string): Manifest | undefined =>
     JSON.parse(readFileSync(file, "utf8").replace(COMMENT, "$1").replace(TRAILING_COMMA, "$1")) ?? undefined
   )
 
-const packageIn = (folder: string): Manifest | undefined => readManifest(join(folder, "package.json"))
+const readPackageJson = (folder: string): Manifest | undefined => readManifest(join(folder, "package.json"))
 
-const denoConfigIn = (folder: string): Manifest | undefined =>
+const readDenoConfig = (folder: string): Manifest | undefined =>
   readManifest(join(folder, "deno.json")) ?? readManifest(join(folder, "deno.jsonc"))
 
 /** Returns the folders that contain a file, closest first. */
-const foldersAbove = (path: string): Paths =>
-  dirname(path) === path ? [] : [dirname(path), ...foldersAbove(dirname(path))]
+const ancestorFolders = (path: string): Paths =>
+  dirname(path) === path ? [] : [dirname(path), ...ancestorFolders(dirname(path))]
 
 export const isInstalled = (path: string): boolean => path.includes(`${sep}node_modules${sep}`)
 
@@ -96,8 +96,8 @@ export const isPath = (target: string): boolean => /^\.{0,2}\//.test(target)
  * `node_modules`.
  */
 const fromPackages = (specifier: string, folders: Paths): Paths => {
-  const root = folders.find((folder) => packageIn(folder) !== undefined)
-  const ownManifest = root === undefined ? {} : packageIn(root) ?? {}
+  const root = folders.find((folder) => readPackageJson(folder) !== undefined)
+  const ownManifest = root === undefined ? {} : readPackageJson(root) ?? {}
   if (specifier.startsWith("#")) {
     return lookUp(ownManifest.imports, specifier).flatMap((target) =>
       isPath(target) ? [resolve(root!, target)] : target.startsWith("#") ? [] : fromPackages(target, folders)
@@ -108,7 +108,7 @@ const fromPackages = (specifier: string, folders: Paths): Paths => {
   for (const folder of folders) {
     const linkedFolder = orUndefined(() => realpathSync(join(folder, "node_modules", name)))
     if (linkedFolder !== undefined) {
-      return isInstalled(linkedFolder) ? [] : exportedFiles(linkedFolder, packageIn(linkedFolder) ?? {}, subpath)
+      return isInstalled(linkedFolder) ? [] : exportedFiles(linkedFolder, readPackageJson(linkedFolder) ?? {}, subpath)
     }
   }
   return []
@@ -133,12 +133,12 @@ const membersOf = (root: string, { workspace }: Manifest): Paths =>
 const fromDenoConfigs = (specifier: string, folders: Paths): Paths => {
   const { name, subpath } = splitSpecifier(specifier)
   for (const folder of folders) {
-    const config = denoConfigIn(folder)
+    const config = readDenoConfig(folder)
     if (config === undefined) continue
     const mappedPaths = lookUp(config.imports, specifier).filter(isPath)
     if (mappedPaths.length > 0) return mappedPaths.map((target) => resolve(folder, target))
     for (const member of [folder, ...membersOf(folder, config)]) {
-      const manifest = denoConfigIn(member) ?? packageIn(member)
+      const manifest = readDenoConfig(member) ?? readPackageJson(member)
       if (manifest?.name === name) return exportedFiles(member, manifest, subpath)
     }
   }
@@ -150,7 +150,7 @@ const fromDenoConfigs = (specifier: string, folders: Paths): Paths => {
  * `exports` are ignored.
  */
 export const ownFilesOf = (specifier: string, from: string): Paths => {
-  const folders = foldersAbove(from)
+  const folders = ancestorFolders(from)
   const mapped = "Deno" in globalThis ? fromDenoConfigs(specifier, folders) : []
   return (mapped.length > 0 ? mapped : fromPackages(specifier, folders)).filter((file) => !isInstalled(file))
 }

@@ -5,7 +5,7 @@
 import { Effect, type Scope } from "effect"
 import { Buffer } from "node:buffer"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import { connectionsTo } from "../postgres/connections.ts"
+import { connectToServer } from "../postgres/connections.ts"
 import type { Database, Statement } from "../sql/database.ts"
 import { settingsOf } from "../sql/postgresSessions.ts"
 
@@ -17,8 +17,8 @@ const SETTINGS = settingsOf({ lockMs: 60_000, statementMs: STATEMENT_MS_MAX, idl
 const toStoreError = ({ message }: Error): SnapshotStoreError => new SnapshotStoreError({ detail: message })
 
 /** Opens a session for use by a single fiber. The first statement establishes the connection. */
-export const databaseAt = (address: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> =>
-  Effect.mapBoth(connectionsTo([address]), {
+export const openDatabaseSession = (address: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> =>
+  Effect.mapBoth(connectToServer([address]), {
     onFailure: toStoreError,
     onSuccess: ({ changes }): Database => {
       const run = ({ params, sql }: Statement, isRepeatable = false) => {

@@ -160,7 +160,7 @@ export const find = Command.make(
   Command.withDescription("Finds processes whose name contains a string. Sleeping processes are matched by prefix only")
 )
 
-const isoOf = (ms: number): string => new Date(ms).toISOString()
+const formatIsoTime = (ms: number): string => new Date(ms).toISOString()
 
 const sendRows = (
   { firstSenders, isEnding, oldest, pending, senders }: SendsSummary
@@ -190,7 +190,7 @@ export const explain = Command.make(
       ["node", holder?.node],
       ["why", why],
       ["epoch", holder?.epoch],
-      ["state since", aliveSince === undefined ? undefined : isoOf(aliveSince)],
+      ["state since", aliveSince === undefined ? undefined : formatIsoTime(aliveSince)],
       ["kept by", keptBy.join(", ") || undefined],
       ["moves to", pendingMove],
       ["type", found.type],
@@ -201,12 +201,14 @@ export const explain = Command.make(
       ...(timers ?? []).map(({ atMs, everyMs, id, message }) =>
         [
           "timer",
-          `"${ownId({ id })}": ${message} ${everyMs === undefined ? "" : `every ${everyMs} ms, next `}${isoOf(atMs)}`
+          `"${ownId({ id })}": ${message} ${everyMs === undefined ? "" : `every ${everyMs} ms, next `}${
+            formatIsoTime(atMs)
+          }`
         ] as const
       ),
       ...found.sends === undefined ? [] : sendRows(found.sends)
     ] as const
-    const events = history.map(({ atMs, what }) => [isoOf(atMs), what])
+    const events = history.map(({ atMs, what }) => [formatIsoTime(atMs), what])
     return {
       json: { sworm, ...found },
       text: [
@@ -226,7 +228,7 @@ const follow = Flag.Boolean("follow").pipe(
 
 const eventLine = (atMs: number, data: Readonly<Record<string, unknown>>): string => {
   const cells = Object.values(data).map((value) => typeof value === "object" ? JSON.stringify(value) : String(value))
-  return `${isoOf(atMs)} ${cells.map(asLine).join("  ")}`
+  return `${formatIsoTime(atMs)} ${cells.map(asLine).join("  ")}`
 }
 
 export const events = Command.make(

@@ -28,7 +28,7 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
     // some states.
     if (!nodes.isRunning(count)) {
       const additionalNode = nodes.spawn(count)
-      if (!(yield* nodes.becomesReady(additionalNode, MIN_READY_TIME))) {
+      if (!(yield* nodes.awaitNodeReady(additionalNode, MIN_READY_TIME))) {
         const why = whyNotReady(additionalNode, count)
         yield* nodes.stop(count)
         return stdout.line(red(why))
@@ -38,7 +38,7 @@ export const renew = (nodes: LocalNodes, count: number, files: ReadonlyArray<str
     for (let position = 0; position < count; position++) {
       yield* nodes.stop(position)
       const node = nodes.spawn(position)
-      const isReady = yield* nodes.becomesReady(node)
+      const isReady = yield* nodes.awaitNodeReady(node)
       yield* nodes.supervise(node)
       if (!isReady) return log(position, red("does not become ready: the other nodes stay as they are"))
     }
@@ -52,7 +52,7 @@ const whyNotReady = (node: RunningNode, count: number): string => {
   const hasEnded = exitCode !== null || signalCode !== null
   const why = hasEnded
     ? "does not start with its new code"
-    : Deferred.isDoneUnsafe(node.failsStarts)
+    : Deferred.isDoneUnsafe(node.startFailureLogged)
     ? "starts no process with its new code"
     : `was not ready within ${READY_WITHIN}`
   return `The program ${why}, so the old ${count === 1 ? "node goes" : "nodes go"} on${portAdvice(node)}`

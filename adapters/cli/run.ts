@@ -41,7 +41,7 @@ const start = (nodes: LocalNodes, { nodes: count, watch }: RunOptions): Effect.E
       const node = nodes.spawn(position)
       if (!watch) return yield* nodes.supervise(node)
       yield* Effect.forkScoped(Effect.gen(function* () {
-        const isReady = yield* nodes.becomesReady(node)
+        const isReady = yield* nodes.awaitNodeReady(node)
         // A node that is leaving is not supervised, because a rolling restart has replaced it in the meantime.
         if (node.isLeaving) return
         if (isReady || nodes.isRunning(position)) return yield* nodes.supervise(node)

@@ -77,7 +77,7 @@ const findingLines = (finding: Finding): string => {
   return (isWell ? `--  ${title}` : red(`!!  ${title}`)) + (advice ? `\n    ${asLine(advice)}` : "")
 }
 
-export const doctorOf = (findings: ReadonlyArray<Finding>): Output => ({
+export const doctorOutput = (findings: ReadonlyArray<Finding>): Output => ({
   json: findings,
   text: findings.map(findingLines).join("\n"),
   isFailure: findings.some(({ isWell }) => !isWell)
@@ -87,6 +87,6 @@ export const doctor = Command.make(
   "doctor",
   commonFlags,
   printingOutput(function* () {
-    return doctorOf(yield* get<ReadonlyArray<Finding>>("/doctor"))
+    return doctorOutput(yield* get<ReadonlyArray<Finding>>("/doctor"))
   })
 ).pipe(Command.withDescription("Diagnoses problems and suggests how to fix them"))

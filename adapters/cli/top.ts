@@ -18,7 +18,7 @@ export interface LoadSample {
 }
 
 /** Formats a node's CPU usage between two samples, as a percentage of one core. */
-const cpuOf = (node: string, now: LoadSample, before: LoadSample): string => {
+const formatCpuUsage = (node: string, now: LoadSample, before: LoadSample): string => {
   const cpuMsIn = ({ nodes }: LoadSample): number | undefined => {
     const report = nodes.find((report) => report.node === node)
     return report === undefined || "error" in report ? undefined : report.cpuMs
@@ -54,7 +54,7 @@ export const formatLoad = (now: LoadSample, before: LoadSample): string => {
   const rows = now.nodes.flatMap((report) =>
     "error" in report ? [] : [[
       report.node,
-      cpuOf(report.node, now, before),
+      formatCpuUsage(report.node, now, before),
       `${Math.round(report.memoryBytes / MIB)} MiB`,
       report.processes,
       report.waiting,

@@ -66,7 +66,7 @@ const dial = (host: string, port: number): Effect.Effect<Socket, Error> =>
  * tries 127.0.0.1 if `::1` refuses. The command has already accepted the connection on `::1`, so it tries both
  * addresses on the client's behalf.
  */
-const hostsFor = ({ localAddress = "127.0.0.1" }: Socket): ReadonlyArray<string> =>
+const forwardingHosts = ({ localAddress = "127.0.0.1" }: Socket): ReadonlyArray<string> =>
   localAddress === "::1" ? ["::1", "127.0.0.1"] : [localAddress.replace(/^::ffff:(?=\d+\.)/, "")]
 
 /**
@@ -162,7 +162,7 @@ export class WebPorts {
 
   /** Forwards a connection. Nothing is sent before a node has accepted it, so no request reaches two nodes. */
   #forward(client: Socket, position: number): Effect.Effect<void> {
-    const hosts = hostsFor(client)
+    const hosts = forwardingHosts(client)
     const dialAny = Effect.suspend(() => {
       const dials = this.#candidates(position).flatMap((node) =>
         hosts.map((host) => dial(host, this.#privatePorts[node]!))

@@ -39,7 +39,7 @@ const SOURCE_NAME = "Etcd"
 
 const toSourceError = ({ message }: EtcdError): SourceError => new SourceError({ source: SOURCE_NAME, detail: message })
 
-/** Like `etcd`, but uses an existing client. */
+/** Creates a discovery source that finds nodes in etcd through an existing client. */
 export const etcdWithClient = (
   client: EtcdClient,
   options: Pick<EtcdSourceOptions, "prefix"> = {}

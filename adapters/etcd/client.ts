@@ -81,14 +81,14 @@ export const make = (userOptions: EtcdOptions): Effect.Effect<EtcdClient, EtcdEr
       )),
       HttpClient.HttpClient
     )
-    return yield* makeWith(Http.make(http, options.maxAnswerBytes ?? 64 * 1024 * 1024), options)
+    return yield* makeClientOnGateway(Http.make(http, options.maxAnswerBytes ?? 64 * 1024 * 1024), options)
   })
 
 export const layer = (options: EtcdOptions): Layer.Layer<EtcdClient, EtcdError> =>
   Layer.effect(EtcdClient)(make(options))
 
 /** Creates a client on a custom gateway. */
-export const makeWith = (
+export const makeClientOnGateway = (
   gateway: Gateway,
   userOptions: Omit<EtcdOptions, "tls" | "maxAnswerBytes">
 ): Effect.Effect<EtcdClient, EtcdError> =>

@@ -5,7 +5,7 @@
  */
 import { Clock, Context, Duration, Effect, Latch, Layer, Queue, type Scope, Stream } from "effect"
 import { steadyMs } from "../../src/util/clocks.ts"
-import { type EtcdLimits, type EtcdOptions, makeWith } from "./client.ts"
+import { type EtcdLimits, type EtcdOptions, makeClientOnGateway } from "./client.ts"
 import { EtcdClient } from "./EtcdClient.ts"
 import type { EtcdError } from "./EtcdError.ts"
 import type { Call, Gateway, GatewayFailure } from "./gateway.ts"
@@ -83,7 +83,7 @@ export const make: Effect.Effect<EtcdMemory, never, Scope.Scope> = Effect.gen(fu
   const server = new MemoryServer(steadyMs(yield* Clock.Clock), yield* Effect.scope)
   return {
     client: ({ endpoints = ["http://memory"], name = "client", ...limits } = {}) =>
-      makeWith(server.gateway(name), { endpoints, ...limits }),
+      makeClientOnGateway(server.gateway(name), { endpoints, ...limits }),
     fault: (fault, where = {}) => Effect.sync(() => server.setFault(fault, where)),
     users: (passwords) => Effect.sync(() => server.users.set(passwords)),
     disconnect: Effect.sync(() => server.disconnect()),
@@ -162,7 +162,7 @@ class MemoryServer {
     for (const { wake } of this.#connections) wake.openUnsafe()
   }
 
-  #faultAt(target: Required<Where>): Fault | undefined {
+  #findFault(target: Required<Where>): Fault | undefined {
     return this.#faults.findLast(({ where }) =>
       (where.client ?? target.client) === target.client && (where.endpoint ?? target.endpoint) === target.endpoint
     )?.fault
@@ -170,7 +170,7 @@ class MemoryServer {
 
   #post(target: Required<Where>, call: Call): Effect.Effect<unknown, GatewayFailure> {
     return Effect.gen({ self: this }, function* () {
-      const fault = this.#faultAt(target)
+      const fault = this.#findFault(target)
       if (fault === "unreachable") return yield* Effect.fail(connectionRefused)
       if (fault === "silent") return yield* Effect.never
       if (typeof fault === "object") yield* Effect.sleep(fault.slow)
@@ -265,7 +265,7 @@ class MemoryServer {
   #awaitResponsive(target: Required<Where>, connection: OpenWatch): Effect.Effect<void, GatewayFailure> {
     return Effect.gen({ self: this }, function* () {
       while (true) {
-        const fault = this.#faultAt(target)
+        const fault = this.#findFault(target)
         if (connection.isBroken || fault === "unreachable") {
           return yield* Effect.fail(connection.isBroken ? connectionBroken : connectionRefused)
         }

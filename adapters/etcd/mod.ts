@@ -33,7 +33,7 @@ export type * from "./types.ts"
 export type { Services } from "../../src/services/services.ts"
 
 /**
- * Like `layer`, but uses the `EtcdClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
+ * Provides the etcd backend on the `EtcdClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
  * on which processes can run.
  */
 export const layerClient = (

@@ -155,7 +155,7 @@ const makeMembers = Effect.fnUntraced(function* (
     isKnown: () => true,
     isAccepted: () => true,
     isOutside: () => false,
-    steppedOut: Effect.never,
+    withdrawnAsDuplicate: Effect.never,
     renew: () => {},
     isForgotten: () => false,
     forgetLongestDead: () => undefined,

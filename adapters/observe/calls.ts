@@ -138,7 +138,9 @@ export class CallCounter implements CallObserver {
    * omitted, because Sworm retries those calls and has a separate report for a send that stays pending.
    */
   get totals(): ReadonlyArray<MessageTotals> {
-    return [...this.#countsByMessage].flatMap(([{ isOfSends }, { totals }]) => isOfSends === true ? [] : [totals])
+    return [...this.#countsByMessage].flatMap(([{ isStoredSendsMessage }, { totals }]) =>
+      isStoredSendsMessage === true ? [] : [totals]
+    )
   }
 
   readonly flush: Effect.Effect<void> = Effect.sync(() => {

@@ -137,7 +137,7 @@ export const quoteNodes = (nodes: ReadonlyArray<string>): string => nodes.map((n
  * Extracts the current problems (obstacles) from each node's report. The list is empty for a node that hasn't
  * responded.
  */
-export const obstaclesIn = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
+export const obstaclesInReports = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
   reports.map((report) => ({ node: report.node, obstacles: "error" in report ? [] : report.problems?.obstacles ?? [] }))
 
 /** Whether the node reports that its snapshot store or its name store fails. */

@@ -2,7 +2,7 @@
 import type { HappenedEvent } from "./responses.ts"
 
 /** The level and the wording of one kind of event. */
-export interface EventWords {
+export interface EventWording {
   readonly level: HappenedEvent["level"]
   /** The text that follows the name of a single process or node. */
   readonly singular: string
@@ -11,7 +11,7 @@ export interface EventWords {
 }
 
 /** The wording by kind of event. The kinds are the tags of `SupervisorEvent`, and the further kinds that nodes log. */
-const eventWords: Readonly<Record<string, EventWords>> = {
+const wordingByEventKind: Readonly<Record<string, EventWording>> = {
   Started: { level: "info", singular: "started" },
   Stopped: { level: "info", singular: "ended" },
   Passivated: { level: "info", singular: "became idle" },
@@ -71,12 +71,12 @@ interface DescribedEvent {
 /**
  * Returns the wording of a kind of event. A node of a later release may report unknown kinds, which get a generic text.
  */
-export const wordsOf = (kind: string): EventWords =>
-  eventWords[kind] ?? { level: "info", singular: `reported "${kind}"` }
+export const wordingOfEvent = (kind: string): EventWording =>
+  wordingByEventKind[kind] ?? { level: "info", singular: `reported "${kind}"` }
 
 /** Returns the sentence that describes an event, such as `"a" of "counters" crashed, 3 times`. */
 export const textOf = ({ count, detail, kind, names, node, sworm }: DescribedEvent): string => {
-  const { plural, singular } = wordsOf(kind)
+  const { plural, singular } = wordingOfEvent(kind)
   const isSingular = names.length < 2 && (count === 1 || names.length === 1)
   const subject = sworm === ""
     ? `"${node}"`

@@ -10,7 +10,7 @@ import { inspectedMembership, lookInside } from "../../src/services/inspection/i
 import { compareUtf8 } from "../../src/util/compareUtf8.ts"
 import { type ExecutionStatus, ListedExecution } from "../workflow/execution.ts"
 import { type ExecutionEntry, executionEntryOf } from "../workflow/Executions.ts"
-import { SWORM_PREFIX, workflowsIn } from "../workflow/sworms.ts"
+import { SWORM_PREFIX, workflowNamesOfSworms } from "../workflow/sworms.ts"
 import { ExecutionTally, type StatusCounts } from "./executionTally.ts"
 
 /** The scan of the stored executions pauses this long for each execution, so that it reads at most 2,000 per second. */
@@ -174,7 +174,7 @@ export const makeExecutionScan: Effect.Effect<ExecutionScan, never, Membership |
     const fork = yield* FiberMap.runtime(fibers)()
     const findWorkflows = Effect.gen(function* () {
       if (nodeInternals === undefined || registry.stored === undefined) return
-      const workflows = workflowsIn(nodeInternals.sworms())
+      const workflows = workflowNamesOfSworms(nodeInternals.sworms())
       for (const workflow of workflows.filter((workflow) => !scans.has(workflow))) {
         const scan = new WorkflowScan(workflow, registry, registry.stored)
         scans.set(workflow, scan)

@@ -1,6 +1,6 @@
 /** Merges and pages the events of all nodes, for `/happened`. */
 import type { LoggedEvent, NodeRecord } from "../../src/services/inspection/clusterRecord.ts"
-import { textOf, wordsOf } from "./eventTexts.ts"
+import { textOf, wordingOfEvent } from "./eventTexts.ts"
 import type { HappenedEvent, HappenedResponse } from "./responses.ts"
 
 /** The time within which the same event about a member counts as a duplicate. Several nodes report each such event. */
@@ -9,7 +9,7 @@ const DUPLICATE_WINDOW_MS = 60_000
 const describeEvent = (node: string, event: LoggedEvent): HappenedEvent => {
   const { atMs, count, kind, names, sworm, untilMs } = event
   const subject = sworm === "" ? { node: event.node } : { node, sworm }
-  return { atMs, untilMs, kind, level: wordsOf(kind).level, count, text: textOf(event), names, ...subject }
+  return { atMs, untilMs, kind, level: wordingOfEvent(kind).level, count, text: textOf(event), names, ...subject }
 }
 
 /** Caches the described events of each node until that node has new events. */

@@ -12,7 +12,7 @@ import { counters } from "../../src/services/inspection/counters.ts"
 import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
-import { CONDITIONS, conditionsOf, type NodeObstacles, obstaclesIn } from "./conditions.ts"
+import { CONDITIONS, conditionsOf, type NodeObstacles, obstaclesInReports } from "./conditions.ts"
 import type { ExecutionScan } from "./executionScan.ts"
 import { announceOnEachJoin } from "./health.ts"
 import { MissingNodes } from "./missingNodes.ts"
@@ -307,7 +307,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     let peerObstacles: ReadonlyArray<NodeObstacles> = []
     const requestReports = Effect.tap(
       nodeInternals?.conditionsWithProblems ?? Effect.succeed([]),
-      (reports) => Effect.sync(() => peerObstacles = obstaclesIn(reports).filter(({ node }) => node !== id))
+      (reports) => Effect.sync(() => peerObstacles = obstaclesInReports(reports).filter(({ node }) => node !== id))
     )
     const obstacles = (): ReadonlyArray<NodeObstacles> => [ownObstacles(), ...peerObstacles]
     const sleepers = yield* countSleepers(nodeInternals, registry.stored)

@@ -2,7 +2,7 @@
 import type { CallTimes, Parts } from "../../src/services/inspection/callTimes.ts"
 import type { Condition } from "../../src/services/inspection/conditions.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
-import { hasFailingStore, obstaclesIn } from "./conditions.ts"
+import { hasFailingStore, obstaclesInReports } from "./conditions.ts"
 import type { Finding } from "./finding.ts"
 
 /** Calls are reported as slow if their average duration is at least this long. */
@@ -89,7 +89,7 @@ export const slowCalls = (nodeReports: ReadonlyArray<Condition>): ReadonlyArray<
   const messages = slowestFirst(nodeReports, "messages").filter((entry) => !awaitsExecution(entry))
   const processes = slowestFirst(nodeReports, "processes")
   const slowMessages = messages.filter(({ calls, ms }) => ms >= SLOW_MS && calls >= MIN_CALLS)
-  const nodesWithFailingStore = new Set(obstaclesIn(nodeReports).filter(hasFailingStore).map(({ node }) => node))
+  const nodesWithFailingStore = new Set(obstaclesInReports(nodeReports).filter(hasFailingStore).map(({ node }) => node))
   const waitsForStore = ({ mostly, node }: NodeCallTimes): boolean =>
     nodesWithFailingStore.has(node) && mostly !== "handler"
   if (slowMessages.length === 0) {

@@ -7,7 +7,7 @@ import type { Backend } from "../../src/Sworm.ts"
 import type { Unavailable } from "../../src/SwormError.ts"
 import { Execution, type ExecutionStatus, hasEnded, statuses } from "../workflow/execution.ts"
 import { type ExecutionEntry, makeExecutions } from "../workflow/Executions.ts"
-import { makeClients, type WorkflowClient, workflowsIn } from "../workflow/sworms.ts"
+import { makeClients, type WorkflowClient, workflowNamesOfSworms } from "../workflow/sworms.ts"
 import { withBody } from "./actions.ts"
 import { findExecution } from "./executionKeys.ts"
 import type { ExecutionScan } from "./executionScan.ts"
@@ -70,7 +70,10 @@ const NewestQuery = Schema.Struct({
   from: Schema.optionalKey(CountParameter)
 })
 
-const newestOf = (scan: ExecutionScan, { from = 0, status, workflow }: typeof NewestQuery.Type): FallibleResponse =>
+const listNewestExecutions = (
+  scan: ExecutionScan,
+  { from = 0, status, workflow }: typeof NewestQuery.Type
+): FallibleResponse =>
   Effect.map(scan.awaitFirstScan(FIRST_SCAN_WAIT_MS), () => {
     const summary = scan.summaries().find((candidate) => candidate.workflow === workflow)
     if (summary === undefined) return errorResponse(`this node can't list the executions of "${workflow}"`, 503)
@@ -93,7 +96,7 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   const nodeInternals = lookInside(yield* inspectedMembership)
   const clients = makeClients(yield* Effect.context<Backend>())
   const { describe, list } = makeExecutions(clients)
-  const knownWorkflows = (): ReadonlyArray<string> => workflowsIn(nodeInternals?.sworms() ?? [])
+  const knownWorkflows = (): ReadonlyArray<string> => workflowNamesOfSworms(nodeInternals?.sworms() ?? [])
   const withWorkflow = (workflow: string, respond: () => FallibleResponse) =>
     knownWorkflows().includes(workflow)
       ? Effect.catch(respond(), ({ message }) => Effect.succeed(errorResponse(message, 503)))
@@ -156,7 +159,7 @@ const addRoutes = Effect.fnUntraced(function* (showsValues: boolean) {
   yield* add(
     "GET",
     "/newest",
-    withQuery(NewestQuery, (query) => withWorkflow(query.workflow, () => newestOf(scan, query)))
+    withQuery(NewestQuery, (query) => withWorkflow(query.workflow, () => listNewestExecutions(scan, query)))
   )
   yield* add(
     "GET",

@@ -21,7 +21,7 @@ export class LatestRevision {
   }
 
   /** Completes when a revision higher than `after` is known. */
-  awaitAfter(after: number): Effect.Effect<void> {
+  awaitHigherRevision(after: number): Effect.Effect<void> {
     return Effect.callback<void>((done) => {
       if (this.#revision > after) return done(Effect.void)
       const waiter = { after, resume: () => done(Effect.void) }

@@ -75,12 +75,13 @@ const REQUEST_TTL_FRACTION = 0.25
 const REQUEST_MS_MAX = 2000
 const DEFAULT_POLL_MS = 100
 
-const millisOr = (input: Duration.Input | undefined, defaultMs: number): number =>
+const millisOrDefault = (input: Duration.Input | undefined, defaultMs: number): number =>
   input === undefined ? defaultMs : Duration.toMillis(Duration.fromInputUnsafe(input))
 
 /** Returns the timeout of a database request, in milliseconds. */
 export const requestMsOf = (options: ClientBackendOptions): number =>
-  millisOr(options.requestTimeout, Math.min(REQUEST_MS_MAX, 1000 * ttlSeconds(options) * REQUEST_TTL_FRACTION))
+  millisOrDefault(options.requestTimeout, Math.min(REQUEST_MS_MAX, 1000 * ttlSeconds(options) * REQUEST_TTL_FRACTION))
 
 /** Returns the interval at which a node without notifications polls for changes, in milliseconds. */
-export const pollMsOf = ({ pollInterval }: ClientBackendOptions): number => millisOr(pollInterval, DEFAULT_POLL_MS)
+export const pollMsOf = ({ pollInterval }: ClientBackendOptions): number =>
+  millisOrDefault(pollInterval, DEFAULT_POLL_MS)

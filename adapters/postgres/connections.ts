@@ -248,7 +248,7 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
   })
 
 /** Connects to an address, or to the primary among several. */
-export const connectionsTo = (
+export const connectToServer = (
   addresses: ReadonlyArray<PostgresAddress>,
   ssl?: PostgresSsl | boolean
 ): Effect.Effect<ServerConnections, InvalidInput | PostgresError, Scope.Scope> =>

@@ -4,7 +4,7 @@ import type { SqlError } from "effect/sql"
 import type * as PgClient from "@effect/sql-pg/PgClient"
 import type * as PgConnection from "@effect/sql-pg/PgConnection"
 import { InvalidInput } from "../../src/SwormError.ts"
-import { noticeWhile, warn } from "../../src/util/log.ts"
+import { showNoticeInScope, warn } from "../../src/util/log.ts"
 import { parseAddress, type PgAddress } from "./address.ts"
 import type { PostgresAddress, PostgresSsl } from "./Options.ts"
 import { isTlsUnsupported, PostgresError, sqlStateOf, toPostgresError } from "./PostgresError.ts"
@@ -85,7 +85,7 @@ export const resolveServers = (
           : choices.map(Effect.map((ssl) => ({ ...config, ssl })))
         servers.push({ label: `${host}:${port}`, configs })
         if (!isVerified && !LOCAL_HOST_PATTERN.test(host)) {
-          yield* noticeWhile({
+          yield* showNoticeInScope({
             text:
               `The certificate of PostgreSQL at ${host}:${port} is not verified: the network between can read and change states`,
             advice: "unless you trust that network, add sslmode=verify-full and sslrootcert to the address"

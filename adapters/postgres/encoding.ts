@@ -156,18 +156,18 @@ export const encodeTransaction = ({ otherwise = [], then, when = [] }: Transacti
 }
 
 /** Returns a column as a number. Drivers return 64-bit integers as numbers, strings or `bigint` values. */
-export const numberIn = (row: PgRow, column: string): number => Number(row[column])
+export const numberColumn = (row: PgRow, column: string): number => Number(row[column])
 
 /** Decodes a row of the table `entries` or `changes`. */
-export const keyValueIn = (row: PgRow): KeyValue => ({
+export const decodeKeyValueRow = (row: PgRow): KeyValue => ({
   key: decoder.decode(row["key"] as Uint8Array),
   value: row["value"] as Uint8Array,
-  createRevision: numberIn(row, "created"),
-  modRevision: numberIn(row, "changed")
+  createRevision: numberColumn(row, "created"),
+  modRevision: numberColumn(row, "changed")
 })
 
 /** Decodes the column `key` of a row. */
-export const keyIn = (row: PgRow): string => decoder.decode(row["key"] as Uint8Array)
+export const decodeKeyColumn = (row: PgRow): string => decoder.decode(row["key"] as Uint8Array)
 
 /**
  * Decodes the result of the SQL function `transact`. The result has a row for each key that a read step has found, and
@@ -182,12 +182,12 @@ export const decodeTransaction = (
   let revision = 0
   let succeeded = false
   for (const row of rows) {
-    const step = numberIn(row, "step")
+    const step = numberColumn(row, "step")
     if (step > 0) {
-      entriesByStep.set(step - 1, keyValueIn(row))
+      entriesByStep.set(step - 1, decodeKeyValueRow(row))
     } else {
-      revision = numberIn(row, "created")
-      succeeded = numberIn(row, "changed") === 1
+      revision = numberColumn(row, "created")
+      succeeded = numberColumn(row, "changed") === 1
     }
   }
   const firstStepIndex = succeeded ? 0 : then.length

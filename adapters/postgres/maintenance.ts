@@ -7,7 +7,7 @@ import { backOffMs } from "../../src/util/backOff.ts"
 import { steadyMs, wallMs } from "../../src/util/clocks.ts"
 import { warn } from "../../src/util/log.ts"
 import type { Notifications, ServerConnections } from "./connections.ts"
-import { numberIn } from "./encoding.ts"
+import { numberColumn } from "./encoding.ts"
 import { LeaseWatch, type ObservedLease } from "./LeaseWatch.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import type { PostgresStore, StoreSettings } from "./store.ts"
@@ -99,15 +99,15 @@ class Maintenance {
       isRepeatable: true
     })
     const { revision, rows } = yield* this.#store.detectingLostChanges(
-      Effect.map(query, (rows) => ({ rows, revision: numberIn(rows[0]!, "revision") }))
+      Effect.map(query, (rows) => ({ rows, revision: numberColumn(rows[0]!, "revision") }))
     )
     const respondedMs = this.#nowMs()
     if (!isLeaseCheckDue) return
     this.#lastLeaseCheckMs = sentMs
-    yield* this.#compareClocks(numberIn(rows[0]!, "clock") / 1000, sentMs, respondedMs)
+    yield* this.#compareClocks(numberColumn(rows[0]!, "clock") / 1000, sentMs, respondedMs)
     const leases = rows.flatMap((row): ReadonlyArray<ObservedLease> =>
       typeof row["id"] === "string"
-        ? [{ id: row["id"], ttlSeconds: numberIn(row, "seconds"), renewed: String(row["renewed"]) }]
+        ? [{ id: row["id"], ttlSeconds: numberColumn(row, "seconds"), renewed: String(row["renewed"]) }]
         : []
     )
     const intervalMs = Math.min(...leases.map(({ ttlSeconds }) => ttlSeconds * 100))

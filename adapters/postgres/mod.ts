@@ -14,7 +14,7 @@ import type { Services } from "../../src/services/services.ts"
 import type { SharedStore } from "../../src/membership/strict/sharedStore.ts"
 import type { InvalidInput } from "../../src/SwormError.ts"
 import type { Transport } from "../../src/Transport.ts"
-import { connectionsOf, connectionsTo, type ServerConnections } from "./connections.ts"
+import { connectionsOf, connectToServer, type ServerConnections } from "./connections.ts"
 import { makeFencedStore } from "./fencedStore.ts"
 import type { ClientBackendOptions, PostgresBackendOptions, SqlClientOptions, StoreClientOptions } from "./Options.ts"
 import { openPassiveStore, openStore, requireUsable, warnAboutServer } from "./opening.ts"
@@ -44,11 +44,11 @@ export const layer = (
   options: PostgresBackendOptions
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport> => {
   const { ssl, url, ...rest } = reportOptions("Postgres.layer", Known.postgres, options)
-  return backendLayerOn(Effect.suspend(() => connectionsTo([url].flat(), ssl)), rest)
+  return backendLayerOnConnections(Effect.suspend(() => connectToServer([url].flat(), ssl)), rest)
 }
 
 /**
- * Like `layer`, but uses the `SqlClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
+ * Provides the PostgreSQL backend on the `SqlClient` that you provide. Unlike a sworm's `layerClient`, this is a complete backend
  * on which processes can run.
  *
  * With a client from `@effect/sql-pg`, Sworm opens its own connections with the client's configuration. With any other
@@ -57,7 +57,7 @@ export const layer = (
 export const layerClient = (
   options: ClientBackendOptions = {}
 ): Layer.Layer<Services, InvalidInput | PostgresError, Node | Transport | SqlClient.SqlClient> =>
-  backendLayerOn(
+  backendLayerOnConnections(
     Effect.flatMap(SqlClient.SqlClient, connectionsOf),
     reportOptions("Postgres.layerClient", Known.postgresOnClient, options)
   )
@@ -108,7 +108,7 @@ export const layerFencedStore = (
       makeFencedStore(changes, tables, prepared, requestMs)
   ))
 
-const backendLayerOn = <R>(
+const backendLayerOnConnections = <R>(
   connect: Effect.Effect<ServerConnections, InvalidInput | PostgresError, R | Scope.Scope>,
   options: ClientBackendOptions
 ): Layer.Layer<Services, InvalidInput | PostgresError, Exclude<R, Scope.Scope> | Node | Transport> =>

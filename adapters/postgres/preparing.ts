@@ -11,7 +11,7 @@ import {
   rightsParam
 } from "../sql/rights.ts"
 import type { PgRow, ServerConnection } from "./connections.ts"
-import { numberIn } from "./encoding.ts"
+import { numberColumn } from "./encoding.ts"
 import { PostgresError } from "./PostgresError.ts"
 import { createTablesSql, isCurrentVersion, isSupportedVersion, type StoreTables } from "./tables.ts"
 
@@ -24,7 +24,7 @@ const failWith = (reason: "Invalid" | "ReadOnly", detail: string) =>
   Effect.fail(new PostgresError({ reason, operation, detail }))
 
 const checkSettings = (row: PgRow): Effect.Effect<void, PostgresError> => {
-  const version = numberIn(row, "version")
+  const version = numberColumn(row, "version")
   if (version < OLDEST_SERVER_VERSION * 10_000) {
     return failWith(
       "Invalid",
@@ -85,13 +85,13 @@ export const prepare = (
         withMissingPrivilege(missingRights)
       )
       if (missingRights !== undefined) yield* warn(missingRightsWarning(missingRights))
-      if (state !== undefined && !isSupportedVersion(numberIn(state, "needed"))) {
+      if (state !== undefined && !isSupportedVersion(numberColumn(state, "needed"))) {
         return yield* failWith(
           "Invalid",
           `a later release of Sworm has changed the tables ${tables.qualifiedPrefix}*: update Sworm`
         )
       }
-      if (state !== undefined && isCurrentVersion(numberIn(state, "version"))) return
+      if (state !== undefined && isCurrentVersion(numberColumn(state, "version"))) return
     }
     yield* Effect.mapError(
       run(createTablesSql(tables)),

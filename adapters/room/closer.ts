@@ -16,7 +16,7 @@ import { Process } from "../../mod.ts"
 import type { Feeds } from "./feeds.ts"
 import { closeFailures } from "./metrics.ts"
 import type { CloseReason } from "./protocol.ts"
-import { type ConnectionRecord, recordsIn, type RoomImage, type RoomRecords } from "./records.ts"
+import { allConnectionRecords, type ConnectionRecord, type RoomImage, type RoomRecords } from "./records.ts"
 
 export type ClosingSelf = Process.Self<unknown, never>
 export type CloseHook = (record: ConnectionRecord, reason: CloseReason) => Effect.Effect<void>
@@ -50,7 +50,7 @@ const setSweep = (self: ClosingSelf, inMs: number): Effect.Effect<void> =>
  * Makes sure that the timer that closes lost connections fires within `inMs`. This function must run in a turn, so that
  * the timer is stored.
  */
-export const sweepWithin = Effect.fnUntraced(function* (self: ClosingSelf, inMs: number) {
+export const scheduleSweepWithinMs = Effect.fnUntraced(function* (self: ClosingSelf, inMs: number) {
   const dueAt = Option.getOrUndefined(yield* Process.timers(self).dueAt(SWEEP_TAG))
   const latestMs = (yield* Clock.currentTimeMillis) + inMs
   if (dueAt === undefined || dueAt.epochMilliseconds > latestMs) yield* setSweep(self, inMs)
@@ -79,7 +79,7 @@ export class Closer {
   joined(self: ClosingSelf, id: number): Effect.Effect<void> {
     return Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
       this.#graceEndsAtMs.set(id, nowMs + this.#graceMs)
-      return sweepWithin(self, Math.min(this.#graceMs, MAX_SWEEP_DELAY_IN_GRACE_MS))
+      return scheduleSweepWithinMs(self, Math.min(this.#graceMs, MAX_SWEEP_DELAY_IN_GRACE_MS))
     })
   }
 
@@ -90,7 +90,7 @@ export class Closer {
   review(self: ClosingSelf): Effect.Effect<void> {
     return Effect.flatMap(this.#planCloses(self), ({ due, nextMs }) => {
       const inMs = due.length > 0 ? 0 : nextMs
-      return inMs === undefined ? Effect.void : sweepWithin(self, inMs)
+      return inMs === undefined ? Effect.void : scheduleSweepWithinMs(self, inMs)
     })
   }
 
@@ -107,7 +107,7 @@ export class Closer {
       const due: Array<ConnectionRecord> = []
       let nextMs: number | undefined
       this.#graceEndsAtMs.clear()
-      for (const record of recordsIn(roomData)) {
+      for (const record of allConnectionRecords(roomData)) {
         const { closing, id } = record
         nextMs ??= IDLE_SWEEP_MS
         if (closing === undefined && claimedIds.has(id)) continue
@@ -219,7 +219,7 @@ export class Closer {
         const isOpen = current !== undefined && current.closing === undefined
         return Effect.andThen(
           isOpen ? this.#records.beginClose(self, current, reason) : Effect.void,
-          sweepWithin(self, delayMs)
+          scheduleSweepWithinMs(self, delayMs)
         )
       })
       yield* Effect.forkScoped(Effect.exit(Process.commit(self, markAsClosing)))

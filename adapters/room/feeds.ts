@@ -60,13 +60,13 @@ export class Feeds {
    */
   static of(self: RoomSelf): Effect.Effect<Feeds> {
     return Effect.contextWith((services: Context.Context<never>) => {
-      const feeds = Feeds.#ofMemo(Process.memo<RoomImage>(self))
+      const feeds = Feeds.#feedsOfMemo(Process.memo<RoomImage>(self))
       feeds.#services ??= services
       return Effect.succeed(feeds)
     })
   }
 
-  static readonly #ofMemo = Function.memoize((memo: ReturnType<typeof Process.memo<RoomImage>>): Feeds => {
+  static readonly #feedsOfMemo = Function.memoize((memo: ReturnType<typeof Process.memo<RoomImage>>): Feeds => {
     const feeds = new Feeds()
     memo.onStored((roomData) => feeds.#publish(roomData))
     return feeds

@@ -5,7 +5,7 @@
 import { Cause, Effect, Function, HashMap, Option, Schedule, Stream } from "effect"
 import { Process, SwormError } from "../../mod.ts"
 import { conversionOf } from "../remote/sending.ts"
-import { type CloseHook, Closer, type ClosingSelf, sweepWithin } from "./closer.ts"
+import { type CloseHook, Closer, type ClosingSelf, scheduleSweepWithinMs } from "./closer.ts"
 import { NotConnected, RoomFull } from "./errors.ts"
 import { Feed, Feeds } from "./feeds.ts"
 import type { AnyStruct, RoomSettings } from "./options.ts"
@@ -131,7 +131,7 @@ export class RoomHost {
       if (Option.isNone(foundEntry)) return
       yield* Feeds.of(self)
       yield* this.#records.beginClose(self, foundEntry.value[1], "Kicked")
-      yield* sweepWithin(self as ClosingSelf, 0)
+      yield* scheduleSweepWithinMs(self as ClosingSelf, 0)
     })
   }
 
@@ -199,7 +199,9 @@ export class RoomHost {
         ? `,"snapshot":${yield* this.#encodeSnapshot(self, yield* hooks.snapshot(connectionOf(record), self))}`
         : ""
       const { head: seq } = yield* this.#records.read(self)
-      const events = (missedItems ?? []).filter((entry) => entry.event !== undefined && Protocol.isFor(entry, id))
+      const events = (missedItems ?? []).filter((entry) =>
+        entry.event !== undefined && Protocol.isInAudience(entry, id)
+      )
       return {
         id,
         seq,

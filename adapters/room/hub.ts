@@ -121,7 +121,7 @@ class HubMember {
 
   #receives(entry: Protocol.RoomEntry): boolean {
     if (entry.seq <= this.#welcomeSeq) return false
-    return entry.closed === undefined ? Protocol.isFor(entry, this.id) : entry.closed.id === this.id
+    return entry.closed === undefined ? Protocol.isInAudience(entry, this.id) : entry.closed.id === this.id
   }
 }
 

@@ -34,7 +34,7 @@ export interface Audience {
   readonly except?: ReadonlyArray<number> | undefined
 }
 
-export const isFor = ({ except, to }: Audience, id: number): boolean =>
+export const isInAudience = ({ except, to }: Audience, id: number): boolean =>
   to?.includes(id) !== false && except?.includes(id) !== true
 
 /**

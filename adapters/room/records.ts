@@ -273,7 +273,7 @@ export class RoomRecords {
 }
 
 /** Returns the open and the closing connections. */
-export const recordsIn = ({ closing, open }: RoomImage): Iterable<ConnectionRecord> =>
+export const allConnectionRecords = ({ closing, open }: RoomImage): Iterable<ConnectionRecord> =>
   Iterable.appendAll(HashMap.values(open), HashMap.values(closing))
 
 /** Returns the part of a stored connection that the user's code sees. */

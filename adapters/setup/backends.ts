@@ -22,7 +22,7 @@ import type { BackendChoice } from "./choice.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { discoveryOf, isStringArray } from "./peers.ts"
 import { schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
-import { timeoutsFor, TIMINGS } from "./timings.ts"
+import { timeoutsForLease, TIMINGS } from "./timings.ts"
 import { layerLoneNode } from "./loneNode.ts"
 import type { DatabaseLocation } from "../sql/location.ts"
 
@@ -42,7 +42,7 @@ const defaultsOf = (
   if (backend === "alone") return { callTimeout, formDelay: 0, redialInterval: "1 day" }
   if (backend === "gossip") return { callTimeout, preset, silenceTimeout }
   return {
-    ...timeoutsFor(1000 * ttlSeconds({ leaseTtl })),
+    ...timeoutsForLease(1000 * ttlSeconds({ leaseTtl })),
     leaseTtl,
     listen: variable("SWORM_LISTEN") ?? "127.0.0.1:0"
   }

@@ -11,7 +11,7 @@ import { postgresRules } from "../postgres/opening.ts"
 import { type DatabaseLocation, locationOf } from "../sql/location.ts"
 import { isLoopback, parseAddress } from "../websocket/address.ts"
 import type { ClusterOptions, SetupOptions } from "./options.ts"
-import { arePeers, isStringArray } from "./peers.ts"
+import { isPeersOption, isStringArray } from "./peers.ts"
 
 export interface BackendChoice<Database = DatabaseLocation | { readonly _tag: "None" }> {
   readonly database: Database
@@ -46,7 +46,7 @@ const rules = Object.fromEntries(
 )
 
 const checkListOptions = ({ etcd, peers }: ClusterOptions): InvalidInput | undefined => {
-  if (peers !== undefined && !arePeers(peers)) {
+  if (peers !== undefined && !isPeersOption(peers)) {
     return invalidOptionError(
       "peers",
       'give a list, like ["127.0.0.1:4100", "127.0.0.1:4101"], a source, or several in Discover.from'

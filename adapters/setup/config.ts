@@ -60,7 +60,7 @@ interface ObserveVariables {
  * Builds the option `observe` from environment variables, and warns about variables that have no effect. The dashboard
  * is served only if `SWORM_SHOWN_AT` is set, and shows states only if it has a token.
  */
-const observeOf = Effect.fnUntraced(function* ({ listen, states, token }: ObserveVariables) {
+const observeOptionFromVariables = Effect.fnUntraced(function* ({ listen, states, token }: ObserveVariables) {
   const missingVariables = [
     ...listen === undefined ? ["SWORM_SHOWN_AT"] : [],
     ...token === undefined ? ["SWORM_TOKEN"] : []
@@ -85,7 +85,7 @@ export const configWithoutDatabase: Config.Config<ClusterOptions> = Config.all({
       token: optional(Config.Redacted("SWORM_TOKEN")),
       states: valueOf("SWORM_STATES", Values.flag)
     }),
-    observeOf
+    observeOptionFromVariables
   ),
   id: text("SWORM_ID"),
   cluster: text("SWORM_CLUSTER"),

@@ -118,12 +118,15 @@ export const layer = (options: SetupOptions): Layer.Layer<SetupServices | Snapsh
 export const layerWithoutDatabase = (options: ClusterOptions = {}): Layer.Layer<SetupServices, SetupError> =>
   layerForChosenBackend(options, chooseWithoutDatabase, backendWithoutDatabase)
 
-/** Like `layerWithoutDatabase`, but reads the options from environment variables with `configWithoutDatabase`. */
+/**
+ * Sets up a node without a database (see `layerWithoutDatabase`), with the options that `configWithoutDatabase` reads
+ * from environment variables.
+ */
 export const layerConfigWithoutDatabase: Layer.Layer<SetupServices, SetupError | Config.ConfigError> = Layer.unwrap(
   Effect.map(configWithoutDatabase, layerWithoutDatabase)
 )
 
-/** Like `layer`, but reads the options from environment variables with `config`. */
+/** Sets up a node (see `layer`) with the options that `config` reads from environment variables. */
 export const layerConfig: Layer.Layer<SetupServices | SnapshotStore.SnapshotStore, SetupError | Config.ConfigError> =
   Layer.unwrap(
     Effect.map(config, layer)

@@ -10,7 +10,7 @@ import type { ClusterOptions } from "./options.ts"
 export const isStringArray = (value: unknown): value is ReadonlyArray<string> =>
   Array.isArray(value) && value.every(Predicate.isString)
 
-export const arePeers = (value: unknown): boolean =>
+export const isPeersOption = (value: unknown): boolean =>
   isStringArray(value) || Effect.isEffect(value) ||
   ["look", "addresses"].some((key) => Predicate.hasProperty(value, key))
 

@@ -27,7 +27,7 @@ export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
     params: []
   })
   const { first, found, path, role } = row!
-  const firstNamedSchema = schemasIn(String(path)).find((schema) => schema !== "$user")
+  const firstNamedSchema = parseSearchPath(String(path)).find((schema) => schema !== "$user")
   if (found !== first) {
     yield* warn(
       `The search_path begins with "${first}", but this node uses the tables that it has found in "${found}", and joins ` +
@@ -44,7 +44,7 @@ export const schemaOfStores = Effect.fnUntraced(function* (database: Database) {
 })
 
 /** Parses the schema names in a `search_path`. PostgreSQL folds unquoted names to lower case. */
-const schemasIn = (path: string): ReadonlyArray<string> =>
+const parseSearchPath = (path: string): ReadonlyArray<string> =>
   Array.from(
     path.matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g),
     ([bare, quoted]) => quoted?.replaceAll('""', '"') ?? bare.toLowerCase()
@@ -61,7 +61,9 @@ export const schemaOfBackend = Effect.fnUntraced(function* (database: Database, 
   if (storesSchema === "public" || (yield* hasRows(database, `${PREFIX}about WHERE key = ?`, ONE_SCHEMA))) {
     return storesSchema
   }
-  if (!(yield* hasBackend(database, "public")) || (yield* hasBackendRun(database, storesSchema))) return storesSchema
+  if (!(yield* hasBackend(database, "public")) || (yield* wasSchemaUsedByBackend(database, storesSchema))) {
+    return storesSchema
+  }
   yield* info(
     `The backend's tables stay in "public", since an earlier release has made the stores in "${storesSchema}". ` +
       "To have both in one schema, stop all nodes, and set the option schema"
@@ -85,7 +87,7 @@ const hasBackend = (database: Database, schema: string) =>
  * Whether a backend has run in a schema. The tables alone prove nothing, since `Postgres.layerFencedStore` also creates
  * them.
  */
-const hasBackendRun = Effect.fnUntraced(function* (database: Database, schema: string) {
+const wasSchemaUsedByBackend = Effect.fnUntraced(function* (database: Database, schema: string) {
   return (yield* hasBackend(database, schema)) &&
     (yield* hasRows(database, `${tablesOf(schema, PREFIX).revision} WHERE revision > 1`))
 })

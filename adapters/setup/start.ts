@@ -54,8 +54,8 @@ export const start = <Provided, E>(
 ): Promise<SetupNode<Provided>> => startOn(layer, program, options)
 
 /**
- * Like `start`, but for a cluster without a database, which `layerWithoutDatabase` describes. A sworm with
- * `durable: true` does not start.
+ * Starts a node as `start` does, but in a cluster without a database, which `layerWithoutDatabase` describes. A sworm
+ * with `durable: true` does not start.
  */
 export const startWithoutDatabase = <Provided, E>(
   program: Layer.Layer<Provided, E, SetupServices>,

@@ -8,7 +8,9 @@ export const TIMINGS = { preset: "wan", leaseTtl: 10_000, silenceTimeout: 12_000
  * Returns the default timeouts of connections and calls for a node lease of `leaseMs`. The timeouts grow with a longer
  * lease, so that they still outlast the lease.
  */
-export const timeoutsFor = (leaseMs: number): { readonly silenceTimeout: number; readonly callTimeout: number } => {
+export const timeoutsForLease = (
+  leaseMs: number
+): { readonly silenceTimeout: number; readonly callTimeout: number } => {
   const moreMs = Math.max(0, leaseMs - TIMINGS.leaseTtl)
   return { silenceTimeout: TIMINGS.silenceTimeout + moreMs, callTimeout: TIMINGS.callTimeout + moreMs }
 }

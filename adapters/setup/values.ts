@@ -24,7 +24,7 @@ const TIME_UNITS: ReadonlyArray<readonly [RegExp, number]> = [
 ]
 const TIME_PART = /(\d+(?:\.\d+)?)\s*([a-z]+)\s*/gi
 
-const msOf = ([, amount, unit]: RegExpMatchArray): number =>
+const timePartToMs = ([, amount, unit]: RegExpMatchArray): number =>
   Number(amount) * (TIME_UNITS.find(([names]) => names.test(unit!.toLowerCase()))?.[1] ?? NaN)
 
 /**
@@ -34,7 +34,7 @@ const msOf = ([, amount, unit]: RegExpMatchArray): number =>
 export const duration: ValueReader<Duration.Duration> = {
   expected: 'a time with its unit, like "30s", "1m30s" or "500 millis"',
   read: (text) => {
-    const ms = Array.from(text.matchAll(TIME_PART), msOf).reduce((sum, part) => sum + part, 0)
+    const ms = Array.from(text.matchAll(TIME_PART), timePartToMs).reduce((sum, part) => sum + part, 0)
     const isValid = text.replace(TIME_PART, "") === "" && !Number.isNaN(ms)
     return isValid ? Duration.millis(ms) : Option.getOrUndefined(Duration.fromInput(text as Duration.Input))
   }

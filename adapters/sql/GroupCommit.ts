@@ -148,7 +148,7 @@ export class GroupCommit {
     return this.#submit({ kind, rows, isSingle: false })
   }
 
-  /** Like `write`, for one row. */
+  /** Writes one row, and returns its result once the row is durable. */
   writeOne<In, Out>(kind: WriteKind<In, Out>, row: In): Effect.Effect<Out, SnapshotStoreError> {
     return this.#submit({ kind, rows: [row], isSingle: true })
   }
@@ -310,7 +310,7 @@ export class GroupCommit {
       if (isLocked(error)) return this.#retryInBackground(writes)
       if (isTimedOut(error) && writes.length > 1) return this.#retryInSmallerBatches(writes, error)
       return isCausedByRows && writes.length > 1
-        ? Effect.forEach(halvesOf(writes), (half) => this.#transact(half), { discard: true })
+        ? Effect.forEach(splitInHalves(writes), (half) => this.#transact(half), { discard: true })
         : Effect.sync(() => fail(writes, error))
     })
   }
@@ -360,7 +360,7 @@ export class GroupCommit {
       onSuccess: () => Effect.sync(() => finishRetry()),
       onFailure: ({ error, isCausedByRows }) => {
         if (writes.length > 1 && (isCausedByRows || isLocked(error))) {
-          return Effect.forEach(halvesOf(writes), (half) => this.#writeLockedRows(half), {
+          return Effect.forEach(splitInHalves(writes), (half) => this.#writeLockedRows(half), {
             concurrency: 2,
             discard: true
           })
@@ -415,7 +415,7 @@ interface FailedAttempt {
 
 const bytesOf = (writes: ReadonlyArray<Write>): number => writes.reduce((sum, { bytes }) => sum + bytes, 0)
 
-const halvesOf = (writes: ReadonlyArray<Write>): ReadonlyArray<ReadonlyArray<Write>> => {
+const splitInHalves = (writes: ReadonlyArray<Write>): ReadonlyArray<ReadonlyArray<Write>> => {
   const half = Math.ceil(writes.length / 2)
   return [writes.slice(0, half), writes.slice(half)]
 }

@@ -55,7 +55,7 @@ export const backup = (options: BackupOptions): Effect.Effect<BackupContent, Sna
   })
   return Effect.gen(function* () {
     if (!(yield* exists(file))) return yield* errorOf(`there is no ${file}`)
-    if (isPartOf(file, copy) || isPartOf(file, partialPath)) {
+    if (isFileOfStore(file, copy) || isFileOfStore(file, partialPath)) {
       return yield* errorOf(`the copy would overwrite a file of the store ${file}: give it another name`)
     }
     if (yield* exists(copy)) return yield* errorOf(`${copy} exists already: give the copy another name`)
@@ -64,7 +64,7 @@ export const backup = (options: BackupOptions): Effect.Effect<BackupContent, Sna
 }
 
 /** Whether `path` is the store's file, or one of the log and journal files that SQLite creates beside it. */
-const isPartOf = (store: string, path: string): boolean =>
+const isFileOfStore = (store: string, path: string): boolean =>
   ["", "-wal", "-shm", "-journal"].some((suffix) => resolve(store + suffix) === resolve(path))
 
 /** Creates the file with restricted permissions before SQLite fills it, so that other users can never read it. */

@@ -16,10 +16,10 @@ import {
 } from "./database.ts"
 import { planNames } from "./names.ts"
 import type { Tables } from "./tables.ts"
-import { areWritten, PLACE, sortedByPrimaryKey, toBytes } from "./text.ts"
+import { PLACE, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./text.ts"
 import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
 import { type EncodedCommit, IS_CURRENT_WRITER_SQL, lastCommitIdSql, newWriter } from "./encodedRows.ts"
-import { commitStatements, shortcutOf } from "./singleStatements.ts"
+import { commitStatements, singleStatementShortcut } from "./singleStatements.ts"
 
 /**
  * The number of rows from which a statement's parameters are packed (see `packedValues.ts`). For fewer rows, a `VALUES`
@@ -174,7 +174,7 @@ export const commits = (tables: Tables, { canRepeat, dialect, send }: Database):
   isConditional: true,
   placeOf: ({ key }) => key,
   bytesOf: ({ commit: { data, items }, name }) => items.reduce(addItemBytes, 200 + name.length + data.length),
-  shortcut: shortcutOf(send, commitStatements(tables)),
+  shortcut: singleStatementShortcut(send, commitStatements(tables)),
   plan: (rows) => {
     if (canRepeat === true && rows.every(isUpdate)) return planUpdates(tables, rows)
     const upserts = (dialect === "pg" ? [sortedByPrimaryKey(rows)] : partsOf(rows)).map((part) =>
@@ -189,7 +189,8 @@ export const commits = (tables: Tables, { canRepeat, dialect, send }: Database):
     const [locks, unlocks] = lockMissingRecords(tables, dialect, rows)
     return {
       statements: [...locks, ...upserts, ...writeItems(tables, dialect, rows), ...recordWrites, ...unlocks],
-      results: (returned) => areWritten(rows, returned.slice(locks.length, locks.length + upserts.length).flat())
+      results: (returned) =>
+        writtenFlagsOfRows(rows, returned.slice(locks.length, locks.length + upserts.length).flat())
     }
   }
 })

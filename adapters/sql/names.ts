@@ -16,11 +16,11 @@ import {
 import { boundedPage } from "./boundedPage.ts"
 import { selectWithData } from "./largeRows.ts"
 import type { Tables } from "./tables.ts"
-import { afterPrefix, areWritten, PLACE, sortedByPrimaryKey, toBytes, toText } from "./text.ts"
+import { afterPrefix, PLACE, sortedByPrimaryKey, toBytes, toText, writtenFlagsOfRows } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { GroupRead } from "./GroupRead.ts"
 import { type EncodedName, integer, integerOrNull, keysOf, newWriter } from "./encodedRows.ts"
-import { recordStatements, shortcutOf } from "./singleStatements.ts"
+import { recordStatements, singleStatementShortcut } from "./singleStatements.ts"
 
 const COLUMNS = ["n.name", "n.revision", "n.keys", "n.due", "n.ended"]
 const READ_CHUNK_NAMES = 256
@@ -194,7 +194,7 @@ const writeNames = (tables: Tables, { dialect, send }: Database): WriteKind<Enco
   placeOf: ({ record: { name, sworm } }) => `name ${sworm.length}/${sworm}${name}`,
   bytesOf: ({ name, record: { data } }) => 200 + name.length + data.length,
   isConditional: true,
-  shortcut: shortcutOf(send, recordStatements(tables)),
+  shortcut: singleStatementShortcut(send, recordStatements(tables)),
   plan: (rows) => planNames(tables, dialect, rows)
 })
 
@@ -222,7 +222,7 @@ export const planNames = (
   const additions = partsOf(newKeyRows).map((part) => addKeys(tables, dialect, part))
   return {
     statements: [...upserts, ...removals, ...additions],
-    results: (returned) => areWritten(rows, returned.slice(0, upserts.length).flat())
+    results: (returned) => writtenFlagsOfRows(rows, returned.slice(0, upserts.length).flat())
   }
 }
 

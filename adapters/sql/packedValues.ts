@@ -28,7 +28,10 @@ export const packedParams = (width: number, cells: ReadonlyArray<PackedCell>): S
   return [bytes, `{${numbers.join()}}`]
 }
 
-/** Like `valuesOf`, for columns of the types `BYTEA` and `BIGINT`. The rows keep their order. */
+/**
+ * Returns the SQL for a table of packed parameters, whose columns have the types `BYTEA` and `BIGINT`. The rows keep
+ * their order.
+ */
 export const packedTable = (types: ReadonlyArray<string>): string => {
   let start = "p.n[i]"
   const columns = types.map((type, at) => {

@@ -20,7 +20,7 @@ import type { WriteKind } from "./GroupCommit.ts"
 import { type PackedCell, packedParams, packedTable } from "./packedValues.ts"
 import { WAIT_FOR_DISK } from "./postgresSessions.ts"
 import type { Tables } from "./tables.ts"
-import { areWritten, PLACE, sortedByPrimaryKey, toBytes } from "./text.ts"
+import { PLACE, sortedByPrimaryKey, toBytes, writtenFlagsOfRows } from "./text.ts"
 
 /** This condition is always true. Its side effect limits how long the statement waits for locked rows. */
 const SET_LOCK_TIMEOUT = `set_config('lock_timeout', '${SHARED_LOCK_MS}', true) <> ''`
@@ -162,11 +162,11 @@ export const recordStatements = (tables: Tables): (rows: ReadonlyArray<EncodedNa
 }
 
 /** Returns the `shortcut` of a `WriteKind`, which writes a batch in a single statement if the database has `send`. */
-export const shortcutOf = <Row extends EncodedCommit | EncodedName>(
+export const singleStatementShortcut = <Row extends EncodedCommit | EncodedName>(
   send: Database["send"],
   statementOf: (rows: ReadonlyArray<Row>) => Statement | undefined
 ): WriteKind<Row, boolean>["shortcut"] =>
   send && ((rows) => {
     const statement = statementOf(rows)
-    return statement && Effect.map(send(statement), (written) => areWritten(rows, written))
+    return statement && Effect.map(send(statement), (written) => writtenFlagsOfRows(rows, written))
   })

@@ -18,7 +18,7 @@ import {
 import { type DataQuery, selectWithData } from "./largeRows.ts"
 import { makeLookUp } from "./lookUps.ts"
 import type { Tables } from "./tables.ts"
-import { areWritten, compareBytes, PLACE, placeOf, sortedByPrimaryKey, toBytes, toText } from "./text.ts"
+import { compareBytes, PLACE, placeOf, sortedByPrimaryKey, toBytes, toText, writtenFlagsOfRows } from "./text.ts"
 import type { GroupCommit, PlannedWrites, WriteKind } from "./GroupCommit.ts"
 import { type BatchResults, GroupRead, OMITTED } from "./GroupRead.ts"
 import type { NameStore } from "../../src/NameStore.ts"
@@ -217,7 +217,7 @@ const readAll = (
     addresses.length === 1 ? unboundedQuery : boundedPage(snapshots, database.dialect, unboundedQuery)
   )
   return Effect.map(read, (rows) => {
-    const dataByRowKey = new Map(rows.map((row) => [rowKeyIn(row), dataIn(row)]))
+    const dataByRowKey = new Map(rows.map((row) => [keyOfSqlRow(row), copyDataColumn(row)]))
     const isResponseFull = [...dataByRowKey.values()].reduce((sum, data) =>
       sum + (data?.length ?? 0), 0) >= MAX_REQUEST_BYTES
     return addresses.map(({ name, sworm }) =>
@@ -226,10 +226,10 @@ const readAll = (
   })
 }
 
-const dataIn = ({ data }: SqlRow): Uint8Array | undefined =>
+const copyDataColumn = ({ data }: SqlRow): Uint8Array | undefined =>
   data instanceof Uint8Array ? new Uint8Array(data) : undefined
 
-const rowKeyIn = ({ name, sworm }: SqlRow): string => placeOf(sworm as Uint8Array, name as Uint8Array)
+const keyOfSqlRow = ({ name, sworm }: SqlRow): string => placeOf(sworm as Uint8Array, name as Uint8Array)
 
 const recordKeyOf = ({ key }: RowAddress): string => key
 
@@ -255,7 +255,7 @@ const makePutWrites = ({ snapshots }: Tables, dialect: Dialect): WriteKind<Snaps
         )
       }
     }),
-    results: (returned) => areWritten(rows, returned.flat())
+    results: (returned) => writtenFlagsOfRows(rows, returned.flat())
   })
 })
 

@@ -83,7 +83,10 @@ export const sortedByPrimaryKey = <A extends EncodedRowAddress>(rows: ReadonlyAr
  * Returns for each of `rows` whether a statement has written it. `written` is the statement's result, which lists the
  * key (`PLACE`) of each written row.
  */
-export const areWritten = (rows: ReadonlyArray<EncodedRowAddress>, written: SqlRows): ReadonlyArray<boolean> => {
+export const writtenFlagsOfRows = (
+  rows: ReadonlyArray<EncodedRowAddress>,
+  written: SqlRows
+): ReadonlyArray<boolean> => {
   if (written.length === rows.length) return rows.map(() => true)
   const writtenKeys = new Set(written.map(({ place }) => place))
   return rows.map(({ name, sworm }) => writtenKeys.has(placeOf(sworm, name)))

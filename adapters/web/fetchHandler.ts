@@ -1,7 +1,7 @@
 /** Turns routes into a function from `Request` to `Response`, for a server that the program already has. */
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
 import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
-import { RequestsUnderWay } from "../internal/httpServer/underWay.ts"
+import { ActiveRequests } from "../internal/httpServer/underWay.ts"
 import { encodedCallError } from "../remote/frames.ts"
 import { type HttpResponse, notServingResponse } from "./access.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
@@ -35,7 +35,7 @@ export const fetchHandler = <E, R>(
   routes: Layer.Layer<never, E, R>
 ): Effect.Effect<(request: Request) => Promise<Response>, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
   Effect.gen(function* () {
-    const [shutdownState, requests, closeLatch] = [new Leaving(), new RequestsUnderWay(), Latch.makeUnsafe()]
+    const [shutdownState, requests, closeLatch] = [new Leaving(), new ActiveRequests(), Latch.makeUnsafe()]
     const app = yield* Effect.provideService(
       HttpRouter.toHttpEffect(routes as Layer.Layer<never>),
       CurrentLeaving,

@@ -5,7 +5,7 @@ import { exactMs } from "../../src/util/clocks.ts"
 import { rareWarnings, warn } from "../../src/util/log.ts"
 import { CORS_EXPOSE_HEADERS, type HttpRequest, type HttpResponse, isJson, rejectionResponse } from "./access.ts"
 import { hideDottedI } from "./dottedI.ts"
-import { credentialsIn, type PageTrust, parseOrigins, trustOf } from "./origins.ts"
+import { classifyPageTrust, credentialHeaderNames, type PageTrust, parseOrigins } from "./origins.ts"
 
 /** Changes a request before any middleware sees it. */
 export type RequestFilter = (request: HttpRequest) => HttpRequest
@@ -58,7 +58,7 @@ const preflight = ({ headers }: HttpRequest): HttpResponse =>
   })
 
 const withoutCredentials = (request: HttpRequest): HttpRequest =>
-  request.modify({ headers: credentialsIn(request.headers).reduce(Headers.remove, request.headers) })
+  request.modify({ headers: credentialHeaderNames(request.headers).reduce(Headers.remove, request.headers) })
 
 /** Whether a URL matches a route's pattern. Unless `isExact` is set, the route may be mounted under any prefix. */
 const matchesRoute = (url: string, pattern: string, isExact = false): boolean => {
@@ -141,7 +141,7 @@ export const makeGuard = Effect.fnUntraced(function* (
   // This filter removes the credentials from the requests of pages that only the origin `"*"` admits. The filter runs
   // before all middleware, so that a login check in a middleware doesn't see those cookies either.
   const filter: RequestFilter = (request) =>
-    trustOf(request.headers, origins) === "anonymous" &&
+    classifyPageTrust(request.headers, origins) === "anonymous" &&
       [...methodsByPattern.keys()].some((pattern) => matchesRoute(request.url, pattern))
       ? withoutCredentials(request)
       : request
@@ -155,7 +155,8 @@ export const makeGuard = Effect.fnUntraced(function* (
   const rejectionOf = ({ headers, method, url }: HttpRequest, trust: PageTrust): HttpResponse | undefined => {
     // A request from a page that only `"*"` admits is rejected if it still has credentials. Such a request has bypassed
     // the filter, for example through a rewritten URL, so a middleware may have accepted its credentials.
-    const hasUnfilteredCredentials = trust === "anonymous" && filters !== undefined && credentialsIn(headers).length > 0
+    const hasUnfilteredCredentials = trust === "anonymous" && filters !== undefined &&
+      credentialHeaderNames(headers).length > 0
     if (trust === "refused" || hasUnfilteredCredentials) {
       // All origins share one rate limit for this warning, because attackers can invent any number of origins.
       if (headers["origin"] !== undefined) {
@@ -171,7 +172,7 @@ export const makeGuard = Effect.fnUntraced(function* (
 
   const guardedHandler = (pattern: string, respond: Parameters<AddRoute>[2]) =>
     Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
-      const trust = trustOf(request.headers, origins)
+      const trust = classifyPageTrust(request.headers, origins)
       const rejection = rejectionOf(request, trust)
       // A preflight request always gets status 204. For a rejected origin, the response lacks the CORS headers.
       const response = request.method === "OPTIONS"

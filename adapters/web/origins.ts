@@ -74,7 +74,10 @@ export type PageTrust = "listed" | "own" | "anonymous" | "refused"
  * Classifies the page that sent a request. Browsers send `Origin`, and `Sec-Fetch-Site`, which is reliable even if a
  * proxy rewrites `Host`. Some browsers omit `Sec-Fetch-Site` for WebSockets. Other clients send neither header.
  */
-export const trustOf = ({ host, origin, "sec-fetch-site": site }: RequestHeaders, origins: Origins): PageTrust => {
+export const classifyPageTrust = (
+  { host, origin, "sec-fetch-site": site }: RequestHeaders,
+  origins: Origins
+): PageTrust => {
   if (origin !== undefined && origins.isListed(origin)) return "listed"
   const isOwn = site === undefined
     ? origin === undefined || isSameHost(origin, host)
@@ -84,7 +87,7 @@ export const trustOf = ({ host, origin, "sec-fetch-site": site }: RequestHeaders
 }
 
 /** Returns the names of the request's credential headers that a browser adds automatically, such as `cookie`. */
-export const credentialsIn = ({ authorization = "", cookie }: RequestHeaders): ReadonlyArray<string> => [
+export const credentialHeaderNames = ({ authorization = "", cookie }: RequestHeaders): ReadonlyArray<string> => [
   ...cookie === undefined ? [] : ["cookie"],
   .../^(?:basic|digest|negotiate|ntlm)\b/iu.test(authorization) ? ["authorization"] : []
 ]

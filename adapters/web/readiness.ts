@@ -11,7 +11,7 @@ export class ServedNodes {
   readonly #nodeChecks = new Set<{ readonly isReady: () => boolean }>()
 
   /** Whether each node has joined its cluster, and is known to the other members. */
-  get areReady(): boolean {
+  get isEveryNodeReady(): boolean {
     return [...this.#nodeChecks].every(({ isReady }) => isReady())
   }
 

@@ -85,7 +85,7 @@ const makeServer = Effect.fnUntraced(function* (
   const screenRequest = (request: HttpRequest, isServing: boolean): HttpRequest | HttpResponse => {
     if (request.url === readyPath) {
       hasLoadBalancer = true
-      const isReady = isServing && !leaving.isLeaving && nodes.areReady
+      const isReady = isServing && !leaving.isLeaving && nodes.isEveryNodeReady
       return isReady ? HttpServerResponse.empty({ status: 200 }) : notServingResponse(request)
     }
     // A server must reject an invalid `Host` header with status 400 (RFC 9112, 3.2).

@@ -149,7 +149,7 @@ class ServerSocket implements DirectWriter {
   }
 
   /** Returns the socket for a route. If several routes request the socket, the first route's server is used. */
-  acceptBy(server: WebSocketServer): Socket.Socket {
+  acceptWithServer(server: WebSocketServer): Socket.Socket {
     this.#server ??= server
     const openReader = Effect.suspend(() => Effect.map(this.#open(), () => this.#reader!))
     return Socket.make({
@@ -161,11 +161,11 @@ class ServerSocket implements DirectWriter {
   #open(): Effect.Effect<void, Socket.SocketError> {
     const request = this.#request
     this.#request = undefined
-    if (request !== undefined) this.#shakeHands(request)
+    if (request !== undefined) this.#performHandshake(request)
     return Deferred.await(this.#handshake)
   }
 
-  #shakeHands({ head, incoming, onOpen, stream }: UpgradeRequest): void {
+  #performHandshake({ head, incoming, onOpen, stream }: UpgradeRequest): void {
     const fail = (): void => {
       const cause = new Error("The connection has closed before the upgrade")
       const reason = new Socket.SocketOpenError({ kind: "Unknown", cause })
@@ -225,7 +225,7 @@ export const makeSockets = (maxMessageBytes: number | undefined, silenceMs: numb
   return {
     accept: (request) => {
       const socket = new ServerSocket(request, silenceWatch)
-      return Effect.map(NeededMessageBytes, (neededBytes) => socket.acceptBy(serverFor(neededBytes)))
+      return Effect.map(NeededMessageBytes, (neededBytes) => socket.acceptWithServer(serverFor(neededBytes)))
     },
     closeAll: () => {
       for (const { clients } of servers.values()) for (const socket of clients) socket.close(GOING_AWAY)

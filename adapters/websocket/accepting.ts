@@ -13,7 +13,7 @@ import {
   versionWith
 } from "./handshake.ts"
 import type { OpenSockets } from "./openSockets.ts"
-import { proveEach } from "./secrets.ts"
+import { proofsForSecrets } from "./secrets.ts"
 import { startTimeout } from "./timers.ts"
 import { asVisitor, type Credentials, visitorForProof } from "./visitors.ts"
 
@@ -67,7 +67,9 @@ export const greetDialler = (socket: WebSocket, from: string, node: AcceptContex
       if (typeof parsed === "string") return reject(parsed)
       const rejection = incompatibility(localHello, parsed)
       const sendHello = (): void =>
-        socket.send(JSON.stringify([JSON.stringify(localHello), ...proveEach(secretsFor(parsed), parsed, localHello)]))
+        socket.send(
+          JSON.stringify([JSON.stringify(localHello), ...proofsForSecrets(secretsFor(parsed), parsed, localHello)])
+        )
       if (rejection !== undefined) {
         // A dialler with this node's id gets the hello despite the rejection. The dialler needs the hello to decide
         // which of the two nodes must withdraw from the cluster.

@@ -11,7 +11,7 @@ const BUFFER_BYTES = 80 * 1024
 /** The maximum number of unused buffers in the pool. */
 const MAX_FREE_BUFFERS = 16
 
-export class LentFrames {
+export class PooledFrames {
   /** The number of bytes that are reserved for the header before each frame. */
   readonly #headerBytes: number
   readonly #freeBuffers: Array<Buffer> = []
@@ -34,7 +34,7 @@ export class LentFrames {
     return frame
   }
 
-  isLent(frame: Uint8Array): boolean {
+  isPooledFrame(frame: Uint8Array): boolean {
     return frame.byteLength >= MIN_BYTES && this.#bufferByFrame.has(frame)
   }
 

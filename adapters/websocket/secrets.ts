@@ -19,7 +19,7 @@ export type Secret = string | Redacted.Redacted
 
 /**
  * Returns the secret both without and with its trailing newline. A secret that is read from a file ends with a newline,
- * which nodes of the first releases treat as part of the secret. That older form comes last, as `proveEach` requires.
+ * which nodes of the first releases treat as part of the secret. That older form comes last, as `proofsForSecrets` requires.
  */
 const newlineVariants = (secret: string): ReadonlyArray<string> => {
   const trimmed = secret.replace(/[\r\n]+$/, "")
@@ -53,8 +53,11 @@ export const secretsOf = (
  * Returns the HMAC proofs that the accepting node sends in the handshake, one for each secret. The order is reversed
  * because a node of the first release reads only the first proof, and has the oldest secret.
  */
-export const proveEach = (secrets: ReadonlyArray<string>, dialler: Hello, acceptor: Hello): ReadonlyArray<string> =>
-  secrets.toReversed().map((secret) => prove(secret, "acceptor", dialler, acceptor))
+export const proofsForSecrets = (
+  secrets: ReadonlyArray<string>,
+  dialler: Hello,
+  acceptor: Hello
+): ReadonlyArray<string> => secrets.toReversed().map((secret) => prove(secret, "acceptor", dialler, acceptor))
 
 /** Returns the first of the dialling node's secrets for which the accepting node has sent a valid proof. */
 export const findSharedSecret = (

@@ -77,7 +77,7 @@ const RELOAD_INTERVAL = "5 seconds"
 const LOAD_TIMEOUT = "30 seconds"
 const DAY_MS = 24 * 60 * 60 * 1000
 
-const certificatesIn = (text: string): ReadonlyArray<X509Certificate> =>
+const parseCertificates = (text: string): ReadonlyArray<X509Certificate> =>
   (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((pem) =>
     new X509Certificate(pem)
   )
@@ -119,9 +119,9 @@ export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: num
       return `"${optionName}" can't be read: it must be the text of a .pem file`
     }
   }
-  const chain = tryParse("cert", () => certificatesIn(cert))
+  const chain = tryParse("cert", () => parseCertificates(cert))
   if (typeof chain === "string") return chain
-  const authorities = tryParse("ca", () => certificatesIn(ca))
+  const authorities = tryParse("ca", () => parseCertificates(ca))
   if (typeof authorities === "string") return authorities
   const privateKey = tryParse("key", () => createPrivateKey(secretKey))
   if (typeof privateKey === "string") return privateKey

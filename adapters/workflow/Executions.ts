@@ -3,7 +3,7 @@ import { Context, Effect, Option, Stream } from "effect"
 import type { Workflow } from "effect/workflow"
 import { SwormError } from "../../mod.ts"
 import { Execution, type ExecutionStatus, type ListedExecution, statuses } from "./execution.ts"
-import { orAbsent } from "./retry.ts"
+import { orElseIfNotRegistered } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
 
 /** An execution in a list. Times are in ms since 1970. */
@@ -113,7 +113,7 @@ export const makeExecutions = (clients: Clients): Executions => ({
   describe: (workflow, id, { from = 0 } = {}) =>
     Effect.flatMap(clients(tagOf(workflow)), (sworm) => {
       const details = sworm.client(Execution, id).Describe({ from: Math.max(0, Math.floor(from)) })
-      return orAbsent(Effect.asSome(details), Option.none())
+      return orElseIfNotRegistered(Effect.asSome(details), Option.none())
     }).pipe(
       Effect.mapError(({ message }) => new SwormError.Unavailable({ operation: `describe "${id}"`, detail: message }))
     )

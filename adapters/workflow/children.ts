@@ -3,11 +3,11 @@
  */
 import { Cause, Clock, Effect } from "effect"
 import { Workflow } from "effect/workflow"
-import { childKey, discardedKey, startedChildrenIn, stepStartKey } from "./entries.ts"
+import { childKey, discardedKey, startedChildrenInEntries, stepStartKey } from "./entries.ts"
 import { hasEnded, type Parent } from "./execution.ts"
 import type { ExecuteOptions, Messenger } from "./messenger.ts"
 import type { Pass } from "./pass.ts"
-import { orStuck } from "./steps.ts"
+import { orStuckOnCodecFailure } from "./steps.ts"
 import { beforeNewStep } from "./undoing.ts"
 import { type AnyResult, codecsOf } from "./values.ts"
 
@@ -26,7 +26,7 @@ export const interruptChildren = Effect.fnUntraced(
     const interrupt = (child: Parent) => Effect.andThen(messenger.poke(child, "safe"), messenger.orphans(child))
     // The children are also collected from the journal, because a replay skips the branches of a race that already has
     // a winner, and so never sees the children that those branches have started.
-    let childrenToInterrupt = [...children.values(), ...startedChildrenIn(journal.stored.texts)]
+    let childrenToInterrupt = [...children.values(), ...startedChildrenInEntries(journal.stored.texts)]
     while (childrenToInterrupt.length > 0) {
       childrenToInterrupt = (yield* Effect.forEach(childrenToInterrupt.filter(isNew), interrupt, INTERRUPT_OPTIONS))
         .flat()
@@ -99,7 +99,10 @@ export const executeChild = Effect.fnUntraced(function* (
   pass.sources.set(key, { begin, findLossReason, checkedAtPokeCount: wasStarted ? -1 : journal.state.pokes })
   if (!wasStarted && !pass.isStopping) yield* branches.step(begin, key)
   if (!(yield* pass.awaitResult(key))) return new Workflow.Suspended({})
-  const result = resultForParent(pass, yield* orStuck(pass, key, codecsOf(workflow).result.read(journal.get(key)!)))
+  const result = resultForParent(
+    pass,
+    yield* orStuckOnCodecFailure(pass, key, codecsOf(workflow).result.read(journal.get(key)!))
+  )
   if (result._tag === "Complete") pass.failures.noteStepExit(key, result.exit, pass.isCompensating)
   // No result is ever stored under this key. Waiting for the key makes this branch suspend when the workflow's other
   // branches do.

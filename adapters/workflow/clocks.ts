@@ -14,7 +14,7 @@ export const MAX_STATE_CLOCKS = 8
 type EntryTexts = Iterable<readonly [key: string, text: string, notes?: unknown]>
 
 /** Returns the clocks that these journal entries schedule. */
-export const clocksIn = (entries: EntryTexts): Clocks =>
+export const clocksInEntries = (entries: EntryTexts): Clocks =>
   Array.from(entries).flatMap(([mark, text]) => {
     const key = startedStepKeyOf(mark)
     return key !== undefined && stepOf(key).kind === "clock" ? [{ key, atMs: Number(text) }] : []

@@ -16,7 +16,7 @@ import { type ExecuteOptions, Messenger } from "./messenger.ts"
 import { MinParkedSize } from "./parking.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
 import { RunningExecution } from "./running.ts"
-import { jobsOn } from "./runningJobs.ts"
+import { runningJobsOfBackend } from "./runningJobs.ts"
 import { type SecretPaths, secretsOfResult } from "./secrets.ts"
 import {
   activityExecute,
@@ -122,7 +122,7 @@ const makeRegister = (
   { finishMs, retentionMs, placement }: HostSettings
 ): WorkflowEngine.Encoded["register"] => {
   const hostedTags = new Set<string>()
-  const jobs = jobsOn(backend)
+  const jobs = runningJobsOfBackend(backend)
   jobs.finishMs = finishMs
   return Effect.fnUntraced(function* (workflow, body) {
     const tag = workflow._tag

@@ -54,7 +54,7 @@ export const startedStepKeyOf = (key: string): string | undefined => key.startsW
  * Returns the child workflows whose start these journal entries record, except the children to which interrupts don't
  * propagate.
  */
-export const startedChildrenIn = (
+export const startedChildrenInEntries = (
   entries: Iterable<readonly [key: string, text: string]>
 ): ReadonlyArray<{ readonly workflow: string; readonly id: string }> =>
   Array.from(entries).flatMap(([key, text]) =>

@@ -180,7 +180,7 @@ export const Execution = Process.make("Execution", {
 })
 
 /** The payload of a `Poke` that makes an execution check whether its children and jobs still exist. */
-export const CHECK_POKE = { interrupt: "no", isCheck: true } as const
+export const EXISTENCE_CHECK_PAYLOAD = { interrupt: "no", isCheck: true } as const
 
 export const Entries = Log.of(Execution, "journal")
 

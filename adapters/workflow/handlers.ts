@@ -4,13 +4,13 @@
  */
 import { Deferred, Effect, Ref } from "effect"
 import type { Process } from "../../mod.ts"
-import { clocksIn } from "./clocks.ts"
+import { clocksInEntries } from "./clocks.ts"
 import {
   decodeEntry,
   isMark,
   type JournalEntry,
   PAYLOAD_KEY,
-  startedChildrenIn,
+  startedChildrenInEntries,
   startedStepKeyOf,
   stepOf
 } from "./entries.ts"
@@ -53,7 +53,7 @@ const pendingStepsOf = (
     : entries.flatMap(({ key }) => startedStepKeyOf(key) ?? [])
   const activities = [...held.running.keys()].filter((key) => stepOf(key).kind !== "child")
   const keys = [...activities, ...held.awaitedKeys(), ...missed, ...startedStepKeys.filter((key) => !texts.has(key))]
-  const times = new Map([...clocksIn(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
+  const times = new Map([...clocksInEntries(texts), ...clocks].map(({ atMs, key }) => [key, atMs]))
   return new Map(keys.map((key) => [key, times.get(key)]))
 }
 
@@ -138,7 +138,7 @@ export const handlers: ExecutionHandlers = {
       const [, workflow, id] = /^c\/(.*)\/(.*)$/s.exec(key) ?? []
       return workflow === undefined ? [] : [{ workflow, id: id! }]
     })
-    return [...startedChildrenIn(entries.map(({ key, text }) => [key, text])), ...childrenWithResults]
+    return [...startedChildrenInEntries(entries.map(({ key, text }) => [key, text])), ...childrenWithResults]
   }),
 
   Describe: Effect.fnUntraced(function* ({ from }, self) {

@@ -5,7 +5,7 @@
  */
 import { Clock, Effect, Ref, Semaphore } from "effect"
 import { Process, type SwormError } from "../../mod.ts"
-import { clocksIn } from "./clocks.ts"
+import { clocksInEntries } from "./clocks.ts"
 import { decodeEntry, type EntryNotes } from "./entries.ts"
 import { Entries, type ExecutionState } from "./execution.ts"
 import type { Retrier } from "./retry.ts"
@@ -91,7 +91,7 @@ export class Journal {
       this.#storedEntries.indexes.set(key, this.#storedEntries.texts.size)
       this.#storedEntries.lastMs = atMs
       this.#storedEntries.texts.set(key, text)
-      for (const clock of clocksIn([[key, text]])) this.#storedEntries.clocks.add(clock)
+      for (const clock of clocksInEntries([[key, text]])) this.#storedEntries.clocks.add(clock)
       keys.push(key)
     }
     this.#storedEntries.count += entries.length

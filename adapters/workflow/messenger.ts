@@ -3,16 +3,16 @@ import { Clock, Context, Effect, Option, Semaphore, Stream, Tracer } from "effec
 import type { Workflow, WorkflowEngine } from "effect/workflow"
 import { ShowsKey } from "./annotations.ts"
 import {
-  CHECK_POKE,
   Execution,
   type ExecutionOutcome,
+  EXISTENCE_CHECK_PAYLOAD,
   HasEnded,
   type Interrupt,
   NOT_STARTED,
   type Parent
 } from "./execution.ts"
 import { AWAIT_MS } from "./handlers.ts"
-import { orAbsent, rejectValue, type Retrier, type RetryableFailure } from "./retry.ts"
+import { orElseIfNotRegistered, rejectValue, type Retrier, type RetryableFailure } from "./retry.ts"
 import { type SecretPaths, secretsOfPayload } from "./secrets.ts"
 import type { Clients, WorkflowClient } from "./sworms.ts"
 import { codecsOf } from "./values.ts"
@@ -102,7 +102,7 @@ export class Messenger {
   awaitSettled(execution: Parent, lastOutcome: ExecutionOutcome): Effect.Effect<ExecutionOutcome> {
     if (lastOutcome.status !== "Running") return Effect.succeed(lastOutcome)
     const awaitOutcome = (sworm: WorkflowClient) =>
-      orAbsent(sworm.client(Execution, execution.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
+      orElseIfNotRegistered(sworm.client(Execution, execution.id, { timeout: 2 * AWAIT_MS }).Await(), NOT_STARTED)
     return Effect.flatMap(
       this.#send("result", execution, awaitOutcome),
       (outcome) => this.awaitSettled(execution, outcome)
@@ -110,7 +110,11 @@ export class Messenger {
   }
 
   poll(execution: Parent): Effect.Effect<ExecutionOutcome> {
-    return this.#send("poll", execution, (sworm) => orAbsent(sworm.client(Execution, execution.id).Poll(), NOT_STARTED))
+    return this.#send(
+      "poll",
+      execution,
+      (sworm) => orElseIfNotRegistered(sworm.client(Execution, execution.id).Poll(), NOT_STARTED)
+    )
   }
 
   /** Checks whether an execution has been started and not removed, without waking a started execution. */
@@ -135,13 +139,17 @@ export class Messenger {
     return this.#send(
       operation,
       execution,
-      (sworm) => orAbsent(sworm.client(Execution, execution.id).Poke({ interrupt }), undefined)
+      (sworm) => orElseIfNotRegistered(sworm.client(Execution, execution.id).Poke({ interrupt }), undefined)
     )
   }
 
   /** Returns the children of a finished execution. */
   orphans(execution: Parent): Effect.Effect<ReadonlyArray<Parent>> {
-    return this.#send("interrupt", execution, (sworm) => orAbsent(sworm.client(Execution, execution.id).Orphans(), []))
+    return this.#send(
+      "interrupt",
+      execution,
+      (sworm) => orElseIfNotRegistered(sworm.client(Execution, execution.id).Orphans(), [])
+    )
   }
 
   /** Makes an execution check whether its children and jobs still exist. */
@@ -149,7 +157,7 @@ export class Messenger {
     return this.#send(
       "check",
       execution,
-      (sworm) => orAbsent(sworm.client(Execution, execution.id).Poke(CHECK_POKE), undefined)
+      (sworm) => orElseIfNotRegistered(sworm.client(Execution, execution.id).Poke(EXISTENCE_CHECK_PAYLOAD), undefined)
     )
   }
 

@@ -60,7 +60,7 @@ export {
   type PendingStep
 } from "./Executions.ts"
 import { Messenger } from "./messenger.ts"
-import { DEFAULT_FINISH_MS, DURABLE_QUEUE_PREFIX, jobsOn } from "./runningJobs.ts"
+import { DEFAULT_FINISH_MS, DURABLE_QUEUE_PREFIX, runningJobsOfBackend } from "./runningJobs.ts"
 
 /** The options of `Workflows.layer`. */
 export interface WorkflowOptions {
@@ -97,7 +97,7 @@ const millisOf = (option: string, duration: Duration.Input, minMs: number): Effe
   return Effect.die(new SwormError.InvalidInput({ what: option, detail }))
 }
 
-const engineWith = (
+const makeEngineLayer = (
   settings: Effect.Effect<HostSettings | undefined>
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> =>
   Layer.effectContext(Effect.gen(function* () {
@@ -114,7 +114,7 @@ export const layer = (
   { finishWithin = DEFAULT_FINISH_MS, keepFor = "7 days", placement, ...others }: WorkflowOptions = {}
 ): Layer.Layer<WorkflowServices, never, Sworm.Backend> => {
   Sworm.warnOfUnknownOptions("Workflows.layer", ["finishWithin", "keepFor", "placement"], others)
-  return engineWith(Effect.all({
+  return makeEngineLayer(Effect.all({
     retentionMs: millisOf("keepFor", keepFor, MIN_RETENTION_MS),
     finishMs: millisOf("finishWithin", finishWithin, 0),
     placement: Effect.succeed(placement)
@@ -125,11 +125,11 @@ export const layer = (
  * Provides a workflow engine that starts, signals, polls and lists executions, but does not run any. The node's backend
  * needs no store.
  */
-export const layerClient: Layer.Layer<WorkflowServices, never, Sworm.Backend> = engineWith(Effect.undefined)
+export const layerClient: Layer.Layer<WorkflowServices, never, Sworm.Backend> = makeEngineLayer(Effect.undefined)
 
 const makeFactory = Effect.gen(function* () {
   const { make } = yield* PersistedQueue.makeFactory
-  const jobs = jobsOn(yield* Effect.context<Sworm.Backend>())
+  const jobs = runningJobsOfBackend(yield* Effect.context<Sworm.Backend>())
   return PersistedQueue.PersistedQueueFactory.of({
     make: (options) =>
       Effect.map(
@@ -139,7 +139,7 @@ const makeFactory = Effect.gen(function* () {
   })
 })
 
-const queuesWith = (
+const makeQueuesLayer = (
   sworm: (retrier: Retrier) => Layer.Layer<QueueSworm, never, Sworm.Backend>
 ): Layer.Layer<QueueServices, never, Sworm.Backend> =>
   Layer.unwrap(
@@ -154,12 +154,17 @@ const queuesWith = (
  * Provides the queues for `DurableQueue` and `PersistedQueue`, kept in the backend's store. This node hosts a share of
  * the queued items.
  */
-export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith((retrier) =>
+export const layerQueues: Layer.Layer<QueueServices, never, Sworm.Backend> = makeQueuesLayer((retrier) =>
   Layer.unwrap(Effect.map(
     Effect.context<Sworm.Backend>(),
     (backend) => Layer.provide(Queues.layer, layerItems(retrier, new Messenger(makeClients(backend), retrier)))
   ))
 )
 
-/** Like `layerQueues`, for a node that produces or consumes items but hosts none. The node's backend needs no store. */
-export const layerQueuesClient: Layer.Layer<QueueServices, never, Sworm.Backend> = queuesWith(() => Queues.layerClient)
+/**
+ * Provides the queue services on a node that produces or consumes items but hosts none. Unlike with `layerQueues`, the
+ * node's backend needs no store.
+ */
+export const layerQueuesClient: Layer.Layer<QueueServices, never, Sworm.Backend> = makeQueuesLayer(() =>
+  Queues.layerClient
+)

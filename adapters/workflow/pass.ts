@@ -62,7 +62,11 @@ export const stuckOutcome = (why: string, result?: string): PassOutcome => {
 export const whySuspended = ({ cause = Cause.empty }: Workflow.Suspended, { stuckAt }: PassFailures): string =>
   `it has failed, and has SuspendOnFailure: ${stuckAt?.description ?? nameError(Cause.squash(cause))}`
 
-const outcomeWith = ({ failures, missedResults, registered }: Pass, result: AnyResult, text: string): PassOutcome => {
+const passOutcomeOfResult = (
+  { failures, missedResults, registered }: Pass,
+  result: AnyResult,
+  text: string
+): PassOutcome => {
   if (result._tag === "Suspended") {
     if (result.failed === true) return stuckOutcome(whySuspended(result, failures), text)
     // The execution is also stuck if a step has failed with `SuspendOnFailure`, and no branch waits for a result that
@@ -274,8 +278,10 @@ export class Pass implements CallingPass {
   }
 
   /**
-   * Suspends the waiting branches, unless a branch has failed. Effect fails a race in which one branch has failed and
-   * the others suspend, so in that case the branches wait in memory, or end with the body.
+   * Suspends the workflow's waiting branches, or parks the workflow's body in memory if that is possible. If a branch
+   * has failed, the other branches keep waiting in memory, because Effect fails a race in which one branch has failed
+   * and the others suspend. If a branch has failed and this run of the body is stopping, the body is interrupted, which
+   * ends the waiting branches too.
    */
   #suspendBranches(): void {
     const body = this.#bodyFiber
@@ -348,7 +354,7 @@ export class Pass implements CallingPass {
   }
 
   /** Whether the calling code runs on the main fiber of the workflow's body, and is therefore not part of a race. */
-  get isOnBody(): boolean {
+  get isOnBodyFiber(): boolean {
     return Fiber.getCurrent() === this.#bodyFiber && !this.#hasFailedBranch
   }
 
@@ -507,7 +513,7 @@ export class Pass implements CallingPass {
       const result = exit._tag === "Success" ? exit.value : new Workflow.Complete({ exit })
       return yield* Effect.match(resultCodec.write(result), {
         onFailure: (why) => stuckOutcome(`the result of the workflow ${why}`),
-        onSuccess: (text) => outcomeWith(this, result, text)
+        onSuccess: (text) => passOutcomeOfResult(this, result, text)
       })
     })
   }

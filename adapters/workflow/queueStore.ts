@@ -6,7 +6,7 @@ import { Cause, Clock, Duration, Effect, type Exit, Latch, Option, Random, type 
 import { PersistedQueue } from "effect/persistence"
 import { Node, type Registry, SwormError } from "../../mod.ts"
 import { holdingSuspension } from "./holding.ts"
-import { orAbsent, type Retrier, type RetryableFailure } from "./retry.ts"
+import { orElseIfNotRegistered, type Retrier, type RetryableFailure } from "./retry.ts"
 import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
 import { messageOf, stringify } from "./values.ts"
 import { deferredKey, stepStartKey } from "./entries.ts"
@@ -121,7 +121,9 @@ const makeTake = (
       while (true) {
         const name = yield* restore(readyItems.next)
         const item = queues.client(Item, name)
-        const takeResult = yield* Effect.option(orAbsent(item.Take({ token, maxAttempts: options.maxAttempts }), null))
+        const takeResult = yield* Effect.option(
+          orElseIfNotRegistered(item.Take({ token, maxAttempts: options.maxAttempts }), null)
+        )
         if (takeResult._tag === "None") {
           // The item is put back for a retry, because `Take` may have succeeded and only its response been lost. A
           // retry with the same token then gets the item.
@@ -136,7 +138,10 @@ const makeTake = (
             const payload = { token, ...settlement }
             const settle = retrier.retry(
               () => `item "${name}"`,
-              orAbsent(castIfOverloaded(item.Settle(payload), queues.cast(Item, name, "Settle", payload)), undefined)
+              orElseIfNotRegistered(
+                castIfOverloaded(item.Settle(payload), queues.cast(Item, name, "Settle", payload)),
+                undefined
+              )
             )
             // After `LEASE_MS`, the lease has expired and the item is ready again, so further retries are pointless.
             return Effect.ignoreCause(Effect.timeout(Effect.interruptible(settle), LEASE_MS))
@@ -212,7 +217,8 @@ const makeCleanup = (queues: QueuesClient): QueueStoreService["cleanup"] =>
     }
     yield* queues.stored({ where: ({ metadata }) => metadata !== undefined && isPastRetention(metadata) }).pipe(
       Stream.mapEffect(
-        ({ metadata, name }) => orAbsent(queues.client(Item, name).Forget({ round: metadata!.round }), undefined),
+        ({ metadata, name }) =>
+          orElseIfNotRegistered(queues.client(Item, name).Forget({ round: metadata!.round }), undefined),
         { concurrency: 16 }
       ),
       Stream.runDrain,

@@ -48,7 +48,7 @@ export const rejectValue = (what: string, detail: string): Effect.Effect<never> 
   )
 
 /** Returns `absent` if a call fails because its process is not registered. */
-export const orAbsent = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.Effect<A | B, E> =>
+export const orElseIfNotRegistered = <A, E, B>(call: Effect.Effect<A, E>, absent: B): Effect.Effect<A | B, E> =>
   Effect.catchIf(
     call,
     (error) => error instanceof SwormError.CallError && error.reason === "NotRegistered",

@@ -6,12 +6,20 @@
 import { Clock, Deferred, Effect, Exit, Fiber, Iterable, Option, Ref, Scope } from "effect"
 import { Log, Process } from "../../mod.ts"
 import { childKey, stepOf } from "./entries.ts"
-import { CHECK_POKE, Entries, Execution, type ExecutionState, hasEnded, outcomeOf, type Parent } from "./execution.ts"
+import {
+  Entries,
+  Execution,
+  type ExecutionState,
+  EXISTENCE_CHECK_PAYLOAD,
+  hasEnded,
+  outcomeOf,
+  type Parent
+} from "./execution.ts"
 import { Journal } from "./journal.ts"
 import type { Messenger } from "./messenger.ts"
 import { stayAwakeWhileParked } from "./parking.ts"
 import { Pass, type PassOutcome, type RegisteredWorkflow, stuckOutcome } from "./pass.ts"
-import { orAbsent, type Retrier, type RetryableFailure } from "./retry.ts"
+import { orElseIfNotRegistered, type Retrier, type RetryableFailure } from "./retry.ts"
 import type { Clients } from "./sworms.ts"
 import {
   changeState,
@@ -187,7 +195,11 @@ export class RunningExecution {
     }
     return Effect.flatMap(Effect.andThen(storeOutcome, Clock.currentTimeMillis), (nowMs) => {
       const waitedMs = nowMs - this.#journal.stored.lastMs
-      return this.#self.timers.after("Poke", Math.min(LAST_CHECK_MS, Math.max(FIRST_CHECK_MS, waitedMs)), CHECK_POKE)
+      return this.#self.timers.after(
+        "Poke",
+        Math.min(LAST_CHECK_MS, Math.max(FIRST_CHECK_MS, waitedMs)),
+        EXISTENCE_CHECK_PAYLOAD
+      )
     })
   }
 
@@ -242,7 +254,7 @@ export class RunningExecution {
     const { clients, messenger } = this.#parts
     const notify = (parent: Parent) =>
       Effect.flatMap(clients(parent.workflow), (sworm) => {
-        const sendResult = orAbsent(sworm.client(Execution, parent.id).Signal(signal), true)
+        const sendResult = orElseIfNotRegistered(sworm.client(Execution, parent.id).Signal(signal), true)
         return this.#retry(messenger.paceSignal(parent, sendResult))
       })
     return Effect.forEach(parents, notify, { concurrency: 16, discard: true })

@@ -112,7 +112,7 @@ class RunningJobs {
  */
 const runningJobsByRegistry = new WeakMap<object, RunningJobs>()
 
-export const jobsOn = (backend: Context.Context<Sworm.Backend>): RunningJobs => {
+export const runningJobsOfBackend = (backend: Context.Context<Sworm.Backend>): RunningJobs => {
   const registry = Context.get(backend, Registry.Registry)
   const jobs = runningJobsByRegistry.get(registry) ?? new RunningJobs(backend)
   runningJobsByRegistry.set(registry, jobs)

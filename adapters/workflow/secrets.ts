@@ -64,13 +64,13 @@ const findPaths = (ast: SchemaAST.AST): SecretPaths => {
   if (fields !== undefined) return pathsOf(fields)
   if (ast.encoding !== undefined) return WHOLE_VALUE
   if (ast._tag === "Union") return ast.types.flatMap(pathsOf)
-  if (ast._tag === "Arrays") return partsOf(ast).flatMap((part) => pathsUnder(null, part))
+  if (ast._tag === "Arrays") return partsOf(ast).flatMap((part) => secretPathsUnderKey(null, part))
   if (ast._tag !== "Objects" || ast.indexSignatures.some(({ parameter }) => mayHaveSecret(parameter))) {
     return WHOLE_VALUE
   }
   return [
-    ...ast.propertySignatures.flatMap(({ name, type }) => pathsUnder(String(name), type)),
-    ...ast.indexSignatures.flatMap(({ type }) => pathsUnder(null, type))
+    ...ast.propertySignatures.flatMap(({ name, type }) => secretPathsUnderKey(String(name), type)),
+    ...ast.indexSignatures.flatMap(({ type }) => secretPathsUnderKey(null, type))
   ]
 }
 
@@ -82,16 +82,17 @@ const pathsOf = (ast: SchemaAST.AST): SecretPaths => {
   return paths.length > MAX_PATHS ? WHOLE_VALUE : paths
 }
 
-const pathsUnder = (key: string | null, ast: SchemaAST.AST): SecretPaths => pathsOf(ast).map((path) => [key, ...path])
+const secretPathsUnderKey = (key: string | null, ast: SchemaAST.AST): SecretPaths =>
+  pathsOf(ast).map((path) => [key, ...path])
 
 type WithAst = Pick<Schema.Top, "ast">
 
-export const secretsOfPayload = ({ ast }: WithAst): SecretPaths => pathsUnder("value", ast)
+export const secretsOfPayload = ({ ast }: WithAst): SecretPaths => secretPathsUnderKey("value", ast)
 
 /** Returns the secret paths in the result of a workflow, an activity or a deferred. */
 export const secretsOfResult = (
   { errorSchema, successSchema }: { readonly successSchema: WithAst; readonly errorSchema: WithAst }
-): SecretPaths => [...pathsUnder("value", successSchema.ast), ...pathsUnder("error", errorSchema.ast)]
+): SecretPaths => [...secretPathsUnderKey("value", successSchema.ast), ...secretPathsUnderKey("error", errorSchema.ast)]
 
 const subpathsOf = (paths: SecretPaths, key: string): SecretPaths =>
   paths.filter(([first]) => first === null || first === key).map((path) => path.slice(1))

@@ -71,7 +71,7 @@ export const notingStepFinalizer = <A, E, R>(step: Effect.Effect<A, E, R>): Effe
   })
 
 /** Makes the execution stuck if the value with this key can't be encoded or decoded. */
-export const orStuck = <A, R>(
+export const orStuckOnCodecFailure = <A, R>(
   pass: Pass,
   key: string,
   value: Effect.Effect<A, string, R>,
@@ -94,7 +94,11 @@ const readValidatedExit = (
   schema: Schema.Top
 ): Effect.Effect<AnyExit> => {
   const decode = Schema.decodeUnknownEffect(schema as Schema.Codec<unknown, unknown>)
-  return orStuck(pass, key, Effect.tap(exits.read(pass.journal.get(key)!), (exit) => withDecodeError(decode(exit))))
+  return orStuckOnCodecFailure(
+    pass,
+    key,
+    Effect.tap(exits.read(pass.journal.get(key)!), (exit) => withDecodeError(decode(exit)))
+  )
 }
 
 interface ActivityCall {
@@ -198,11 +202,11 @@ const runActivity = (
     }
     const text = yield* pass.journal.record(
       key,
-      yield* orStuck(pass, key, activityExits.write(result.exit), notes),
+      yield* orStuckOnCodecFailure(pass, key, activityExits.write(result.exit), notes),
       notes
     )
     // The result is decoded even on the first run, so that a replay sees exactly the same value.
-    return new Workflow.Complete({ exit: yield* orStuck(pass, key, activityExits.read(text)) })
+    return new Workflow.Complete({ exit: yield* orStuckOnCodecFailure(pass, key, activityExits.read(text)) })
   })).pipe(
     Effect.ensuring(Effect.sync(() => pass.activityInstances.delete(activityInstance) && pass.replayIfOvertaken()))
   )
@@ -254,15 +258,17 @@ export const activityExecute: WorkflowEngine.Encoded["activityExecute"] = (activ
         pass.failures.noteStepExit(key, exit, isCompensation)
         return new Workflow.Complete({ exit })
       }
-      const isOnBody = pass.isOnBody
+      const isOnBodyFiber = pass.isOnBodyFiber
       const begin = beginActivity(pass, { key, activity, caller }, pass.isPastReplay)
-      if (!isOnBody) yield* pass.untilReplayed
+      if (!isOnBodyFiber) yield* pass.untilReplayed
       if (pass.isAbandoned) return yield* Effect.interrupt
       const needsNoSlot = slots === undefined || (yield* IsInActivity) ||
         [CLOCK_PREFIX, RETRY_PREFIX].some((prefix) => activity.name.startsWith(prefix))
       const work = Effect.andThen(beforeNewStep(pass), needsNoSlot ? begin : withConcurrencySlot(pass, slots, begin))
       const result = yield* branches.step(work, key)
-      if (result._tag === "Complete" ? !isOnBody || pass.isAbandoned : pass.isStopping) yield* pass.awaitResult(key)
+      if (result._tag === "Complete" ? !isOnBodyFiber || pass.isAbandoned : pass.isStopping) {
+        yield* pass.awaitResult(key)
+      }
       if (result._tag === "Complete") pass.failures.noteStepExit(key, result.exit, isCompensation)
       return result
     })

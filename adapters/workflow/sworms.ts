@@ -7,7 +7,7 @@ import { Execution, ListedExecution } from "./execution.ts"
 export const SWORM_PREFIX = "workflow/"
 
 /** Returns the sorted names of the workflows among these sworm ids. */
-export const workflowsIn = (sworms: ReadonlyArray<string>): ReadonlyArray<string> =>
+export const workflowNamesOfSworms = (sworms: ReadonlyArray<string>): ReadonlyArray<string> =>
   sworms.filter((id) => id.startsWith(SWORM_PREFIX)).map((id) => id.slice(SWORM_PREFIX.length)).sort()
 
 /**

@@ -15,7 +15,7 @@ import {
   stepStartKey
 } from "./entries.ts"
 import { Entries, type Execution, type ExecutionOutcome, type ExecutionState, hasEnded } from "./execution.ts"
-import { ClockQueue, type Clocks, clocksIn, clockStartEntryOf, MAX_STATE_CLOCKS, sortClocks } from "./clocks.ts"
+import { ClockQueue, type Clocks, clocksInEntries, clockStartEntryOf, MAX_STATE_CLOCKS, sortClocks } from "./clocks.ts"
 import { VOID_EXIT } from "./values.ts"
 
 /** The entries of a journal that are known to be stored, by key. */
@@ -125,7 +125,7 @@ export const MAX_AWAITED_KEYS = 16
  */
 const advanceClocks = Effect.fnUntraced(function* (self: ExecutionSelf, added: NewEntries, nowMs: number) {
   const { clocks } = Ref.getUnsafe(self.state)
-  const addedClocks = clocksIn(added)
+  const addedClocks = clocksInEntries(added)
   const isDue = ({ atMs }: Clocks[number]): boolean => atMs <= nowMs
   if (added.length > 0 && addedClocks.length === 0 && !clocks.some(isDue)) return { clocks, first: [] }
   const hasAllInState = clocks.length < MAX_STATE_CLOCKS && (added.length > 0 || clocks.some(isDue))
@@ -190,7 +190,7 @@ const clocksInTurn = Effect.fnUntraced(function* (self: ExecutionSelf, nowMs: nu
   // More clocks are read than the execution's state can hold. Some of them may duplicate clocks that the state already
   // has, and `MAX_STATE_CLOCKS` others must remain to refill the state.
   const storedClocks = clocks.next(nowMs, MAX_STATE_CLOCKS + Ref.getUnsafe(self.state).clocks.length, has)
-  return { clocks: [...storedClocks, ...clocksIn(unreadEntries).filter(({ key }) => !has(key))], has }
+  return { clocks: [...storedClocks, ...clocksInEntries(unreadEntries).filter(({ key }) => !has(key))], has }
 })
 
 /**

@@ -31,5 +31,5 @@ export const beforeNewStep = (pass: Pass): Effect.Effect<void> =>
       )
     }
     if (pass.isFinalizing) return Effect.void
-    return Effect.delay(Effect.die(ALREADY_COMPENSATED), REPLAY_MS + (pass.isOnBody ? 0 : failedAfterMs))
+    return Effect.delay(Effect.die(ALREADY_COMPENSATED), REPLAY_MS + (pass.isOnBodyFiber ? 0 : failedAfterMs))
   })

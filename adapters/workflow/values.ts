@@ -17,7 +17,7 @@ export interface JsonCodec<A> {
 export const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error)
 
 /** Converts the errors and defects of a schema to a string that begins with `prefix`. */
-const failingWith = <A, E, R>(effect: Effect.Effect<A, E, R>, prefix: string): Effect.Effect<A, string, R> =>
+const withPrefixedErrors = <A, E, R>(effect: Effect.Effect<A, E, R>, prefix: string): Effect.Effect<A, string, R> =>
   Effect.catchCause(
     effect,
     (cause) =>
@@ -25,7 +25,7 @@ const failingWith = <A, E, R>(effect: Effect.Effect<A, E, R>, prefix: string): E
   )
 
 export const withDecodeError = <A, E, R>(decode: Effect.Effect<A, E, R>): Effect.Effect<A, string, R> =>
-  failingWith(decode, "doesn't fit the schema of this program")
+  withPrefixedErrors(decode, "doesn't fit the schema of this program")
 
 export const stringify = (data: unknown): Effect.Effect<string, string> => {
   try {
@@ -47,7 +47,7 @@ const jsonOf = <A>(schema: Schema.Top): JsonCodec<A> => {
   const codec = Schema.toCodecJson(schema) as unknown as Schema.Codec<A, unknown>
   const [encode, decode] = [Schema.encodeEffect(codec), Schema.decodeUnknownEffect(codec)]
   return {
-    write: (value) => Effect.flatMap(failingWith(encode(value), "doesn't fit its schema"), stringify),
+    write: (value) => Effect.flatMap(withPrefixedErrors(encode(value), "doesn't fit its schema"), stringify),
     read: (text) => withDecodeError(decode(JSON.parse(text)))
   }
 }
@@ -60,7 +60,7 @@ export const isSuccess = (exit: string | undefined): boolean => exit?.startsWith
  * Creates a codec for exits whose values and errors Effect has already encoded. Successes, the common case, bypass the
  * schema.
  */
-const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
+const makeExitCodec = (defect: Schema.Top): JsonCodec<AnyExit> => {
   const encoded = Schema.Union([Schema.Undefined, Schema.Any])
   const { write } = jsonOf<AnyExit>(Schema.Exit(encoded, encoded, defect))
   // Reading uses a schema without `Undefined`, so that a stored `null` stays `null`. Effect decodes the error from JSON
@@ -73,8 +73,8 @@ const exitsWith = (defect: Schema.Top): JsonCodec<AnyExit> => {
   }
 }
 
-export const activityExits: JsonCodec<AnyExit> = exitsWith(Schema.Defect())
-export const deferredExits: JsonCodec<AnyExit> = exitsWith(Schema.Any)
+export const activityExits: JsonCodec<AnyExit> = makeExitCodec(Schema.Defect())
+export const deferredExits: JsonCodec<AnyExit> = makeExitCodec(Schema.Any)
 
 export const VOID_EXIT: string = `${SUCCESS_PREFIX},"value":null}`
 

@@ -35,7 +35,7 @@ export const moveOn = (core: Core, mover: Mover, process: LocalProcess, deferred
     return about(process, debug(message))
   }
   const move = Effect.suspend(() => {
-    if (!process.isYetToStart) return Effect.void
+    if (!process.isUnstartedAfterMove) return Effect.void
     process.lifecycle.freeze("consult")
     return Effect.matchEffect(mover.move(process, to), {
       onFailure: onMoveFailed,

@@ -51,7 +51,7 @@ export const paceForBatches = ({ concurrency, late }: MovePace, size: number): M
   ...late === undefined ? {} : { late: { ...late, concurrency: Math.ceil(late.concurrency / size) } }
 })
 
-/** Like `Effect.forEach`, with a concurrency that rises after a delay. */
+/** Runs an effect for each item, with a concurrency that rises after a delay. */
 export const forEachPaced = <A>(
   items: Iterable<A>,
   { concurrency, late }: MovePace,

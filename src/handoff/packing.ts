@@ -8,7 +8,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { FreezeCause } from "../process/status.ts"
 import { isPending } from "../protocol/rules/collections.ts"
 import { textOf } from "../protocol/wire/failures.ts"
-import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
+import { sizeIfAboveLimit, weigh } from "../protocol/wire/weigh.ts"
 import { HandoffError, type HandoffFailure } from "../SwormError.ts"
 import { inContext } from "../util/asyncContext.ts"
 import { describe } from "../util/describe.ts"
@@ -41,10 +41,10 @@ export const pack = (core: Core, process: LocalProcess, target: string): Effect.
       declinedDuringRun.add(process)
       return encode(core, process, target, earlyAnswer)
     })
-  const { context, inLayer } = process.type
+  const { context, enterLayerContext } = process.type
   const packed = packsSynchronously(core, process)
     ? attempted(begin)
-    : Effect.timeoutOrElse(withOwnServices(inContext(inLayer, Effect.suspend(begin)), context), {
+    : Effect.timeoutOrElse(withOwnServices(inContext(enterLayerContext, Effect.suspend(begin)), context), {
       duration: core.parts.options.handoffTimeoutMs,
       orElse: () => Effect.fail(handoffError(process, target, "Busy", `${describeAwaitedCode(process)} took too long`))
     })
@@ -126,7 +126,7 @@ const encode = (
     const detail = `its state does not encode: ${describe(encoded)}`
     return Exit.fail(handoffError(process, target, "Encoding", detail))
   }
-  const bytes = bytesAbove(encoded.value, maxStateBytes)
+  const bytes = sizeIfAboveLimit(encoded.value, maxStateBytes)
   if (bytes !== undefined) {
     const detail = `its state takes ${bytes} bytes, more than maxStateBytes (${maxStateBytes})`
     return Exit.fail(handoffError(process, target, "StateTooLarge", detail))

@@ -65,7 +65,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
    * process.
    */
   function* closableProcesses(hosted: Hosted): Generator<LocalProcess> {
-    const shouldAwaitMoveSources = quorum.isDeserted(hosted)
+    const shouldAwaitMoveSources = quorum.haveOtherMembersStopped(hosted)
     for (const process of processes.of(hosted.id)) {
       if (process.status !== "starting" && !(shouldAwaitMoveSources && process.status === "prepared")) yield process
     }
@@ -85,7 +85,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
    * other, since new nodes may form such a side meanwhile.
    */
   const shutDownIfDeserted = (hosted: Hosted): void => {
-    if (!core.parts.hasSnapshotStore || !quorum.isDeserted(hosted)) return
+    if (!core.parts.hasSnapshotStore || !quorum.haveOtherMembersStopped(hosted)) return
     const stored = [...closableProcesses(hosted)].filter((process) =>
       needsLastCommit(process) && !endingProcesses.has(process)
     )
@@ -105,7 +105,7 @@ export const minorityOf = (core: Core, finalStates: FinalStates): Minority => {
 
   const abandonLastCommits = (): void => {
     if (committingProcesses.size === 0) return
-    for (const hosted of [...processes.sworms()].filter((hosted) => !quorum.isDeserted(hosted))) {
+    for (const hosted of [...processes.sworms()].filter((hosted) => !quorum.haveOtherMembersStopped(hosted))) {
       const waiting = [...committingProcesses].filter((process) => process.hosted === hosted)
       const close = (process: LocalProcess): void =>
         void (committingProcesses.delete(process) && fork(finalStates.close(process, "deserted")))

@@ -20,28 +20,29 @@ export const AGAIN = "again" as const
 export const again: Effect.Effect<typeof AGAIN> = Effect.succeed(AGAIN)
 
 /** Timeout of a request that runs no user code. */
-export const ASK_TIMEOUT_MS = 3000
+export const QUICK_REQUEST_TIMEOUT_MS = 3000
 
 /** The total time for which a change of the registry, such as a registration, is retried. */
 export const CHANGE_TIMEOUT_MS = 10_000
 
 /** Sends a request that runs no user code. Returns `undefined` if the request fails or times out. */
-export const tryAsk = <Body, Reply>(
+export const tryQuickRequest = <Body, Reply>(
   { parts }: Core,
   node: string,
   kind: RequestKind<Body, Reply>,
   body: NoInfer<Body>
 ): Effect.Effect<Reply | undefined> =>
-  Effect.orElseSucceed(parts.requests.ask(node, kind, body, ASK_TIMEOUT_MS), () => undefined)
+  Effect.orElseSucceed(parts.requests.ask(node, kind, body, QUICK_REQUEST_TIMEOUT_MS), () => undefined)
 
 const isNodeGoneOrSuspected = ({ parts: { members } }: Core, section: SectionId): boolean =>
   members.isGone(section) || members.member(nodeOf(section))?.status === "suspect"
 
 /**
- * Sends a request that may wait for user code. After each `ASK_TIMEOUT_MS`, the wait ends if the node is dead or suspected, so that a
- * retry can reach its successor, or if `knowsOutcome` says that the caller needs no response.
+ * Sends a request that may wait for user code. After each `QUICK_REQUEST_TIMEOUT_MS`, the wait ends if the node is
+ * dead or suspected, so that a retry can reach its successor, or if `knowsOutcome` says that the caller needs no
+ * response.
  */
-export const askWhileAlive = <Body, Reply>(
+export const requestWhileNodeIsAlive = <Body, Reply>(
   core: Core,
   section: SectionId,
   kind: RequestKind<Body, Reply>,
@@ -50,7 +51,7 @@ export const askWhileAlive = <Body, Reply>(
   knowsOutcome: () => boolean
 ): Effect.Effect<Reply, NoAnswer> => {
   const node = nodeOf(section)
-  const waitUntilResponseIsUnneeded = Effect.repeat(Effect.sleep(ASK_TIMEOUT_MS), {
+  const waitUntilResponseIsUnneeded = Effect.repeat(Effect.sleep(QUICK_REQUEST_TIMEOUT_MS), {
     until: () => isNodeGoneOrSuspected(core, section) || knowsOutcome()
   })
   return Effect.raceFirst(
@@ -63,11 +64,11 @@ const JITTER_MS = 40
 const MAX_PAUSE_MS = 500
 const POLL_EVERY_MS = 20
 
-/** Polls until the condition holds, for at most `ASK_TIMEOUT_MS`. */
+/** Polls until the condition holds, for at most `QUICK_REQUEST_TIMEOUT_MS`. */
 export const pollUntil = (condition: () => boolean): Effect.Effect<void> =>
   condition() ? Exit.void : Effect.raceFirst(
     Effect.repeat(Effect.sleep(POLL_EVERY_MS), { until: condition }),
-    Effect.sleep(ASK_TIMEOUT_MS)
+    Effect.sleep(QUICK_REQUEST_TIMEOUT_MS)
   )
 
 /**
@@ -82,7 +83,9 @@ export const untilAwake = (
   const nextWait = (): Effect.Effect<void> | undefined => {
     const location = directory.find(sworm, name)
     if (location === undefined) return directory.isClaimed(sworm, name) ? directory.changed(sworm, name) : undefined
-    return operations.isUnderWay(sworm, location.name) ? operations.unlocked(sworm, location.name) : undefined
+    return operations.hasOperationInProgress(sworm, location.name)
+      ? operations.unlocked(sworm, location.name)
+      : undefined
   }
   // The start of the process resumes each of these waits synchronously. This fiber therefore yields after each wait, so
   // that the start can finish its current step first.

@@ -8,11 +8,11 @@ import type { CoreParts } from "./parts.ts"
  * Returns a function that starts moving unchanged names to the registry's compact cold storage. The first batch runs
  * synchronously, and further batches run in the background, yielding between them.
  */
-export const makeCool = ({ directory, fork, sections }: CoreParts): () => void => {
+export const makeColdStorageTrigger = ({ directory, fork, sections }: CoreParts): () => void => {
   let isCooling = false
   /** Runs one batch, and returns whether more work remains. */
   const runBatch = (): boolean => {
-    const isDiscarding = sections.replica.discardMore() || sections.replica.compactCold()
+    const isDiscarding = sections.replica.runCleanupBatch() || sections.replica.compactCold()
     return directory.cool() || isDiscarding
   }
   const remainingBatches = Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(runBatch)), {

@@ -48,7 +48,9 @@ export class LinkedFailures {
    */
   recordRestart(process: LocalProcess, link: Link, hasFailed: boolean): Link {
     const { name, sworm } = process
-    const failureStamp = hasFailed ? Math.max(this.#names.stampAfter(sworm, link.names), link.answered + 1) : undefined
+    const failureStamp = hasFailed
+      ? Math.max(this.#names.stampAfterLinkedFailures(sworm, link.names), link.answered + 1)
+      : undefined
     const handledFailures = recordHandledFailures(
       name,
       link,

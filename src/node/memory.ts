@@ -59,12 +59,12 @@ export class Memory {
     if (nowMs - this.#measuredAtMs >= MEASUREMENT_TTL_MS) {
       this.#measurements = this.#readMemory()
       this.#measuredAtMs = nowMs
-      this.#fullness = this.#fullnessWith(0)
+      this.#fullness = this.#fullnessWithExtraBytes(0)
     }
-    return extraBytes === 0 ? this.#fullness : this.#fullnessWith(extraBytes)
+    return extraBytes === 0 ? this.#fullness : this.#fullnessWithExtraBytes(extraBytes)
   }
 
-  #fullnessWith(extraBytes: number): number {
+  #fullnessWithExtraBytes(extraBytes: number): number {
     return Math.max(0, ...this.#measurements.map((use) => (use.usedBytes + extraBytes) / this.#limitOf(use)))
   }
 

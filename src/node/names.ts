@@ -5,7 +5,7 @@
  */
 import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
 import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
-import { outputOf, type Transition, transition } from "../protocol/rules/transitions.ts"
+import { processActionAfterTransition, type Transition, transition } from "../protocol/rules/transitions.ts"
 import { BadFrame, nameKey, parseKey } from "../protocol/wire/wire.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { keyOf } from "../util/keyOf.ts"
@@ -119,7 +119,7 @@ export class Names {
     // registrations get a new retention period.
     if (event._tag === "Drop") this.tombs.delete(keyOf(sworm, name))
     const version = this.#write(sworm, name, before, after)
-    const output = outputOf(event)
+    const output = processActionAfterTransition(event)
     if (output === "serve") this.#parts.processes.get(sworm, name)?.serve(after.claim!.epoch)
     else if (output === "rise") this.#parts.processes.get(sworm, name)?.raiseEpoch(after.claim!.epoch)
     return version
@@ -132,7 +132,7 @@ export class Names {
   withEarlyChanges(process: LocalProcess, claim: Claim): Claim {
     const [changedClaim, timers] = [
       process.takeEarlyChanges().reduce(applyChange, claim),
-      process.timetable.forNewClaim()
+      process.timetable.timersForNewClaim()
     ]
     return areSameTimers(timers, extrasOf(changedClaim).timers) ? changedClaim : withExtras(changedClaim, { timers })
   }
@@ -227,7 +227,7 @@ export class Names {
    * Returns a timestamp that is later than all known failures of these linked processes, even if this node's clock is
    * behind.
    */
-  stampAfter(sworm: string, names: ReadonlyArray<string>): number {
+  stampAfterLinkedFailures(sworm: string, names: ReadonlyArray<string>): number {
     const { directory, stamps, wallMs } = this.#parts
     let stamp = stamps.next(wallMs())
     for (const name of names) {

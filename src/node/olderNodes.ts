@@ -114,7 +114,7 @@ export class OlderNodes implements ReleaseChecks {
   #isCompatible({ boot, id }: MemberRecord): boolean {
     const { requests, transport } = this.#parts
     return (transport.versionWith?.(id) ?? 0) >= OLDEST_COMPATIBLE ||
-      requests.connected?.peers.runCan(sectionId(id, boot), Method.clock.number) === true
+      requests.connected?.peers.bootHasAbility(sectionId(id, boot), Method.clock.number) === true
   }
 
   /** Whether the connected peer is this boot of the node, and not a later boot with the same id. */

@@ -24,14 +24,14 @@ export class Operations {
     this.#onUnlock = onUnlock
   }
 
-  isUnderWay(sworm: string, name: string): boolean {
+  hasOperationInProgress(sworm: string, name: string): boolean {
     return (this.#currentName === name && this.#currentSworm === sworm) ||
       (this.#lockedKeys.size > 0 && this.#lockedKeys.has(keyOf(sworm, name)))
   }
 
   /** Locks a name until `end` is called. Returns `false` if the name is already locked. */
   begin(sworm: string, name: string): boolean {
-    if (this.isUnderWay(sworm, name)) return false
+    if (this.hasOperationInProgress(sworm, name)) return false
     this.#lockedKeys.add(keyOf(sworm, name))
     return true
   }
@@ -52,7 +52,7 @@ export class Operations {
    * operation. Returns `undefined` if the name is already locked.
    */
   run<A, E>(sworm: string, name: string, begin: () => Effect.Effect<A, E>): Effect.Effect<A, E> | undefined {
-    if (this.isUnderWay(sworm, name)) return undefined
+    if (this.hasOperationInProgress(sworm, name)) return undefined
     // An operation may synchronously start an operation on another name. `#currentName` is then occupied, so the nested
     // operation is recorded in `#lockedKeys`.
     const isNested = this.#currentName !== undefined

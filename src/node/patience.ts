@@ -108,10 +108,10 @@ export class Patience {
   }
 
   get limitMs(): number {
-    return this.#limitAt(this.#parts.nowMs())
+    return this.#currentTimeoutMs(this.#parts.nowMs())
   }
 
-  #limitAt(nowMs: number): number {
+  #currentTimeoutMs(nowMs: number): number {
     const { atMs, tookMs } = this.#slowestResponse
     const isRecent = tookMs > 0 && nowMs - atMs < RECENT_MS
     return isRecent ? Math.min(MAX_TIMEOUT_MS, TIMEOUT_FACTOR * tookMs) : this.#minTimeoutMs
@@ -131,7 +131,7 @@ export class Patience {
   ): Plain.Interruptible | undefined {
     const { nowMs, timings: { blocked }, workload: { store } } = this.#parts
     const sinceMs = nowMs()
-    const limitMs = this.#limitAt(sinceMs)
+    const limitMs = this.#currentTimeoutMs(sinceMs)
     const lateWrite = this.#lateOperations.size === 0 || operation.record === undefined
       ? undefined
       : this.#lateOperations.get(operation.record)
@@ -234,7 +234,7 @@ export class Patience {
     // A busy node reads responses late, which says nothing about the store, so the blocked time is subtracted. Once the
     // store is known to be overloaded, the full time counts, so that a busy node doesn't hide the overload.
     store.recordResponse(store.isOverloaded ? tookMs : tookMs - blockedMs, atMs, this.#requestKinds[kind])
-    if (TIMEOUT_FACTOR * tookMs > this.#limitAt(atMs) && !this.#hasStalledSince(sinceMs)) {
+    if (TIMEOUT_FACTOR * tookMs > this.#currentTimeoutMs(atMs) && !this.#hasStalledSince(sinceMs)) {
       this.#slowestResponse = { tookMs, atMs }
     } // A response that takes more than half as long as the slowest one keeps the timeout raised.
     else if (2 * tookMs > this.#slowestResponse.tookMs) this.#slowestResponse.atMs = atMs

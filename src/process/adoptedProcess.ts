@@ -25,7 +25,7 @@ const typeOf = ({ context, handlers, type }: AdoptedHandlers): HostedType => ({
   context: withScheduler(context)
 })
 
-const hostedOf = (sworm: string, type: HostedType): Hosted => ({
+const hostedSwormOfType = (sworm: string, type: HostedType): Hosted => ({
   id: sworm,
   types: new Map([[type.name, type]]),
   placement: Placement.rendezvous,
@@ -73,7 +73,11 @@ export class AdoptedProcess extends LocalProcess {
     adoptedHandlers: AdoptedHandlers
   ) {
     const type = typeOf(adoptedHandlers)
-    super(ownerOf(owner), hostedOf(sworm, type), type, name, { type: type.name, args: {}, restart: "temporary" }, 0)
+    super(ownerOf(owner), hostedSwormOfType(sworm, type), type, name, {
+      type: type.name,
+      args: {},
+      restart: "temporary"
+    }, 0)
   }
 
   override crash(exit: Failed): void {

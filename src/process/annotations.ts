@@ -33,8 +33,9 @@ export const isKeyed = (rpc: Rpc.AnyWithProps): boolean =>
   hasPrimaryKey(rpc) && !isRead(rpc) && !RpcSchema.isStreamSchema(rpc.successSchema)
 
 /** Returns the effect that identifies the caller, if the message has the annotation `Process.KeyPerCaller`. */
-export const keyCallerOf = ({ annotations }: Rpc.AnyWithProps): Effect.Effect<string, never, unknown> | undefined =>
-  Context.get(annotations, KeyPerCaller)
+export const callerIdentityEffect = (
+  { annotations }: Rpc.AnyWithProps
+): Effect.Effect<string, never, unknown> | undefined => Context.get(annotations, KeyPerCaller)
 
 /** Whether an idempotency key may be reused only with the same payload (`Process.SamePayload`). */
 export const needsSamePayload = ({ annotations }: Rpc.AnyWithProps): boolean => Context.get(annotations, SamePayload)
@@ -52,6 +53,6 @@ export const ineffectiveDeclarations = (rpc: Rpc.AnyWithProps): ReadonlyArray<st
   ...hasPrimaryKey(rpc) && RpcSchema.isStreamSchema(rpc.successSchema)
     ? ["its primaryKey has no effect, since its answer is a stream: each call is executed"]
     : [],
-  ...keyCallerOf(rpc) !== undefined && !isKeyed(rpc) ? [`its annotation KeyPerCaller ${NEEDS_KEY}`] : [],
+  ...callerIdentityEffect(rpc) !== undefined && !isKeyed(rpc) ? [`its annotation KeyPerCaller ${NEEDS_KEY}`] : [],
   ...needsSamePayload(rpc) && !isKeyed(rpc) ? [`its annotation SamePayload ${NEEDS_KEY}`] : []
 ]

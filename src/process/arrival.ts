@@ -59,12 +59,12 @@ export class Arrival {
   }
 
   /** The section id (node id and boot) of the node from which the process is moving, until this instance serves. */
-  get preparedFrom(): SectionId | undefined {
+  get handoffSourceSection(): SectionId | undefined {
     return this.#source
   }
 
   /** The epoch that the process had on the node from which it is moving. This instance has a higher epoch. */
-  get preparedAbove(): number {
+  get handoffSourceEpoch(): number {
     return this.#offeredEpoch
   }
 

@@ -14,7 +14,7 @@ import { type Agenda, type Image, NO_AGENDA } from "./image/image.ts"
 import type { PackedState } from "./image/packedState.ts"
 import { ProcessImage, type StoredImage, type Turn, type Writer } from "./processImage.ts"
 import { deletesProcess } from "./status.ts"
-import { type ImageOrigin, isMessageOf, type TimedProcess, Timetable } from "./timers/timetable.ts"
+import { type ImageOrigin, isMessageOfFiring, type TimedProcess, Timetable } from "./timers/timetable.ts"
 
 /** Holds the state and the other stored data of a process that stores each turn before it replies. */
 export class AtomicImage extends ProcessImage {
@@ -130,10 +130,10 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
    * Returns the timers for the process's first registry entry. The timers that `init` has set count without being
    * stored, since the next instance would set them again.
    */
-  override forNewClaim(): List.TimerList {
+  override timersForNewClaim(): List.TimerList {
     const { image, status } = this.process
     if (status === "starting") image.commitTimers(image.timers)
-    return super.forNewClaim()
+    return super.timersForNewClaim()
   }
 
   override publish(): void {
@@ -152,7 +152,7 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
    */
   protected mustStillFire(replaced: Timer, writer: Writer | undefined): boolean {
     const { currentEnvelope } = this.process
-    return writer === currentEnvelope?.turn && isMessageOf(currentEnvelope, replaced)
+    return writer === currentEnvelope?.turn && isMessageOfFiring(currentEnvelope, replaced)
   }
 
   protected get isMerged(): boolean {

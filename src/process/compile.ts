@@ -7,7 +7,7 @@ import { compiled, plainCodec } from "../model/schemas/plainCodec.ts"
 import { orderedSchema } from "../model/schemas/plainSchema.ts"
 import { captureContext } from "../util/asyncContext.ts"
 import { withScheduler } from "../util/scheduler.ts"
-import { isKeyed, isRead, isUninterruptible, keyCallerOf, needsSamePayload } from "./annotations.ts"
+import { callerIdentityEffect, isKeyed, isRead, isUninterruptible, needsSamePayload } from "./annotations.ts"
 import { enforcedOptions, resolveOptions } from "./options.ts"
 import { versionedCodec } from "../model/schemas/versionedCodec.ts"
 import { flattenContext } from "../util/effectInternals.ts"
@@ -33,7 +33,7 @@ const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
     middleware: middleware.length === 0 ? undefined : middleware,
     isRead: isRead(rpc),
     hasKey: isKeyed(rpc),
-    keyCaller: keyCallerOf(rpc),
+    keyCaller: callerIdentityEffect(rpc),
     needsSamePayload: needsSamePayload(rpc),
     isUninterruptible: isUninterruptible(rpc),
     rpc,
@@ -47,7 +47,7 @@ const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
 /** Copies a compiled type for the layer of one node, since the messages hold counters of that node's calls. */
 export const copyForNode = (type: HostedType): HostedType => ({
   ...type,
-  inLayer: captureContext(),
+  enterLayerContext: captureContext(),
   messages: new Map(Array.from(type.messages, ([tag, message]) => [tag, { ...message }]))
 })
 
@@ -87,7 +87,7 @@ export const compileType = (
     implementation,
     // The context is flattened, or Effect might copy all services whenever a process adds its own.
     context: flattenContext(withScheduler(context)),
-    inLayer: captureContext(),
+    enterLayerContext: captureContext(),
     declared: type
   }
 }

@@ -96,9 +96,9 @@ export class SelfDeletion<P extends EndingProcess<P>> {
    * process handles only the internal messages of sends, and no message while its deletion is being stored.
    */
   admits(envelope: Envelope | undefined): boolean {
-    const isOfSends = envelope?.message.isOfSends === true
-    if (this.#awaitsShutdown && (isOfSends || envelope?.firing !== undefined)) return false
-    return !this.#isDraining || (!this.isCommitting && isOfSends)
+    const isStoredSendsMessage = envelope?.message.isStoredSendsMessage === true
+    if (this.#awaitsShutdown && (isStoredSendsMessage || envelope?.firing !== undefined)) return false
+    return !this.#isDraining || (!this.isCommitting && isStoredSendsMessage)
   }
 
   // ---- pending sends

@@ -36,7 +36,7 @@ export class Followers {
   }
 
   /** Whether any view of the process has a follower. */
-  get hasAny(): boolean {
+  get hasAnyFollower(): boolean {
     return this.#published?.isUnused === false
   }
 
@@ -75,7 +75,7 @@ export class Followers {
       return this.#published.open(view, envelope.payload as number, (leave) =>
         onEnd(() => {
           leave()
-          if (!this.hasAny) process.onLastReaderLeft()
+          if (!this.hasAnyFollower) process.onLastReaderLeft()
         }))
     })
     envelope.answer(Exit.succeed(view.middleware === undefined ? frames : protectView(process, envelope, view, frames)))

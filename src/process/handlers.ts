@@ -105,7 +105,7 @@ export class ProcessHandlers {
     return this.#current
   }
 
-  get hasBegunAny(): boolean {
+  get hasBegunAnyHandler(): boolean {
     return this.#handlerId > 0
   }
 
@@ -137,7 +137,7 @@ export class ProcessHandlers {
       : this.#concurrent?.nested?.get(envelope)?.fiber ?? this.#concurrent?.reads?.get(envelope)
     // The handler of a send is not interrupted, or a handler that takes longer than the delivery's timeout would never
     // finish.
-    if (envelope.message.isOfSends !== true) fiber?.interruptUnsafe()
+    if (envelope.message.isStoredSendsMessage !== true) fiber?.interruptUnsafe()
     return fiber !== undefined
   }
 
@@ -282,7 +282,7 @@ export class ProcessHandlers {
   /** Whether the turn of a message may share a commit with the turns before and after it. */
   #mayShareCommit({ message }: Envelope): boolean {
     const { mailboxCapacity, snapshot } = this.#process.options
-    return (snapshot?.groupCommit === true || message.isOfSends === true) && !message.isStream &&
+    return (snapshot?.groupCommit === true || message.isStoredSendsMessage === true) && !message.isStream &&
       !this.#process.isStopDue && (this.#concurrent?.heldReplies ?? 0) < mailboxCapacity
   }
 
@@ -356,7 +356,7 @@ export class ProcessHandlers {
   /**
    * Returns the state that a read-only message sees: the stored state, or else the state before the current message.
    */
-  stateFor(envelope: Envelope): unknown {
+  stateForReadOnlyMessage(envelope: Envelope): unknown {
     const { image: { stored }, isAtomic, isFree, state } = this.#process
     if (isFree || this.#current === envelope) return Ref.getUnsafe(state)
     return isAtomic && stored !== undefined ? stored.image.state : this.#stateBeforeMessage
@@ -408,7 +408,7 @@ export class ProcessHandlers {
     callStack.depth++
     if (envelope.timing !== undefined) envelope.timing.beganMs = process.owner.timings.nowMs
     try {
-      const fiber = process.type.inLayer(() =>
+      const fiber = process.type.enterLayerContext(() =>
         this.#fork(Effect.withFiber((handlerFiber) => {
           const handler = { envelope, run: ++lastHandlerId, fiber: handlerFiber, hasBegun: false }
           nested.set(envelope, handler)
@@ -470,7 +470,7 @@ export class ProcessHandlers {
     // A direct local call runs in its caller's `AsyncLocalStorage` context, because entering the context of the
     // process's layer would slow the call down.
     if (envelope.isDirect === true) this.#runHandlerInCurrentContext(envelope, onEnded, reads)
-    else this.#process.type.inLayer(this.#runHandlerInCurrentContext.bind(this, envelope, onEnded, reads))
+    else this.#process.type.enterLayerContext(this.#runHandlerInCurrentContext.bind(this, envelope, onEnded, reads))
   }
 
   #runHandlerInCurrentContext(
@@ -487,7 +487,7 @@ export class ProcessHandlers {
       const effect = invoke(process, envelope)
       const fiber = isOver(effect)
         ? undefined
-        : this.#fork(reads === undefined ? this.#asCurrentHandler(effect) : effect)
+        : this.#fork(reads === undefined ? this.#withFiberRecording(effect) : effect)
       if (beganMs !== UNMEASURED) process.workload.endMeasurement(beganMs, process, envelope.message.tag)
       const exit = fiber === undefined ? effect as HandlerOutcome : fiber.pollUnsafe()
       if (exit !== undefined) return onEnded.call(this, envelope, exit)
@@ -505,7 +505,7 @@ export class ProcessHandlers {
     return Effect.runForkWith(this.#process.code.context!)(effect)
   }
 
-  #asCurrentHandler(effect: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
+  #withFiberRecording(effect: Effect.Effect<unknown, unknown>): Effect.Effect<unknown, unknown> {
     nextHandlers = this
     nextEffect = effect
     return ProcessHandlers.#recordFiberAndRun

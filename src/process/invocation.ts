@@ -16,7 +16,7 @@ import { runInMiddleware } from "./middleware.ts"
 import type { OwnerOf } from "./owner.ts"
 import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
-import { asReader } from "./readers.ts"
+import { runReadOnlyHandler } from "./readers.ts"
 import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
 import type { Timetable } from "./timers/timetable.ts"
 import { inHandlerSpan } from "./tracing.ts"
@@ -28,7 +28,7 @@ export interface InvokedProcess extends StreamingProcess, KeyedProcess {
   readonly owner: Pick<OwnerOf<this>, "deadlines" | "maxAnswerBytes" | "sends">
   readonly self: Self<unknown, never>
   readonly code: Pick<ProcessCode, "context" | "openStream">
-  readonly handlers: StreamingProcess["handlers"] & { stateFor(envelope: Envelope): unknown }
+  readonly handlers: StreamingProcess["handlers"] & { stateForReadOnlyMessage(envelope: Envelope): unknown }
   readonly timetable: Pick<Timetable<never>, "beginsFiring" | "handlerEnded" | "publish">
   readingSelf(state: Ref.Ref<unknown>): Self<unknown, never>
 }
@@ -58,7 +58,7 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect =
   const { message, span } = envelope
   if ((message.hasKey === true || process.isAtomic) && !isRead(envelope)) {
     // The payloads of sends and timers were checked when they were stored.
-    const isUnchecked = process.isAtomic && message.isOfSends !== true && envelope.firing === undefined
+    const isUnchecked = process.isAtomic && message.isStoredSendsMessage !== true && envelope.firing === undefined
     const nestingError = isUnchecked ? nestingOf(envelope.payload) : undefined
     if (nestingError !== undefined) {
       return rejectInTurn(envelope, notRun(process.name, "Encoding", `its payload ${nestingError}`))
@@ -72,7 +72,7 @@ const inTurn = (process: InvokedProcess, envelope: Envelope): InvocationEffect =
   }
   if (envelope.firing !== undefined && !process.timetable.beginsFiring(envelope)) return Exit.void
   const isReader = isRead(envelope) && !message.isStream && hasCollections(process.type)
-  const result = isReader ? asReader(() => inMiddleware(process, envelope)) : inMiddleware(process, envelope)
+  const result = isReader ? runReadOnlyHandler(() => inMiddleware(process, envelope)) : inMiddleware(process, envelope)
   if (!message.isStream) {
     return message.isUninterruptible === true && !Exit.isExit(result) ? Effect.uninterruptible(result) : result
   }
@@ -99,7 +99,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
   const { message, payload, timer } = envelope
   const handler = process.type.implementation!.handlers[message.tag]
   if (handler === undefined || message.type !== process.type.name) {
-    if (message.isOfSends === true) {
+    if (message.isStoredSendsMessage === true) {
       return process.owner.sends?.handle(process, envelope) ??
         callError(process, "NotRegistered", "the name is adopted")
     }
@@ -116,7 +116,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
     )
   }
   const self = message.isRead === true
-    ? process.readingSelf(stateToRead(message, process.handlers.stateFor(envelope)))
+    ? process.readingSelf(stateToRead(message, process.handlers.stateForReadOnlyMessage(envelope)))
     : process.self
   const result = handler(payload, self)
   if (message.isStream) return Exit.succeed(result)

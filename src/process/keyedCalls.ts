@@ -14,8 +14,8 @@ import { Cause, Duration, Effect, Exit, PrimaryKey } from "effect"
 import type { Message } from "../model/hosted/hosted.ts"
 import { expiringAt, isExpiring, MAX_PAGE_ENTRIES } from "../protocol/rules/collections.ts"
 import {
+  currentMoment,
   KeyedAnswers,
-  momentOf,
   type Origin,
   type PlainResponse,
   REMEMBER_MS,
@@ -195,7 +195,7 @@ const remember = (
   origin?: Origin
 ): void => {
   const add = (response: PlainResponse): void =>
-    rememberedResponses.add(id, response, momentOf(process), process.type.options.rememberKeysMs, origin)
+    rememberedResponses.add(id, response, currentMoment(process), process.type.options.rememberKeysMs, origin)
   try {
     add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE : answer)
   } catch (error) {
@@ -320,7 +320,7 @@ const storedResponsesOf = (process: ProcessBasics): StoredResponses | undefined 
       )
       return Effect.map(entries.getExpiring(keys), (found) => {
         missingKeysByProcess.set(process, { epoch, keys: new Set(keys.filter((_, at) => found[at]!.length === 0)) })
-        return decodeSpilled(found.slice(0, ownKeys.length).flat(), momentOf(process), rememberKeysMs)
+        return decodeSpilled(found.slice(0, ownKeys.length).flat(), currentMoment(process), rememberKeysMs)
       })
     },
     add: (id, caller, answer) => {

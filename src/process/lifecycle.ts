@@ -49,7 +49,7 @@ const PENDING_WRITE_TIMEOUT_MS = 1000
 interface ManagedProcess<P> extends ProcessBasics {
   readonly owner: OwnerOf<P>
   readonly deferredStart: DeferredStart | undefined
-  readonly isYetToStart: boolean
+  readonly isUnstartedAfterMove: boolean
   readonly probation: Probation | undefined
   readonly code: ProcessCode
   readonly handlers: ProcessHandlers
@@ -182,7 +182,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   get refusal(): Exit.Exit<never, CallError> | undefined {
-    const crashDetail = this.#restartBudget?.pausedBy
+    const crashDetail = this.#restartBudget?.pauseCause
     if (crashDetail === undefined || this.#status !== "restarting") return undefined
     const detail = `it has crashed too often, and pauses. This message was not handled. Its last crash: ${crashDetail}`
     return rejectedCall(this.#process, "Crashed", detail)
@@ -250,10 +250,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
    * overtakes a freeze.
    */
   freeze(cause: Status.FreezeCause): Effect.Effect<void> {
-    const { isMovable, isServing, isYetToStart } = this.#process
+    const { isMovable, isServing, isUnstartedAfterMove } = this.#process
     // A process that is waking can be frozen only for a shutdown, which is the last chance to store its state. Moves
     // and merges try again after the wake-up.
-    const mayFreeze = cause === "shutdown" ? isServing : isMovable || isYetToStart
+    const mayFreeze = cause === "shutdown" ? isServing : isMovable || isUnstartedAfterMove
     if (this.#status !== "frozen" && !mayFreeze) return Exit.void
     if (this.#status === "waking") this.#startFiber?.interruptUnsafe()
     return this.#runStopSteps(this.#beginStop(cause, cause === "shutdown" ? "Shutdown" : "Moved"))
@@ -492,7 +492,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     const { image: { history }, isAtomic, snapshots } = this.#process
     if (snapshots === undefined) return false
     if (image === "commit with retries") {
-      return history.hasUnstored || !isAtomic || snapshots.row.orders.length > 0 || snapshots.current === undefined
+      return history.hasUnstoredChange || !isAtomic || snapshots.row.orders.length > 0 ||
+        snapshots.current === undefined
     }
     if (image !== "commit if needed") return image === "commit"
     // A move first commits if this instance has not stored a snapshot yet. Until then, its registry entry doesn't list

@@ -131,7 +131,7 @@ export const specOptions = (options: Process.ProcessOptions): SpecOptions | unde
 }
 
 /** Applies the options of one registration to those of its type. */
-export const optionsFor = (
+export const optionsForRegistration = (
   options: ResolvedProcessOptions,
   overrides: SpecOptions | undefined,
   durable: boolean | undefined

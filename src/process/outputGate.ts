@@ -20,7 +20,7 @@ export const outputGate = <E>(
   const turn = process?.snapshots === undefined ? undefined : fiber.getRef(CurrentWriter)
   if (turn?.kind === "stream") return undefined
   const sharesCommits = (): boolean =>
-    process!.options.snapshot?.groupCommit === true || process!.currentEnvelope?.message.isOfSends === true
+    process!.options.snapshot?.groupCommit === true || process!.currentEnvelope?.message.isStoredSendsMessage === true
   if (turn?.isVoid === true && sharesCommits()) return Effect.interrupt
   const earlierCommits = turn === undefined ? undefined : process!.handlers.awaitEarlierTurns
   if (earlierCommits === undefined) return undefined

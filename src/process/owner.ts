@@ -48,8 +48,8 @@ export interface SendsOwner<P> {
    */
   isBound(process: P): boolean
   /**
-   * Like `isBound`, for a process that has called `stop`. If the deletion is delayed, `ending.stop` is called again
-   * once the sends are resolved.
+   * Whether the deletion of a process that has called `stop` has to wait for stored sends (see `isBound`). If so,
+   * `ending.stop` is called again once the sends are resolved.
    */
   delaysEnd(process: P): boolean
   /**

@@ -25,7 +25,7 @@ import {
   type PendingWrite,
   withWrite
 } from "../protocol/rules/collections.ts"
-import { isBefore, isCommitAmong } from "../protocol/rules/rows.ts"
+import { isBefore, isCommitInRanges } from "../protocol/rules/rows.ts"
 import { CallError, StoreUnavailable } from "../SwormError.ts"
 import { compareUtf8 } from "../util/compareUtf8.ts"
 import type { ProcessBasics } from "./basics.ts"
@@ -67,7 +67,7 @@ const contains = ({ from, to }: ItemRange, key: string): boolean =>
 /**
  * Returns the part of a key range that comes before `first` in reading order, and that is therefore known to be empty.
  */
-const partBefore = (range: ItemRange, first: string | undefined, isReversed: boolean): ItemRange =>
+const rangeBeforeFirstKey = (range: ItemRange, first: string | undefined, isReversed: boolean): ItemRange =>
   first === undefined ? range : isReversed ? { ...range, from: keyAfter(first) } : { ...range, to: first }
 
 const covers = (outer: ItemRange, inner: ItemRange): boolean =>
@@ -77,7 +77,7 @@ const covers = (outer: ItemRange, inner: ItemRange): boolean =>
  * Returns the part of `range` that remains to be read after skipping `emptyRange`, or `undefined` if the read doesn't
  * begin within `emptyRange`.
  */
-const partAfter = (range: ItemRange, emptyRange: ItemRange, isReversed: boolean): ItemRange | undefined => {
+const rangeAfterEmptyRange = (range: ItemRange, emptyRange: ItemRange, isReversed: boolean): ItemRange | undefined => {
   const { from, to } = range
   if (covers(emptyRange, range)) return { from, to: from }
   if (!isReversed) return contains(emptyRange, from) ? { from: emptyRange.to, to } : undefined
@@ -178,11 +178,11 @@ export class ProcessEntries implements EntryAccess {
     // after page would read all earlier pages again each time.
     const writeWithEmptyRange = findEmptied(
       lastWrite,
-      (emptyRange) => partAfter(range, emptyRange, isReversed) !== undefined
+      (emptyRange) => rangeAfterEmptyRange(range, emptyRange, isReversed) !== undefined
     )
     const remainingRange = writeWithEmptyRange === undefined
       ? range
-      : partAfter(range, writeWithEmptyRange.emptied!, isReversed)!
+      : rangeAfterEmptyRange(range, writeWithEmptyRange.emptied!, isReversed)!
     const summarizingWrite =
       writeWithEmptyRange?.summarized !== undefined && covers(writeWithEmptyRange.summarized, range)
         ? writeWithEmptyRange
@@ -200,7 +200,7 @@ export class ProcessEntries implements EntryAccess {
         if (pending.size === 0) return stored.slice(0, limit)
         const mergedEntries = [...stored.filter(([key]) => !pending.has(key)), ...writtenEntries]
           .sort(([a], [b]) => isReversed ? compareUtf8(b, a) : compareUtf8(a, b))
-        const emptyPrefix = lastWrite!.emptied = partBefore(range, mergedEntries[0]?.[0], isReversed)
+        const emptyPrefix = lastWrite!.emptied = rangeBeforeFirstKey(range, mergedEntries[0]?.[0], isReversed)
         lastWrite!.summarized = [...pending.keys()].every((key) => contains(emptyPrefix, key)) ? range : undefined
         return mergedEntries.slice(0, limit)
       }
@@ -369,7 +369,7 @@ export class ProcessEntries implements EntryAccess {
       // has lost commits.
       if (id === undefined || (head !== undefined && isBefore({ id }, head))) return OVERTAKEN
       const isConsistent = (id === head?.id && hasSameGeneration(head.collections)) ||
-        (isCommitAmong(cursor.included, { id }) && hasSameGeneration(this.generations))
+        (isCommitInRanges(cursor.included, { id }) && hasSameGeneration(this.generations))
       return isConsistent ? Exit.succeed(items) : OVERTAKEN
     })
   }

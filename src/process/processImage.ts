@@ -15,7 +15,7 @@ import { Context, Effect, Exit, Fiber, Ref } from "effect"
 import type { HostedType } from "../model/hosted/hosted.ts"
 import type { Memo } from "../model/hosted/ownCode.ts"
 import type { PendingWrite } from "../protocol/rules/collections.ts"
-import { KeyedAnswers, momentOf } from "../protocol/rules/keyedAnswers.ts"
+import { currentMoment, KeyedAnswers } from "../protocol/rules/keyedAnswers.ts"
 import { EMPTY_LEDGER, type Ledger } from "../protocol/rules/sends.ts"
 import type { TimerList } from "../protocol/rules/timers.ts"
 import { CallError } from "../SwormError.ts"
@@ -146,23 +146,23 @@ class ImageHistory {
    * Returns who has made unstored changes after a version: turns and streams, and for changes made outside a turn, a
    * string that says what was changed.
    */
-  authorsSince(version: number): ReadonlyArray<Writer | string> {
+  authorsSinceVersion(version: number): ReadonlyArray<Writer | string> {
     return [...this.journal ?? []].flatMap(([author, { last }]) => last > version ? [author] : [])
   }
 
   /** Whether the code has made a change that is not stored. An in-place mutation is not detected. */
-  get hasUnstored(): boolean {
+  get hasUnstoredChange(): boolean {
     return this.journal !== undefined
   }
 
   get hasLooseChange(): boolean {
     return this.hasInheritedChange ||
-      (this.hasUnstored && this.authorsSince(0).some((author) => typeof author === "string"))
+      (this.hasUnstoredChange && this.authorsSinceVersion(0).some((author) => typeof author === "string"))
   }
 
   /** Whether a turn or a stream has made a change that is not stored. */
   get hasChangeOfWriter(): boolean {
-    return this.hasUnstored && this.authorsSince(0).some((author) => typeof author !== "string")
+    return this.hasUnstoredChange && this.authorsSinceVersion(0).some((author) => typeof author !== "string")
   }
 
   forgetUpTo(version: number): void {
@@ -281,7 +281,7 @@ export abstract class ProcessImage {
    * decoded.
    */
   decode(packed: PackedState | undefined): Image | undefined {
-    const decoded = packed && unpackImage(this.process.type, bytesOf(packed), momentOf(this.process))
+    const decoded = packed && unpackImage(this.process.type, bytesOf(packed), currentMoment(this.process))
     return decoded?._tag === "Success" ? decoded.value : undefined
   }
 
@@ -427,7 +427,8 @@ export abstract class ProcessImage {
         ? haveSameState(before.packed, current.packed)
         : before.image.state === current.image.state) &&
       WRITTEN_PARTS.every((part) => before.image[part] === current.image[part])
-    return !isSame && (this.#history.authorsSince(before.version).includes(turn) || this.#isChangedInPlace(before))
+    return !isSame &&
+      (this.#history.authorsSinceVersion(before.version).includes(turn) || this.#isChangedInPlace(before))
   }
 
   /** Called when a handler has ended. It may have changed the objects of the state in place. */
@@ -543,7 +544,7 @@ export abstract class ProcessImage {
    * Called after a move if the previous node had an unstored change that was made outside a turn. If that change is
    * lost, this instance logs the loss.
    */
-  inheritLooseChange(): void {
+  inheritChangeOutsideTurn(): void {
     this.writableHistory.hasInheritedChange = true
   }
 
@@ -682,7 +683,7 @@ export abstract class ProcessImage {
    */
   protected reportRemovedChanges(version: number, reason: string, mayRepeat: boolean, cause?: Writer): void {
     const { journal } = this.#history
-    for (const author of this.#history.authorsSince(version)) {
+    for (const author of this.#history.authorsSinceVersion(version)) {
       const { first, repeat } = journal!.get(author)!
       journal!.set(author, { first, last: first > version ? 0 : version, repeat })
       if (typeof author !== "string") author === cause || author.onRolledBack(version)

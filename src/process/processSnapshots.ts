@@ -50,7 +50,7 @@ const CHECKED_SNAPSHOTS = 8
 /** The delay after the store has rejected a snapshot. It is long, since an operator has to change something. */
 const REFUSED_RETRY_MS = 5000
 /** The delay after which an `"eachCall"` process stores a change that was made outside a turn. */
-export const LOOSE_CHANGE_MS = 1000
+export const CHANGE_OUTSIDE_TURN_DELAY_MS = 1000
 /**
  * The delay of the first snapshot while the store is overloaded. Usually the call that has woken the process commits
  * first, which makes that snapshot unnecessary.
@@ -61,7 +61,7 @@ const OVERLOADED_FIRST_MS = 10_000
  * How long a change of metadata, groups, aliases or a lease (an `Order`) waits for its commit. After that time, the
  * change succeeds anyway, and is committed later.
  */
-export const ORDER_TIMEOUT_MS = 2000
+export const CLAIM_CHANGE_TIMEOUT_MS = 2000
 
 const NONE: ReadonlyArray<never> = []
 
@@ -321,7 +321,7 @@ export class ProcessSnapshots {
    * instances from which that state was merged. The result is always `false` without `"eachCall"`, since only that mode
    * tracks the changes.
    */
-  isIncludedIn(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
+  isIncludedInOtherState(after: ReadonlyArray<ClaimId>, holder: SectionId): boolean {
     if (!this.isAtomic || !includesAllStates(after, this.ancestry.after)) return false
     return this.#lastChangeId === undefined || includesState(after, { ...this.#lastChangeId, holder })
   }
@@ -353,7 +353,7 @@ export class ProcessSnapshots {
    * of another instance.
    */
   #disownCommits(): void {
-    this.row.voidCommits()
+    this.row.invalidateEarlierCommits()
     this.#mayStoreBeAhead = false
     this.expire()
   }
@@ -530,14 +530,16 @@ export class ProcessSnapshots {
    * Commits a change of metadata, groups, aliases or the lease that was already applied to the registry entry. The
    * commit never waits for a turn, since that turn may have made the change.
    */
-  commitOrder(order: Order): Effect.Effect<void> {
-    if (!this.storage.storesOrders(this.#process)) return Effect.void
+  commitClaimChange(order: Order): Effect.Effect<void> {
+    if (!this.storage.storesClaimChangesInRow(this.#process)) return Effect.void
     this.row.orders = withOrder(this.row.orders, order)
     this.expire()
     const { isMovable, status, type } = this.#process
     if (status === "closed") return Effect.void
     const commit: Effect.Effect<unknown> = isMovable ? this.confirm : this.#recommitStoredImage()
-    return Effect.asVoid(Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), ORDER_TIMEOUT_MS))
+    return Effect.asVoid(
+      Effect.timeoutOption(Fiber.await(Effect.runForkWith(type.context)(commit)), CLAIM_CHANGE_TIMEOUT_MS)
+    )
   }
 
   /**
@@ -596,7 +598,7 @@ export class ProcessSnapshots {
   }
 
   scheduleChangeOutsideTurn(): void {
-    if (this.#process.isServing) this.schedule(this.isAtomic ? LOOSE_CHANGE_MS : this.plan.everyMs)
+    if (this.#process.isServing) this.schedule(this.isAtomic ? CHANGE_OUTSIDE_TURN_DELAY_MS : this.plan.everyMs)
   }
 
   /**
@@ -605,7 +607,7 @@ export class ProcessSnapshots {
    */
   onServing(): void {
     const { hasRun, image, type, workload } = this.#process
-    const isChanged = image.history.hasUnstored || image.history.hasInheritedChange || image.isStopping ||
+    const isChanged = image.history.hasUnstoredChange || image.history.hasInheritedChange || image.isStopping ||
       image.timers !== image.committedTimers
     if (this.packed !== undefined || isChanged || this.row.orders.length > 0) {
       const mayWait = this.isAtomic && this.isFirstWriteDue && !hasRun && workload.store.isOverloaded &&

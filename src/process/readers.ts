@@ -29,7 +29,7 @@ type ReadHandler = Effect.Effect<unknown, unknown>
  * Runs the handler of a read-only message that may read collections. If such a read fails, the message fails or is
  * retried.
  */
-export const asReader = (handle: () => ReadHandler, repetitions = 0): ReadHandler => {
+export const runReadOnlyHandler = (handle: () => ReadHandler, repetitions = 0): ReadHandler => {
   const handled = handle()
   if (Exit.isExit(handled)) return handled
   const reader: EntryReader = Deferred.makeUnsafe()
@@ -38,7 +38,7 @@ export const asReader = (handle: () => ReadHandler, repetitions = 0): ReadHandle
     Effect.exit,
     Effect.ensuring(Deferred.succeed(reader, undefined)),
     Effect.tap(Deferred.await(reader)),
-    Effect.catchIf(mayRepeat, () => Effect.succeed(asReader(handle, repetitions + 1))),
+    Effect.catchIf(mayRepeat, () => Effect.succeed(runReadOnlyHandler(handle, repetitions + 1))),
     Effect.flatten
   )
 }

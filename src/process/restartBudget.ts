@@ -36,7 +36,7 @@ export class RestartBudget {
   }
 
   /** The description of the crash that has caused the present pause, or `undefined` if the process is not paused. */
-  get pausedBy(): string | undefined {
+  get pauseCause(): string | undefined {
     return this.#pause?.why
   }
 

@@ -8,7 +8,7 @@ import { millisText, type Setting } from "../protocol/rules/settings.ts"
 import type { Shape } from "../protocol/rules/shapes.ts"
 import type { Hosted, HostedType, ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 import { shapeOf } from "../model/schemas/shapes.ts"
-import { pickOf } from "../util/withoutQuorum.ts"
+import { ungatedPickFunction } from "../util/withoutQuorum.ts"
 import { orUndefined } from "../util/orUndefined.ts"
 
 /** Whether nodes compare their settings. Simulations turn this off, since all their nodes run the same program. */
@@ -25,7 +25,7 @@ export const settingsOf = (hosted: Hosted): ReadonlyArray<Setting> => {
     // The choices of a sticky placement depend on time and node, and can't be compared.
     ...placement.isSticky === true
       ? []
-      : [{ option: "placement's choice", of: path, value: hashOfPicks(placement) } as const],
+      : [{ option: "placement's choice", of: path, value: hashOfSamplePlacements(placement) } as const],
     { option: "redistribution", of: path, value: redistribution },
     { option: "names", of: path, value: shapeOf(schemas?.names ?? Schema.String) },
     { option: "metadata", of: path, value: shapeOf(schemas?.metadata ?? Schema.Unknown) },
@@ -104,8 +104,10 @@ const sampleNames: ReadonlyArray<string> = Array.from(
   .flat()
 
 /** Hashes the nodes that a placement picks for the sample names. */
-const hashOfPicks = (placement: Placement): string => {
+const hashOfSamplePlacements = (placement: Placement): string => {
   // A user's placement may throw, if it expects names of another form.
-  const picks = sampleNames.map((name) => orUndefined(() => pickOf(placement)(name, sampleNodes)?.id ?? "-") ?? "!")
+  const picks = sampleNames.map((name) =>
+    orUndefined(() => ungatedPickFunction(placement)(name, sampleNodes)?.id ?? "-") ?? "!"
+  )
   return hash32(picks.join()).toString(36)
 }

@@ -14,20 +14,23 @@ import type { ProcessBasics } from "./basics.ts"
  * be retried.
  */
 const deadlineOf = (envelope: Envelope): Deadline | undefined =>
-  envelope.deadlineMs === undefined || envelope.message.isOfSends === true || isRead(envelope)
+  envelope.deadlineMs === undefined || envelope.message.isStoredSendsMessage === true || isRead(envelope)
     ? undefined
     : envelope as Deadline
 
 export interface StoringProcess extends RejectingProcess {
   readonly waiting: number
-  readonly handlers: { readonly hasBegunAny: boolean }
+  readonly handlers: { readonly hasBegunAnyHandler: boolean }
 }
 
 /** Rejects a call if the overloaded store would make it miss its deadline. Returns whether the call was rejected. */
 export const shedIfStoreIsSlow = (process: StoringProcess, envelope: Envelope): boolean => {
   const { chain, deadlineMs, message, timeoutMs, timing } = envelope
   const remainingMs = deadlineMs === undefined ? timeoutMs : deadlineMs - process.nowMs()
-  if (remainingMs === undefined || !process.isAtomic || message.isOfSends === true || message.view !== undefined) {
+  if (
+    remainingMs === undefined || !process.isAtomic || message.isStoredSendsMessage === true ||
+    message.view !== undefined
+  ) {
     return false
   }
   if (isRead(envelope) && collectionsOf(process.type.declared).size === 0) return false
@@ -38,7 +41,7 @@ export const shedIfStoreIsSlow = (process: StoringProcess, envelope: Envelope): 
     : process.waiting + 1
   // A call is less likely to be rejected if work was already spent on it: if another handler waits for it, or if the
   // process may have been started for it.
-  const hasBegun = chain.length > 0 || !process.handlers.hasBegunAny
+  const hasBegun = chain.length > 0 || !process.handlers.hasBegunAnyHandler
   const reason = process.workload.store.whyRejected(remainingMs, commitsAhead + 1, hasBegun)
   if (reason === undefined) return false
   // The process counts as used despite the rejection, since going to sleep and waking again would put more load on the

@@ -67,7 +67,7 @@ export interface StorageOwner<P> {
   commit(process: P, taken: TakenSnapshot): Effect.Effect<CommitOutcome>
   schedule(process: P, inMs: number): void
   /** Whether the process's row in the snapshot store also holds its metadata, groups, aliases and lease renewals. */
-  storesOrders(process: P): boolean
+  storesClaimChangesInRow(process: P): boolean
   /**
    * Whether the process's row in the snapshot store is the source of truth, so that the instance is only a cache of
    * that row.

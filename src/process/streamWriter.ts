@@ -140,7 +140,7 @@ export class StreamWriter extends Writer {
       this.#pendingChanges === "none" || this.#isDiscarded || !this.#process.isFree ||
       image.history.isSealedSince(version)
     ) return
-    if (image.history.authorsSince(version).some((author) => author !== this)) return
+    if (image.history.authorsSinceVersion(version).some((author) => author !== this)) return
     image.rollBack(this)
     this.#pendingChanges = "none"
     this.onRolledBack(version)

@@ -11,7 +11,7 @@ import { NameTaken, type ProcessRef } from "../SwormError.ts"
 import { errorOf, isOver } from "../util/done.ts"
 import { spanOf } from "../util/effectInternals.ts"
 import type { Envelope } from "./envelope.ts"
-import { isUntaken } from "./untaken.ts"
+import { isUndeliveredCallError } from "./untaken.ts"
 
 type ProcessName = Pick<ProcessRef, "name" | "sworm">
 
@@ -35,7 +35,7 @@ const attributesOf = ({ name, sworm }: ProcessName, message: Message): Record<st
 const recordOutcome = <A, E>(span: Tracer.Span, effect: Effect.Effect<A, E>): Effect.Effect<Exit.Exit<A, E>, E> =>
   Effect.flatMap(Effect.exit(effect), (exit) => {
     const error: unknown = errorOf(exit)
-    if (!isUntaken(error) && !(error instanceof NameTaken)) return Effect.as(exit, exit)
+    if (!isUndeliveredCallError(error) && !(error instanceof NameTaken)) return Effect.as(exit, exit)
     span.attribute("sworm.outcome", "reason" in error ? error.reason : error._tag)
     return Exit.succeed(exit)
   })

@@ -27,11 +27,11 @@ export const wasShed = (exit: CallOutcome): boolean => {
  * Whether a call has failed before any handler began, because the process wasn't there, so that the caller may look it
  * up again.
  */
-export const isUntaken = (error: unknown): error is CallError =>
+export const isUndeliveredCallError = (error: unknown): error is CallError =>
   error instanceof CallError && !error.mayHaveRun && (error.reason === "Stopped" || error.reason === "NotRegistered")
 
 /** Whether a call has failed before any handler began, because the process wasn't there. */
-export const wasUntaken = (exit: CallOutcome): boolean => isUntaken(errorOf(exit))
+export const wasCallUndelivered = (exit: CallOutcome): boolean => isUndeliveredCallError(errorOf(exit))
 
 /**
  * Converts an error that the user's code passes on to its own caller. A nested call may be safe to retry while the

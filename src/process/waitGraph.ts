@@ -67,7 +67,7 @@ export class WaitGraph {
    * handler. A fiber that a handler has forked may call the handler's own process: the handler does not wait for that
    * fiber, so there is no deadlock.
    */
-  chainOn(fiber: Fiber.Fiber<unknown, unknown>): ReadonlyArray<string> | undefined {
+  waitChainOfFiber(fiber: Fiber.Fiber<unknown, unknown>): ReadonlyArray<string> | undefined {
     const handler = this.#process.handlers.running.find((other) => other.fiber === fiber)
     if (handler === undefined) return undefined
     const link = this.#linkOf(handler) + (isUninterruptible() ? UNINTERRUPTIBLE : "")
@@ -131,7 +131,7 @@ export class WaitGraph {
 
   /** Whether this process waits, directly or through others, for the process that calls it. */
   isCycle({ chain, from }: Envelope): boolean {
-    if (chain.length > 0 && this.#outgoingCalls > 0 && this.hasHandlerIn(chain)) return true
+    if (chain.length > 0 && this.#outgoingCalls > 0 && this.hasHandlerInChain(chain)) return true
     if (from === undefined) return false
     // Two independent calls can also deadlock, when each of two processes waits for the other. Such a cycle is detected
     // only among the processes of this node.
@@ -147,7 +147,7 @@ export class WaitGraph {
    * Whether a chain of waiting handlers contains a handler that is running in this process. An earlier handler of this
    * process doesn't count, since it has finished.
    */
-  hasHandlerIn(chain: ReadonlyArray<string>): boolean {
+  hasHandlerInChain(chain: ReadonlyArray<string>): boolean {
     const links = this.#process.handlers.running.map((handler) => this.#linkOf(handler))
     return links.some((link) => chain.includes(link) || chain.includes(link + UNINTERRUPTIBLE))
   }

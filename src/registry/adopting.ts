@@ -156,7 +156,7 @@ class Adoption implements Adopted {
     })
   }
 
-  /** Like `#register`, but first unregisters earlier adoptions of the name on other nodes. */
+  /** Unregisters earlier adoptions of the name on other nodes, and then registers the name on this node. */
   #replace(untilMs: number): Effect.Effect<boolean, RegisterError> {
     const { core } = this.#parts
     const { name, sworm } = this.#registration

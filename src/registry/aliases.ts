@@ -26,7 +26,9 @@ const resolveAlias = (core: Core, sworm: string, alias: string): void => {
   const isTaken = directory.slot(sworm, alias)?.top !== undefined
   const winner = isTaken ? undefined : directory.bestWithAlias(sworm, alias)
   for (const slot of directory.allWithAlias(sworm, alias)) {
-    if (slot === winner || slot.top?.section !== node.section || core.operations.isUnderWay(sworm, slot.name)) continue
+    if (
+      slot === winner || slot.top?.section !== node.section || core.operations.hasOperationInProgress(sworm, slot.name)
+    ) continue
     const { ref } = slot
     core.names.attempt(sworm, slot.name, { _tag: "Change", change: { _tag: "Unalias", alias } })
     if (ref !== undefined) core.reports.emit({ _tag: "AliasLost", ref, alias })

@@ -1,12 +1,12 @@
 /**
- * Changes of registrations: metadata, groups, aliases, links and leases (hazard H28 in protocol.md). They are sent to
+ * Changes of registrations: metadata, groups, aliases, links and leases (failure history H28 in protocol.md). They are sent to
  * the node that runs the process (the _holder_), which is the only node that writes its registry entry (its _claim_).
  */
 import { Effect, Exit, Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"
 import type { Change } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import { lifeIn } from "../protocol/rules/lives.ts"
+import { highestLifeNumber } from "../protocol/rules/lives.ts"
 import { type InvalidInput, NotOwner, NotRegistered, Unavailable } from "../SwormError.ts"
 import {
   AGAIN,
@@ -14,7 +14,7 @@ import {
   CHANGE_TIMEOUT_MS,
   checkMetadata,
   retryingUntilReplicated,
-  tryAsk,
+  tryQuickRequest,
   type WritePosition
 } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
@@ -24,7 +24,7 @@ import type { Lookups } from "./lookups.ts"
 import { isOrder, type Order } from "../protocol/rules/rows.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
 import { outputGate } from "../process/outputGate.ts"
-import { ORDER_TIMEOUT_MS } from "../process/processSnapshots.ts"
+import { CLAIM_CHANGE_TIMEOUT_MS } from "../process/processSnapshots.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { deletesProcess } from "../process/status.ts"
 import { WaitingStarts } from "./waitingStarts.ts"
@@ -104,7 +104,7 @@ export class Changes {
     operation: string,
     isUnregister = false
   ): Exit.Exit<never, Unavailable> | undefined {
-    const ownProcess = this.#core.operations.isUnderWay(sworm, name)
+    const ownProcess = this.#core.operations.hasOperationInProgress(sworm, name)
       ? this.#core.parts.processes.get(sworm, name)
       : undefined
     if (ownProcess === undefined || Fiber.getCurrent()?.getRef(CurrentProcess) !== ownProcess) return undefined
@@ -118,8 +118,8 @@ export class Changes {
   }
 
   /**
-   * Like `change`, but returns which node has written the change, and at which version. If the process was registered
-   * at an epoch above `maxLife`, it counts as not registered.
+   * Applies a change to a process's registry entry, and returns which node has written the change, and at which
+   * version. If the process was registered at an epoch above `maxLife`, it counts as not registered.
    */
   changeAndLocate(
     sworm: string,
@@ -139,9 +139,11 @@ export class Changes {
       }
       // An alias is confirmed with the process's node first. The change request carries no alias, so that node couldn't
       // detect that the alias belonged to an earlier, deleted process with the same name.
-      if (location.name !== name && (yield* this.#lookups.epochAt(sworm, location)) !== location.epoch) return AGAIN
+      if (location.name !== name && (yield* this.#lookups.requestHolderEpoch(sworm, location)) !== location.epoch) {
+        return AGAIN
+      }
       const body = { sworm, name: location.name, change, maxLife: Math.min(maxLife, location.epoch) }
-      const version = yield* tryAsk(this.#core, nodeOf(location.section), Method.change, body)
+      const version = yield* tryQuickRequest(this.#core, nodeOf(location.section), Method.change, body)
       return version === undefined ? AGAIN : { section: location.section, version }
     })
     const describeTimeout = () => this.#lookups.whyNoHolder(sworm, name)
@@ -208,14 +210,14 @@ export class Changes {
   #awaitStored(sworm: string, name: string, order: Order): Effect.Effect<boolean> {
     const { nowMs, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    const awaitSnapshotStore = process?.snapshots?.commitOrder(order) ?? Exit.void
+    const awaitSnapshotStore = process?.snapshots?.commitClaimChange(order) ?? Exit.void
     // The change is lost if this instance has closed before committing it, since the next instance takes its groups,
     // aliases and metadata from the snapshot store.
     const mayBeStored = (): boolean =>
       process?.status !== "closed" || deletesProcess(process.lifecycle.stopReason) ||
       process.snapshots?.row.orders.includes(order) !== true
     if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(awaitSnapshotStore, mayBeStored)
-    const untilMs = nowMs() + ORDER_TIMEOUT_MS
+    const untilMs = nowMs() + CLAIM_CHANGE_TIMEOUT_MS
     const awaitNameStore = this.#durable.settled(sworm, name, "store")
     return Effect.map(
       Effect.andThen(awaitSnapshotStore, () => Effect.ignore(Effect.timeout(awaitNameStore, untilMs - nowMs()))),
@@ -239,11 +241,11 @@ export class Changes {
   #isLockedOrArriving(sworm: string, name: string): boolean {
     const { names, operations, parts: { processes } } = this.#core
     if (processes.get(sworm, name)?.lifecycle.acceptsOwnChanges === true) return false
-    return operations.isUnderWay(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
+    return operations.hasOperationInProgress(sworm, name) || names.entry(sworm, name)?.claim?.mode === "prepared"
   }
 
   #lifeOf(sworm: string, name: string): number {
-    return lifeIn(this.#core.parts.directory.view(sworm, name).claims[0]?.claim.registrations ?? [])
+    return highestLifeNumber(this.#core.parts.directory.view(sworm, name).claims[0]?.claim.registrations ?? [])
   }
 
   /**

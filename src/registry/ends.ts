@@ -1,11 +1,11 @@
 /**
- * Deletes the processes that this node runs (rule R2 and hazard H26 in protocol.md): writes a tombstone in place of the
+ * Deletes the processes that this node runs (rule R2 and failure history H26 in protocol.md): writes a tombstone in place of the
  * registry entry (the claim), and closes the process. A process whose registration is stored by transactions (a _life_)
  * is deleted in the store first.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
-import { ADOPTION_ENDED, lapseOf, replacementAt, REPLACING } from "../protocol/rules/ids.ts"
+import { ADOPTION_ENDED, replacementMarkerAtEpoch, REPLACING, toLapseMarker } from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import type { Authority } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
@@ -86,7 +86,10 @@ export class Ends {
 
   #expireAfterSends(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
     return Effect.suspend(() => {
-      if (this.#core.operations.isUnderWay(sworm, name) || this.#deletableRegistrations(sworm, name).length === 0) {
+      if (
+        this.#core.operations.hasOperationInProgress(sworm, name) ||
+        this.#deletableRegistrations(sworm, name).length === 0
+      ) {
         return Effect.void
       }
       const process = this.#core.parts.processes.get(sworm, name)
@@ -131,17 +134,17 @@ export class Ends {
    * Removes this node's instance of a process that was deleted elsewhere. The registry entries of other nodes stay,
    * since they may belong to a new process with the same name.
    */
-  endHere(sworm: string, name: string): Effect.Effect<void> {
+  removeLocalInstance(sworm: string, name: string): Effect.Effect<void> {
     return Effect.suspend(() => {
       const ownClaim = this.#core.names.entry(sworm, name)?.claim
-      return ownClaim === undefined || this.#core.operations.isUnderWay(sworm, name)
+      return ownClaim === undefined || this.#core.operations.hasOperationInProgress(sworm, name)
         ? Effect.void
         : Effect.asVoid(this.#deleteAndAwaitAcceptance(sworm, name, { claim: ownClaim, isStored: hasLife(ownClaim) }))
     })
   }
 
   /**
-   * Writes a tombstone for all known registrations of a name whose process is deleted (hazard H26 in protocol.md). With
+   * Writes a tombstone for all known registrations of a name whose process is deleted (failure history H26 in protocol.md). With
    * `ended`, the tombstone covers only the registrations of that one registry entry. Returns the version of the write.
    */
   writeTombstone(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): number {
@@ -158,12 +161,12 @@ export class Ends {
     // An `unregister` also covers the earlier registrations that have expired or failed on one node, since an instance
     // of such a registration may still be running elsewhere.
     const endedIds = appliesOnlyToThisInstance
-      ? knownIds.map(lapseOf)
+      ? knownIds.map(toLapseMarker)
       : onlyClaim === undefined
       ? union(view.lapsed, knownIds)
       : knownIds
     const registrations = [
-      ...ended?.isReplaced === true ? [replacementAt(epoch)] : [],
+      ...ended?.isReplaced === true ? [replacementMarkerAtEpoch(epoch)] : [],
       ...onlyClaim?.mode === "adopted" && !appliesOnlyToThisInstance && view.lapsed.length > 0 ? [ADOPTION_ENDED] : [],
       ...endedIds
     ]
@@ -190,7 +193,7 @@ export class Ends {
     const { operations, parts: { authority, directory, processes } } = this.#core
     const process = processes.get(sworm, name)
     process?.lifecycle.cancelFreeze()
-    if (operations.isUnderWay(sworm, name) || this.lacksHost(sworm)) return Exit.succeed(null)
+    if (operations.hasOperationInProgress(sworm, name) || this.lacksHost(sworm)) return Exit.succeed(null)
     // The caller has to retry while this node has no lease in the strict backend. Another node may have started a later
     // instance of the durable process, and deleting the process would drop that instance's pending sends.
     if (authority?.holds() === false && processes.hosted(sworm)?.names === "durable") return Exit.succeed(null)

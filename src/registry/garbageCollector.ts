@@ -5,7 +5,13 @@
  * many tombstones alive, it is evicted early (rule R11 in protocol.md).
  */
 import { Effect } from "effect"
-import { covers, type DeadSections, isStillFailed, isTombstoneUnneeded, leftoverOf } from "../protocol/rules/garbage.ts"
+import {
+  covers,
+  type DeadSections,
+  isStillFailed,
+  isTombstoneUnneeded,
+  neededPartOfDeadEntry
+} from "../protocol/rules/garbage.ts"
 import { type Claim, type NameEntry, registrationsOf } from "../protocol/rules/claims.ts"
 import type { SectionId } from "../protocol/rules/ids.ts"
 import type { VersionVector } from "../protocol/rules/deltas.ts"
@@ -14,7 +20,7 @@ import type { Core } from "../node/core.ts"
 import type { TombstoneAge } from "../node/names.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { keyOf } from "../util/keyOf.ts"
-import { inSlices, SLICE_SIZE, withBreaks } from "../util/slices.ts"
+import { inSlices, runSlicesWithYields, SLICE_SIZE } from "../util/slices.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 
@@ -39,7 +45,7 @@ const EVICT_AFTER_TOMB_AGES = 2
  * The age at which a tombstone is dropped if a durable process has been registered under its name since. The tombstone
  * would prevent the new process from going to sleep.
  */
-const REUSED_NAME_AGE_MS = 60_000
+const SUPERSEDED_TOMBSTONE_AGE_MS = 60_000
 
 /**
  * One round of garbage collection: the tombstones to drop once every node has the registry versions that this node had
@@ -191,7 +197,7 @@ export class GarbageCollector {
       // The scan stops if it was discarded or the dead node's entries have changed, since its findings may be outdated.
       // The collector's next step starts a new scan.
       if (this.#searches.get(section) !== search || replica.version(section) !== version) return false
-      const writtenKeys = replica.keysAfter(section, search.after, SLICE_SIZE)
+      const writtenKeys = replica.keysWrittenAfterVersion(section, search.after, SLICE_SIZE)
       search.after = writtenKeys.at(-1)?.version ?? search.after
       if (!this.#preserveKeys(section, writtenKeys.map(({ key }) => key), search)) return false
       if (writtenKeys.length === SLICE_SIZE) return true
@@ -209,7 +215,7 @@ export class GarbageCollector {
     const removeSearch = Effect.sync(() => {
       if (this.#searches.get(section) === search) this.#searches.delete(section)
     })
-    fork(Effect.ensuring(withBreaks(runSlice), removeSearch))
+    fork(Effect.ensuring(runSlicesWithYields(runSlice), removeSearch))
   }
 
   /**
@@ -263,7 +269,7 @@ export class GarbageCollector {
             return undefined
           }
         }
-        if (!this.#isRegistrarOf(parsed.name)) return "copy"
+        if (!this.#isRegistrarOfName(parsed.name)) return "copy"
         sections.write(key, value)
         return undefined
       }
@@ -281,9 +287,9 @@ export class GarbageCollector {
     const { tombstone } = entry
     if (tombstone !== undefined && !this.#reportedTombstones.has(tombstone)) {
       this.#reportedTombstones.add(tombstone)
-      this.#core.parts.listener.part.onOrphanedTombstone(sworm, name, tombstone, this.#isRegistrarOf(name))
+      this.#core.parts.listener.part.onOrphanedTombstone(sworm, name, tombstone, this.#isRegistrarOfName(name))
     }
-    const leftover = leftoverOf(slot.entries, slot.view, section, entry, this.#deadSections)
+    const leftover = neededPartOfDeadEntry(slot.entries, slot.view, section, entry, this.#deadSections)
     if (leftover._tag === "Claim") {
       const { convergence, directory } = this.#core.parts
       // An outdated entry of a durable process can be dropped. The entry that replaced it was erased when the process
@@ -299,7 +305,7 @@ export class GarbageCollector {
     if (this.#core.parts.authority !== undefined && !covers(slot.entries, slot.view, leftover.tombstone, section)) {
       return this.#isDeadForTombAge(section) ? undefined : "time"
     }
-    if (!this.#isRegistrarOf(name)) return "copy"
+    if (!this.#isRegistrarOfName(name)) return "copy"
     this.#core.names.apply(sworm, name, { _tag: "Inherit", tombstone: leftover.tombstone })
     return undefined
   }
@@ -311,7 +317,7 @@ export class GarbageCollector {
   #preserveClaim({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
     const core = this.#core
     if (!core.parts.convergence?.isForgotten(section)) return false
-    if (!this.#isRegistrarOf(name) || core.operations.isUnderWay(sworm, name)) return false
+    if (!this.#isRegistrarOfName(name) || core.operations.hasOperationInProgress(sworm, name)) return false
     if (claim.spec === undefined || core.names.entry(sworm, name)?.claim !== undefined) return false
     const registrations = registrationsOf(view.claims)
     const epoch = core.names.nextEpoch(sworm, name)
@@ -326,7 +332,7 @@ export class GarbageCollector {
     return nowMs() - (this.#deadSinceMs.get(section) ?? Infinity) >= options.tombAgeMs
   }
 
-  #isRegistrarOf(name: string): boolean {
+  #isRegistrarOfName(name: string): boolean {
     return registrarOf(this.#core.parts.members, name) === this.#core.parts.node.id
   }
 
@@ -362,7 +368,7 @@ export class GarbageCollector {
     if (names.tombs.size === 0) return
     const tombs: Array<readonly [Slot, number]> = []
     const search = inSlices(
-      this.#agedTombstones(nowMs() - options.tombAgeMs, nowMs() - REUSED_NAME_AGE_MS),
+      this.#agedTombstones(nowMs() - options.tombAgeMs, nowMs() - SUPERSEDED_TOMBSTONE_AGE_MS),
       ({ name, sworm }) => {
         const slot = directory.slot(sworm, name)
         // The name is removed from the list of tombstones if a strict backend has rolled its tombstone back.
@@ -428,7 +434,7 @@ export class GarbageCollector {
     if (agedCount < registrations.length) {
       // The name has been registered and unregistered again since, so only the registrations that are old enough are
       // dropped from the tombstone.
-      if (this.#isTombstoneNeededFor(slot, registrations.slice(0, agedCount))) return
+      if (this.#doesEntryNeedTombstone(slot, registrations.slice(0, agedCount))) return
       this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(agedCount) })
       return
     }
@@ -438,7 +444,7 @@ export class GarbageCollector {
   }
 
   /** Whether some registry entry of the name still needs the tombstone of these registrations. */
-  #isTombstoneNeededFor({ entries, view }: Slot, registrations: ReadonlyArray<string>): boolean {
+  #doesEntryNeedTombstone({ entries, view }: Slot, registrations: ReadonlyArray<string>): boolean {
     const isStillClaimed = view.claims.some(({ claim }) => registrations.some((id) => claim.registrations.includes(id)))
     return isStillClaimed ||
       !isTombstoneUnneeded(entries, view, { registrations, epoch: 0, reason: "Unregistered" }, this.#deadSections)

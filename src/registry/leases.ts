@@ -151,7 +151,7 @@ export class Leases {
         lease.endsAtMs = Math.max(lease.endsAtMs + elapsedMs, now + Math.min(lease.leaseMs, GRACE_AFTER_SUSPENSION_MS))
       }
     }
-    this.#alarms.ringDue()
+    this.#alarms.fireDueAlarms()
     for (const lease of this.#dueLeases) {
       if (lease.endsAtMs <= now) yield lease
       else {

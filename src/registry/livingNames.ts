@@ -5,13 +5,13 @@
  * until the name is free for the next registration.
  */
 import { Effect, Exit, Option } from "effect"
-import { tryAsk } from "../node/attempts.ts"
+import { tryQuickRequest } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { type CallingProcess, CurrentProcess } from "../process/currentProcess.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Claim } from "../protocol/rules/claims.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
-import { hasEndOf } from "../protocol/rules/rows.ts"
+import { headShowsEnded } from "../protocol/rules/rows.ts"
 import type { EnsureOutcome, UntilLiving } from "../Registry.ts"
 import { Method } from "../messaging/requests/table.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
@@ -43,7 +43,7 @@ const notLiving = (name: string): EnsureOutcome =>
  * Whether the deletion of a process would wait for the caller, which is so if the caller is that process, or is
  * handling one of its sends.
  */
-const isAwaitedBy = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
+const wouldDeletionWaitForCaller = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
   (caller?.name === ref.name && caller.sworm === ref.sworm) || isDeliveryFrom(caller?.currentEnvelope, ref)
 
 /**
@@ -65,7 +65,7 @@ export class LivingNames {
     this.#waking = waking
     this.#core = core
     this.#rows = rows
-    core.parts.requests.answer(Method.living, ({ names, sworm }) => this.#areLivingHere(sworm, names))
+    core.parts.requests.answer(Method.living, ({ names, sworm }) => this.#checkLivenessLocally(sworm, names))
   }
 
   readonly until: UntilLiving = (sworm, requests, find) =>
@@ -75,7 +75,7 @@ export class LivingNames {
       let pendingIndexes = [...requests.keys()]
       for (let untilMs = Infinity, pauseMs = MIN_PAUSE_MS;; pauseMs = Math.min(MAX_PAUSE_MS, 2 * pauseMs)) {
         const found = yield* find(pendingIndexes.map((index) => requests[index]!))
-        const livingRefs = yield* this.#livingAmong(
+        const livingRefs = yield* this.#findLivingNames(
           sworm,
           found.flatMap((result) => Exit.isExit(result) ? [] : [result])
         )
@@ -94,7 +94,7 @@ export class LivingNames {
       return outcomes.map((outcome, index) => outcome ?? notLiving(requests[index]!.name))
     })
 
-  readonly #livingAmong = Effect.fnUntraced({ self: this }, function* (
+  readonly #findLivingNames = Effect.fnUntraced({ self: this }, function* (
     this: LivingNames,
     sworm: string,
     refs: ReadonlyArray<ProcessRef>
@@ -103,7 +103,7 @@ export class LivingNames {
     const livingRefs = new Set<ProcessRef>()
     const byNode = new Map<string, Array<ProcessRef>>()
     for (const ref of refs) {
-      const node = isAwaitedBy(caller, ref) ? undefined : this.#nodeToConfirm(ref)
+      const node = wouldDeletionWaitForCaller(caller, ref) ? undefined : this.#nodeToConfirm(ref)
       if (node === undefined) livingRefs.add(ref)
       else getOrInsert(byNode, node, () => []).push(ref)
     }
@@ -131,7 +131,8 @@ export class LivingNames {
   #nodeToConfirm({ name, node, sworm }: ProcessRef): string | undefined {
     const unstartedClaim = this.#unstartedClaimOf(sworm, name)
     if (unstartedClaim === undefined) return node
-    return this.#waking.wakerOf(sworm, name)?.id ?? (unstartedClaim.extras?.hasSends === true ? node : undefined)
+    return this.#waking.wakingHostOfName(sworm, name)?.id ??
+      (unstartedClaim.extras?.hasSends === true ? node : undefined)
   }
 
   #unstartedClaimOf(sworm: string, name: string): Claim | undefined {
@@ -146,11 +147,11 @@ export class LivingNames {
     names: ReadonlyArray<string>
   ): Effect.Effect<ReadonlyArray<boolean> | undefined> {
     return id === this.#core.parts.node.id
-      ? this.#areLivingHere(sworm, names)
-      : tryAsk(this.#core, id, Method.living, { sworm, names })
+      ? this.#checkLivenessLocally(sworm, names)
+      : tryQuickRequest(this.#core, id, Method.living, { sworm, names })
   }
 
-  #areLivingHere(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean>> {
+  #checkLivenessLocally(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<boolean>> {
     return Effect.forEach(names, (name) => this.#isLivingHere(sworm, name), { concurrency: "unbounded" })
   }
 
@@ -179,7 +180,7 @@ export class LivingNames {
     if (this.#rows === undefined || !mayHaveRow(this.#core, sworm, claim)) return Exit.succeed(true)
     return Effect.map(orMissing(this.#rows.read({ sworm, name })), (row) => {
       const isDeleted = row !== undefined &&
-        (hasEndOf(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
+        (headShowsEnded(row.head, claim.registrations) || hasFinalStop(row.state, claim.spec))
       if (isDeleted) this.#core.parts.processes.get(sworm, name)?.snapshots?.commitAgain()
       return !isDeleted
     })

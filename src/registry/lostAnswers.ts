@@ -1,6 +1,6 @@
 /**
  * Checks a `NameTaken` error after an earlier request for the same registration has timed out. That request may have
- * succeeded, in which case the name is taken by the caller's own registration (hazard H12 in protocol.md). The error
+ * succeeded, in which case the name is taken by the caller's own registration (failure history H12 in protocol.md). The error
  * therefore counts only if the unresponsive registrars confirm that they have not made the registration, or if the
  * process that has the name is older than the first request. With an external store, the store decides who has the
  * name.
@@ -8,7 +8,7 @@
 import { Effect, Exit } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
 import { NameTaken, type ProcessRef, Unavailable } from "../SwormError.ts"
-import { AGAIN, again, ASK_TIMEOUT_MS, pollUntil, tryAsk } from "../node/attempts.ts"
+import { AGAIN, again, pollUntil, QUICK_REQUEST_TIMEOUT_MS, tryQuickRequest } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { knownOutcomeOf } from "./knownOutcome.ts"
 import { sectionOf } from "../membership/views.ts"
@@ -72,7 +72,8 @@ export class LostResponses {
     // A holder that doesn't respond may still have the name.
     const heldEpoch = holder === node.id
       ? Effect.succeed(names.entry(sworm, name)?.claim?.epoch)
-      : Effect.orElseSucceed(requests.ask(holder, Method.confirm, { sworm, name }, ASK_TIMEOUT_MS), () => epoch)
+      : Effect.orElseSucceed(requests.ask(holder, Method.confirm, { sworm, name }, QUICK_REQUEST_TIMEOUT_MS), () =>
+        epoch)
     return Effect.flatMap(
       heldEpoch,
       (currentEpoch) => currentEpoch === undefined || currentEpoch > epoch ? again : Effect.fail(nameTaken)
@@ -111,7 +112,7 @@ export class LostResponses {
         }
         // The process is registered, but waits for a node to start it. `NameTaken` is final if no later instance has
         // run than the one that this node knows, or if the wait has lasted too long.
-        const isFinal = epoch >= found.waitsAt || nowMs() - this.#startedMs > ASK_TIMEOUT_MS
+        const isFinal = epoch >= found.waitsAt || nowMs() - this.#startedMs > QUICK_REQUEST_TIMEOUT_MS
         return isFinal ? failUnlessRegistered(nameTaken) : again
       }
     })
@@ -122,7 +123,7 @@ export class LostResponses {
     if (silentRegistrars === undefined) return Effect.fail(nameTaken)
     return Effect.gen({ self: this }, function* () {
       for (const section of silentRegistrars) {
-        const registered = yield* this.#findRegistrationAt(section)
+        const registered = yield* this.#findRegistrationAtRegistrar(section)
         if (registered !== undefined) return registered
       }
       if (silentRegistrars.size === 0 || (yield* this.#predatesRequest(nameTaken.ref))) {
@@ -130,7 +131,7 @@ export class LostResponses {
       }
       const { nowMs } = this.#core.parts
       this.#firstRejectionMs ??= nowMs()
-      if (nowMs() - this.#firstRejectionMs < ASK_TIMEOUT_MS) return AGAIN
+      if (nowMs() - this.#firstRejectionMs < QUICK_REQUEST_TIMEOUT_MS) return AGAIN
       const { epoch, node } = nameTaken.ref
       const { name } = this.#registration
       const silentNodes = [...silentRegistrars].map((section) => `"${nodeOf(section)}"`).join(", ")
@@ -144,10 +145,14 @@ export class LostResponses {
    * Asks an unresponsive registrar whether it has made the registration. After this request, the registrar ignores late
    * duplicates of the first request.
    */
-  #findRegistrationAt(section: SectionId): Effect.Effect<Registered | undefined> {
+  #findRegistrationAtRegistrar(section: SectionId): Effect.Effect<Registered | undefined> {
     const { name, sworm } = this.#registration
     if (this.#core.parts.members.isGone(section)) return Effect.undefined
-    const response = tryAsk(this.#core, nodeOf(section), Method.reserved, { sworm, name, reg: this.#registrationId })
+    const response = tryQuickRequest(this.#core, nodeOf(section), Method.reserved, {
+      sworm,
+      name,
+      reg: this.#registrationId
+    })
     return Effect.map(response, (reply) => {
       if (reply === undefined || reply === false) return undefined
       this.#silentRegistrars?.delete(section)
@@ -170,6 +175,6 @@ export class LostResponses {
     }
     if (nodeOf(topClaim.section) !== holder || members.isGone(topClaim.section)) return Effect.succeed(false)
     if (topClaim.section === node.section) return Effect.succeed(true)
-    return Effect.map(tryAsk(this.#core, holder, Method.confirm, { sworm, name }), (reply) => reply === epoch)
+    return Effect.map(tryQuickRequest(this.#core, holder, Method.confirm, { sworm, name }), (reply) => reply === epoch)
   }
 }

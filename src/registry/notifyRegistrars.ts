@@ -4,7 +4,7 @@
  */
 import { Effect, Exit } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"
-import { again, ASK_TIMEOUT_MS, retrying, type WritePosition } from "../node/attempts.ts"
+import { again, QUICK_REQUEST_TIMEOUT_MS, retrying, type WritePosition } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { registrarOf } from "./registrarOf.ts"
 import { Method } from "../messaging/requests/table.ts"
@@ -41,8 +41,8 @@ const notify = (core: Core, [registrar, name, { section, version }]: EndNotice):
   const { members, requests } = core.parts
   const attempt = (): Effect.Effect<unknown> =>
     Effect.catch(
-      requests.ask(registrar, Method.ended, { name, section, version }, ASK_TIMEOUT_MS),
+      requests.ask(registrar, Method.ended, { name, section, version }, QUICK_REQUEST_TIMEOUT_MS),
       ({ reason }) => reason === "Unreachable" && members.member(registrar)?.status === "alive" ? again : Effect.void
     )
-  return Effect.ignore(retrying(core, `unregister "${name}"`, ASK_TIMEOUT_MS, attempt, () => true))
+  return Effect.ignore(retrying(core, `unregister "${name}"`, QUICK_REQUEST_TIMEOUT_MS, attempt, () => true))
 }

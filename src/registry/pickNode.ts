@@ -1,6 +1,6 @@
 /** Selects the node that starts a newly registered process, or explains why there is none. */
 import { Effect, Exit } from "effect"
-import { AGAIN, ASK_TIMEOUT_MS } from "../node/attempts.ts"
+import { AGAIN, QUICK_REQUEST_TIMEOUT_MS } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { requestWithCatchUp } from "./outdatedRefusals.ts"
 import type { NoAnswer } from "../messaging/requests/requests.ts"
@@ -42,7 +42,7 @@ export class HostPicker {
     }
     const requestHome = (): Effect.Effect<string, NoAnswer | typeof AGAIN | typeof NOWHERE> =>
       Effect.flatMap(
-        requests.ask(host.id, Method.home, request, ASK_TIMEOUT_MS),
+        requests.ask(host.id, Method.home, request, QUICK_REQUEST_TIMEOUT_MS),
         ({ isHost, target }) =>
           !isHost ? Effect.fail(AGAIN) : target === undefined ? Effect.fail(NOWHERE) : Exit.succeed(target)
       )

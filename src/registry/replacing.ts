@@ -4,9 +4,9 @@
  */
 import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
-import { AGAIN, again, tryAsk } from "../node/attempts.ts"
+import { AGAIN, again, tryQuickRequest } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { nodeOf, replacementAt, REPLACING } from "../protocol/rules/ids.ts"
+import { nodeOf, replacementMarkerAtEpoch, REPLACING } from "../protocol/rules/ids.ts"
 import { NameTaken } from "../SwormError.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import { later } from "../util/alarms.ts"
@@ -36,7 +36,7 @@ export const endEarlierAdoption = (
     : new NameTaken({ ref: { ...ref, node, epoch } })
   if (mode !== "adopted" || continuity > since) return Effect.fail(currentError)
   const request = { sworm: ref.sworm, name, registrations: [...registrations, REPLACING] }
-  return Effect.as(tryAsk(core, node, Method.unregister, request), AGAIN)
+  return Effect.as(tryQuickRequest(core, node, Method.unregister, request), AGAIN)
 }
 
 /**
@@ -52,7 +52,7 @@ export const expectSuccessor = (
   lastClaim: Claim | undefined
 ): void => {
   const { highestEpoch: epoch, tombed } = slot.view
-  if (!tombed.includes(replacementAt(epoch))) return
+  if (!tombed.includes(replacementMarkerAtEpoch(epoch))) return
   const key = keyOf(slot.sworm, slot.name)
   const earlierReplacement = directory.replacements.get(key)
   const claim = lastClaim ?? earlierReplacement?.claim

@@ -59,10 +59,10 @@ export class SharedRenewals {
   #commit(lease: SharedLease): void {
     const { fork, processes } = this.#core.parts
     const process = processes.get(lease.sworm, lease.name)
-    if (process?.snapshots?.storage.storesOrders(process) !== true) return
+    if (process?.snapshots?.storage.storesClaimChangesInRow(process) !== true) return
     if (lease.committing !== undefined) return void (lease.committing = "again")
     lease.committing = "once"
-    fork(process.snapshots.commitOrder({ _tag: "Renew" }))
+    fork(process.snapshots.commitClaimChange({ _tag: "Renew" }))
     fork(later(lease.leaseMs / 2, () => {
       const isRenewedAgain = lease.committing === "again"
       lease.committing = undefined

@@ -1,11 +1,11 @@
 /**
  * Start requests that have timed out. The host may still be starting the process, and would then take the name. Until
  * the outcome is known, the registrar grants the name to no other registration, and starts this registration on no
- * other host (hazard H14 in protocol.md).
+ * other host (failure history H14 in protocol.md).
  */
 import { Effect } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"
-import { tryAsk } from "../node/attempts.ts"
+import { tryQuickRequest } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
 import { keyOf } from "../util/keyOf.ts"
 import { Method } from "../messaging/requests/table.ts"
@@ -28,7 +28,9 @@ export class UnansweredStarts {
     core.parts.requests.answer(
       Method.starting,
       ({ name, sworm }) =>
-        Effect.sync(() => core.operations.isUnderWay(sworm, name) || core.names.entry(sworm, name)?.claim !== undefined)
+        Effect.sync(() =>
+          core.operations.hasOperationInProgress(sworm, name) || core.names.entry(sworm, name)?.claim !== undefined
+        )
     )
   }
 
@@ -60,7 +62,7 @@ export class UnansweredStarts {
    * the name is free.
    */
   resolve(sworm: string, name: string, { section }: UnansweredStart): Effect.Effect<void> {
-    const response = tryAsk(this.#core, nodeOf(section), Method.starting, { sworm, name })
+    const response = tryQuickRequest(this.#core, nodeOf(section), Method.starting, { sworm, name })
     return Effect.map(response, (isStarting) => isStarting === false ? this.answered(sworm, name) : undefined)
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The caller's side of `unregister` (rule R2 and hazard H2 in protocol.md), which sends requests to the process's node,
+ * The caller's side of `unregister` (rule R2 and failure history H2 in protocol.md), which sends requests to the process's node,
  * its _holder_ (`ends.ts`) until there is an outcome.
  */
 import { Effect, Exit, Fiber } from "effect"
@@ -10,9 +10,9 @@ import { NotRegistered, Unavailable } from "../SwormError.ts"
 import {
   AGAIN,
   again,
-  ASK_TIMEOUT_MS,
-  askWhileAlive,
   CHANGE_TIMEOUT_MS,
+  QUICK_REQUEST_TIMEOUT_MS,
+  requestWhileNodeIsAlive,
   retryingUntilReplicated,
   type WritePosition
 } from "../node/attempts.ts"
@@ -21,7 +21,12 @@ import { registrarOf } from "./registrarOf.ts"
 import { sectionOf } from "../membership/views.ts"
 import type { Changes } from "./changes.ts"
 import type { Lookups } from "./lookups.ts"
-import { beginEachAsked, type Grouping, type Responded, type SingleRequest } from "../messaging/requests/grouped.ts"
+import {
+  beginEachWithFirstResponse,
+  type Grouping,
+  type Responded,
+  type SingleRequest
+} from "../messaging/requests/grouped.ts"
 import type { NoAnswer } from "../messaging/requests/requests.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registration.ts"
@@ -123,7 +128,7 @@ export class Unregistering {
   unregisterAll(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<UnregisterOutcome>> {
     return Effect.gen({ self: this }, function* () {
       const batch = names.map((name) => this.#prepare(sworm, name))
-      const exits = yield* beginEachAsked(
+      const exits = yield* beginEachWithFirstResponse(
         this.#core.parts.requests,
         grouping,
         batch,
@@ -173,7 +178,7 @@ export class Unregistering {
       pendingResponse = undefined
       return this.#onResponse(pending, pending.firstHolder!, holderResponseOf(response))
     }
-    const limitMs = CHANGE_TIMEOUT_MS + ASK_TIMEOUT_MS
+    const limitMs = CHANGE_TIMEOUT_MS + QUICK_REQUEST_TIMEOUT_MS
     // Each request has a timeout of its own.
     return this.#parts.changes.rejectOwnChange(pending.sworm, pending.name, operationOf(pending), true) ??
       retryingUntilReplicated(this.#core, operationOf(pending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
@@ -202,7 +207,7 @@ export class Unregistering {
     if (this.#parts.ends.lacksHost(pending.sworm)) return again
     const location = pending.mayHaveEnded ? undefined : this.#core.parts.directory.find(pending.sworm, pending.name)
     return location?.name === pending.name
-      ? this.#requestDeletionAt(location.section, pending)
+      ? this.#requestDeletionAtNode(location.section, pending)
       : this.#locateAndDelete(pending)
   }
 
@@ -253,7 +258,7 @@ export class Unregistering {
       return yield* this.#parts.changes.changeAndLocate(sworm, location.name, { _tag: "Unalias", alias: name })
     }
     const section = location === "moving" ? this.#nodeToDeleteOrphan(sworm, name) : location.section
-    return section === undefined ? AGAIN : yield* this.#requestDeletionAt(section, pending)
+    return section === undefined ? AGAIN : yield* this.#requestDeletionAtNode(section, pending)
   })
 
   /**
@@ -265,7 +270,7 @@ export class Unregistering {
     const { names, operations, parts: { directory, node } } = this.#core
     const failure = directory.failure(sworm, name)?.[1]
     if (failure === undefined) return Exit.fail(new NotRegistered({ sworm, name }))
-    if (directory.isClaimed(sworm, name) || operations.isUnderWay(sworm, name)) return again
+    if (directory.isClaimed(sworm, name) || operations.hasOperationInProgress(sworm, name)) return again
     const { highestEpoch, lapsed: registrations } = directory.view(sworm, name)
     const epoch = Math.max(highestEpoch, failure.epoch) + 1
     const version = names.apply(sworm, name, { _tag: "End", registrations, epoch, reason: "Unregistered" })
@@ -281,7 +286,7 @@ export class Unregistering {
   #nodeToDeleteOrphan(sworm: string, name: string): SectionId | undefined {
     const { directory, members } = this.#core.parts
     const host = hasLife(directory.view(sworm, name).claims[0]?.claim)
-      ? this.#parts.waking.wakerOf(sworm, name)
+      ? this.#parts.waking.wakingHostOfName(sworm, name)
       : undefined
     const registrar = members.member(host?.id ?? registrarOf(members, name) ?? "")
     return registrar === undefined ? undefined : sectionOf(registrar)
@@ -295,18 +300,20 @@ export class Unregistering {
     const location = directory.find(pending.sworm, pending.name)
     if (location?.name !== pending.name || location.section === node.section) return undefined
     pending.firstHolder = location.section
-    return { node: nodeOf(location.section), body: pending, timeoutMs: ASK_TIMEOUT_MS }
+    return { node: nodeOf(location.section), body: pending, timeoutMs: QUICK_REQUEST_TIMEOUT_MS }
   }
 
-  #requestDeletionAt(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN> {
+  #requestDeletionAtNode(section: SectionId, pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN> {
     const { authority, node, nowMs } = this.#core.parts
     const onResponse = (response: HolderAnswer) => this.#onResponse(pending, section, response)
     if (section === node.section) return Effect.flatMapEager(this.#parts.ends.deleteIfHeld(pending), onResponse)
     // The request gets a long timeout, since the process's node waits for sends and finalizers. A retry would find the
     // name gone, and only on the gossip backend does a tombstone prove who deleted it.
-    const timeoutMs = Math.max(0, pending.untilMs! - nowMs()) + ASK_TIMEOUT_MS
+    const timeoutMs = Math.max(0, pending.untilMs! - nowMs()) + QUICK_REQUEST_TIMEOUT_MS
     const hasTombstone = (): boolean => authority === undefined && this.#findTombstone(pending) !== undefined
-    const request = Effect.exit(askWhileAlive(this.#core, section, Method.unregister, pending, timeoutMs, hasTombstone))
+    const request = Effect.exit(
+      requestWhileNodeIsAlive(this.#core, section, Method.unregister, pending, timeoutMs, hasTombstone)
+    )
     return Effect.flatMap(request, (exit) => onResponse(holderResponseOf(exit)))
   }
 
@@ -317,13 +324,13 @@ export class Unregistering {
   ): Effect.Effect<WritePosition | typeof AGAIN> {
     if (response === "perhaps" || typeof response === "number") pending.mayHaveEnded = true
     pending.isStored = typeof response === "number" && hasLife(pending) &&
-      this.#parts.lives.areTransactionalOn(pending.sworm, section)
+      this.#parts.lives.nodeDeletesTransactionally(pending.sworm, section)
     if (typeof response === "number") return Exit.succeed({ section, version: response })
     if (!Array.isArray(response) || pending.mayHaveEnded) return again
     // The process's node has other registrations of the name than this node knew of, so those registrations are deleted
     // instead.
     pending.registrations = response
-    return this.#requestDeletionAt(section, pending)
+    return this.#requestDeletionAtNode(section, pending)
   }
 
   /** Finds the tombstone of these registrations. */
@@ -344,7 +351,7 @@ export class Unregistering {
 const waitingProcess = (): CallingProcess | undefined => {
   const fiber = Fiber.getCurrent()
   const process = fiber?.getRef(CurrentProcess)
-  return process?.isAtomic === true && process.waits.chainOn(fiber!) !== undefined ? process : undefined
+  return process?.isAtomic === true && process.waits.waitChainOfFiber(fiber!) !== undefined ? process : undefined
 }
 
 /**

@@ -43,7 +43,7 @@ export class WaitingStarts {
       if (caller?.code.isOnMainFiber !== true || this.#changeTargets.has(caller) || this.#resolve(target) === caller) {
         return change
       }
-      if (this.#waitsFor(target, caller)) {
+      if (this.#wouldChangeWaitForCaller(target, caller)) {
         const detail = `its init waits for the start of "${caller.name}", whose init makes this change. ${ADVICE}`
         return Effect.fail(new Unavailable({ operation: `change "${name}"`, detail }))
       }
@@ -65,7 +65,7 @@ export class WaitingStarts {
    * Whether a change of the target's registration would wait for the start of `caller`, through the `init`s of any
    * number of processes.
    */
-  #waitsFor(firstTarget: ChangedName, caller: LocalProcess): boolean {
+  #wouldChangeWaitForCaller(firstTarget: ChangedName, caller: LocalProcess): boolean {
     const { names, parts: { directory } } = this.#core
     let target: ChangedName | undefined = firstTarget
     for (let hops = 0; target !== undefined && hops <= this.#changeTargets.size; hops++) {

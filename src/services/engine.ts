@@ -31,7 +31,7 @@ import { NamesInStore } from "../storage/names/namesInStore.ts"
 import { makeDurable } from "../storage/names/parts.ts"
 import { makeHandoff } from "../handoff/parts.ts"
 import { Recorder } from "./inspection/recorder.ts"
-import { makeWitnesses, type Witnesses } from "./inspection/witnesses.ts"
+import { makeProcessReportCollector, type ProcessReportCollector } from "./inspection/witnesses.ts"
 import { NameStore } from "../NameStore.ts"
 import type { Node } from "../Node.ts"
 import { type MakeBackend, makeCore } from "../node/makeCore.ts"
@@ -60,7 +60,7 @@ import { Indexing } from "../storage/indexes/indexing.ts"
 /** The parts that the services use. */
 export interface EngineParts extends ModuleParts {
   readonly recorder: Recorder
-  readonly witnesses: Witnesses
+  readonly witnesses: ProcessReportCollector
   readonly readiness: Readiness
 }
 
@@ -99,7 +99,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const snapshots = makeSnapshots(core, snapshotStore)
   const durable = makeDurable(core, nameStore, snapshots)
   const { rows } = snapshots
-  rows?.requests.use.markAs(yield* OwnBackend, checksOtherBackends && (yield* MarksAtStart))
+  rows?.requests.use.setBackendNameInMark(yield* OwnBackend, checksOtherBackends && (yield* MarksAtStart))
   const erasure = rows && new Erasure(core, rows, durable)
   const lastWrites = [durable.durable.close, erasure?.finish, rows?.requests.patience.outlive, rows?.requests.use.end]
   yield* Effect.addFinalizer(() => Effect.forEach(lastWrites, (write) => write ?? Effect.void))
@@ -138,7 +138,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   return {
     ...modules,
     recorder: new Recorder(core),
-    witnesses: makeWitnesses(core),
+    witnesses: makeProcessReportCollector(core),
     readiness: new Readiness(core, backend.causality)
   }
 })

@@ -2,7 +2,7 @@
 import { Duration, Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
 import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
-import { AGAIN, again, ASK_TIMEOUT_MS, retrying } from "../node/attempts.ts"
+import { AGAIN, again, QUICK_REQUEST_TIMEOUT_MS, retrying } from "../node/attempts.ts"
 import type { EngineParts } from "./engine.ts"
 import { inRequestSpan } from "../process/tracing.ts"
 import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.ts"
@@ -142,7 +142,7 @@ const requestCommand = (
   if (node === undefined || node === self.id) return executeCommand(engine, command, deadlineMs)
   const operation = `${command === "drained" ? "drain" : command} "${node}"`
   return Effect.mapError(
-    requests.ask(node, Method.control, { command, deadlineMs }, ASK_TIMEOUT_MS),
+    requests.ask(node, Method.control, { command, deadlineMs }, QUICK_REQUEST_TIMEOUT_MS),
     ({ detail }) => new Unavailable({ operation, detail })
   )
 }

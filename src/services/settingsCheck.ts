@@ -14,8 +14,8 @@ import {
   lineOf,
   millisText,
   type Setting,
-  type SettingDifference as Differing,
-  settledLine
+  settingAgreesLogLine,
+  type SettingDifference as Differing
 } from "../protocol/rules/settings.ts"
 import type { MemberRecord } from "../protocol/rules/members.ts"
 import type { Hosted } from "../model/hosted/hosted.ts"
@@ -142,7 +142,7 @@ export class SettingsCheck {
         return true
       },
       onSuccess: (reply) => {
-        this.#responses.set(section, { sharedSworms, settings: this.#settingsIn(reply, knownSettings) })
+        this.#responses.set(section, { sharedSworms, settings: this.#settingsInResponse(reply, knownSettings) })
         return true
       }
     })
@@ -152,7 +152,7 @@ export class SettingsCheck {
    * Extracts the settings from a response. If the request has listed their fingerprint in `knownSettings`, the response
    * contains only that fingerprint.
    */
-  #settingsIn(
+  #settingsInResponse(
     { print, settings }: ReplyOf<typeof Method.settings>,
     knownSettings: ReadonlyMap<string, Settings>
   ): Settings | undefined {
@@ -234,13 +234,13 @@ export class SettingsCheck {
     const handledSubjects = new Set([...this.#loggedDifferences.values()].map(subjectOf))
     for (const [, difference] of resolved) {
       const subject = subjectOf(difference)
-      if (!handledSubjects.has(subject)) lines.push(info(settledLine(difference)))
+      if (!handledSubjects.has(subject)) lines.push(info(settingAgreesLogLine(difference)))
       handledSubjects.add(subject)
     }
     return Effect.all(lines, { discard: true })
   }
 
-  #differencesTo(peerSettings: Settings): ReadonlyArray<Differing> {
+  #differencesFromPeer(peerSettings: Settings): ReadonlyArray<Differing> {
     const { compared, settings } = this.#ownSettings()
     return getOrInsert(compared, peerSettings, () => compare(settings, peerSettings.settings))
   }
@@ -256,7 +256,7 @@ export class SettingsCheck {
       const section = sectionOf(member)
       const response = this.#responses.get(section)
       if (response === undefined || response.settings?.print === print) continue
-      for (const difference of this.#differencesTo(response.settings ?? this.#publishedSettings(section))) {
+      for (const difference of this.#differencesFromPeer(response.settings ?? this.#publishedSettings(section))) {
         const { here, of, option, there } = difference
         const key = JSON.stringify([option, of, here, there])
         differences.set(key, { ...difference, nodes: [...differences.get(key)?.nodes ?? [], member.id] })

@@ -150,7 +150,7 @@ const link = Effect.fnUntraced(
       strategy,
       names: registeredNames,
       failed: 0,
-      answered: core.names.stampAfter(sworm, registeredNames)
+      answered: core.names.stampAfterLinkedFailures(sworm, registeredNames)
     }
     // All names must exist before the first process is linked.
     const unknownNames = registeredNames.filter((name) => directory.find(sworm, name) === undefined)

@@ -15,7 +15,7 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 const BATCH_SIZE = 500
 
 /** Whether this node is the home of a name. */
-type IsHome = (sworm: string, name: string, type: string) => boolean
+type IsHomeNode = (sworm: string, name: string, type: string) => boolean
 
 interface OrphanSearch {
   /** The search has examined the dead node's registry entries up to this version. */
@@ -30,13 +30,13 @@ interface OrphanSearch {
 /** Finds the names of dead nodes that this node must take over, among the registry's compactly encoded entries. */
 export class ColdOrphans {
   readonly #core: Core
-  readonly #isHome: IsHome
+  readonly #isHome: IsHomeNode
   readonly #onFound: (slot: Slot) => void
   readonly #searches = new Map<SectionId, OrphanSearch>()
   #isSearching = false
 
   /** `onFound` is called with each name whose home is this node. */
-  constructor(core: Core, isHome: IsHome, onFound: (slot: Slot) => void) {
+  constructor(core: Core, isHome: IsHomeNode, onFound: (slot: Slot) => void) {
     this.#core = core
     this.#isHome = isHome
     this.#onFound = onFound

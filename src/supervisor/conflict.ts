@@ -14,7 +14,7 @@
  *
  * Failures:
  * - The response is lost: the state is sent again, and merged once.
- * - The nodes can't connect: a third node relays the state (hazard H18 in protocol.md).
+ * - The nodes can't connect: a third node relays the state (failure history H18 in protocol.md).
  * - The survivor can't decode the state: the superseded instance raises its epoch, and survives instead.
  * - The superseded instance has stored sends, and the survivor runs on a node without durable names: the superseded
  *   instance survives instead, too.
@@ -27,7 +27,7 @@
 import { Effect, Ref } from "effect"
 import type { Held } from "../protocol/rules/claims.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
-import { bytesAbove, weigh } from "../protocol/wire/weigh.ts"
+import { sizeIfAboveLimit, weigh } from "../protocol/wire/weigh.ts"
 import { encodeAttachments, encodeState } from "../process/image/formats.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
@@ -100,7 +100,7 @@ export class ConflictResolver {
   constructor(core: Core, merger: SnapshotMerger, sharing: StoreSharing) {
     this.#core = core
     const { options, requests } = core.parts
-    // This node relays the request of an instance that can't reach the surviving instance directly (hazard H18 in
+    // This node relays the request of an instance that can't reach the surviving instance directly (failure history H18 in
     // protocol.md).
     requests.answer(
       Method.relaySettle,
@@ -316,7 +316,7 @@ export class ConflictResolver {
       if (encoded?._tag === "Failure") this.#unencodableInstances.add(process)
       else this.#unencodableInstances.delete(process)
     }
-    if (isEncoded && bytesAbove(encoded.value, parts.options.maxStateBytes) !== undefined) return undefined
+    if (isEncoded && sizeIfAboveLimit(encoded.value, parts.options.maxStateBytes) !== undefined) return undefined
     const handled = encodeHandled(parts, sworm, name, process, { floors })
     const hasResponses = process !== undefined && (isEncoded || !process.type.hasState) &&
       this.#includesResponses(process)

@@ -35,7 +35,7 @@ export class PermanentFailures {
     const { epoch, groups, metadata, spec } = claim
     if (spec === undefined) return
     const { sections } = this.#core.parts
-    const stamp = this.#core.names.stampAfter(sworm, extrasOf(claim).link?.names ?? [])
+    const stamp = this.#core.names.stampAfterLinkedFailures(sworm, extrasOf(claim).link?.names ?? [])
     const entry: GivenUpEntry = { epoch, stamp, detail, spec, metadata, groups }
     sections.write(givenUpKey(sworm, name), entry)
     while (this.#ownRecordEpochs.size > MAX_RECORDS) this.#deleteRecord(this.#ownRecordEpochs.keys().next().value!)

@@ -121,10 +121,12 @@ export class LongWaits {
     }
     if (example === undefined) return undefined
     const names = count === 1 ? `1 name of "${sworm}" has` : `${count} names of "${sworm}" have`
-    return `${names} not run for more than a minute, so calls fail. "${example}": ${this.#reasonFor(sworm, example)}`
+    return `${names} not run for more than a minute, so calls fail. "${example}": ${
+      this.#waitReasonOfName(sworm, example)
+    }`
   }
 
-  #reasonFor(sworm: string, name: string): string {
+  #waitReasonOfName(sworm: string, name: string): string {
     const { directory } = this.#core.parts
     const { claim, section } = directory.view(sworm, name).claims[0]!
     return claim.mode === "prepared" && !directory.isGone(section)

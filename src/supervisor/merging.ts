@@ -14,7 +14,7 @@ import { describe } from "../util/describe.ts"
 import { attempted, isDone, isOver } from "../util/done.ts"
 import { decodeAttachments, decodeImage } from "../process/image/formats.ts"
 import type { Attachments } from "../process/image/image.ts"
-import { momentOf } from "../protocol/rules/keyedAnswers.ts"
+import { currentMoment } from "../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
 import type { Core } from "../node/core.ts"
 import { applyHandled, decodeHandled, type Floors } from "../process/image/handled.ts"
@@ -96,7 +96,7 @@ export class ConflictMerger {
     const core = this.#core
     const decoded = decodeHandled(request.handled, core.parts.nowMs())
     const type = core.parts.processes.hosted(sworm)?.types.get(theirs.claim.spec?.type ?? "")
-    const attachments = decodeAttachments(type, request.attachments, momentOf(core.parts))
+    const attachments = decodeAttachments(type, request.attachments, currentMoment(core.parts))
     const handled = { ...decoded, floors: [...decoded.floors, ...batchFloors] }
     const merge = (): Effect.Effect<MergeReply> => {
       const claim = core.names.entry(sworm, name)?.claim
@@ -224,7 +224,8 @@ export class ConflictMerger {
 
   /** Whether the other instance has every change that this instance has acknowledged. */
   #isBehind({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
-    return snapshots?.isIncludedIn(withMergedInstance([], section, claim), this.#core.parts.node.section) === true
+    return snapshots?.isIncludedInOtherState(withMergedInstance([], section, claim), this.#core.parts.node.section) ===
+      true
   }
 
   /**

@@ -14,7 +14,7 @@
 import { Effect } from "effect"
 import { mergedExtras } from "../protocol/rules/claimExtras.ts"
 import { type Claim, includesAll, union } from "../protocol/rules/claims.ts"
-import { type DurableName, hasEndedIn, isRival, type WriteOutcome } from "../protocol/rules/durableNames.ts"
+import { type DurableName, isRival, recordProvesEnded, type WriteOutcome } from "../protocol/rules/durableNames.ts"
 import { areDifferentLives } from "../protocol/rules/lives.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
 import type { Core } from "../node/core.ts"
@@ -94,20 +94,20 @@ export class OutdatedInstances {
     const claim = this.#claimOf(sworm, name)
     if (claim === undefined) return
     if (outcome === "outdated") this.#track(sworm, name, stored, true)
-    else if (hasEndedIn(stored, claim.registrations)) this.endedElsewhere({ sworm, name })
+    else if (recordProvesEnded(stored, claim.registrations)) this.endedElsewhere({ sworm, name })
   }
 
   endedElsewhere({ name, sworm }: NamedProcess): void {
     const { fork, processes } = this.#core.parts
     const process = processes.get(sworm, name)
-    if (process === undefined) return fork(this.#ends.endHere(sworm, name))
+    if (process === undefined) return fork(this.#ends.removeLocalInstance(sworm, name))
     if (this.#endingProcesses.has(process)) return
     this.#endingProcesses.add(process)
     // The attempt to close the instance repeats, because another operation on the name can delay it. The first attempt
     // skips a process that is already stopping, so that the process can commit its deletion with its own reason.
     const attempt = (tries: number): Effect.Effect<void> =>
       processes.get(sworm, name) !== process ? Effect.void : Effect.andThen(
-        tries === 0 && process.isEnding ? Effect.void : this.#ends.endHere(sworm, name),
+        tries === 0 && process.isEnding ? Effect.void : this.#ends.removeLocalInstance(sworm, name),
         Effect.flatMap(Effect.sleep(CLOSE_RETRY_MS), () => attempt(tries + 1))
       )
     fork(attempt(0))
@@ -120,7 +120,9 @@ export class OutdatedInstances {
   drop(process: LocalProcess): void {
     const { name, sworm } = process
     const { names, operations, parts } = this.#core
-    if (!process.isServing || names.claimOf(process) === undefined || operations.isUnderWay(sworm, name)) return
+    if (!process.isServing || names.claimOf(process) === undefined || operations.hasOperationInProgress(sworm, name)) {
+      return
+    }
     parts.owner.part.listTimers(process, [], false)
     this.#finalStates.exit(process, "superseded")
   }
@@ -129,7 +131,7 @@ export class OutdatedInstances {
    * Called when the snapshot store has rejected a write. The other instance may have no record in the name store,
    * because the name isn't durable, or because that instance was lost between its writes to the two stores.
    */
-  refusedByRow({ name, sworm }: NamedProcess, row: ProcessRow): void {
+  onRowWriteRejected({ name, sworm }: NamedProcess, row: ProcessRow): void {
     const { authority, members, node, processes } = this.#core.parts
     const { epoch, holder } = row
     // A warning is logged if the row's writer is not a member. That suggests a second cluster with the same name, which
@@ -261,7 +263,7 @@ export class OutdatedInstances {
     const { name, stored: { claim: other, epoch, holder }, sworm } = instance
     const { names, operations } = this.#core
     const claim = this.#claimOf(sworm, name)
-    if (claim === undefined || operations.isUnderWay(sworm, name)) return
+    if (claim === undefined || operations.hasOperationInProgress(sworm, name)) return
     if (other !== undefined && areDifferentLives(claim.registrations, other.registrations)) {
       return void this.#instances.delete(keyOf(sworm, name))
     }

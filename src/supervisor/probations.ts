@@ -157,7 +157,7 @@ class ProcessProbation implements Probation {
 
   #isWatched({ label }: Attempt): boolean {
     return Rules.needsMarks(this.#suspicion) &&
-      (this.#process.wallMs() < this.#watchedUntilMs || Rules.deathsFor(this.#suspicion, label) > 0)
+      (this.#process.wallMs() < this.#watchedUntilMs || Rules.deathCountOfAttempt(this.#suspicion, label) > 0)
   }
 
   #takeWaiting(): ReadonlyArray<Attempt> {
@@ -216,7 +216,7 @@ class ProcessProbation implements Probation {
     const begin = (isApart: boolean): void =>
       core.parts.fork(Effect.map(Effect.yieldNow, () => this.#markAndBegin(trial, isApart)))
     const trial: ProbationTrial = this.#trial = { firstAttempt, begin, markedMs: undefined, endAlarm: undefined }
-    const deaths = Rules.deathsFor(this.#suspicion, firstAttempt.label)
+    const deaths = Rules.deathCountOfAttempt(this.#suspicion, firstAttempt.label)
     if (deaths === 0) return begin(false)
     if (suspectQueue.join(trial, this.#suspicion.deathsApart > 0 ? Infinity : deaths)) return
     const { name, sworm } = this.#process
@@ -252,7 +252,10 @@ class ProcessProbation implements Probation {
 
   #passTrial(trial: ProbationTrial, isUntried = false): void {
     if (this.#trial !== trial) return
-    this.#endTrial(trial, isUntried ? { ...this.#suspicion, mark: undefined } : Rules.afterPass(this.#suspicion))
+    this.#endTrial(
+      trial,
+      isUntried ? { ...this.#suspicion, mark: undefined } : Rules.suspicionAfterPassedTrial(this.#suspicion)
+    )
     this.#retryWaiting()
   }
 

@@ -11,7 +11,7 @@ import { erase } from "../storage/snapshots/rowEnds.ts"
 import type { RowStore } from "../storage/snapshots/rowStore.ts"
 import { isClusterWhole } from "../storage/snapshots/formerHolders.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
-import { areEnded } from "../protocol/rules/lives.ts"
+import { haveRegistrationsEnded } from "../protocol/rules/lives.ts"
 import { registrationsOf } from "../protocol/rules/claims.ts"
 import type { DurableParts } from "../storage/names/parts.ts"
 import type { RegistrationParts } from "../registry/parts.ts"
@@ -95,12 +95,12 @@ export class Resetting {
     const { directory } = core.parts
     const operation = `reset "${nameOrAlias}"`
     const notRegistered = Effect.fail(new NotRegistered({ sworm, name: nameOrAlias }))
-    const awaitRunning = (last: ProcessRef, aboveEpoch: number): Reset =>
+    const awaitRunning = (last: ProcessRef, raiseVersionAboveEpoch: number): Reset =>
       retrying(core, operation, START_TIMEOUT_MS, () => {
         // The wait ends if the process has been deleted or has fallen asleep since it was reset.
         if (!directory.isClaimed(sworm, last.name)) return Exit.succeed(last)
         const ref = directory.ref(sworm, last.name)
-        return ref !== undefined && ref.epoch > aboveEpoch ? Exit.succeed(ref) : again
+        return ref !== undefined && ref.epoch > raiseVersionAboveEpoch ? Exit.succeed(ref) : again
       })
     const attempt = (): Effect.Effect<ProcessRef | typeof AGAIN, NotRegistered | RegisterError> => {
       const name = directory.resolve(sworm, nameOrAlias)?.name ?? nameOrAlias
@@ -182,7 +182,7 @@ export class Resetting {
       snapshots.schedule(0)
       // A deletion also ends the wait, because a process that calls `stop` or is unregistered may never store another
       // snapshot.
-      return snapshots.isStored || areEnded(registrations, directory.view(sworm, name).tombed)
+      return snapshots.isStored || haveRegistrationsEnded(registrations, directory.view(sworm, name).tombed)
     }
     const stored = yield* Effect.repeat(Effect.sleep(POLL_MS), { until: isStored }).pipe(
       Effect.timeoutOption(STORE_TIMEOUT_MS),

@@ -143,7 +143,7 @@ const knownNamesOf = (core: Core, convergence: Convergence): ReadonlyArray<LastK
 /**
  * Publishes the deletions that happened on this node's side of the network partition (rule R2 in protocol.md). For
  * other names, a tombstone without registrations makes the running instance continue above the epochs that were used on
- * this side, which other nodes may have seen (hazard H5 in protocol.md).
+ * this side, which other nodes may have seen (failure history H5 in protocol.md).
  */
 const publishDeletions = (core: Core, knownNames: ReadonlyArray<LastKnownName>): void => {
   for (const { ended, epoch, name, reason, sworm, top: before } of knownNames) {
@@ -211,7 +211,7 @@ const withNewRegistration = (core: Core, own: OwnName, waitingRegistrations: Rea
   const start = stamps.next(wallMs())
   // If the stored row records the process's deletion, the process keeps its old registrations, because such a deletion
   // refers to them.
-  const hasRow = process?.snapshots?.storage.storesOrders(process) === true
+  const hasRow = process?.snapshots?.storage.storesClaimChangesInRow(process) === true
   // The new registration gets a timestamp as its number, which is far above the numbers of this node's ordinary
   // registrations.
   const registrations = union(

@@ -1,5 +1,5 @@
 /**
- * Raises the epoch of an instance that a fenced store has rejected although no other instance exists (hazard H5 in
+ * Raises the epoch of an instance that a fenced store has rejected although no other instance exists (failure history H5 in
  * protocol.md). That happens if all nodes that knew the stored epoch are lost: after a restart of the whole cluster, or
  * with one side of a network partition.
  *
@@ -39,7 +39,8 @@ export const overtake = (core: Core, process: LocalProcess, stored: FencingToken
     const { members, node, wallMs } = core.parts
     const { name, sworm } = process
     const mayRaiseEpoch = (): boolean =>
-      isSoleHolder(core, process) && isFromThisOrEarlierCluster(core, stored) && isOnlySide(core, process.hosted)
+      isSoleHolder(core, process) && isFromThisOrEarlierCluster(core, stored) &&
+      isOnlyPartitionSide(core, process.hosted)
     // A corrupt token must not raise the epoch so far that no room is left for later epochs.
     const isPlausible = Number.isSafeInteger(stored.epoch) && stored.epoch < MAX_PLAUSIBLE_EPOCH
     if (!isPlausible || wallMs() - stored.boot > MAX_BOOT_AGE_MS || !mayRaiseEpoch()) return false
@@ -78,7 +79,7 @@ const isSoleHolder = ({ names, operations, parts }: Core, process: LocalProcess)
   )
   if (hasRival) return false
   // The epoch isn't raised during a move or a merge, which chooses the next epoch itself.
-  if (status === "closed" || status === "frozen" || operations.isUnderWay(sworm, name)) return false
+  if (status === "closed" || status === "frozen" || operations.hasOperationInProgress(sworm, name)) return false
   return claims[0]?.section === node.section && names.entry(sworm, name)?.claim?.mode === "live"
 }
 
@@ -88,7 +89,7 @@ const isFromThisOrEarlierCluster = ({ parts: { members } }: Core, { boot, node }
 }
 
 /** Whether no dead member can be running the sworm behind a partition. */
-const isOnlySide = ({ parts: { authority, members }, quorum }: Core, hosted: Hosted): boolean => {
+const isOnlyPartitionSide = ({ parts: { authority, members }, quorum }: Core, hosted: Hosted): boolean => {
   if (!quorum.mayStart(hosted)) return false
   const all = members.everyone().filter(({ status }) => status !== "left")
   if (authority !== undefined || all.every(({ status }) => status !== "dead")) return true

@@ -46,6 +46,6 @@ export class SourceWaits {
   isOverdue({ name, sworm, view }: Slot): boolean {
     const process = this.#core.parts.processes.get(sworm, name)
     return process?.status === "prepared" && this.#waits.get(process) === "over" &&
-      !view.claims.some(({ section }) => section === process.arrival.preparedFrom)
+      !view.claims.some(({ section }) => section === process.arrival.handoffSourceSection)
   }
 }

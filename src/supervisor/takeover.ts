@@ -31,11 +31,11 @@ import type { Decision } from "../protocol/rules/decide.ts"
 import { isUnstored, LOST_REPLICAS } from "../protocol/rules/durableNames.ts"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
 import { hasLife, overlap } from "../protocol/rules/lives.ts"
-import { hasEndOf, isEmptyRow, type ProcessRow, sharesRegistration, withDetails } from "../protocol/rules/rows.ts"
+import { headShowsEnded, isEmptyRow, type ProcessRow, sharesRegistration, withDetails } from "../protocol/rules/rows.ts"
 import { withMergedStates } from "../protocol/rules/snapshots.ts"
 import { areSameTimers, type TimerList } from "../protocol/rules/timers.ts"
 import { startTimeoutMillis } from "../registry/limits.ts"
-import { rowOfLastInstance, withTimersOf } from "../storage/commit/rowTimers.ts"
+import { rowOfLastInstance, withTimersOfRow } from "../storage/commit/rowTimers.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { replaceStale } from "../storage/names/staleClaims.ts"
 import type { UndecodableSnapshot } from "../storage/snapshots/gathering.ts"
@@ -392,7 +392,8 @@ export class Takeovers {
       // A reset keeps the timers from the stored row. The registry entry of a lost node may have earlier timers, which
       // would make the name's record overdue.
       const timersOf = ({ from }: TakeOver): TimerList =>
-        extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOf(stored?.row, from) : from).timers
+        extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOfRow(stored?.row, from) : from)
+          .timers
       const timers = timersOf(decided)
       const starting = core.launcher.start(sworm, name, spec, epoch, recalled, timers)
       // If `init` was synchronous and the registry is unchanged, the failover needn't be checked again.
@@ -430,7 +431,7 @@ export class Takeovers {
       const { registrations } = currentDecision
       // If the stored row shows that the process was deleted, this node writes the deletion to the registry. The
       // previous node was lost before it could do so.
-      if (base !== undefined && hasEndOf(base.head, registrations)) {
+      if (base !== undefined && headShowsEnded(base.head, registrations)) {
         core.names.apply(sworm, name, { _tag: "End", registrations, epoch: slot.view.highestEpoch, reason: "Ended" })
         return Effect.undefined
       }

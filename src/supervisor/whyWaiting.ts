@@ -25,7 +25,7 @@ export const whyWaiting = (core: Core, takeovers: Takeovers, sworm: string, name
   }
   const failure = takeovers.lastFailure(sworm, name)
   if (failure !== undefined) return `it waits for a start that succeeds; the last one failed: ${failure}`
-  if (core.operations.isUnderWay(sworm, name)) {
+  if (core.operations.hasOperationInProgress(sworm, name)) {
     return `"${node.id}" is starting it, and waits for its state, its init, or the node that it has asked`
   }
   const home = hosted === undefined || type === undefined ? undefined : core.placing.home(hosted, name, type)?.id

@@ -106,11 +106,11 @@ export class Alarms {
 
   #onTimer(endMs: number): void {
     if (endMs === this.#timerDueMs) this.#timerDueMs = Infinity
-    this.ringDue()
+    this.fireDueAlarms()
   }
 
   /** Calls the callbacks of the alarms that are due, without waiting for the runtime timer. */
-  ringDue(): void {
+  fireDueAlarms(): void {
     const now = this.#nowMs()
     while (this.nextMs <= now) {
       const alarm = pop(this.#heap)!

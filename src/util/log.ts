@@ -93,7 +93,7 @@ export const currentNotices = (): ReadonlyArray<
 > => [...new Map(Array.from(notices, (notice) => [notice.text, notice])).values()]
 
 /** Shows a notice until the scope closes. */
-export const noticeWhile = (notice: Notice): Effect.Effect<void, never, Scope.Scope> =>
+export const showNoticeInScope = (notice: Notice): Effect.Effect<void, never, Scope.Scope> =>
   Effect.acquireRelease(Effect.sync(() => void notices.add(notice)), () => Effect.sync(() => notices.delete(notice)))
 
 /**

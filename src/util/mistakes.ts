@@ -37,7 +37,7 @@ export const reportMistake = (text: string): void => {
   Array.from(nodeRunners).at(-1)?.(logMistakes)
 }
 
-/** Like `reportMistake`, for a node that has a logger. */
+/** Records a mistake in the user's program, and logs it as a warning with the calling fiber's logger. */
 export const warnOfMistake = (text: string): Effect.Effect<void> =>
   Effect.suspend(() => {
     recordMistake(text)

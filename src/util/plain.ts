@@ -193,7 +193,9 @@ export const request = <Owner, Argument, A, E>(
 ): Effect.Effect<A, E> =>
   new FiberlessRequest(owner, begin as AnyMethod<never>, argument) as unknown as Effect.Effect<A, E>
 
-/** Like `Effect.flatMapEager`, but if `self` can run without a fiber, so can the result. */
+/**
+ * Runs `self`, and passes its result to the next step. If `self` can run without a fiber, so can the returned effect.
+ */
 export const andThen = <A, E, Owner, Argument, B>(
   self: Effect.Effect<A, E>,
   owner: Owner,
@@ -206,7 +208,7 @@ export const andThen = <A, E, Owner, Argument, B>(
   return isDone(self) ? next.call(owner, self.value, argument) : Effect.flatMap(self, bindMethod(owner, next, argument))
 }
 
-/** Like `Effect.catchCause`, but if `self` can run without a fiber, so can the result. */
+/** Runs `self`, and recovers from its failure. If `self` can run without a fiber, so can the returned effect. */
 export const orElse = <A, E, Owner, Argument, E2>(
   self: Effect.Effect<A, E>,
   owner: Owner,

@@ -17,7 +17,7 @@ interface ErrorWithTag extends Error {
 /** Method that Node, Deno and Bun call for the text of an object in `console.log`. */
 const INSPECT = Symbol.for("nodejs.util.inspect.custom")
 
-/** Like `Schema.TaggedError`. */
+/** Creates an error class with `Schema.TaggedError`, and makes its instances print with their tag and message. */
 export const TaggedError = <Self>() =>
 <Tag extends string, const Fields extends Schema.Struct.Fields>(
   tag: Tag,

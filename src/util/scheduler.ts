@@ -77,7 +77,7 @@ export const isInRealTime = (context: Context.Context<never>): boolean => isDefa
  * Returns the scheduler that replaces Effect's scheduler on Deno. The result is `undefined` on other runtimes, and if
  * the program has its own scheduler or clock, because tests in virtual time must not depend on real time.
  */
-const schedulerFor = (context: Context.Context<never>): Scheduler.Scheduler | undefined => {
+const replacementScheduler = (context: Context.Context<never>): Scheduler.Scheduler | undefined => {
   // Early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there.
   if (Deno === undefined || setImmediate === undefined) return undefined
   if (!isDefault(context, Scheduler.Scheduler) || !isInRealTime(context)) return undefined
@@ -93,7 +93,7 @@ const schedulerFor = (context: Context.Context<never>): Scheduler.Scheduler | un
 
 /** Adds Sworm's scheduler for Deno to the context of a process's fibers. */
 export const withScheduler = (context: Context.Context<never>): Context.Context<never> => {
-  const scheduler = schedulerFor(context)
+  const scheduler = replacementScheduler(context)
   return scheduler === undefined ? context : Context.add(context, Scheduler.Scheduler, scheduler)
 }
 
@@ -103,6 +103,6 @@ export const withScheduler = (context: Context.Context<never>): Context.Context<
  */
 export const onScheduler = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.withFiber(({ context }) => {
-    const scheduler = schedulerFor(context)
+    const scheduler = replacementScheduler(context)
     return scheduler === undefined ? effect : Effect.provideService(effect, Scheduler.Scheduler, scheduler)
   })

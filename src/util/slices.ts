@@ -19,7 +19,7 @@ const slicesOf = <A>(items: Iterable<A>, visit: (item: A) => void): () => boolea
 }
 
 /** Calls `runSlice` until it returns `false`, and yields to other fibers before each call. */
-export const withBreaks = (runSlice: () => boolean): Effect.Effect<unknown> =>
+export const runSlicesWithYields = (runSlice: () => boolean): Effect.Effect<unknown> =>
   onScheduler(Effect.repeat(Effect.andThen(Effect.yieldNow, Effect.sync(runSlice)), { until: (hasMore) => !hasMore }))
 
 /**
@@ -29,10 +29,10 @@ export const withBreaks = (runSlice: () => boolean): Effect.Effect<unknown> =>
 export const inSlices = <A>(items: Iterable<A>, visit: (item: A) => void): Effect.Effect<void> =>
   Effect.suspend(() => {
     const runSlice = slicesOf(items, visit)
-    return runSlice() ? Effect.asVoid(withBreaks(runSlice)) : Effect.void
+    return runSlice() ? Effect.asVoid(runSlicesWithYields(runSlice)) : Effect.void
   })
 
-/** Like `Array.prototype.map`, but yields to other fibers after every `SLICE_SIZE` items. */
+/** Maps the items of an array, and yields to other fibers after every `SLICE_SIZE` items. */
 export const mapInSlices = <A, B>(items: ReadonlyArray<A>, make: (item: A) => B): Effect.Effect<Array<B>> =>
   Effect.suspend(() => {
     const results: Array<B> = []
@@ -41,7 +41,7 @@ export const mapInSlices = <A, B>(items: ReadonlyArray<A>, make: (item: A) => B)
       while (results.length < end) results.push(make(items[results.length]!))
       return results.length < items.length
     }
-    return runSlice() ? Effect.as(withBreaks(runSlice), results) : Effect.succeed(results)
+    return runSlice() ? Effect.as(runSlicesWithYields(runSlice), results) : Effect.succeed(results)
   })
 
 /**
@@ -85,7 +85,7 @@ export const makeRescan = <A>(
       runSlice = slicesOf(items(), visit)
       return true
     }
-    fork(Effect.ensuring(withBreaks(runSliceOrRestart), Effect.sync(() => void (isRunning = false))))
+    fork(Effect.ensuring(runSlicesWithYields(runSliceOrRestart), Effect.sync(() => void (isRunning = false))))
   }
 }
 

@@ -12,5 +12,6 @@ export const gatedPick = <Pick extends object>(gated: Pick, ungated: Pick): Pick
   Object.assign(gated, { ungated })
 
 /** Returns the `pick` function of a placement, without its quorum check. */
-export const pickOf = <Pick extends object>({ pick }: { readonly pick: Pick & Partial<GatedPick<Pick>> }): Pick =>
-  pick.ungated ?? pick
+export const ungatedPickFunction = <Pick extends object>(
+  { pick }: { readonly pick: Pick & Partial<GatedPick<Pick>> }
+): Pick => pick.ungated ?? pick

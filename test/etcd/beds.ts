@@ -3,7 +3,7 @@
  */
 import { Context, Effect, Layer, type Scope, Stream } from "effect"
 import { FetchHttpClient, HttpClient } from "effect/http"
-import { type EtcdLimits, makeWith } from "../../adapters/etcd/client.ts"
+import { type EtcdLimits, makeClientOnGateway } from "../../adapters/etcd/client.ts"
 import type { EtcdClient } from "../../adapters/etcd/EtcdClient.ts"
 import type { EtcdError } from "../../adapters/etcd/EtcdError.ts"
 import type { Gateway, GatewayFailure } from "../../adapters/etcd/gateway.ts"
@@ -94,10 +94,10 @@ export const serverBed = (servers: Servers): Effect.Effect<Bed, EtcdError, Scope
     const gateway = Http.make(http, 64 * 1024 * 1024)
     const options = { endpoints: servers.endpoints, ...limits }
     const faults = new Map<string, ClientFault>()
-    const witness = yield* makeWith(gateway, options)
+    const witness = yield* makeClientOnGateway(gateway, options)
     const leader = Effect.gen(function* () {
       for (const member of servers.members) {
-        const one = yield* makeWith(gateway, { endpoints: [member.endpoint], ...limits, retryFor: 0 })
+        const one = yield* makeClientOnGateway(gateway, { endpoints: [member.endpoint], ...limits, retryFor: 0 })
         const status = yield* Effect.result(one.status)
         if (status._tag === "Success" && status.success.leader === status.success.member) return member
       }
@@ -110,7 +110,7 @@ export const serverBed = (servers: Servers): Effect.Effect<Bed, EtcdError, Scope
       Effect.flatMap(which, (member) => Effect.as(member.pause, member.resume))
     const back = Effect.forEach(servers.members, (member) => Effect.andThen(member.resume, member.start))
     return {
-      client: (name) => makeWith(faulty(gateway, () => faults.get(name)), options),
+      client: (name) => makeClientOnGateway(faulty(gateway, () => faults.get(name)), options),
       fault: (fault, client) =>
         Effect.sync(() => void (fault === undefined ? faults.delete(client) : faults.set(client, fault))),
       witness: Effect.succeed(witness),

@@ -154,7 +154,7 @@ it("a node that has rejoined is accepted when it says so, or when it knows the s
     assert.isTrue(roster.isAccepted("x"))
     roster.apply(anew, 0)
     assert.isFalse(roster.isAccepted("x"), "heard of it from another")
-    if (says === "so") roster.recordLife(anew)
+    if (says === "so") roster.recordRejoinCount(anew)
     else roster.recordAgreement("x")
     assert.isTrue(roster.isAccepted("x"))
   }

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { type Claim as ProductClaim, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
 import { decide } from "../../src/protocol/rules/decide.ts"
-import { claimId as productId, continuationOf, lapseOf } from "../../src/protocol/rules/ids.ts"
+import { claimId as productId, continuationOf, toLapseMarker } from "../../src/protocol/rules/ids.ts"
 import { homeOf } from "./claims.ts"
 import { actionsOf, apply } from "./environment.ts"
 import { randomOf } from "./explore.ts"
@@ -54,7 +54,7 @@ const claimOf = (s: State, { epoch, life, merged, mode, regs, start, successor }
 const entryOf = (s: State, { claim, tombed, tombEpoch }: Section): NameEntry => ({
   claim: claim === undefined ? undefined : claimOf(s, claim),
   tombstone: tombed === 0 ? undefined : {
-    registrations: [...registrations(s, tombed), ...registrations(s, lapsedIn(tombed)).map(lapseOf)],
+    registrations: [...registrations(s, tombed), ...registrations(s, lapsedIn(tombed)).map(toLapseMarker)],
     epoch: tombEpoch,
     reason: s.ghost.failed.length > 0 ? "GivenUp" : "Unregistered"
   }
@@ -69,7 +69,7 @@ const decided = (s: State, node: Node): string => {
     isGone: (section) => isGone(node, sectionOf(section)),
     isHome: () => homeOf(node) === node.id && node.synced,
     running: status === "closing" ? "frozen" : status,
-    preparedFrom: node.copy === undefined || node.copy.from === 0 ? undefined : nameOf(node.copy.from)
+    handoffSourceSection: node.copy === undefined || node.copy.from === 0 ? undefined : nameOf(node.copy.from)
   })
   return decision?._tag ?? "nothing"
 }

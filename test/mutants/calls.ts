@@ -28,7 +28,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "floor-not-minded",
     what: "a late copy of a call that its caller has settled is executed again",
     rule: "H21",
-    edits: edit(calls, '    if (isCallerDoneWith(record, process, seq)) return { _tag: "Settled" }\n', ""),
+    edits: edit(calls, '    if (isCallBelowWatermark(record, process, seq)) return { _tag: "Settled" }\n', ""),
     seeds: [141],
     test: ["test/protocol/calls.test.ts", "[H21]"]
   },
@@ -128,14 +128,14 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "calls-numbered-anew",
     what: "a node that restarts numbers its calls from 1 again",
     rule: "H21",
-    edits: edit("src/messaging/calls/caller.ts", "numbersFrom(parts.startedMs)", "numbersFrom(0)"),
+    edits: edit("src/messaging/calls/caller.ts", "callNumberBaseAtBoot(parts.startedMs)", "callNumberBaseAtBoot(0)"),
     test: ["test/engine/messaging/earlierRun.test.ts", "its earlier run"]
   },
   {
     id: "requests-numbered-anew",
     what: "a node that restarts numbers its requests from 1 again",
     rule: "H21",
-    edits: edit("src/messaging/requests/exchange.ts", "numbersFrom(startedMs)", "numbersFrom(0)"),
+    edits: edit("src/messaging/requests/exchange.ts", "callNumberBaseAtBoot(startedMs)", "callNumberBaseAtBoot(0)"),
     test: ["test/engine/messaging/questions.test.ts", "earlier run"]
   },
   {
@@ -156,7 +156,11 @@ export const callMutants: ReadonlyArray<Mutant> = [
     id: "send-in-callers-context",
     what: "a send is handled in the async context of its delivery",
     rule: "no context of another request",
-    edits: edit("src/messaging/calls/localCall.ts", "isDirect = this.message.isOfSends !== true", "isDirect = true"),
+    edits: edit(
+      "src/messaging/calls/localCall.ts",
+      "isDirect = this.message.isStoredSendsMessage !== true",
+      "isDirect = true"
+    ),
     test: ["test/engine/process/asyncContext.portable.test.ts", "that is used from"]
   },
   {

@@ -115,8 +115,8 @@ export const castMutants: ReadonlyArray<Mutant> = [
     rule: "H22",
     edits: edit(
       receiver,
-      "    if (!isUntaken(error)) return\n",
-      "    if (isUntaken(error)) return\n"
+      "    if (!isUndeliveredCallError(error)) return\n",
+      "    if (isUndeliveredCallError(error)) return\n"
     ),
     test: [tests, "[H22] a move that is undone returns the casts that have reached its target"]
   },

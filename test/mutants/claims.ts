@@ -372,7 +372,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     id: "overtakes-in-split",
     what: "a refused copy raises its epoch although a dead member may run another",
     rule: "H5",
-    edits: edit("src/supervisor/soleCopies.ts", " && isOnlySide(core, process.hosted)", ""),
+    edits: edit("src/supervisor/soleCopies.ts", " &&\n      isOnlyPartitionSide(core, process.hosted)", ""),
     test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on one side of a split"]
   },
   {

@@ -115,7 +115,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "only-keeper-wakes",
     what: "only one host wakes due names",
     rule: "timers",
-    edits: edit(dueNames, "this.#waking.wakerOf(sworm, name)?.id !== node.id", "true"),
+    edits: edit(dueNames, "this.#waking.wakingHostOfName(sworm, name)?.id !== node.id", "true"),
     test: [overdue, "both sides of a network partition"]
   },
   {

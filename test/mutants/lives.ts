@@ -86,7 +86,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives: 1",
     edits: edit(
       "src/storage/names/lives.ts",
-      "(member) => this.areTransactionalOn(sworm, sectionOf(member))",
+      "(member) => this.nodeDeletesTransactionally(sworm, sectionOf(member))",
       "() => true"
     ),
     test: [rules, "becomes a life once all hosts"]
@@ -182,7 +182,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     edits: edit(
       "src/storage/commit/committer.ts",
       "return this.#parts.sharing.isCached(process) ?",
-      "return this.storesOrders(process) ?"
+      "return this.storesClaimChangesInRow(process) ?"
     ),
     lives: true,
     seeds: [70],

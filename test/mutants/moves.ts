@@ -11,7 +11,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
+      "if (handoffSourceSection === undefined || isGone(handoffSourceSection)) return true",
       "if (self !== undefined) return true"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H7]"]
@@ -30,8 +30,8 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      "if (preparedFrom === undefined || isGone(preparedFrom)) return true",
-      "if (preparedFrom === undefined && isGone(self)) return true"
+      "if (handoffSourceSection === undefined || isGone(handoffSourceSection)) return true",
+      "if (handoffSourceSection === undefined && isGone(self)) return true"
     ),
     test: ["test/protocol/claims.test.ts", ""]
   },
@@ -60,7 +60,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6, H7",
     edits: edit(
       "src/protocol/rules/decide.ts",
-      '  if (isAborted && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }\n',
+      '  if (isAborted && !local.isGone(local.handoffSourceSection!)) return { _tag: "Close" }\n',
       ""
     ),
     test: ["test/engine/handoff/offersTakenBack.test.ts", "placed by name"]

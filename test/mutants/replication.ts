@@ -239,7 +239,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     id: "return-remembering",
     what: "a forgotten node continues with its old data about others",
     rule: "R11, H24",
-    edits: edit("adapters/gossip/backend.ts", "          replication.replica.dropForeign()\n", ""),
+    edits: edit("adapters/gossip/backend.ts", "          replication.replica.dropSectionsOfOtherNodes()\n", ""),
     test: ["test/engine/supervisor/returningForgets.test.ts", "[R11] [H24]"]
   },
   {

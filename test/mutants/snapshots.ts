@@ -169,7 +169,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     id: "failover-ignores-store",
     what: "a failover prefers an outdated copy's snapshot to the stored one",
     rule: "H23",
-    edits: edit(recall, "? storedFirst(usableSnapshots, stored)", "? usableSnapshots"),
+    edits: edit(recall, "? withStoredSnapshotFirst(usableSnapshots, stored)", "? usableSnapshots"),
     test: [catchUp, "finds an outdated snapshot above the stored one"]
   },
   {

@@ -14,7 +14,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "row-timers-lost-by-reset",
     what: "a reset takes the timers of a lost node's claim",
     rule: "timers",
-    edits: edit("src/supervisor/takeover.ts", "withTimersOf(stored?.row, from)", "from"),
+    edits: edit("src/supervisor/takeover.ts", "withTimersOfRow(stored?.row, from)", "from"),
     test: ["test/engine/storage/lives/timers.long.test.ts", "the reset of an unreadable state"]
   },
   {
@@ -128,7 +128,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "src/storage/snapshots/recall.ts",
-      "!isTombed(stored, view) || isLineageClaimed(candidate)",
+      "!isRowDeletedByTombstones(stored, view) || isLineageClaimed(candidate)",
       "candidate.epoch > view.endedEpoch"
     ),
     test: [registeredAgain, "fails its earlier registration over"]

@@ -259,7 +259,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "lost-rival-blocks",
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
-    edits: edit("src/storage/commit/rowWriter.ts", "outdated.refusedByRow(process, row)", ""),
+    edits: edit("src/storage/commit/rowWriter.ts", "outdated.onRowWriteRejected(process, row)", ""),
     test: ["test/engine/process/turns/outdated.long.test.ts", "goes on from the rival's stored state"]
   },
   {

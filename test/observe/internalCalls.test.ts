@@ -9,7 +9,7 @@ it("the totals of calls leave out the internal calls of sends", () => {
   const counter = new CallCounter()
   const stopped = Exit.fail(new CallError({ name: "ada", reason: "Stopped", detail: "it is ending" }))
   assert(Exit.isFailure(stopped))
-  for (const message of [IsDone, { ...IsDone, tag: "Credit", isOfSends: undefined }]) {
+  for (const message of [IsDone, { ...IsDone, tag: "Credit", isStoredSendsMessage: undefined }]) {
     counter.countsOf("Bank", message).failed(stopped)
   }
   assert.deepStrictEqual(counter.totals.map(({ failures, message }) => [message, failures]), [["Credit", 1]])

@@ -8,7 +8,7 @@ import { Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
-import { doctorOf, statusOf } from "../../adapters/cli/status.ts"
+import { doctorOutput, statusOf } from "../../adapters/cli/status.ts"
 import { dashboardRoutes } from "../../adapters/observe/dashboard.ts"
 import * as Metrics from "../../adapters/observe/metrics.ts"
 import type { OverviewResponse } from "../../adapters/observe/responses.ts"
@@ -165,7 +165,7 @@ export class WatchedCluster {
       metrics,
       log: this.logged,
       status: status.isFailure === true ? namesIn(status.text, /\[(\w+)\]\. What to do/g) : [],
-      doctor: namesIn(doctorOf(await json("/doctor")).text, /!! .* \[(\w+)\]\S*\n {4}/g),
+      doctor: namesIn(doctorOutput(await json("/doctor")).text, /!! .* \[(\w+)\]\S*\n {4}/g),
       dashboard: namesIn(JSON.stringify(findings), /"condition":"(\w+)"/g)
     }
   }

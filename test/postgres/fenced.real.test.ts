@@ -4,7 +4,7 @@ import { PgClient } from "@effect/sql-pg"
 import { Context, Effect, Exit, Layer, Redacted, Scope } from "effect"
 import { Fenced } from "@sworm/sworm"
 import { layerFencedStore } from "@sworm/sworm/postgres"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { needing } from "../support/needs.ts"
 import { fencedStore } from "../engine/services/fenced/fencedStores.ts"
 import { type Server, startServer, withPostgres } from "./servers.ts"
@@ -20,7 +20,7 @@ needing(withPostgres).describe("on a server", () => {
 
   it.live("a write that was given up doesn't replace a later one of the same copy, which has arrived before it", () =>
     Effect.scoped(Effect.gen(function* () {
-      const { changes } = yield* connectionsTo([server.url])
+      const { changes } = yield* connectToServer([server.url])
       const client = PgClient.layer({ url: Redacted.make(server.url) })
       const layer = layerFencedStore({ tablePrefix: "late_", requestTimeout: "10 seconds" })
       const store = Context.get(yield* Layer.build(layer.pipe(Layer.provide(client))), Fenced.FencedStore)

@@ -1,7 +1,7 @@
 // A proxy loses a node within a request, and keeps its connection to the server open. The node that meets its locks ends it.
 import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../support/needs.ts"
 import { administrator, logging, ownClient, storesOn } from "./databases.ts"
@@ -18,7 +18,7 @@ const writers = {
     Effect.map(storesOn(ownClient({ url })), ({ snapshots }): Write => snapshots.put("S", "shared", Uint8Array.of(1))),
   backend: (url: string) =>
     Effect.map(
-      connectionsTo([url]),
+      connectToServer([url]),
       ({ changes }): Write =>
         changes.run({ operation: "write", sql: "update shared set n = 2", params: [], limitMs: 2000 })
     )

@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 import { SqlClient } from "effect/sql"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { freePort } from "../cluster/proxy.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../support/needs.ts"
@@ -15,7 +15,7 @@ const urlOf = (...ports: ReadonlyArray<number>): string =>
 
 const failureAt = (url: string) =>
   Effect.flatMap(
-    connectionsTo([url]),
+    connectToServer([url]),
     ({ reads }) => Effect.flip(reads.run({ operation: "read", sql: "select 1", params: [], limitMs: 20_000 }))
   )
 

@@ -6,7 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Buffer } from "node:buffer"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Setup from "@sworm/sworm/setup"
-import { databaseAt } from "../../adapters/cli/postgres.ts"
+import { openDatabaseSession } from "../../adapters/cli/postgres.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../support/needs.ts"
 import { type Administer, clientAt, fencedOn, logging, onOneServer, sharedOn, storesOn, TOKEN } from "./databases.ts"
@@ -109,7 +109,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
   logging("a copy of a store reads and writes", () =>
     Effect.gen(function* () {
       const { administer, url } = yield* aDatabase()
-      const database = yield* databaseAt(url)
+      const database = yield* openDatabaseSession(url)
       yield* database.write([{ sql: "create table copied (n int)", params: [] }])
       yield* endWriters(administer, "query ~ 'COMMIT'")
       yield* database.write([{ sql: "insert into copied values (1)", params: [] }])

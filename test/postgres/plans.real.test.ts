@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Array, Context, Effect, Layer } from "effect"
 import { SqlClient } from "effect/sql"
-import { connectionsOf, connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectionsOf, connectToServer } from "../../adapters/postgres/connections.ts"
 import { openPassiveStore } from "../../adapters/postgres/opening.ts"
 import { PLAN_RUN_MS_MAX } from "../../adapters/postgres/plans.ts"
 import { rightsOfBackend } from "../../adapters/postgres/tables.ts"
@@ -100,7 +100,7 @@ needing(withPostgres).describe("the plans of Sworm's own sessions", () => {
         const url = yield* startPooler((yield* aDatabase()).server)
         yield* Effect.forEach(["a", "b"], (yield* open(url)).live)
         // The first session of a node is the one that listens.
-        yield* (yield* connectionsTo([url])).listen!("channel")
+        yield* (yield* connectToServer([url])).listen!("channel")
         // Each open transaction holds another of the pooler's sessions.
         for (const administer of yield* Effect.replicateEffect(administrator(url), 4)) {
           yield* administer("begin")

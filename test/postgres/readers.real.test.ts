@@ -2,7 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { checkServer } from "../../adapters/postgres/checks.ts"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { needing } from "../support/needs.ts"
 import { administrator, logging } from "./databases.ts"
@@ -15,7 +15,7 @@ needing(withPostgres).describe("the check of a server", () => {
       const server = yield* startServer({ settings: ["wal_level=logical"] })
       const administer = yield* administrator(server.url)
       yield* administer("create role app login")
-      const { reads } = yield* connectionsTo([server.url.replace("postgres@", "app@")])
+      const { reads } = yield* connectToServer([server.url.replace("postgres@", "app@")])
       const checkWith = (readers: number) =>
         waitUntil(
           "they read",

@@ -7,7 +7,7 @@ import { join } from "node:path"
 import { Fenced, SnapshotStore } from "@sworm/sworm"
 import * as Postgres from "@sworm/sworm/postgres"
 import * as Sql from "@sworm/sworm/sql"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { openStore, warnAboutServer } from "../../adapters/postgres/opening.ts"
 import type { StoreClientOptions } from "../../adapters/postgres/Options.ts"
 import { waitUntil } from "../cluster/wait.ts"
@@ -20,7 +20,7 @@ import { startStandby } from "./standby.ts"
 
 const open = (urls: ReadonlyArray<string>, options: StoreClientOptions = {}) =>
   Effect.map(
-    openStore(connectionsTo(urls), { requestTimeout: "1 second", ...options }),
+    openStore(connectToServer(urls), { requestTimeout: "1 second", ...options }),
     (opened) => ({
       store: opened.store,
       check: warnAboutServer(opened),

@@ -6,7 +6,7 @@ import { SqlClient } from "effect/sql"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Postgres from "@sworm/sworm/postgres"
 import * as Setup from "@sworm/sworm/setup"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { openStore } from "../../adapters/postgres/opening.ts"
 import { fromClient } from "../../adapters/sql/client.ts"
 import { waitUntil } from "../cluster/wait.ts"
@@ -153,7 +153,7 @@ const cases = (): void => {
     Effect.gen(function* () {
       const { url } = yield* startServer()
       const locker = yield* administrator(url)
-      const { connections: { renewals } } = yield* openStore(connectionsTo([url]), PATIENT)
+      const { connections: { renewals } } = yield* openStore(connectToServer([url]), PATIENT)
       const run = (sql: string, limitMs: number) => renewals.run({ operation: "renew", sql, params: [], limitMs })
       const channels = Effect.orElseSucceed(run("select pg_listening_channels()", 20_000), () => [])
       const listens = waitUntil("it listens", Effect.map(channels, ({ length }) => length === 1))

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer } from "effect"
 import { SqlClient } from "effect/sql"
 import { connect, type Socket } from "node:net"
-import { connectionsOf, connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectionsOf, connectToServer } from "../../adapters/postgres/connections.ts"
 import { loginsByClient } from "../../adapters/postgres/sqlClient.ts"
 import { StorePool } from "../../adapters/postgres/StorePool.ts"
 import { serve } from "../cluster/proxy.ts"
@@ -50,14 +50,14 @@ needing(withPostgres).describe("without an answer from PostgreSQL", () => {
   it.live("a later login overtakes those that hang, and they are closed", () =>
     Effect.gen(function* () {
       const gate = yield* startGate(yield* aDatabase, (index) => index >= 3)
-      yield* (yield* connectionsTo([gate.url])).renewals.run(PID)
+      yield* (yield* connectToServer([gate.url])).renewals.run(PID)
       yield* gate.hasOpen(1)
     }))
 
   it.live("a slow login still succeeds, and the later ones are closed", () =>
     Effect.gen(function* () {
       const gate = yield* startGate(yield* aDatabase, () => false)
-      const asked = yield* Effect.forkScoped((yield* connectionsTo([gate.url])).renewals.run(PID))
+      const asked = yield* Effect.forkScoped((yield* connectToServer([gate.url])).renewals.run(PID))
       yield* waitUntil("logins overlap", () => gate.logins.length >= 3)
       gate.logins[0]!.admit()
       yield* Fiber.join(asked)
@@ -68,7 +68,7 @@ needing(withPostgres).describe("without an answer from PostgreSQL", () => {
     Effect.gen(function* () {
       const gate = yield* startGate(yield* aDatabase, () => false)
       yield* Effect.scoped(Effect.gen(function* () {
-        yield* Effect.forkScoped((yield* connectionsTo([gate.url])).renewals.run(PID))
+        yield* Effect.forkScoped((yield* connectToServer([gate.url])).renewals.run(PID))
         yield* waitUntil("logins overlap", () => gate.logins.length >= 2)
       }))
       yield* gate.hasOpen(0)

@@ -5,7 +5,7 @@
 import { Context, Effect, Exit, Layer, Option, Scope } from "effect"
 import * as Postgres from "@sworm/sworm/postgres"
 import * as WebSocketTransport from "@sworm/sworm/websocket"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { openStore } from "../../adapters/postgres/opening.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { startNode } from "../etcd/frozen.ts"
@@ -38,7 +38,7 @@ export const soak = ({ minutes, seed }: { readonly minutes: number; readonly see
   Effect.gen(function* () {
     const dice = diceOf(seed)
     const server = yield* startServer()
-    const { store } = yield* openStore(connectionsTo([server.url]), {})
+    const { store } = yield* openStore(connectToServer([server.url]), {})
     // the process writes only over a lower epoch
     yield* store.txn({ then: [{ put: KEY, value: pad(0) }] })
     const scope = yield* Effect.scope

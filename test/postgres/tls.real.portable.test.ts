@@ -5,7 +5,7 @@ import { createPrivateKey } from "node:crypto"
 import { chownSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type * as Postgres from "@sworm/sworm/postgres"
-import { connectionsTo } from "../../adapters/postgres/connections.ts"
+import { connectToServer } from "../../adapters/postgres/connections.ts"
 import { type Certificates, certificates, withOpenssl } from "../support/certificates.ts"
 import { needing } from "../support/needs.ts"
 import { administrator, fencedOn, logging, ownClient, sharedOn, storesOn, TOKEN } from "./databases.ts"
@@ -52,7 +52,7 @@ const likeLibpq: ReadonlyArray<readonly [who: string, query: string, outcome: st
 
 const outcomeOf = (url: string, ssl?: Postgres.PostgresSsl | boolean) =>
   Effect.scoped(Effect.flatMap(
-    connectionsTo([url], ssl),
+    connectToServer([url], ssl),
     ({ reads }) => reads.run({ operation: "look", sql: IS_ENCRYPTED, params: [], limitMs: 20_000 })
   )).pipe(Effect.match({
     onSuccess: ([row]) => String(row!["way"]),
@@ -137,7 +137,7 @@ needing(withPostgres, withOpenssl).describe("TLS to PostgreSQL", () => {
     "a file that can't be used fails at once, and what has no effect is logged",
     (logged) =>
       Effect.gen(function* () {
-        const open = (query: string) => connectionsTo([urlOf("postgres@127.0.0.1", query)])
+        const open = (query: string) => connectToServer([urlOf("postgres@127.0.0.1", query)])
         const failureOf = (query: string) => Effect.map(Effect.flip(open(query)), ({ message }) => message)
         assert.match(yield* failureOf("sslmode=verify-full&sslrootcert={missing.pem}"), /read sslrootcert.*missing.pem/)
         assert.include(yield* failureOf("sslmode=verify-ca&sslrootcert={ext}"), "not in the format PEM")

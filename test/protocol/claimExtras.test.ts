@@ -9,7 +9,7 @@ import {
   failuresFromStamps,
   type HandledFailures,
   mustRestartForLink,
-  nextAt,
+  nextFiringMs,
   NO_EXTRAS,
   recordHandledFailures,
   stampsOf,
@@ -394,7 +394,7 @@ describe("mustRestartForLink", () => {
   )
 })
 
-describe("nextAt", () => {
+describe("nextFiringMs", () => {
   const cases: ReadonlyArray<readonly [string, number, number, number, number]> = [
     ["before the first time", 1000, 100, 0, 1000],
     ["at the first time: one period later", 1000, 100, 1000, 1100],
@@ -407,7 +407,7 @@ describe("nextAt", () => {
   ]
   it.each(cases)(
     "%s",
-    (_, atMs, everyMs, nowMs, expected) => assert.strictEqual(nextAt(atMs, everyMs, nowMs), expected)
+    (_, atMs, everyMs, nowMs, expected) => assert.strictEqual(nextFiringMs(atMs, everyMs, nowMs), expected)
   )
 
   const millis = int(0, 2 ** 41)
@@ -415,7 +415,7 @@ describe("nextAt", () => {
     "is later than now, by one period at most, and a multiple of the period after the start",
     [millis, int(1, 1e9), millis],
     ([atMs, everyMs, nowMs]) => {
-      const next = nextAt(atMs, everyMs, nowMs)
+      const next = nextFiringMs(atMs, everyMs, nowMs)
       assert.isTrue(next > nowMs)
       assert.isTrue(next >= atMs)
       assert.isTrue(next === atMs || next <= nowMs + everyMs)
@@ -427,10 +427,10 @@ describe("nextAt", () => {
     "leaves no gap when it is called repeatedly",
     [millis, int(1, 1e6), int(0, 1e7)],
     ([atMs, everyMs, late]) => {
-      const first = nextAt(atMs, everyMs, atMs + late)
-      assert.strictEqual(nextAt(atMs, everyMs, first - 1), first)
-      assert.strictEqual(nextAt(first, everyMs, first), first + everyMs)
-      assert.strictEqual(nextAt(atMs, everyMs, first), first + everyMs)
+      const first = nextFiringMs(atMs, everyMs, atMs + late)
+      assert.strictEqual(nextFiringMs(atMs, everyMs, first - 1), first)
+      assert.strictEqual(nextFiringMs(first, everyMs, first), first + everyMs)
+      assert.strictEqual(nextFiringMs(atMs, everyMs, first), first + everyMs)
     }
   )
 })

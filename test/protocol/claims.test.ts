@@ -15,7 +15,7 @@ import {
   viewOf
 } from "../../src/protocol/rules/claims.ts"
 import { decide, type Decision, type LocalState } from "../../src/protocol/rules/decide.ts"
-import { lapseOf, nodeOf } from "../../src/protocol/rules/ids.ts"
+import { nodeOf, toLapseMarker } from "../../src/protocol/rules/ids.ts"
 import { adopted, claim, entry, held, int, list, modes, prepared, released, spec, tombstone } from "./support.ts"
 
 const idOf = ({ claim, section }: Held): string => `${claim.epoch}/${section}`
@@ -44,7 +44,7 @@ const decideIn = (situation: Situation): Decision | undefined => {
     isGone: (section) => gone.includes(section),
     isHome: () => home,
     running,
-    preparedFrom: from,
+    handoffSourceSection: from,
     isRenewed: () => renewed
   })
 }
@@ -200,11 +200,11 @@ describe("viewOf", () => {
   })
 
   it("hides lapsed registrations like ended ones, says which have only lapsed, and prefers an end", () => {
-    const lapse = tombstone(4, [lapseOf(r1), r2])
+    const lapse = tombstone(4, [toLapseMarker(r1), r2])
     const of = view({ "1/a": entry(claim(3, [r1, r2])), "1/b": entry(undefined, lapse) })
     assert.deepStrictEqual(sections(of), [])
     assert.deepStrictEqual([[...of.tombed].sort(), of.lapsed], [[r1, r2], [r1]])
-    assert.deepStrictEqual(asTombstoneEntries(of, [r1, r2]), [lapseOf(r1), r2])
+    assert.deepStrictEqual(asTombstoneEntries(of, [r1, r2]), [toLapseMarker(r1), r2])
     const both = view({ "1/b": entry(undefined, lapse), "1/c": entry(undefined, tombstone(2, [r1])) })
     assert.deepStrictEqual([[...both.tombed].sort(), both.lapsed], [[r1, r2], []])
   })
@@ -313,20 +313,20 @@ describe("decide R3: covered", () => {
     })),
     {
       name: "keeps a copy that has lapsed elsewhere and was renewed here: it continues under another registration",
-      entries: { [self]: entry(claim(1, [r1, r2])), "1/b": entry(undefined, tombstone(2, [lapseOf(r1), r2])) },
+      entries: { [self]: entry(claim(1, [r1, r2])), "1/b": entry(undefined, tombstone(2, [toLapseMarker(r1), r2])) },
       running: "live",
       renewed: true,
       decision: { _tag: "Reregister", epoch: 3 }
     },
     {
       name: "stops a lapsed copy that nobody has renewed here",
-      entries: { [self]: entry(claim(1, [r1])), "1/b": entry(undefined, tombstone(2, [lapseOf(r1)])) },
+      entries: { [self]: entry(claim(1, [r1])), "1/b": entry(undefined, tombstone(2, [toLapseMarker(r1)])) },
       running: "live",
       decision: { _tag: "Stop" }
     },
     {
       name: "stops a copy that was renewed here and unregistered elsewhere",
-      entries: { [self]: entry(claim(1, [r1])), "1/b": entry(undefined, tombstone(2, [lapseOf(r1), r1])) },
+      entries: { [self]: entry(claim(1, [r1])), "1/b": entry(undefined, tombstone(2, [toLapseMarker(r1), r1])) },
       running: "live",
       renewed: true,
       decision: { _tag: "Stop" }
@@ -578,7 +578,7 @@ describe("decide R4: the top claim's holder is gone", () => {
         isGone: (section) => section === "1/a",
         isHome: () => assert.fail("placement is not asked"),
         running,
-        preparedFrom: undefined
+        handoffSourceSection: undefined
       })
       assert.strictEqual(decision?._tag, "Renew")
     }
@@ -1243,7 +1243,7 @@ const standingIn = (world: World): LocalState => ({
   isGone: (section) => world.gone.has(section),
   isHome: () => world.home,
   running: world.running,
-  preparedFrom: world.from
+  handoffSourceSection: world.from
 })
 
 const decideWorld = (world: World): Decision | undefined =>
@@ -1471,7 +1471,7 @@ describe("decide, for any knowledge", () => {
           isGone: away,
           isHome: () => acting === home,
           running: running.get(acting)!,
-          preparedFrom: undefined
+          handoffSourceSection: undefined
         })
         if (decision === undefined) {
           if (step >= schedule.length) quiet++

@@ -205,7 +205,7 @@ describe("a replica with cold storage", () => {
     assert.strictEqual(copy.version(sections[0]!), 0)
     // one that is read for a change in between is told, too
     assert.isDefined(copy.thaw("Things", names[3000]!))
-    for (let told = 1000; copy.discardMore(); told += 1000) assert.lengthOf(dropped, told + 1000)
+    for (let told = 1000; copy.runCleanupBatch(); told += 1000) assert.lengthOf(dropped, told + 1000)
     assert.deepStrictEqual([...dropped].sort(), keys)
     assert.strictEqual(copy.coldSize, 0)
 
@@ -217,7 +217,7 @@ describe("a replica with cold storage", () => {
     copy.exhume(sections[0]!)
     for (const delta of deltas) assert.isTrue(copy.apply(delta))
     assert.deepStrictEqual([...dropped].sort(), keys)
-    assert.isFalse(copy.discardMore())
+    assert.isFalse(copy.runCleanupBatch())
     assert.strictEqual(copy.sizeOf(sections[0]!).keys, names.length)
   })
 })

@@ -13,7 +13,7 @@ import {
   hasEndedByForce,
   type NameWrite
 } from "../../src/protocol/rules/durableNames.ts"
-import { lapseOf } from "../../src/protocol/rules/ids.ts"
+import { toLapseMarker } from "../../src/protocol/rules/ids.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { BadFrame } from "../../src/protocol/wire/reading.ts"
 
@@ -92,10 +92,10 @@ describe("a write of a durable name", () => {
       6
     ],
     ["the end of another registration", [running(A, 5, "1")], ending(B, 4, "0"), "written", 5],
-    ["its expiry", [running(A, 5, "1")], ending(A, 5, lapseOf("1")), "written", undefined],
-    ["its expiry after a failover", [running(B, 6, "1")], ending(A, 5, lapseOf("1")), "written", 6],
-    ["its expiry and its end", [running(B, 6, "1")], ending(A, 5, lapseOf("1"), "1"), "written", undefined],
-    ["a failover after its expiry", [ending(A, 5, lapseOf("1"))], running(B, 6, "1"), "ended", undefined],
+    ["its expiry", [running(A, 5, "1")], ending(A, 5, toLapseMarker("1")), "written", undefined],
+    ["its expiry after a failover", [running(B, 6, "1")], ending(A, 5, toLapseMarker("1")), "written", 6],
+    ["its expiry and its end", [running(B, 6, "1")], ending(A, 5, toLapseMarker("1"), "1"), "written", undefined],
+    ["a failover after its expiry", [ending(A, 5, toLapseMarker("1"))], running(B, 6, "1"), "ended", undefined],
     ["its end by a node with an older view", [running(A, 5, "1")], ending(B, 3, "1"), "written", undefined]
   ])("%s", (_, before, write, outcome, epoch) => {
     const [record, became] = applyWrite(before.length === 0 ? undefined : after(...before), write)

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { compareClaims, type NameEntry, viewOf } from "../../src/protocol/rules/claims.ts"
 import { decide, type Decision, type LocalState } from "../../src/protocol/rules/decide.ts"
-import { continuationOf, lapseOf } from "../../src/protocol/rules/ids.ts"
+import { continuationOf, toLapseMarker } from "../../src/protocol/rules/ids.ts"
 import { adopted, claim, entry, held, prepared, released, tombstone } from "./support.ts"
 
 const [r1, r2] = ["1/1/a", "1/1/b"] as const
@@ -33,7 +33,7 @@ describe("[T4] the kinds of decisions", () => {
       entry(released(epoch, [r1])),
       entry(released(epoch, [r1], self)),
       entry(undefined, tombstone(epoch, [r1])),
-      entry(undefined, tombstone(epoch, [lapseOf(r1)])),
+      entry(undefined, tombstone(epoch, [toLapseMarker(r1)])),
       entry(undefined, tombstone(epoch, [continuationOf(r1, 1)])),
       entry(undefined, tombstone(epoch, [r2]))
     ])
@@ -51,7 +51,7 @@ describe("[T4] the kinds of decisions", () => {
             isGone: (section) => gone && section === other,
             isHome: () => home,
             running,
-            preparedFrom: running === "prepared" ? other : undefined,
+            handoffSourceSection: running === "prepared" ? other : undefined,
             isRenewed: () => running === "live"
           })
           if (decision !== undefined) taken.set(decision._tag, (taken.get(decision._tag) ?? 0) + 1)

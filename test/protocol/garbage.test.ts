@@ -2,7 +2,12 @@
 // sections.
 import { assert, describe, it } from "@effect/vitest"
 import { type Claim, type NameEntry, type Tombstone, viewOf } from "../../src/protocol/rules/claims.ts"
-import { covers, type DeadSections, isTombstoneUnneeded, leftoverOf } from "../../src/protocol/rules/garbage.ts"
+import {
+  covers,
+  type DeadSections,
+  isTombstoneUnneeded,
+  neededPartOfDeadEntry
+} from "../../src/protocol/rules/garbage.ts"
 import type { SectionId } from "../../src/protocol/rules/ids.ts"
 import { Replica } from "../../src/protocol/rules/replica.ts"
 
@@ -85,7 +90,7 @@ describe("what is left of a dead section", () => {
   ]
   const leftOf = (mine: NameEntry, others: Told, discharged = false) => {
     const all: Told = [[dead, mine], ...others]
-    return leftoverOf(all, viewOf(all), dead, mine, graveyard(discharged))._tag
+    return neededPartOfDeadEntry(all, viewOf(all), dead, mine, graveyard(discharged))._tag
   }
   it.each(cases)("%s", (_, mine, others, expected) => assert.strictEqual(leftOf(mine, others), expected))
 

@@ -1,7 +1,7 @@
 // Claims and changes that a malicious peer could send to keep nodes busy.
 import { assert, describe, it } from "@effect/vitest"
 import type { Timer } from "../../src/protocol/rules/claims.ts"
-import { nextAt, SHORTEST_PERIOD_MS } from "../../src/protocol/rules/claimExtras.ts"
+import { nextFiringMs, SHORTEST_PERIOD_MS } from "../../src/protocol/rules/claimExtras.ts"
 import { changeFormat, decodeClaim, encodeClaim } from "../../src/protocol/wire/wire.ts"
 import { claim } from "./support.ts"
 
@@ -42,9 +42,9 @@ describe("a timer from a peer", () => {
   it("never fires twice at once, whatever its period and however late it is", () => {
     const now = 1_800_000_000_000
     for (const everyMs of [1e-9, 1e-7, 1e-4, 1, SHORTEST_PERIOD_MS]) {
-      for (const atMs of [0, 0.3, 5, now - 1, now]) assert.isAbove(nextAt(atMs, everyMs, now), now)
+      for (const atMs of [0, 0.3, 5, now - 1, now]) assert.isAbove(nextFiringMs(atMs, everyMs, now), now)
     }
-    for (const atMs of [0, now]) assert.strictEqual(nextAt(atMs, Infinity, now), Infinity, "not again")
-    assert.strictEqual(nextAt(Infinity, 1000, now), Infinity, "never")
+    for (const atMs of [0, now]) assert.strictEqual(nextFiringMs(atMs, Infinity, now), Infinity, "not again")
+    assert.strictEqual(nextFiringMs(Infinity, 1000, now), Infinity, "never")
   })
 })

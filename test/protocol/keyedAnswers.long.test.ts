@@ -12,7 +12,7 @@ import {
   diffOf,
   pack,
   packWithReferences,
-  referencesIn,
+  responseBlockReferences,
   StateWithAnswers,
   unpack,
   withBlocksInlined
@@ -143,7 +143,10 @@ describe("a packed state with answers", () => {
     const referring = packWithReferences(packed, [1, 2])
     assert.isBelow(referring.byteLength, packed.byteLength - answers.bytes + 10_000)
     assert.deepStrictEqual(unpack(referring).state, before)
-    assert.deepStrictEqual([referencesIn(referring), referencesIn(bytesOf(packed))], [[1, 2], undefined])
+    assert.deepStrictEqual([responseBlockReferences(referring), responseBlockReferences(bytesOf(packed))], [
+      [1, 2],
+      undefined
+    ])
     assert.deepStrictEqual(withBlocksInlined(referring, packed.blocks.map(({ bytes }) => bytes)), bytesOf(packed))
   })
 })

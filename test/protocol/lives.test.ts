@@ -7,8 +7,15 @@ import {
   END_RETENTION_MS,
   type NameWrite
 } from "../../src/protocol/rules/durableNames.ts"
-import { areEnded } from "../../src/protocol/rules/lives.ts"
-import { endedRow, firstRow, hasEndOf, isErasedBy, isTombed, NO_HEAD } from "../../src/protocol/rules/rows.ts"
+import { haveRegistrationsEnded } from "../../src/protocol/rules/lives.ts"
+import {
+  endedRow,
+  firstRow,
+  headShowsEnded,
+  isRowDeletedByTombstones,
+  isRowErasedByDeletion,
+  NO_HEAD
+} from "../../src/protocol/rules/rows.ts"
 
 const idsOf = (text: string): ReadonlyArray<string> => text === "" ? [] : text.split(" ")
 
@@ -32,7 +39,8 @@ it.each([
   ["a", "a #5", true]
 ])(
   "%j has ended after %j: %s",
-  (registrations, ended, expected) => assert.strictEqual(areEnded(idsOf(registrations), idsOf(ended)), expected)
+  (registrations, ended, expected) =>
+    assert.strictEqual(haveRegistrationsEnded(idsOf(registrations), idsOf(ended)), expected)
 )
 
 it.each<[string, Array<string>, string, Array<string>]>([
@@ -95,18 +103,19 @@ describe("the row of a life", () => {
   const row = firstRow(NO_HEAD, undefined, claimOf("b #7@7"), stamp)
 
   it("shows the end of earlier lives only, also once it has ended itself", () => {
-    const ends = (head: typeof NO_HEAD) => ["a #5", "b #7", "b #6", "c #9"].map((ids) => hasEndOf(head, idsOf(ids)))
+    const ends = (head: typeof NO_HEAD) =>
+      ["a #5", "b #7", "b #6", "c #9"].map((ids) => headShowsEnded(head, idsOf(ids)))
     assert.deepStrictEqual(ends(row.head), [true, false, false, false])
     assert.deepStrictEqual(ends(endedRow(row.head, claimOf("b #7@7"), stamp).head), [true, true, true, false])
   })
 
   it("is erased by its own end or a later one, and by no epoch", () => {
-    assert.deepStrictEqual(["b #7@1", "a #5@90", "a@90"].map((end) => isErasedBy(row, claimOf(end))), [
+    assert.deepStrictEqual(["b #7@1", "a #5@90", "a@90"].map((end) => isRowErasedByDeletion(row, claimOf(end))), [
       true,
       false,
       false
     ])
-    assert.isTrue(isErasedBy(row, claimOf("c #9@9")))
-    assert.isFalse(isTombed(row, { endedEpoch: 90, endReason: "Ended", tombed: idsOf("a #5") }))
+    assert.isTrue(isRowErasedByDeletion(row, claimOf("c #9@9")))
+    assert.isFalse(isRowDeletedByTombstones(row, { endedEpoch: 90, endReason: "Ended", tombed: idsOf("a #5") }))
   })
 })

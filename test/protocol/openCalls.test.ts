@@ -27,7 +27,7 @@ it.each(Array.from({ length: 20 }, (_, seed) => seed + 1))(
       const watermark = pending.openCallsTo(name, pending.floor())
       frames.push(() => {
         const table = tables.get(name)!
-        if (watermark !== undefined) table.settleExcept(CALLER, name, watermark, DEADLINE_MS)
+        if (watermark !== undefined) table.setProcessWatermark(CALLER, name, watermark, DEADLINE_MS)
         const known = table.receive(CALLER, seq, name, DEADLINE_MS)
         if (known?._tag === "Settled") return assert.isFalse(open.has(seq), `${seq} is dropped`)
         if (known === undefined) {

@@ -142,7 +142,7 @@ const hearing = (mine: Claim | undefined) => {
         isGone: () => false,
         isHome: () => true,
         running,
-        preparedFrom: undefined
+        handoffSourceSection: undefined
       })
   }
 }

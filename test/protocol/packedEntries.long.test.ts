@@ -180,7 +180,7 @@ describe("entries as bytes", () => {
       const [whole, stepped] = [taking(), taking()]
       whole.apply(message.deltas[0]!)
       let steps = 0
-      while (stepped.applySome(message.deltas[0]!, seed) === "some") steps++
+      while (stepped.applyDeltaUpToLimit(message.deltas[0]!, seed) === "some") steps++
       assert.isAbove(steps, 10, `seed ${seed}`)
       assert.strictEqual(stepped.stored(), whole.stored(), `seed ${seed}`)
       assert.deepStrictEqual(sent(stepped), sent(whole), `seed ${seed}`)

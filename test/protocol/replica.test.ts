@@ -267,7 +267,7 @@ describe("Replica", () => {
     pull(b!, a!)
     for (const { replica } of [a!, b!]) {
       const left = [replica.sizeOf("1/a").erased]
-      while (replica.discardMore()) left.push(replica.sizeOf("1/a").erased)
+      while (replica.runCleanupBatch()) left.push(replica.sizeOf("1/a").erased)
       assert.deepStrictEqual(left, [2499, 1499, 499])
       assert.deepStrictEqual(replica.sizeOf("1/a"), { keys: 1, erased: 1 })
       assert.strictEqual(replica.get("1/a", "key 3000"), 2)

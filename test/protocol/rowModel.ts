@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import * as Rows from "../../src/protocol/rules/rows.ts"
 import { MemoryRows } from "../../src/model/rows/memoryRows.ts"
 
-export type Rules = Pick<typeof Rows, "endedRow" | "isErasedBy" | "preconditionOf" | "verdictOn">
+export type Rules = Pick<typeof Rows, "endedRow" | "isRowErasedByDeletion" | "preconditionOf" | "verdictOn">
 
 export const rowOf = (head: Partial<Rows.RowHead>, more: Partial<Rows.ProcessRow> = {}): Rows.ProcessRow => ({
   ...{ epoch: 3, seq: 1, holder: "5/a", after: [], takenMs: 9, continuity: 4, isComplete: true, type: "T" },
@@ -87,7 +87,7 @@ const afterRead = (rules: Rules, copy: Copy, row: Rows.ProcessRow | undefined): 
     head: row?.head ?? Rows.NO_HEAD,
     over: rules.preconditionOf(row, copy.over)
   }
-  if (copy.change === "unregister") return rules.isErasedBy(row, facts) ? again : undefined
+  if (copy.change === "unregister") return rules.isRowErasedByDeletion(row, facts) ? again : undefined
   switch (rules.verdictOn(row, facts)) {
     case "replace":
       return again
@@ -151,7 +151,7 @@ function* stepsOfCopy(rules: Rules, s: State, at: number): Steps {
     ...sent,
     head,
     included: [Rows.commitOf(head)],
-    over: Rows.preconditionAfter(head),
+    over: Rows.preconditionForNextCommit(head),
     change: undefined
   }
   yield step("commits", settled, { ...after, acknowledged: [...s.acknowledged, [registration, change]] })

@@ -73,8 +73,8 @@ describe("tombstones", () => {
     ["without a registration", false, live, [], 9],
     ["at the epoch of an earlier release", true, earlier, ["q"], 3]
   ])("%s apply to a row: %s", (_, expected, row, tombed, endedEpoch) => {
-    assert.strictEqual(Rows.isTombed(row, { tombed, endedEpoch, endReason: "Unregistered" }), expected)
-    assert.isFalse(Rows.isTombed(row, { tombed, endedEpoch, endReason: "GivenUp" }))
+    assert.strictEqual(Rows.isRowDeletedByTombstones(row, { tombed, endedEpoch, endReason: "Unregistered" }), expected)
+    assert.isFalse(Rows.isRowDeletedByTombstones(row, { tombed, endedEpoch, endReason: "GivenUp" }))
   })
 })
 
@@ -91,7 +91,8 @@ describe("an end", () => {
     ["its own row while items are left", true, { ...ended, head: { ...ended.head, garbage: ["k"] } }, ["q"], 1]
   ])(
     "replaces %s: %s",
-    (_, is, row, registrations, epoch) => assert.strictEqual(Rows.isErasedBy(row, { registrations, epoch }), is)
+    (_, is, row, registrations, epoch) =>
+      assert.strictEqual(Rows.isRowErasedByDeletion(row, { registrations, epoch }), is)
   )
 
   it("leaves no data, and the last eight registrations", () => {
@@ -179,7 +180,7 @@ describe("in all histories of two copies", () => {
     ["a refused copy keeps its image", "lost", {
       verdictOn: (row, copy) => Rows.verdictOn(row, { ...copy, resolution: "replace" })
     }],
-    ["an end replaces any row", "lost", { isErasedBy: () => true }],
+    ["an end replaces any row", "lost", { isRowErasedByDeletion: () => true }],
     ["an end lists no registration", "back after its end", {
       endedRow: (...all) => ({ ...Rows.endedRow(...all), head: ended.head })
     }],

@@ -89,7 +89,7 @@ describe("a sender", () => {
     ["one to another name", send(5, { name: "cy" }), true],
     ["one to another sworm", send(5, { sworm: "Other" }), true]
   ])("is done with a send, or not, while %s is pending", (_, pending, isDone) => {
-    assert.strictEqual(Rules.isDoneWith(ledgerOf(pending), BO, { series: "one", number: 5 }), isDone)
+    assert.strictEqual(Rules.hasFinishedSendsUpToNumber(ledgerOf(pending), BO, { series: "one", number: 5 }), isDone)
   })
 })
 
@@ -117,7 +117,7 @@ describe("a receiver", () => {
 
   it("ends a ticket when a record is forgotten that is older, and has got a send since", () => {
     const before = handled(EMPTY_LEDGER, 1)
-    const proof = { continuity: 1, ticket: Rules.ticketOf(before) }
+    const proof = { continuity: 1, ticket: Rules.issueSenderTicket(before) }
     assert.isTrue(Rules.isNew(Rules.withoutRecords(before, () => true), 1, 1, proof))
     assert.isFalse(Rules.isNew(Rules.withoutRecords(handled(before, 2), () => true), 1, 2, proof))
   })
@@ -159,7 +159,7 @@ const history = (seed: number): Record<"doubted" | "forgotten" | "handled", numb
     const record = Rules.recordOf(receiver, sender.series, "bo")
     if (record === undefined && !Rules.isNew(receiver, 1, number, proof)) {
       counts.doubted++
-      sender.proof = { continuity: 1, ticket: Rules.ticketOf(receiver) }
+      sender.proof = { continuity: 1, ticket: Rules.issueSenderTicket(receiver) }
       return
     }
     if (number > (record?.number ?? -1)) {
@@ -187,7 +187,10 @@ const history = (seed: number): Record<"doubted" | "forgotten" | "handled", numb
     else if (chance < 0.8 && network.length > 0) receive(...pick(network)!)
     else {
       const before = receiver
-      receiver = Rules.withoutRecords(receiver, (one) => one.series === series && Rules.isDoneWith(ledger, BO, one))
+      receiver = Rules.withoutRecords(
+        receiver,
+        (one) => one.series === series && Rules.hasFinishedSendsUpToNumber(ledger, BO, one)
+      )
       if (receiver !== before) counts.forgotten++
     }
   }
@@ -211,7 +214,12 @@ describe("the first ledger of a process", () => {
     const isNew = (sentMs: number, ticket?: number): boolean =>
       Rules.isNew(ledger, 1, Rules.nextNumber(0, sentMs), { continuity: 1, ticket })
     assert.deepStrictEqual(
-      [isNew(1500), isNew(1500, Rules.ticketOf(erased)), isNew(1500, Rules.ticketOf(ledger)), isNew(2001)],
+      [
+        isNew(1500),
+        isNew(1500, Rules.issueSenderTicket(erased)),
+        isNew(1500, Rules.issueSenderTicket(ledger)),
+        isNew(2001)
+      ],
       [false, false, true, true]
     )
   })

@@ -13,8 +13,8 @@ import {
   mergedStatesOverRow,
   type Snapshot,
   SnapshotTable,
-  storedFirst,
-  withMergedStates
+  withMergedStates,
+  withStoredSnapshotFirst
 } from "../../src/protocol/rules/snapshots.ts"
 
 const A: SectionId = "1/a"
@@ -113,10 +113,10 @@ describe("the lineages among snapshots", () => {
     const outdated = snapshot({ holder: B, epoch: 5, after: withMergedStates([], [gone(A, 1, 1)]) })
     const next = snapshot({ holder: "1/c", epoch: 2, after: withMergedStates([], [gone(A, 1, 2)]) })
     for (const one of [stored, snapshot({ seq: 3 }), next]) {
-      assert.deepStrictEqual(storedFirst([outdated, one], stored), [one, outdated])
+      assert.deepStrictEqual(withStoredSnapshotFirst([outdated, one], stored), [one, outdated])
     }
     for (const other of [undefined, { ...stored, isComplete: false }]) {
-      assert.deepStrictEqual(storedFirst([outdated, stored], other), [outdated, stored])
+      assert.deepStrictEqual(withStoredSnapshotFirst([outdated, stored], other), [outdated, stored])
     }
   })
 

@@ -2,7 +2,7 @@
 // invariants of a section.
 import { assert, describe, it } from "@effect/vitest"
 import type { Claim, NameEntry } from "../../src/protocol/rules/claims.ts"
-import { outputOf, type Transition, transition } from "../../src/protocol/rules/transitions.ts"
+import { processActionAfterTransition, type Transition, transition } from "../../src/protocol/rules/transitions.ts"
 import { seededRandom } from "../../src/protocol/rules/random.ts"
 import { adopted, claim, entry, prepared, released, tombstone } from "./support.ts"
 
@@ -149,7 +149,7 @@ describe("a random history of a name", () => {
           assert.isTrue(after.tombstone?.registrations.includes(ended), where)
         }
         if (event._tag === "Change") assert.deepStrictEqual({ ...now, groups: [] }, { ...before, groups: [] }, where)
-        if (outputOf(event) !== undefined) assert.include(["live", "adopted"], now?.mode, where)
+        if (processActionAfterTransition(event) !== undefined) assert.include(["live", "adopted"], now?.mode, where)
         if (now?.successor !== undefined) assert.strictEqual(now.mode, "released", where)
         mine = after
       }

@@ -15,8 +15,8 @@ const decideAt = (
     isGone: (section) => (standing.gone ?? []).includes(section),
     isHome: standing.isHome ?? (() => false),
     running: standing.running ?? "no",
-    preparedFrom: standing.preparedFrom,
-    preparedAbove: standing.preparedAbove
+    handoffSourceSection: standing.handoffSourceSection,
+    handoffSourceEpoch: standing.handoffSourceEpoch
   })
 
 const s = "1/s"
@@ -36,7 +36,7 @@ describe("a prepared copy that has the only state", () => {
     const anew = claim(3, [r1], { continuity: 5000 }) // the prepared one: 1000
     const decision = decideAt(t, { [s]: entry(anew), [t]: entry(prepared(2, [r1])) }, {
       running: "prepared",
-      preparedFrom: s
+      handoffSourceSection: s
     })
     assert.notStrictEqual(decision?._tag, "Close")
   })
@@ -44,7 +44,7 @@ describe("a prepared copy that has the only state", () => {
     const anew = claim(3, [r1], { continuity: 5000 })
     const decision = decideAt(t, { [u]: entry(anew), [t]: entry(prepared(2, [r1])) }, {
       running: "prepared",
-      preparedFrom: s
+      handoffSourceSection: s
     })
     assert.notStrictEqual(decision?._tag, "Close")
   })
@@ -53,7 +53,7 @@ describe("a prepared copy that has the only state", () => {
     // if the claim were erased, a target that missed the commit would never learn of the release, and stay prepared for
     // ever
     assert.strictEqual(
-      decideAt(t, { [t]: entry(prepared(2, [r1])) }, { running: "prepared", preparedFrom: s }),
+      decideAt(t, { [t]: entry(prepared(2, [r1])) }, { running: "prepared", handoffSourceSection: s }),
       undefined
     )
     assert.notStrictEqual(decision?._tag, "Erase")
@@ -75,7 +75,7 @@ describe("a prepared copy that has the only state", () => {
 })
 
 describe("a prepared copy whose offer was taken back", () => {
-  const late = { running: "prepared", preparedFrom: s } as const
+  const late = { running: "prepared", handoffSourceSection: s } as const
 
   it("closes also when the node that got the process instead is gone, since all would wait for it otherwise", () => {
     const entries = { [s]: entry(released(3, [r1], u)), [t]: entry(prepared(2, [r1])), [u]: entry(prepared(4, [r1])) }
@@ -88,14 +88,14 @@ describe("a prepared copy whose offer was taken back", () => {
 
   it("closes also when the source has not risen above it, and its own claim is first", () => {
     const entries = { [s]: entry(released(1, [r1], u)), [t]: entry(prepared(2, [r1])), [u]: entry(prepared(2, [r1])) }
-    assert.strictEqual(decideAt(t, entries, { ...late, gone: [u], preparedAbove: 1 })?._tag, "Close")
+    assert.strictEqual(decideAt(t, entries, { ...late, gone: [u], handoffSourceEpoch: 1 })?._tag, "Close")
     const closed = { ...entries, [t]: entry(released(2, [r1])) }
     assert.strictEqual(decideAt(s, closed, { gone: [u], isHome: () => true })?._tag, "TakeOver")
   })
 
   it("waits while the known claim of the source is older than the offer", () => {
     const entries = { [s]: entry(released(1, [r1], u)), [t]: entry(prepared(4, [r1])) }
-    assert.strictEqual(decideAt(t, entries, { ...late, preparedAbove: 3 }), undefined)
+    assert.strictEqual(decideAt(t, entries, { ...late, handoffSourceEpoch: 3 }), undefined)
   })
 
   it("closes for a newer process that has continued from the source's stored state", () => {

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { NameStore, SnapshotStore } from "@sworm/sworm"
 import * as Sql from "@sworm/sworm/sql"
-import { databaseAt, withoutPassword } from "../../adapters/cli/postgres.ts"
+import { openDatabaseSession, withoutPassword } from "../../adapters/cli/postgres.ts"
 import { type CopyOptions, type CopyProgress, copyStore } from "../../adapters/sql/copy/copy.ts"
 import { openSqlite } from "../../adapters/sql/sqlite.ts"
 import { needing } from "../support/needs.ts"
@@ -82,7 +82,7 @@ const contentOf = (stores: Stores) =>
 
 const copy = (file: string, url: string, options: Partial<CopyOptions> = {}) =>
   Effect.scoped(Effect.flatMap(
-    databaseAt(url),
+    openDatabaseSession(url),
     (database) =>
       copyStore({ file, database, fromPrefix: "sworm_", prefix: "sworm_", onProgress: () => Effect.void, ...options })
   ))
@@ -95,7 +95,7 @@ const inSqlite = (file: string, sql: string) =>
     Effect.asVoid(Effect.scoped(Effect.flatMap(openSqlite(file), ({ write }) => write([{ sql, params: [] }]))))
   )
 const inPostgres = (url: string, sql: string) =>
-  Effect.orDie(Effect.scoped(Effect.flatMap(databaseAt(url), ({ read }) => read({ sql, params: [] }))))
+  Effect.orDie(Effect.scoped(Effect.flatMap(openDatabaseSession(url), ({ read }) => read({ sql, params: [] }))))
 
 /** Runs an effect after the first batch of a step. */
 const onceAt = (step: CopyProgress["step"], effect: Effect.Effect<unknown>): Partial<CopyOptions> => {

@@ -137,7 +137,7 @@ needing(withPostgres).describe("the costs of the stores in PostgreSQL", () => {
       yield* fill(1, 25_000)
       yield* Effect.forEach(LONG_TRANSACTION, administer)
       assert.isBelow(yield* entriesOf(names.forget(1e9)), 2 * 25_000)
-      assert.isBelow(yield* entriesOf(target.deleteAfter(target.tables[1]!, undefined)), 3 * 50_000)
+      assert.isBelow(yield* entriesOf(target.deleteFollowingRows(target.tables[1]!, undefined)), 3 * 50_000)
       const left = sql`select 1 from sworm_keys union select 1 from sworm_names where ended is not null`
       assert.isEmpty(yield* left)
     }))

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { HttpClientRequest, HttpServerRequest } from "effect/http"
 import { CurrentFilters, type RequestFilter } from "../../adapters/web/guard.ts"
-import { parseOrigins, trustOf } from "../../adapters/web/origins.ts"
+import { classifyPageTrust, parseOrigins } from "../../adapters/web/origins.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { asking, startFeeds } from "./routes.ts"
 
@@ -33,7 +33,7 @@ it("An entry admits the origins that it means, and none that look alike", () => 
 })
 
 it("A page is the server's own if its host is that of the request", () => {
-  const trust = (origin: string, host: string) => trustOf({ origin, host }, parseOrigins([]))
+  const trust = (origin: string, host: string) => classifyPageTrust({ origin, host }, parseOrigins([]))
   assert.strictEqual(trust("https://chat.example", "Chat.example:443"), "own")
   assert.strictEqual(trust("https://chat.example:8443", "chat.example"), "refused")
   assert.strictEqual(trust("null", "null"), "refused")

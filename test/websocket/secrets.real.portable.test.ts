@@ -11,7 +11,7 @@ import { callWithoutFail } from "../released/calls.ts"
 import { latest, releases, unpack } from "../released/version.ts"
 import { dialRaw, greet, helloOf, proofOf } from "./raw.ts"
 import { isProof } from "../../adapters/websocket/handshake.ts"
-import { findSharedSecret, proveEach, secretsOf } from "../../adapters/websocket/secrets.ts"
+import { findSharedSecret, proofsForSecrets, secretsOf } from "../../adapters/websocket/secrets.ts"
 import { open } from "./support.ts"
 
 type Secrets = ReadonlyArray<string>
@@ -63,7 +63,7 @@ describe("a node with several secrets", () => {
   it("uses the first that the other node has, too", () => {
     const [dialler, acceptor] = [helloOf({ id: "dialler" }), helloOf({ id: "acceptor" })]
     const chosen = (mine: Secrets, theirs: Secrets) =>
-      findSharedSecret(mine, proveEach(theirs, dialler, acceptor), dialler, acceptor)
+      findSharedSecret(mine, proofsForSecrets(theirs, dialler, acceptor), dialler, acceptor)
     assert.strictEqual(chosen(["new", "old"], ["new", "old"]), "new")
     assert.strictEqual(chosen(["new", "old"], ["old"]), "old")
     assert.isUndefined(chosen(["new", "old"], ["older"]))
@@ -74,8 +74,11 @@ describe("a node with several secrets", () => {
     const secrets = secretsOf(["new\n", "old\n"]) as Secrets
     assert.deepStrictEqual(secrets, ["new", "new\n", "old", "old\n"])
     // 0.1.0 reads the first proof alone, and has the secret that was there first
-    assert.isTrue(isProof(proveEach(secrets, dialler, acceptor)[0], "old\n", "acceptor", dialler, acceptor))
-    assert.strictEqual(findSharedSecret(secrets, proveEach(["old\n"], dialler, acceptor), dialler, acceptor), "old\n")
+    assert.isTrue(isProof(proofsForSecrets(secrets, dialler, acceptor)[0], "old\n", "acceptor", dialler, acceptor))
+    assert.strictEqual(
+      findSharedSecret(secrets, proofsForSecrets(["old\n"], dialler, acceptor), dialler, acceptor),
+      "old\n"
+    )
     // a proof for each has to fit into a greeting, and a signature into a datagram
     const many = Array.from({ length: 8 }, (_, at) => `${at}\n`)
     assert.deepStrictEqual(secretsOf(many), many)

@@ -43,7 +43,7 @@ export class Store {
   readonly leases = new Map<string, StoredLease>()
   readonly #currentKeys = new Map<string, StoredKey>()
   #changes: Array<KeyChange> = []
-  /** The keys and values as of the last compaction, from which `#keysAt` rebuilds later revisions. */
+  /** The keys and values as of the last compaction, from which `#keysAtRevision` rebuilds later revisions. */
   #keysAtCompaction = new Map<string, StoredKey>()
   #revision = 1
   #compactedRevision = 0
@@ -64,7 +64,7 @@ export class Store {
 
   /** Returns the keys of a range in order. The revision must exist, and must not be compacted. */
   range(keyRange: KeyRange, revision = this.#revision): Array<StoredKey> {
-    const keys = revision === this.#revision ? this.#currentKeys : this.#keysAt(revision)
+    const keys = revision === this.#revision ? this.#currentKeys : this.#keysAtRevision(revision)
     const matches = keyRange.to === undefined
       ? [keys.get(keyRange.from)].filter((entry) => entry !== undefined)
       : [...keys.values()].filter(({ key }) => isInRange(keyRange, key))
@@ -109,12 +109,12 @@ export class Store {
   }
 
   compact(revision: number): void {
-    this.#keysAtCompaction = this.#keysAt(revision)
+    this.#keysAtCompaction = this.#keysAtRevision(revision)
     this.#compactedRevision = revision
     this.#changes = this.#changes.filter((change) => change.revision >= revision)
   }
 
-  #keysAt(revision: number): Map<string, StoredKey> {
+  #keysAtRevision(revision: number): Map<string, StoredKey> {
     const keys = new Map(this.#keysAtCompaction)
     for (const change of this.#changes) {
       if (change.revision > revision) break

@@ -40,7 +40,7 @@ export const join = Effect.fnUntraced(function* (
         )
         firstDialRoundLatch.openUnsafe()
         const awaitNextRound = replication.synced
-          ? Effect.raceFirst(Effect.sleep(options.redialIntervalMs), members.steppedOut)
+          ? Effect.raceFirst(Effect.sleep(options.redialIntervalMs), members.withdrawnAsDuplicate)
           : Effect.sleep(REDIAL_WHILE_JOINING_MS)
         // The loop sleeps briefly after discovery reports new addresses, so that a busy discovery source can't cause
         // rounds of dials without a pause.

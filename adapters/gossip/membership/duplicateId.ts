@@ -48,7 +48,7 @@ export interface Contesting {
    * Completes when this node has withdrawn from the cluster in favour of another node with the same id. From then on,
    * this node checks whether the other node is still alive.
    */
-  readonly steppedOut: Effect.Effect<void>
+  readonly withdrawnAsDuplicate: Effect.Effect<void>
   /** Records that all known addresses have been dialled. */
   readonly onDialRound: () => void
   /** Records that this node has joined a cluster. */
@@ -146,7 +146,7 @@ export const make = Effect.fnUntraced(function* (
   return {
     isOutside: () => idContest.isOutside,
     outside: explainIdConflict,
-    steppedOut: withdrawalLatch.await,
+    withdrawnAsDuplicate: withdrawalLatch.await,
     onOtherRun: (run) => {
       otherNodeAddress = run.address
       applyOutputs(idContest.onReport(run))

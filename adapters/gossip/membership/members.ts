@@ -63,7 +63,7 @@ export interface GossipMembers extends Members {
    */
   readonly isOutside: () => boolean
   /** Completes when this node has withdrawn from the cluster in favour of another node with the same id. */
-  readonly steppedOut: Effect.Effect<void>
+  readonly withdrawnAsDuplicate: Effect.Effect<void>
   /** Makes this node continue under a new boot number, as if it had restarted. */
   readonly renew: (boot: number) => void
 }
@@ -111,7 +111,9 @@ export const make = Effect.fnUntraced(function* (
   /** Sends a member's new status to the visitors, which take no part in SWIM. */
   const notifyVisitors = (member: MemberRecord): void => {
     for (const { id, visitor } of transport.peers()) {
-      if (visitor !== undefined) send(id, { _tag: "Gossip", updates: [swim.roster.updateFor(member, now())] })
+      if (visitor !== undefined) {
+        send(id, { _tag: "Gossip", updates: [swim.roster.describeMemberAsUpdate(member, now())] })
+      }
     }
   }
 
@@ -275,7 +277,7 @@ export const make = Effect.fnUntraced(function* (
     },
     outside: idContest.outside,
     isOutside: idContest.isOutside,
-    steppedOut: idContest.steppedOut,
+    withdrawnAsDuplicate: idContest.withdrawnAsDuplicate,
     renew: (boot) => {
       idContest.renewed(boot)
       applyOutputs(swim.renew(boot))

@@ -116,7 +116,7 @@ export class PeerKnowledge {
       }
       for (const [section, version] of peer.versions) {
         // The check fails if the peer has data that this node has dropped, or data of a node that this node doesn't
-        // know. The unknown node may become a member here, and its report would then be needed too (hazard H25 in
+        // know. The unknown node may become a member here, and its report would then be needed too (failure history H25 in
         // protocol.md).
         if (this.#replica.buried.has(section) || !this.#view.isKnown(section)) return false
         if (isLiving(section) && this.#replica.version(section) < version) return false

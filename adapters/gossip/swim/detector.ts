@@ -19,7 +19,7 @@ export interface DetectorParts {
   readonly random: () => number
   readonly send: (to: string, message: SwimMessage) => void
   /** Returns the recent membership updates to piggyback on a ping to `target`. */
-  readonly gossipFor: (target: string) => ReadonlyArray<Update>
+  readonly updatesToPiggyback: (target: string) => ReadonlyArray<Update>
   /** Applies a change of a member's status that this node detected, and sends the change to all members. */
   readonly disseminate: (update: Update, now: number) => void
 }
@@ -125,7 +125,7 @@ export class Detector {
   }
 
   /** Handles a `PingReq` by pinging `target` on behalf of `requester`. */
-  probeFor(requester: string, seq: number, target: string, now: number): void {
+  probeForRequester(requester: string, seq: number, target: string, now: number): void {
     if (target === this.#roster.self.id) this.#parts.send(requester, { _tag: "Nack", seq, outcome: "answered" })
     else if (this.#probes.hasSeenRefusal(target)) this.#parts.send(requester, { _tag: "Nack", seq, outcome: "refused" })
     else if (this.#roster.living(target) !== undefined) this.#probe(target, now, { id: requester, seq })
@@ -136,7 +136,7 @@ export class Detector {
     const timeoutMs = this.#config.probeTimeoutMs * this.#health.factor
     const failAfterMs = requestedBy === undefined ? Math.max(intervalMs, 2 * timeoutMs) : timeoutMs
     const [seq, probe] = this.#probes.begin(target, now, { requestedBy, failAfterMs, timeoutMs })
-    this.#parts.send(target, { _tag: "Ping", seq, updates: this.#parts.gossipFor(target) })
+    this.#parts.send(target, { _tag: "Ping", seq, updates: this.#parts.updatesToPiggyback(target) })
     return [seq, probe]
   }
 
@@ -232,7 +232,7 @@ export class Detector {
 
   #onSuspicionTimeout(id: string, suspicion: MemberSuspicion, now: number): void {
     // The member is declared dead if two nodes got no response from it, or if no other node could probe it. This node's
-    // own failed probe counts as one of the two, unless the member has responded since (hazard H19 in protocol.md).
+    // own failed probe counts as one of the two, unless the member has responded since (failure history H19 in protocol.md).
     if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)
     suspicion.deadline = now + this.#config.suspicionMaxMs
     if (!this.#probes.isProbed(id)) {

@@ -35,7 +35,12 @@ const isEvictedLocally = (roster: Roster, update: Update): boolean => {
  * Otherwise the larger side wins, and a tie goes to the side with the lowest id. Members that the peer has evicted
  * count for this node's side only if each side has evicted members of the other.
  */
-export const yieldsTo = (roster: Roster, { id }: Update, updates: ReadonlyArray<Update>, now: number): boolean => {
+export const mustRejoinAfterPartition = (
+  roster: Roster,
+  { id }: Update,
+  updates: ReadonlyArray<Update>,
+  now: number
+): boolean => {
   if (roster.hasStayedAlive(id, now)) return true
   const theirSide = updates.filter(({ status }) => !isGone(status))
   const isMutual = theirSide.some((update) => isEvictedLocally(roster, update))

@@ -14,8 +14,8 @@ import {
   lifeOf,
   type MemberRecord,
   overrides,
-  type Update,
-  updateOf
+  toMemberUpdate,
+  type Update
 } from "../../../src/protocol/rules/members.ts"
 
 const MAX_DROPPED_MEMBERS = 4096
@@ -83,9 +83,9 @@ export class Roster {
    * Returns the update that describes a member to peers. Its `goneMs` lets all nodes evict a dead member at the same
    * time.
    */
-  updateFor(member: MemberRecord, now: number): Update {
+  describeMemberAsUpdate(member: MemberRecord, now: number): Update {
     const goneMs = Math.round(this.goneMs(member.id, now))
-    return goneMs === 0 ? updateOf(member) : { ...updateOf(member), goneMs }
+    return goneMs === 0 ? toMemberUpdate(member) : { ...toMemberUpdate(member), goneMs }
   }
 
   /**
@@ -94,11 +94,11 @@ export class Roster {
    * mistake those nodes for live members.
    */
   updates(now: number, to: string): Array<Update> {
-    const updates = [...this.#members.values()].map((member) => this.updateFor(member, now))
+    const updates = [...this.#members.values()].map((member) => this.describeMemberAsUpdate(member, now))
     if (this.#droppedMembers.size === 0) return updates
     for (const id of new Set([to, ...this.#recentlyEvicted(), ...this.#nodesWithData()])) {
       const lastRecord = this.#droppedMembers.get(id)
-      if (lastRecord !== undefined) updates.push({ ...updateOf(lastRecord), goneMs: this.#forgetAfterMs })
+      if (lastRecord !== undefined) updates.push({ ...toMemberUpdate(lastRecord), goneMs: this.#forgetAfterMs })
     }
     return updates
   }
@@ -226,7 +226,7 @@ export class Roster {
     const member = this.#members.get(id)
     // The member's count of rejoins (`life`) is recorded as confirmed, because the member's own list contains that
     // count and equals this node's list.
-    if (member !== undefined) this.recordLife(member)
+    if (member !== undefined) this.recordRejoinCount(member)
   }
 
   /** Drops the members that have been gone for `forgetAfterMs`, and returns whether this has evicted a member. */
@@ -307,7 +307,7 @@ export class Roster {
   }
 
   /** Records how often a member has rejoined after an eviction (`life`), as reported by the member itself. */
-  recordLife(update: Update): void {
+  recordRejoinCount(update: Update): void {
     if (lifeOf(update) > 0) this.#reportedRejoinCounts.set(update.id, lifeOf(update))
   }
 

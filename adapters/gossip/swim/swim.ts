@@ -12,7 +12,7 @@
  * Failures:
  * - A member that does not ack is pinged through `indirectProbes` other members, and then suspected. The member either
  *   refutes the suspicion with a higher incarnation, or is declared dead. Each confirmation by another member shortens
- *   the timeout. A death needs two observers, unless there is no second observer (hazard H19 in protocol.md).
+ *   the timeout. A death needs two observers, unless there is no second observer (failure history H19 in protocol.md).
  * - A member whose port refuses connections is declared dead as soon as a second observer is refused as well.
  * - A member that stays dead is evicted (`forgotten`). No data is retained for that member, and its messages are
  *   ignored until it rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have
@@ -25,12 +25,12 @@ import {
   lifeOf,
   type MemberRecord,
   overrides,
-  type Update,
-  updateOf
+  toMemberUpdate,
+  type Update
 } from "../../../src/protocol/rules/members.ts"
 import { Roster } from "./roster.ts"
 import { Rumours } from "./rumours.ts"
-import { disputedEvictions, hasDataOfEvictedNode, yieldsTo } from "./reunion.ts"
+import { disputedEvictions, hasDataOfEvictedNode, mustRejoinAfterPartition } from "./reunion.ts"
 import type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
 
 export type { SwimConfig, SwimMessage, SwimOutput } from "./messages.ts"
@@ -66,7 +66,7 @@ export class Swim {
       config,
       random,
       send: (to, message) => this.#send(to, message),
-      gossipFor: (target) => this.#gossipFor(target),
+      updatesToPiggyback: (target) => this.#updatesToPiggyback(target),
       disseminate: (update, now) => this.#disseminate(update, now)
     })
   }
@@ -113,7 +113,12 @@ export class Swim {
     switch (message._tag) {
       case "Ping":
         this.#applyAll(from, message.updates, now)
-        this.#send(from, { _tag: "Ack", seq: message.seq, updates: this.#gossipFor(from), digest: this.digest })
+        this.#send(from, {
+          _tag: "Ack",
+          seq: message.seq,
+          updates: this.#updatesToPiggyback(from),
+          digest: this.digest
+        })
         break
       case "Ack":
         this.#applyAll(from, message.updates, now)
@@ -122,7 +127,7 @@ export class Swim {
         else this.roster.recordAgreement(from)
         break
       case "PingReq":
-        this.#detector.probeFor(from, message.seq, message.target, now)
+        this.#detector.probeForRequester(from, message.seq, message.target, now)
         break
       case "Nack":
         this.#detector.onIndirectResult(from, message.seq, message.outcome, now)
@@ -206,14 +211,14 @@ export class Swim {
       if (allegedlyDeadMember !== undefined) {
         this.#investigate(from, allegedlyDeadMember, reportedUpdate.incarnation, now)
       } else if (this.#apply(reportedUpdate, now)) this.#rumours.enqueue(reportedUpdate.id)
-      if (update === senderUpdate) this.roster.recordLife(senderUpdate)
+      if (update === senderUpdate) this.roster.recordRejoinCount(senderUpdate)
     }
   }
 
   /**
    * Returns the live member that an update reports as dead, if the reporter is the only observer so far. A node that
    * was cut off considers all other nodes dead when it returns. Its report therefore counts as only one observation,
-   * and a death needs two (hazard H19 in protocol.md).
+   * and a death needs two (failure history H19 in protocol.md).
    */
   #unconfirmedDeath(from: string, update: Update): MemberRecord | undefined {
     const member = this.roster.living(update.id)
@@ -268,7 +273,9 @@ export class Swim {
     this.#detector.onWronglySuspected()
     this.#updateSelf({ ...self, incarnation: update.incarnation + 1 })
     // The broadcast doesn't reach a sender that is not a live member, so that sender gets the refutation directly.
-    if (this.roster.living(from) === undefined) this.#send(from, { _tag: "Gossip", updates: [updateOf(this.self)] })
+    if (this.roster.living(from) === undefined) {
+      this.#send(from, { _tag: "Gossip", updates: [toMemberUpdate(this.self)] })
+    }
   }
 
   /**
@@ -291,7 +298,8 @@ export class Swim {
       return this.#applyAll(from, updates, now)
     }
     const disputedMembers = disputedEvictions(this.roster, updates)
-    const acceptsEvictions = disputedMembers.length > 0 && yieldsTo(this.roster, senderUpdate, updates, now)
+    const acceptsEvictions = disputedMembers.length > 0 &&
+      mustRejoinAfterPartition(this.roster, senderUpdate, updates, now)
     // This function tells whether this node has joined the evicted side of a network partition. That is the case if the
     // peer's side lost a member before this node started, and this node has seen that member alive ever since.
     const joinedEvictedSide = ({ goneMs = 0, id }: Update): boolean =>
@@ -311,7 +319,7 @@ export class Swim {
   #rejoin(from: string, updates: ReadonlyArray<Update>, now: number): void {
     const self = this.self
     const ourSide = [...this.members.values()].filter(({ id, status }) => id !== self.id && status !== "left")
-      .map((member) => this.roster.updateFor(member, now))
+      .map((member) => this.roster.describeMemberAsUpdate(member, now))
     this.roster.clearDead()
     this.#outputs.push({ _tag: "Forgotten" })
     this.#applyAll(from, updates.filter(({ id }) => id !== self.id), now, true)
@@ -349,14 +357,16 @@ export class Swim {
   }
 
   #broadcast(member: MemberRecord, affectedId: string | undefined): void {
-    const message: SwimMessage = { _tag: "Gossip", updates: [this.roster.updateFor(member, this.#now)] }
+    const message: SwimMessage = { _tag: "Gossip", updates: [this.roster.describeMemberAsUpdate(member, this.#now)] }
     for (const { id } of this.roster.others()) this.#send(id, message)
     if (affectedId !== undefined && isGone(member.status)) this.#send(affectedId, message)
     this.#rumours.enqueue(member.id)
   }
 
-  #gossipFor(target: string): Array<Update> {
-    return this.#rumours.pick(this.members, target).map((member) => this.roster.updateFor(member, this.#now))
+  #updatesToPiggyback(target: string): Array<Update> {
+    return this.#rumours.pick(this.members, target).map((member) =>
+      this.roster.describeMemberAsUpdate(member, this.#now)
+    )
   }
 
   #stateMessage(to: string, isResponse: boolean): SwimMessage {

@@ -39,8 +39,9 @@ const LOOPBACK = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
 const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"].flatMap((name) => [name, name.toLowerCase()])
 
 /**
- * Like `fetch`, but bypasses the proxy for loopback addresses, which the proxy would resolve to its own machine. Deno
- * and Bun use `HTTP_PROXY` unless `NO_PROXY` excludes the host, and Node does so with `NODE_USE_ENV_PROXY`.
+ * Sends an HTTP request with `fetch`, but bypasses the proxy for loopback addresses, which the proxy would resolve to
+ * its own machine. Deno and Bun use `HTTP_PROXY` unless `NO_PROXY` excludes the host, and Node does so with
+ * `NODE_USE_ENV_PROXY`.
  */
 export const fetchPastProxies: Fetch = async (input, init = {}) => {
   const url = new URL(String(input))

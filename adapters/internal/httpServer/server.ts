@@ -15,7 +15,7 @@ import { openPort } from "../../websocket/listening.ts"
 import { makeRequest } from "./request.ts"
 import { IncomingBody } from "./incomingBody.ts"
 import { type AppResponse, respond } from "./response.ts"
-import { RequestsUnderWay } from "./underWay.ts"
+import { ActiveRequests } from "./underWay.ts"
 import { onlyWebSockets, rejectionResponseOf, type WebSocketAcceptor } from "./upgrades.ts"
 import { withClosingClock } from "../../../src/util/closingClock.ts"
 
@@ -116,7 +116,7 @@ export const openServer = Effect.fnUntraced(function* (
   { address, idleMs, isLeaving = () => false, maxConnections, receiveMs, screen, webSockets }: PortOptions
 ): Effect.fn.Return<OpenPort, TransportError, Scope.Scope> {
   let runApp: RunApp | undefined
-  const requestsInFlight = new RequestsUnderWay()
+  const requestsInFlight = new ActiveRequests()
   const upgradedStreams = new Set<Duplex>()
 
   const handle: RunApp = (request, reply) => {

@@ -10,7 +10,7 @@ const IN_FLIGHT_MS = 100
  */
 const BUSY_WAIT_MS = 500
 
-export class RequestsUnderWay {
+export class ActiveRequests {
   #activeCount = 0
   #startedCount = 0
   #idleSignal: Deferred.Deferred<void> | undefined

@@ -120,7 +120,7 @@ const batchWriter = (target: CopyTarget, { to }: TablePair): BatchHandler => {
   return Effect.fnUntraced(function* (rows, after) {
     if (!isAppending) {
       if (areSame(rows, yield* to.batch(after))) return
-      yield* target.deleteAfter(to, after)
+      yield* target.deleteFollowingRows(to, after)
       isAppending = true
     }
     if (rows.length > 0) yield* target.append(to, rows)

@@ -79,7 +79,7 @@ export class StoreTable {
    * Returns the `FROM` clause for the rows that follow the row `after`, or for all rows. The clause sets no upper bound
    * on the key, because such a bound would make PostgreSQL read all rows of a sworm.
    */
-  rowsAfter(after: CopiedRow | undefined): Statement {
+  fromClauseAfterRow(after: CopiedRow | undefined): Statement {
     const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
     const values = key.map(() => `CAST(? AS ${BYTES[this.#database.dialect]})`)
     const where = after === undefined ? "" : ` WHERE (${key.join(", ")}) > (${values.join(", ")})`
@@ -91,7 +91,7 @@ export class StoreTable {
 
   /** Reads the batch that follows `after`, which is empty at the end of the table. Equal tables yield equal batches. */
   batch(after: CopiedRow | undefined): Effect.Effect<ReadonlyArray<CopiedRow>, SnapshotStoreError> {
-    const { params, sql } = this.rowsAfter(after)
+    const { params, sql } = this.fromClauseAfterRow(after)
     const columns = Object.entries(this.layout.columns)
     const select = (expressions: string, limit: number) =>
       this.#database.read({ sql: `SELECT ${expressions} ${sql} LIMIT CAST(? AS BIGINT)`, params: [...params, limit] })
@@ -109,7 +109,7 @@ export class StoreTable {
     after: CopiedRow | undefined,
     distance: number
   ): Effect.Effect<CopiedRow | undefined, SnapshotStoreError> {
-    const { params, sql } = this.rowsAfter(after)
+    const { params, sql } = this.fromClauseAfterRow(after)
     const key = Object.keys(this.layout.columns).slice(0, this.layout.keyLength)
     const read = this.#database.read({ sql: `SELECT ${key.join(", ")} ${sql} LIMIT 1 OFFSET ${distance - 1}`, params })
     return Effect.map(read, ([row]) => row && key.map((column) => cellOf(row[column], "bytes")))

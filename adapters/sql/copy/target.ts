@@ -131,8 +131,8 @@ export class CopyTarget {
   }
 
   /** Deletes the rows that follow the row `after`, which an earlier, interrupted copy has written. */
-  deleteAfter(table: StoreTable, after: CopiedRow | undefined): Effect.Effect<void, SnapshotStoreError> {
-    const { params, sql } = table.rowsAfter(after)
+  deleteFollowingRows(table: StoreTable, after: CopiedRow | undefined): Effect.Effect<void, SnapshotStoreError> {
+    const { params, sql } = table.fromClauseAfterRow(after)
     const deleteChunk = this.#write({
       sql: `DELETE FROM ${table.name}
         WHERE ctid = ANY(ARRAY(SELECT ctid ${sql} LIMIT ${DELETE_CHUNK_ROWS})) AND EXISTS (TABLE own)`,
@@ -142,7 +142,7 @@ export class CopyTarget {
     // is open.
     return Effect.flatMap(
       Effect.tap(table.nthKeyAfter(after, DELETE_CHUNK_ROWS), deleteChunk),
-      (lastDeletedKey) => lastDeletedKey === undefined ? Effect.void : this.deleteAfter(table, lastDeletedKey)
+      (lastDeletedKey) => lastDeletedKey === undefined ? Effect.void : this.deleteFollowingRows(table, lastDeletedKey)
     )
   }
 

@@ -40,7 +40,9 @@ export const readHolder = ({ layout, lookups }: HolderSource, sworm: string, nam
   return withLookupTimeout(read(name), name, "no answer")
 }
 
-/** Like `readHolder`, but waits while the name is registered without a holder. */
+/**
+ * Reads from the store which process holds a name. While the name is registered without a holder, the read is repeated.
+ */
 export const awaitHolder = (source: HolderSource, sworm: string, name: string): StoreLookup<ProcessRef | undefined> => {
   const retryIfWaiting = (found: Holder): StoreLookup<ProcessRef | undefined> =>
     found !== undefined && "waitsAt" in found ? Effect.delay(readUntilHeld, LOOKUP_RETRY_MS) : Effect.succeed(found)

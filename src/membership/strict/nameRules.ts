@@ -71,7 +71,7 @@ const UNSTORED_EPOCHS = 1024
 export const effectiveRecord = ({ record, revision }: KnownName): NameRecord =>
   record._tag === "Held" && record.isNew ? { ...record, epoch: Math.max(record.epoch, firstEpochOf(revision)) } : record
 
-const noChange: NamePlan = { _tag: "Nothing" }
+const NO_CHANGE_PLAN: NamePlan = { _tag: "Nothing" }
 
 export const planFor = (knowledge: StoreKnowledge, name: string, request: NameRequest): NamePlan => {
   const stored = knowledge.known(name)
@@ -88,7 +88,7 @@ export const planFor = (knowledge: StoreKnowledge, name: string, request: NameRe
     case "Unalias":
       return known?.record._tag === "Alias" && known.record.of === request.of
         ? planErase(knowledge, name, [requireUnchanged(knowledge, name, known)])
-        : noChange
+        : NO_CHANGE_PLAN
   }
 }
 
@@ -191,7 +191,7 @@ const planPass = (
   known: KnownName | undefined,
   { epoch, to }: PassRequest
 ): NamePlan => {
-  if (known?.record._tag !== "Held" || known.record.holder !== knowledge.self) return noChange
+  if (known?.record._tag !== "Held" || known.record.holder !== knowledge.self) return NO_CHANGE_PLAN
   return planWrite(knowledge, name, [requireUnchanged(knowledge, name, known)], {
     _tag: "Held",
     holder: to,
@@ -206,7 +206,7 @@ export const deletingMoveState = (layout: Layout, name: string): ReadonlyArray<S
   [layout.state(name), layout.answers(name)].map((key) => ({ deleteRange: { key } }))
 
 const planFree = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined): NamePlan => {
-  if (known === undefined || known.record._tag === "Alias") return noChange
+  if (known === undefined || known.record._tag === "Alias") return NO_CHANGE_PLAN
   const when = conditionsToAcquire(knowledge, name, known)
   return when === undefined
     ? { _tag: "Refused", by: known.record }
@@ -216,7 +216,7 @@ const planFree = (knowledge: StoreKnowledge, name: string, known: KnownName | un
 const planAlias = (knowledge: StoreKnowledge, name: string, known: KnownName | undefined, of: string): NamePlan => {
   const becomes: NameRecord = { _tag: "Alias", of }
   if (known === undefined) return planWrite(knowledge, name, [requireAbsent(knowledge.layout.name(name))], becomes)
-  if (known.record._tag === "Alias" && known.record.of === of) return noChange
+  if (known.record._tag === "Alias" && known.record.of === of) return NO_CHANGE_PLAN
   const when = known.record._tag === "Alias" ? conditionsToAcquire(knowledge, name, known) : undefined
   return when === undefined ? { _tag: "Refused", by: known.record } : planWrite(knowledge, name, when, becomes)
 }

@@ -4,7 +4,10 @@ import type { Step, StepResult } from "./sharedStore.ts"
 type StepList = ReadonlyArray<Step>
 
 /** Returns the values that a transaction has read, by key. */
-export const valuesReadBy = (steps: StepList, results: ReadonlyArray<StepResult>): ReadonlyMap<string, Uint8Array> => {
+export const valuesReadInTransaction = (
+  steps: StepList,
+  results: ReadonlyArray<StepResult>
+): ReadonlyMap<string, Uint8Array> => {
   const read = steps.flatMap((step, index) => "range" in step ? results[index]?.kvs ?? [] : [])
   return new Map(read.map(({ key, value }) => [key, value]))
 }

@@ -47,7 +47,10 @@ export const withProgressTimeout = <A, E, E2>(
   limit: ProgressTimeout<E2>
 ): Effect.Effect<A, E | E2> => runWatched<A, E, E2>(effect, (giveUp) => watchProgress(limit, giveUp))
 
-/** Like `withProgressTimeout`, but waits for a callback, which needs no fiber. `begin` returns the function that cancels the request. */
+/**
+ * Waits for a request's callback, under the same timeout as `withProgressTimeout` but without an extra fiber. `begin`
+ * returns the function that cancels the request.
+ */
 export const awaitWithProgressTimeout = <A, E, E2>(
   begin: (done: (result: Effect.Effect<A, E>) => void) => () => void,
   limit: ProgressTimeout<E2>

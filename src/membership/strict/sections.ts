@@ -216,7 +216,7 @@ export class StoreSections implements Contract {
       if (
         tombstone === undefined && acceptedEntry?.claim?.mode !== "live" && acceptedEntry?.claim?.mode !== "adopted"
       ) return []
-      if (tombstone !== undefined && this.#isRegisteredAbove(key, tombstone)) return []
+      if (tombstone !== undefined && this.#isRegisteredAtHigherEpoch(key, tombstone)) return []
       return [[key, { _tag: "Free" }], ...unaliasRequests([])]
     }
     const aliases = extrasOf(claim).aliases.map((name) => keyInSameSworm(key, name))
@@ -234,7 +234,7 @@ export class StoreSections implements Contract {
    * The entries of all nodes are searched, since during a move or a failover the newer entry is not one of the current
    * owner's.
    */
-  #isRegisteredAbove(key: string, { epoch, registrations }: Tombstone): boolean {
+  #isRegisteredAtHigherEpoch(key: string, { epoch, registrations }: Tombstone): boolean {
     const record = this.#parts.mirror.names.get(key)?.record
     if (record?._tag !== "Held") return false
     return this.claimsOf(key).some(({ claim, section }) =>
@@ -395,7 +395,7 @@ export class StoreSections implements Contract {
   rewriteAll(listed: ReadonlyArray<KeyValue>): void {
     const { own } = this.replica
     this.abandonPendingWrites()
-    const stored = this.#ownEntriesIn(listed)
+    const stored = this.#ownEntriesInListing(listed)
     for (const key of new Set([...this.replica.keysOf(own), ...stored.keys()])) {
       const value = this.replica.get(own, key)
       if (!key.startsWith("n")) {
@@ -462,7 +462,7 @@ export class StoreSections implements Contract {
   }
 
   /** Returns this node's entries from a listing of the store. */
-  #ownEntriesIn(listed: ReadonlyArray<KeyValue>): ReadonlyMap<string, unknown> {
+  #ownEntriesInListing(listed: ReadonlyArray<KeyValue>): ReadonlyMap<string, unknown> {
     const prefix = this.#parts.layout.entries(this.replica.own)
     const stored = new Map<string, unknown>()
     for (const { key, value } of listed) {

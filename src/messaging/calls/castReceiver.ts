@@ -1,6 +1,6 @@
 /**
  * The receiver's side of casts: each process handles them in the order in which their sender numbered them, each at
- * most once. A cast for a process that is elsewhere is forwarded (hazard H22 in protocol.md).
+ * most once. A cast for a process that is elsewhere is forwarded (failure history H22 in protocol.md).
  */
 import type { Effect, Exit } from "effect"
 import { CastLog, type CastNumber, type CastProgress } from "../../protocol/rules/casts.ts"
@@ -17,7 +17,7 @@ import { trailingFields } from "./headers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { isOpen } from "../../process/status.ts"
 import { decodeSpan } from "../../process/tracing.ts"
-import { isUntaken } from "../../process/untaken.ts"
+import { isUndeliveredCallError } from "../../process/untaken.ts"
 import type { RoutingParts } from "./parts.ts"
 
 /** The interval at which the sequence numbers of idle senders are dropped. */
@@ -158,7 +158,7 @@ export class CastReceiver {
       (error.reason === "Crashed" && process.isPaused)
     if (isRefused) return drop(error.detail)
     if (error.reason === "OutcomeUnknown") return drop(`it may have had no effect: ${error.detail}`)
-    if (!isUntaken(error)) return
+    if (!isUndeliveredCallError(error)) return
     const message = forward()
     if (isOpen(process) || !isNumbered(message)) return drop(error.detail || "its process has stopped")
     this.#route(process.sworm, process.name, MAX_HOPS, message)

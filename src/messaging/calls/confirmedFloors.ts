@@ -17,7 +17,7 @@ const MAX_TARGETS = 64
  * Remembers which call floors each node has already received, so that ten thousand moves to one node send them only
  * once. A call floor is the sequence number below which all calls of one calling node have finished.
  */
-export class ConfirmedFloors {
+export class ConfirmedWatermarks {
   readonly #dispatch: LocalDispatch
   readonly #confirmed = new Map<SectionId, Map<SectionId, number>>()
 
@@ -25,7 +25,7 @@ export class ConfirmedFloors {
     this.#dispatch = dispatch
   }
 
-  unconfirmedBy(target: SectionId): Floors {
+  watermarksUnconfirmedByNode(target: SectionId): Floors {
     const confirmed = this.#confirmed.get(target)
     return [...this.#dispatch.calls.floors()].filter(([caller, floor]) => floor > (confirmed?.get(caller) ?? 0))
   }

@@ -1,5 +1,5 @@
 /**
- * Delivers the calls of other nodes to local processes, executes each call at most once (hazard H21 in protocol.md),
+ * Delivers the calls of other nodes to local processes, executes each call at most once (failure history H21 in protocol.md),
  * and sends the response. A caller retries a call under the same number until it has a response, so the outcome is
  * remembered until the caller reports that the call has finished.
  *
@@ -12,7 +12,7 @@ import type { Message } from "../../model/hosted/hosted.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { receiveBatch } from "../../process/mailbox.ts"
-import { exitForCaller, wasShed, wasUntaken } from "../../process/untaken.ts"
+import { exitForCaller, wasCallUndelivered, wasShed } from "../../process/untaken.ts"
 import { findViewMessage, whyUnknownView } from "../../process/views/viewMessages.ts"
 import { CallTable, type MovedCall } from "../../protocol/rules/calls.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -268,9 +268,9 @@ export class CallDelivery {
       this.reply(caller, seq, Frame.STREAM, null)
       const encodeEnd = (end: CallExit) => this.#encodeResponse(process, message, caller, end)
       const stream = exit.value as Stream.Stream<unknown, unknown>
-      return process.type.inLayer(() => this.streams.start(caller, seq, message, stream, encodeEnd))
+      return process.type.enterLayerContext(() => this.streams.start(caller, seq, message, stream, encodeEnd))
     }
-    if (wasUntaken(exit)) {
+    if (wasCallUndelivered(exit)) {
       // No handler has begun, so the call is forgotten, and the response "not here" lets the caller look for the
       // process on another node.
       this.calls.forget(caller, seq)

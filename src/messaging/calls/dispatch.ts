@@ -22,7 +22,7 @@ import { ensured } from "./ensured.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { beginEagerly, immediate } from "../../util/effectInternals.ts"
 import { cleanupIntervalMs, ticking } from "../../util/ticking.ts"
-import { LocalMessages, sendingAs } from "./localMessages.ts"
+import { LocalMessages, withLocalMessageChecks } from "./localMessages.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { LocalProcesses } from "../../process/localProcesses.ts"
 import { rareWarnings } from "../../util/log.ts"
@@ -30,12 +30,12 @@ import { NO_CHAIN } from "../../process/envelope.ts"
 import { borrowSpan, inSenderSpan, isTraced } from "../../process/tracing.ts"
 import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
 import { CallReceiver } from "./receiver.ts"
-import { makeRefuse } from "../transport/refusing.ts"
+import { makeConnectionRejecter } from "../transport/refusing.ts"
 import type { Workload } from "../../process/workload.ts"
 import { outputGate } from "../../process/outputGate.ts"
 import { forkInScope } from "../../util/forkInScope.ts"
 import type { CallDelivery } from "./delivery.ts"
-import { isUntaken, notRun } from "../../process/untaken.ts"
+import { isUndeliveredCallError, notRun } from "../../process/untaken.ts"
 
 /** Operations of the engine on messages, for moves and failover. */
 export interface LocalDispatch extends Dispatch {
@@ -82,7 +82,7 @@ export const make = Effect.fnUntraced(function* (
   const warn = rareWarnings(nowMs, forkScoped)
   const drops = new DroppedCasts(node.id, forkScoped, onDropped)
   yield* Effect.addFinalizer(() => drops.flush)
-  const refuse = makeRefuse(nowMs, forkScoped)
+  const refuse = makeConnectionRejecter(nowMs, forkScoped)
   const receiver = new CallReceiver({ ...parts, drops, fork: forkScoped, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
   const caster = new Caster({ ...parts, caller, drops, fork: forkScoped, receiver: delivery.casts })
@@ -144,7 +144,7 @@ export const make = Effect.fnUntraced(function* (
       // Streams are ended here, because a stream that waits for a slow reader doesn't notice that its process has
       // closed.
       delivery.streams.lose(() => true)
-      caller.streams.loseAll()
+      caller.streams.failAllStreams()
     })
   )
   wake = yield* ticking({
@@ -214,7 +214,7 @@ export const make = Effect.fnUntraced(function* (
     const callee = message.middleware === undefined ? to : { ...to, headers: currentHeaders(message) }
     const fiber = Fiber.getCurrent()!
     const process = processOf(fiber)
-    const chain = process?.waits.chainOn(fiber)
+    const chain = process?.waits.waitChainOfFiber(fiber)
     const from = chain === undefined ? undefined : process
     const localProcess = processes.getProcessOrAdopted(sworm, name)
     if (needsSpan(fiber, localProcess)) {
@@ -257,13 +257,17 @@ export const make = Effect.fnUntraced(function* (
   const isHere = (sworm: string, name: string): boolean => processes.getProcessOrAdopted(sworm, name) !== undefined
   const localMessages = yield* LocalMessages
   const observing = makeObserving()
-  const { call, cast } = sendingAs(localMessages, makeDirectDispatch(closing.watching(observing.wrap(begin))), {
-    isHere,
-    warn
-  })
+  const { call, cast } = withLocalMessageChecks(
+    localMessages,
+    makeDirectDispatch(closing.watching(observing.wrap(begin))),
+    {
+      isHere,
+      warn
+    }
+  )
   // The individual attempts of `ensure` bypass the call observer (metrics), so that the observer counts `ensure` as a
   // single call.
-  const { call: attempt } = sendingAs(localMessages, makeDirectDispatch(begin), { isHere, warn })
+  const { call: attempt } = withLocalMessageChecks(localMessages, makeDirectDispatch(begin), { isHere, warn })
   const beginEnsured = closing.watching(observing.wrap((callee: EnsuredCallee, message, input) => {
     const callOnce = (to: Callee) => attempt(to, message, input)
     if (!isHere(callee.sworm, callee.name)) return ensured(callee, callOnce, nowMs)
@@ -272,7 +276,7 @@ export const make = Effect.fnUntraced(function* (
     const sinceMs = nowMs()
     return Effect.catchIf(
       firstAttempt,
-      isUntaken,
+      isUndeliveredCallError,
       (error) => ensured(callee, callOnce, nowMs, Exit.fail(error), sinceMs)
     )
   }))

@@ -1,4 +1,8 @@
-/** Reports the casts that this node drops or misses: as an event, in a metric and in the log. */
+/**
+ * Reports undelivered casts (messages that expect no response) as an event, in a metric and in the log. A cast counts
+ * as dropped if its process could not be located or could not accept it. A cast counts as lost if it did not arrive in
+ * time, so that later casts of the same sender were handled without it.
+ */
 import { Effect, Metric } from "effect"
 import { about, type LogSubject, warn } from "../../util/log.ts"
 import { repeatWhile } from "../../util/loops.ts"

@@ -5,7 +5,7 @@
 import { Context, Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
 import type { CallError } from "../../SwormError.ts"
-import { isUntaken, notRun } from "../../process/untaken.ts"
+import { isUndeliveredCallError, notRun } from "../../process/untaken.ts"
 import type { CallEffect } from "./localCall.ts"
 
 const PAUSE_MIN_MS = 10
@@ -76,6 +76,6 @@ export const ensured = (
       return yield* attempt(call({ sworm, name, timeoutMs: remainingMs }), tries + 1)
     })
   const attempt = (pendingCall: CallEffect, tries: number) =>
-    Effect.catchIf(pendingCall, isUntaken, (rejection) => startAgain(tries, rejection))
+    Effect.catchIf(pendingCall, isUndeliveredCallError, (rejection) => startAgain(tries, rejection))
   return attempt(failedAttempt ?? call({ sworm, name, timeoutMs, register }), 0)
 }

@@ -11,7 +11,7 @@ import { describeDifference } from "../../model/schemas/arrivals.ts"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { decodeResponse, encodeExit, encodingError } from "./responses.ts"
-import { notRun, wasUntaken } from "../../process/untaken.ts"
+import { notRun, wasCallUndelivered } from "../../process/untaken.ts"
 import { catchAsFailure } from "../../util/done.ts"
 import { asRepeatable } from "./repeatable.ts"
 
@@ -41,7 +41,11 @@ interface CheckFunctions {
 }
 
 /** Wraps `direct`, which passes messages by reference, with the checks of the given mode. */
-export const sendingAs = (mode: LocalMessages, direct: MessageDispatch, checks: CheckFunctions): MessageDispatch =>
+export const withLocalMessageChecks = (
+  mode: LocalMessages,
+  direct: MessageDispatch,
+  checks: CheckFunctions
+): MessageDispatch =>
   mode === "direct" ? direct : mode === "encoded" ? withEncoding(direct) : withChecks(direct, checks)
 
 /** Returns the value as it would arrive on another node. */
@@ -89,7 +93,7 @@ const roundTripResponse = (
   if (exit._tag === "Success" && message.isStream) {
     return Exit.succeed(roundTripElements(name, message, exit.value as Replies))
   }
-  if (wasUntaken(exit) || (exit._tag === "Failure" && exit.cause.reasons[0]?._tag !== "Fail")) return exit
+  if (wasCallUndelivered(exit) || (exit._tag === "Failure" && exit.cause.reasons[0]?._tag !== "Fail")) return exit
   const [kind, value] = encodeExit(name, message, exit)
   const arrived = decodeResponse(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
   return message.hasKey === true ? Exit.mapError(arrived, asRepeatable) : arrived

@@ -8,7 +8,7 @@ import type { Outcome, RegisterOptions, ToRegister } from "../../SwormClient.ts"
 import { inSlices, mapInSlices } from "../../util/slices.ts"
 import { holderOf } from "../../util/holderOf.ts"
 
-export interface ManyParts {
+export interface BatchOperationParts {
   readonly sworm: string
   readonly registry: Registry
   readonly supervisor: Supervisor
@@ -53,12 +53,12 @@ export const foundBy = (exit: Exit.Exit<ProcessRef, RegisterError>): ProcessRef 
  * Returns the registry's `untilLiving` function, which confirms that the processes found by a lookup have not been
  * deleted. For a custom registry without that function, the lookup's results are used without confirmation.
  */
-export const untilLivingIn = ({ untilLiving }: Registry): UntilLiving =>
+export const livenessCheckOfRegistry = ({ untilLiving }: Registry): UntilLiving =>
   untilLiving ??
     ((_, all, find) =>
       Effect.map(find(all), (found) => found.map((result) => Exit.isExit(result) ? result : Exit.succeed(result))))
 
-export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: ManyParts) => {
+export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: BatchOperationParts) => {
   const applyToRequests = <A, E>(
     type: Process.Any,
     processes: Iterable<AnyToRegister>,
@@ -85,7 +85,7 @@ export const manyAtOnce = ({ nameOf, registry, requestOf, supervisor, sworm }: M
   })
 
   const ensure = (all: ReadonlyArray<StartRequest>) =>
-    Effect.tap(untilLivingIn(registry)(sworm, all, find), (exits) =>
+    Effect.tap(livenessCheckOfRegistry(registry)(sworm, all, find), (exits) =>
       inSlices(exits, (exit) => {
         if (exit._tag === "Success") registry.stored?.found?.(sworm, exit.value.name)
       }))

@@ -55,7 +55,7 @@ const makeMessage = <Payload, Reply>(
   success: plainCodecOf(reply),
   error: NO_ERROR,
   isStream: false,
-  isOfSends: true,
+  isStoredSendsMessage: true,
   untimed: Infinity
 })
 

@@ -310,7 +310,7 @@ export class InboundStreams {
    * Fails all streams when this node has left, because nothing more will arrive, and their readers may outlive the
    * node.
    */
-  loseAll(): void {
+  failAllStreams(): void {
     this.#fail(() => true, "this node has left")
   }
 

@@ -264,7 +264,7 @@ export class IncomingChunks {
   }
 
   /** Number of bytes reserved for the incomplete messages of a peer. */
-  reservedOf(peer: Peer): number {
+  reservedBytesOfPeer(peer: Peer): number {
     return this.#senders.get(sectionId(peer.id, peer.boot))?.reservedBytes ?? 0
   }
 

@@ -65,10 +65,10 @@ const sendBatch = <Body, Reply>(
 }
 
 /**
- * Like `beginEach`, but sends the first requests of all items in batches, and passes each response to `begin`. Items
- * without a request begin immediately.
+ * Begins an operation for each item. The first requests of all items are sent in batches, and each response is passed
+ * to `begin`. Items without a request begin immediately.
  */
-export const beginEachAsked = <Item, Body, Reply, A, E>(
+export const beginEachWithFirstResponse = <Item, Body, Reply, A, E>(
   requests: Requests,
   grouping: Grouping<Body, Reply>,
   items: ReadonlyArray<Item>,

@@ -62,11 +62,14 @@ export class Peers {
   /** Whether a node has an ability, or `undefined` until that node has announced its abilities. */
   can(node: string, ability: Ability): boolean | undefined {
     const section = this.#sectionOf(node)
-    return section === undefined ? undefined : this.runCan(section, ability)
+    return section === undefined ? undefined : this.bootHasAbility(section, ability)
   }
 
-  /** Like `can`, but for one boot of a node, which need not be a member. */
-  runCan(section: SectionId, ability: Ability): boolean | undefined {
+  /**
+   * Whether one boot of a node, which need not be a member, has an ability. Returns `undefined` if the abilities of
+   * that boot are unknown.
+   */
+  bootHasAbility(section: SectionId, ability: Ability): boolean | undefined {
     return this.#abilitiesBySection.get(section)?.includes(ability)
   }
 
@@ -74,11 +77,11 @@ export class Peers {
    * Whether all these node boots have the option `sleepingNames`. The result is `undefined` if a node has not
    * responded, and no other node is known to lack the option.
    */
-  allLetSleep(sections: ReadonlyArray<SectionId>, timeoutMs: number): Effect.Effect<boolean | undefined> {
+  doAllSupportSleeping(sections: ReadonlyArray<SectionId>, timeoutMs: number): Effect.Effect<boolean | undefined> {
     if (this.#options.letsSleep === undefined) return Exit.succeed(true)
     const hasSleepingNames = (section: SectionId): Effect.Effect<boolean | undefined> =>
       this.#abilitiesBySection.has(section)
-        ? Exit.succeed(this.runCan(section, "sleepingNames"))
+        ? Exit.succeed(this.bootHasAbility(section, "sleepingNames"))
         : Effect.orElseSucceed(this.#ask(nodeOf(section), Method.letsSleep, {}, timeoutMs), () => undefined)
     return Effect.map(
       Effect.forEach(sections, hasSleepingNames, { concurrency: "unbounded" }),

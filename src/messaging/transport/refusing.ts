@@ -9,7 +9,7 @@ export const refused = Metric.counter("sworm_visitors_refused", {
 
 export type Refuse = (peer: Peer, why: string) => void
 
-export const makeRefuse = (nowMs: () => number, fork: (effect: Effect.Effect<void>) => void): Refuse => {
+export const makeConnectionRejecter = (nowMs: () => number, fork: (effect: Effect.Effect<void>) => void): Refuse => {
   const warn = rareWarnings(nowMs, fork)
   return ({ id }, why) => {
     fork(Metric.update(refused, 1))

@@ -54,7 +54,7 @@ export interface Message {
   /** Whether the handler runs to completion even if its caller stops waiting. */
   readonly isUninterruptible?: boolean | undefined
   /** Set for the internal messages that implement stored sends. These messages never reach a user's handler. */
-  readonly isOfSends?: boolean | undefined
+  readonly isStoredSendsMessage?: boolean | undefined
   readonly rpc?: Rpc.AnyWithProps | undefined
   /** Set for the internal message that subscribes to a view of the state. */
   readonly view?: Process.StateView | undefined
@@ -88,7 +88,7 @@ export interface HostedType {
   /** The services with which the type's implementation was built. */
   readonly context: Context.Context<never>
   /** Enters the `AsyncLocalStorage` context in which the type's layer was built. */
-  readonly inLayer: EnterContext
+  readonly enterLayerContext: EnterContext
   readonly declared: Process.Any
   /** The process types to which this type may make stored sends. */
   readonly receivers?: ReadonlyArray<HostedReceiver> | undefined

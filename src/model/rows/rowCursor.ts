@@ -7,7 +7,7 @@ import {
   commitId,
   commitOf,
   type CommitRange,
-  isCommitAmong,
+  isCommitInRanges,
   type Order,
   type Precondition,
   type RowHead,
@@ -100,10 +100,10 @@ export class RowCursor {
   #version = 0
   #writerId: string | undefined
   #lastSeq = 0
-  /** The id of this instance's last commit, or `undefined` if `voidCommits` has marked that commit as outdated. */
+  /** The id of this instance's last commit, or `undefined` if `invalidateEarlierCommits` has marked that commit as outdated. */
   #lastId: string | undefined
   #responseCount = 0
-  /** The sequence number of this instance's first commit after the last call of `voidCommits`. */
+  /** The sequence number of this instance's first commit after the last call of `invalidateEarlierCommits`. */
   #firstSeq = 1
   /**
    * The commits from which the instance's in-memory data descends, as ranges or as one commit id. The value is
@@ -154,7 +154,7 @@ export class RowCursor {
   }
 
   includes(head: RowHead): boolean {
-    return head.id === this.#lastId || isCommitAmong(this.included, head)
+    return head.id === this.#lastId || isCommitInRanges(this.included, head)
   }
 
   isWriterOf({ head }: { readonly head: RowHead }): boolean {
@@ -191,14 +191,14 @@ export class RowCursor {
    * Marks all earlier commits of this instance as outdated after its in-memory data was replaced, because commits that
    * are still in flight contain the old data.
    */
-  voidCommits(): void {
+  invalidateEarlierCommits(): void {
     this.#firstSeq = this.#lastSeq + 1
     this.#lastId = undefined
   }
 
   /** Treats every commit as that of another instance, so that this instance loads its data from the snapshot store. */
   disown(): void {
-    this.voidCommits()
+    this.invalidateEarlierCommits()
     this.#originCommits = EMPTY_LIST
   }
 
@@ -210,7 +210,7 @@ export class RowCursor {
     return this.orders = this.orders.reduce(withOrder, loserOrders)
   }
 
-  removeStoredOrders(storedOrders: ReadonlyArray<Order>): void {
+  removeStoredClaimChanges(storedOrders: ReadonlyArray<Order>): void {
     if (storedOrders.length > 0) this.orders = this.orders.filter((order) => !storedOrders.includes(order))
   }
 

@@ -8,9 +8,9 @@ import { type Path, showPath } from "./misfits.ts"
  * were `undefined`, and values that `schema` declares as `void`.
  */
 export const describeDifference = (sent: unknown, arrived: unknown, schema: AST): string | undefined =>
-  differenceAt(sent, arrived, [SchemaAST.toType(schema)], [])
+  findDifferenceAtPath(sent, arrived, [SchemaAST.toType(schema)], [])
 
-const differenceAt = (
+const findDifferenceAtPath = (
   sent: unknown,
   arrived: unknown,
   types: ReadonlyArray<AST>,
@@ -27,7 +27,7 @@ const differenceAt = (
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
     const fieldSchemas = types.flatMap((type) => fieldTypes(type, key))
     if (!(key in after) && (before[key] === undefined || fieldSchemas.length === 0)) continue
-    const description = differenceAt(before[key], after[key], fieldSchemas, [...path, key])
+    const description = findDifferenceAtPath(before[key], after[key], fieldSchemas, [...path, key])
     if (description !== undefined) return description
   }
   return undefined

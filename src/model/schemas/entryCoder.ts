@@ -20,7 +20,7 @@ import { untagVersion } from "../../protocol/wire/versionTag.ts"
 import { codecAfterReading } from "./versionedCodec.ts"
 
 /** The error for a key, a value or a range that is invalid for its collection. */
-export class UnfitEntry extends Error {}
+export class InvalidEntryError extends Error {}
 
 interface EntryRange {
   readonly prefix?: string | undefined
@@ -34,7 +34,7 @@ const encoder = new TextEncoder()
 
 const formatKey = (key: unknown): string => typeof key === "string" ? JSON.stringify(key.slice(0, 60)) : String(key)
 
-/** Encodes and decodes the entries of one collection. All methods throw `UnfitEntry` for invalid input. */
+/** Encodes and decodes the entries of one collection. All methods throw `InvalidEntryError` for invalid input. */
 export class EntryCoder {
   readonly #collection: DeclaredCollection
   /**
@@ -49,25 +49,25 @@ export class EntryCoder {
 
   key(key: EntryKey): string {
     if (this.#collection.keys === "integer") {
-      if (!Number.isSafeInteger(key)) throw new UnfitEntry(`the key ${formatKey(key)} is not a safe integer`)
+      if (!Number.isSafeInteger(key)) throw new InvalidEntryError(`the key ${formatKey(key)} is not a safe integer`)
     } else if (typeof key !== "string" || !key.isWellFormed()) {
-      throw new UnfitEntry(`the key ${formatKey(key)} is not a well-formed string`)
+      throw new InvalidEntryError(`the key ${formatKey(key)} is not a well-formed string`)
     } else if (3 * key.length > MAX_KEY_BYTES && encoder.encode(key).length > MAX_KEY_BYTES) {
-      throw new UnfitEntry(`the key that begins with ${formatKey(key)} takes more than ${MAX_KEY_BYTES} bytes`)
+      throw new InvalidEntryError(`the key that begins with ${formatKey(key)} takes more than ${MAX_KEY_BYTES} bytes`)
     }
     return encodeKey(key)
   }
 
   keys(keys: ReadonlyArray<EntryKey>): ReadonlyArray<string> {
     if (keys.length > MAX_PAGE_ENTRIES) {
-      throw new UnfitEntry(`at most ${MAX_PAGE_ENTRIES} keys can be read at once, not ${keys.length}`)
+      throw new InvalidEntryError(`at most ${MAX_PAGE_ENTRIES} keys can be read at once, not ${keys.length}`)
     }
     return keys.map((key) => this.key(key))
   }
 
   range({ after, before, limit = 100, prefix, reverse }: EntryRange): Parameters<EntryAccess["list"]>[1] {
     if (!Number.isInteger(limit) || limit < 1 || limit > MAX_PAGE_ENTRIES) {
-      throw new UnfitEntry(`the limit of a page is from 1 to ${MAX_PAGE_ENTRIES}, not ${limit}`)
+      throw new InvalidEntryError(`the limit of a page is from 1 to ${MAX_PAGE_ENTRIES}, not ${limit}`)
     }
     const start = prefix === undefined ? "" : this.key(prefix)
     const from = [start, ...after === undefined ? [] : [keyAfter(this.key(after))]].sort(compareUtf8).at(-1)!
@@ -82,11 +82,13 @@ export class EntryCoder {
   encode(key: EntryKey, value: unknown, owner: object): Uint8Array {
     const encoded = this.#codecOf(owner).encode(value)
     if (encoded._tag === "Failure") {
-      throw new UnfitEntry(`the value of ${formatKey(key)} does not encode: ${describe(encoded)}`)
+      throw new InvalidEntryError(`the value of ${formatKey(key)} does not encode: ${describe(encoded)}`)
     }
     const bytes = msgpack.encode(encoded.value)
     if (bytes.length > MAX_VALUE_BYTES) {
-      throw new UnfitEntry(`the value of ${formatKey(key)} takes ${bytes.length} bytes, more than ${MAX_VALUE_BYTES}`)
+      throw new InvalidEntryError(
+        `the value of ${formatKey(key)} takes ${bytes.length} bytes, more than ${MAX_VALUE_BYTES}`
+      )
     }
     return new Uint8Array(bytes)
   }
@@ -105,13 +107,15 @@ export class EntryCoder {
       decoded = Exit.fail(error)
     }
     if (decoded._tag === "Success") return decoded.value
-    throw new UnfitEntry(`the stored value of ${formatKey(key)} can't be read by this program: ${describe(decoded)}`)
+    throw new InvalidEntryError(
+      `the stored value of ${formatKey(key)} can't be read by this program: ${describe(decoded)}`
+    )
   }
 
   entry([encoded, bytes]: RangeEntry, owner?: object): { readonly key: EntryKey; readonly value: unknown } {
     const key = decodeKey(encoded)
     if ((typeof key === "number") !== (this.#collection.keys === "integer")) {
-      throw new UnfitEntry(`the stored key ${formatKey(key)} is no ${this.#collection.keys}`)
+      throw new InvalidEntryError(`the stored key ${formatKey(key)} is no ${this.#collection.keys}`)
     }
     return { key, value: this.decode(key, bytes, owner) }
   }

@@ -12,7 +12,7 @@ import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
 import { describe } from "../../util/describe.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { showPath } from "./misfits.ts"
-import { collectUnknownFields, typesAt, withUnknownFields } from "./unknownFields.ts"
+import { collectUnknownFields, schemasAtKey, withUnknownFields } from "./unknownFields.ts"
 import { codecAfterReading } from "./versionedCodec.ts"
 import {
   escapeKey,
@@ -27,7 +27,7 @@ import {
 import { REDACTED_SCHEMA_ID } from "../../util/effectInternals.ts"
 
 const REDACTED_KEY = "~redacted"
-const LOG_KEY = "~log"
+const LOG_PLACEHOLDER_KEY = "~log"
 
 /** The annotation of a schema whose values may have secrets in unknown places. */
 const HIDDEN_ANNOTATION = "sworm/hidden"
@@ -49,7 +49,7 @@ export interface MaskedValue {
 const isStruct = (value: unknown): value is JsonFields => isObject(value) && !Array.isArray(value)
 
 /** Whether any object that is reachable from `root` satisfies `isFound`. */
-const reachesAny = (
+const someReachableObject = (
   root: unknown,
   isFound: (value: JsonFields) => boolean,
   extraChildren: (value: JsonFields) => Iterable<unknown>
@@ -66,13 +66,17 @@ const reachesAny = (
 }
 
 const hasSecret = (value: unknown): boolean =>
-  reachesAny(value, Redacted.isRedacted, (item) => item instanceof Map || item instanceof Set ? item : [])
+  someReachableObject(value, Redacted.isRedacted, (item) => item instanceof Map || item instanceof Set ? item : [])
 
 const suspendedSchemas = (item: unknown): ReadonlyArray<unknown> =>
   SchemaAST.isAST(item) && item._tag === "Suspend" ? [item.thunk()] : []
 
 const mayHaveSecret = (schema: SchemaAST.AST): boolean =>
-  reachesAny(schema, (node) => node["id"] === REDACTED_SCHEMA_ID || HIDDEN_ANNOTATION in node, suspendedSchemas)
+  someReachableObject(
+    schema,
+    (node) => node["id"] === REDACTED_SCHEMA_ID || HIDDEN_ANNOTATION in node,
+    suspendedSchemas
+  )
 
 /**
  * Whether a schema node has a user's transformation, which may put a secret anywhere in the encoded value. The
@@ -83,7 +87,7 @@ const mayMoveSecret = (node: unknown): boolean =>
   (node._tag !== "Declaration" || node.typeParameters.length === 0) && mayHaveSecret(node)
 
 const mayHaveUntraceableSecret = Function.memoize((schema: SchemaAST.AST): boolean =>
-  reachesAny(schema, (node) => HIDDEN_ANNOTATION in node || mayMoveSecret(node), suspendedSchemas)
+  someReachableObject(schema, (node) => HIDDEN_ANNOTATION in node || mayMoveSecret(node), suspendedSchemas)
 )
 
 const isPlainStruct = (schema: SchemaAST.AST | undefined): schema is SchemaAST.Objects =>
@@ -92,7 +96,7 @@ const isPlainStruct = (schema: SchemaAST.AST | undefined): schema is SchemaAST.O
 const fieldOf = ({ propertySignatures }: SchemaAST.Objects, key: string | number): SchemaAST.AST | undefined =>
   propertySignatures.find(({ name }) => name === key)?.type
 
-const latestOf = (codec: PlainCodec): PlainCodec => codec.versions?.all.at(-1) ?? codec
+const latestCodecVersion = (codec: PlainCodec): PlainCodec => codec.versions?.all.at(-1) ?? codec
 
 export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
   const hidden: Array<MaskedValue["hidden"][number]> = []
@@ -141,18 +145,18 @@ export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
   }
 
   const decoded = codec.decode(data)
-  const encoded = decoded._tag === "Success" ? latestOf(codec).encode(decoded.value) : decoded
+  const encoded = decoded._tag === "Success" ? latestCodecVersion(codec).encode(decoded.value) : decoded
   const [version, stored] = untagVersion(data)
   const isDecoded = decoded._tag === "Success" && encoded._tag === "Success"
   const wholeValue = isDecoded ? encoded.value : stored
   const masked = isDecoded
-    ? maskByValue(wholeValue, decoded.value, latestOf(codec).schema, [])
+    ? maskByValue(wholeValue, decoded.value, latestCodecVersion(codec).schema, [])
     : maskBySchema(wholeValue, (codec.versions?.all ?? [codec]).slice(version - 1).map(({ schema }) => schema), [])
   const logs = Object.entries(isStruct(wholeValue) ? wholeValue : {}).filter((field): field is [string, LogValue] =>
     isLog(field[1])
   )
   const lengths = Object.fromEntries(
-    logs.map(([field, { sealed, tail }]) => [field, { [LOG_KEY]: sealed + tail.length }])
+    logs.map(([field, { sealed, tail }]) => [field, { [LOG_PLACEHOLDER_KEY]: sealed + tail.length }])
   )
   return {
     shown: logs.length === 0 || hidden[0]?.path.length === 0 ? masked : { ...masked as JsonFields, ...lengths },
@@ -164,7 +168,7 @@ export const mask = (codec: PlainCodec, data: unknown): MaskedValue => {
 
 /** Returns the function that masks an entry of the log in the given field. */
 export const entryMaskOf = (codec: PlainCodec, field: string): (entry: string) => string => {
-  const { schema } = latestOf(codec)
+  const { schema } = latestCodecVersion(codec)
   const maskEntry = isPlainStruct(schema) ? fieldOf(schema, field)?.annotations?.[MASK_ENTRY_ANNOTATION] : undefined
   return (entry) => typeof maskEntry === "function" ? maskEntry(entry, `{"${REDACTED_KEY}":0}`) : entry
 }
@@ -180,7 +184,8 @@ const normalizePath = (path: JsonPath): string => JSON.stringify(path.map(normal
  */
 type InputUse = "stored" | "encoded"
 
-const isPlaceholder = (value: unknown): boolean => isObject(value) && (REDACTED_KEY in value || LOG_KEY in value)
+const isPlaceholder = (value: unknown): boolean =>
+  isObject(value) && (REDACTED_KEY in value || LOG_PLACEHOLDER_KEY in value)
 
 /** A field of the operator's input that is missing after the input was decoded and encoded again. */
 interface DroppedField {
@@ -201,7 +206,7 @@ const findDroppedField = (
   for (const [key, part] of Object.entries(input)) {
     const isPreserved = Object.hasOwn(reencoded, key) || Array.isArray(input) || isPlaceholder(part)
     if (isPreserved && !isObject(part)) continue
-    const declared = typesAt(types, input, unescapeKey(key))
+    const declared = schemasAtKey(types, input, unescapeKey(key))
     const isDeclared = declared.length > 0
     if (!isPreserved && !(isDeclared && part === null)) return { path: [key], isDeclared }
     const dropped = findDroppedField(part, reencoded[key], declared)
@@ -338,7 +343,7 @@ export const unmask = (codec: PlainCodec, data: unknown, corrected: unknown): Re
   const failAsMoved = (path: JsonPath) => Result.fail(`a hidden value can't move to another field${showPath(path)}`)
   const movedSecret = restoredSecrets.find(([newPath, oldPath]) => normalizePath(newPath) !== normalizePath(oldPath))
   if (movedSecret !== undefined) return failAsMoved(movedSecret[0])
-  const latest = latestOf(codec)
+  const latest = latestCodecVersion(codec)
   const decoded = latest.decode(isStruct(restored) ? { ...restored, ...logs } : restored)
   const failAsInvalid = (exit: Exit.Exit<unknown, unknown>) =>
     Result.fail(`it doesn't fit the schema: ${describe(exit)}`)

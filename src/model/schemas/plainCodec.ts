@@ -23,7 +23,7 @@ export const compiled = <S extends Schema.Top>(schema: S): S => {
 export const plainCodec = (schema: Schema.Top, errorPrefix = ""): PlainCodec =>
   codecOf(plainSchema(schema), errorPrefix)
 
-/** Like `plainCodec`, for a schema that encodes to JSON-shaped data already. */
+/** Creates a codec for a schema that already encodes to JSON-shaped data. */
 export const codecOf = (plain: Schema.Top, errorPrefix = ""): PlainCodec => {
   const codec = compiled(plain) as unknown as Schema.Codec<unknown>
   const baseConversion = withReadableErrors(

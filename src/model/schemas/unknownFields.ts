@@ -79,7 +79,7 @@ const collect = (candidates: ReadonlyArray<Struct>, value: unknown): UnknownFiel
     const field = value[key]
     if (!isDeclared(structs, key)) (fields ??= []).push([key, field])
     else if (isFields(field)) {
-      const nestedFields = collect(structsAt(structs, key), field)
+      const nestedFields = collect(structsAtKey(structs, key), field)
       if (nestedFields !== undefined) (nested ??= new Map()).set(key, nestedFields)
     }
   }
@@ -99,7 +99,7 @@ const restore = (
   if (!isFields(value) || !areSameItems(matchingStructs(candidates, value), structs)) return value
   const restoredFields = [...nested].filter(([key]) => Object.hasOwn(value, key)).map((
     [key, unknownFields]
-  ) => [key, restore(structsAt(structs, key), value[key], unknownFields)])
+  ) => [key, restore(structsAtKey(structs, key), value[key], unknownFields)])
   // Declared fields come first, so that the same value always gets the same encoding.
   return { ...value, ...Object.fromEntries(restoredFields), ...without(fields, value) }
 }
@@ -128,18 +128,18 @@ const isFields = (value: unknown): value is Fields =>
  * Returns the possible schemas of one field or element of an encoded value. The result is empty for an undeclared
  * field.
  */
-export const typesAt = (types: ReadonlyArray<AST>, value: Fields, key: string): ReadonlyArray<AST> => {
+export const schemasAtKey = (types: ReadonlyArray<AST>, value: Fields, key: string): ReadonlyArray<AST> => {
   const schemas = Array.isArray(value)
     ? types.flatMap((type) => membersOf(type)).flatMap((type) =>
-      type._tag === "Arrays" ? elementsAt(type, Number(key)) : []
+      type._tag === "Arrays" ? schemasAtIndex(type, Number(key)) : []
     )
-    : fieldsAt(matchingStructs(types.flatMap(structsOf), value), key)
+    : fieldSchemasAtKey(matchingStructs(types.flatMap(structsOf), value), key)
   return [...new Set(schemas)]
 }
 
 // ---- schemas
 
-const elementsAt = ({ elements, rest }: SchemaAST.Arrays, index: number): ReadonlyArray<AST> =>
+const schemasAtIndex = ({ elements, rest }: SchemaAST.Arrays, index: number): ReadonlyArray<AST> =>
   index < elements.length ? [elements[index]!] : rest
 
 const NO_STRUCTS: ReadonlyArray<Struct> = []
@@ -204,13 +204,13 @@ const matchingStructs = (structs: ReadonlyArray<Struct>, value: Fields): Readonl
 const isDeclared = (structs: ReadonlyArray<Struct>, key: string): boolean =>
   structs.some(({ records, types }) => types.has(key) || records.some(({ acceptsKey }) => acceptsKey(key)))
 
-const fieldsAt = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<AST> =>
+const fieldSchemasAtKey = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<AST> =>
   structs.flatMap(({ records, types }) => {
     const type = types.get(key)
     return type === undefined ? records.filter(({ acceptsKey }) => acceptsKey(key)).map(({ type }) => type) : [type]
   })
 
-const structsAt = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<Struct> => {
-  const types = fieldsAt(structs, key)
+const structsAtKey = (structs: ReadonlyArray<Struct>, key: string): ReadonlyArray<Struct> => {
+  const types = fieldSchemasAtKey(structs, key)
   return types.length === 1 ? structsOf(types[0]!) : types.flatMap(structsOf)
 }

@@ -42,7 +42,7 @@ export const versionedCodec = (
   if (versions === undefined) return { ...latest, decode: (data) => decodeUnversioned(latest, data) }
   const { steps } = versions
   const all = [...steps.slice(0, -1).map((step) => plainCodec(step.schema)), latest]
-  return codecWriting(steps, all, steps.findLastIndex(({ down }) => down === undefined) + 1)
+  return codecWritingVersion(steps, all, steps.findLastIndex(({ down }) => down === undefined) + 1)
 }
 
 /**
@@ -56,7 +56,7 @@ export const codecAfterReading = (codec: PlainCodec, version = 1): PlainCodec =>
     : codec
 }
 
-const codecWriting = (
+const codecWritingVersion = (
   steps: ReadonlyArray<VersionStep>,
   all: ReadonlyArray<PlainCodec>,
   written: number
@@ -64,7 +64,7 @@ const codecWriting = (
   const downSteps = steps.slice(written).map(({ down }) => down).reverse()
   return {
     schema: all[written - 1]!.schema,
-    versions: { all, written, writing: (version) => codecWriting(steps, all, version) },
+    versions: { all, written, writing: (version) => codecWritingVersion(steps, all, version) },
     encode: (value) => {
       const downgraded = applySteps(downSteps, value, `down to version ${written}`)
       const encoded = downgraded._tag === "Success" ? all[written - 1]!.encode(downgraded.value) : downgraded

@@ -23,9 +23,9 @@ import type { Topic } from "../../util/topic.ts"
 import { History, type HistoryOptions } from "./history.ts"
 import { Records } from "./records.ts"
 import { entryOf, isSameInstance, Slot } from "./nameEntries.ts"
-import { NameOrders } from "./nameOrders.ts"
+import { SortedNameCache } from "./nameOrders.ts"
 import { NameWaiters } from "./nameWaiters.ts"
-import { RestingHolder } from "./recentHolders.ts"
+import { ColdNameHolder } from "./recentHolders.ts"
 import { OWN_CLAIMS_FRACTION, RestingNames, type RestingOptions } from "./restingNames.ts"
 import { aliasesOf, groupsOf, SwormNames } from "./swormNames.ts"
 import { Watches } from "./watches.ts"
@@ -93,10 +93,10 @@ export class Directory {
   /** Whether the most recent lookup found that its name is neither in the in-memory index nor in cold storage. */
   #isLastNameUnknown = false
   /** The location of the process that was looked up most recently, if that location was read from cold storage. */
-  #lastHolder: RestingHolder | undefined
+  #lastHolder: ColdNameHolder | undefined
   readonly changes: Topic<RegistryChange>
   readonly watches: Watches
-  readonly orders: NameOrders = new NameOrders((sworm, group) =>
+  readonly orders: SortedNameCache = new SortedNameCache((sworm, group) =>
     group === undefined ? this.#allNames(sworm) : this.claimedIn(sworm, group)
   )
   /** For each process whose state a node can't decode, the reason that the node has reported. */
@@ -251,7 +251,7 @@ export class Directory {
    * Updates the counts, lists and history for a new process whose registry entry was written straight to cold storage.
    */
   indexColdClaim(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
-    const holder = new RestingHolder(sworm, name, section, epoch, continuity)
+    const holder = new ColdNameHolder(sworm, name, section, epoch, continuity)
     this.#getOrAddSworm(sworm).countColdArrivals(section, 1)
     this.orders.add(sworm, name)
     // The start of the process looks this name up next, so the lookup cache is primed with it.
@@ -483,7 +483,7 @@ export class Directory {
 
   /** Returns the result of `ref` as a cached `Option`, so that repeated lookups allocate nothing. */
   found(sworm: string, name: string): Option.Option<ProcessRef> {
-    const coldHolder = this.restingHolder(sworm, name)
+    const coldHolder = this.coldNameHolder(sworm, name)
     if (coldHolder !== undefined) return this.#options.isGone(coldHolder.section) ? Option.none() : coldHolder.found
     const slot = this.resolve(sworm, name)
     const holder = slot?.holder
@@ -491,11 +491,11 @@ export class Directory {
   }
 
   /** Returns the location of a process if its name is in compact cold storage, as most names of a large cluster are. */
-  restingHolder(sworm: string, name: string): RestingHolder | undefined {
+  coldNameHolder(sworm: string, name: string): ColdNameHolder | undefined {
     return this.#restingNames.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
   }
 
-  #readHolder(sworm: string, name: string): RestingHolder | undefined {
+  #readHolder(sworm: string, name: string): ColdNameHolder | undefined {
     if (this.#restingNames.isEmpty || this.warmSlot(sworm, name) !== undefined || this.#isLastNameUnknown) {
       return undefined
     }
@@ -503,7 +503,7 @@ export class Directory {
   }
 
   find(sworm: string, name: string): Location | undefined {
-    const coldHolder = this.restingHolder(sworm, name)
+    const coldHolder = this.coldNameHolder(sworm, name)
     if (coldHolder !== undefined) return this.#options.isGone(coldHolder.section) ? undefined : coldHolder
     const slot = this.resolve(sworm, name)
     const top = slot?.top

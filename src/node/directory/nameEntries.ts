@@ -16,7 +16,7 @@ export class Slot {
   readonly sworm: string
   readonly name: string
   /** The first entry is stored inline, which saves an array for nearly every name, since most have only one entry. */
-  #section: SectionId | undefined
+  #firstEntrySectionId: SectionId | undefined
   #entry: NameEntry | undefined
   #otherEntries: ReadonlyArray<readonly [SectionId, NameEntry]> = NONE
   /**
@@ -61,29 +61,31 @@ export class Slot {
     this.#cachedRef = undefined
     this.#holderSection = undefined
     const otherEntries = this.#otherEntries
-    if (this.#section !== undefined && this.#section !== section) {
+    if (this.#firstEntrySectionId !== undefined && this.#firstEntrySectionId !== section) {
       const index = otherEntries.findIndex(([id]) => id === section)
       if (entry === undefined) this.#otherEntries = otherEntries.filter(([id]) => id !== section)
       else {this.#otherEntries = index < 0
           ? [...otherEntries, [section, entry]]
           : otherEntries.with(index, [section, entry])}
     } else if (entry !== undefined) {
-      this.#section = section
+      this.#firstEntrySectionId = section
       this.#entry = entry
     } else {
       const [next, ...rest] = otherEntries
-      this.#section = next?.[0]
+      this.#firstEntrySectionId = next?.[0]
       this.#entry = next?.[1]
       this.#otherEntries = rest
     }
   }
 
   get entries(): ReadonlyArray<readonly [SectionId, NameEntry]> {
-    return this.#section === undefined ? NONE : [[this.#section, this.#entry!], ...this.#otherEntries]
+    return this.#firstEntrySectionId === undefined
+      ? NONE
+      : [[this.#firstEntrySectionId, this.#entry!], ...this.#otherEntries]
   }
 
   get isEmpty(): boolean {
-    return this.#section === undefined
+    return this.#firstEntrySectionId === undefined
   }
 
   /** The registry entry of the name, if exactly one node has written an entry. */
@@ -104,14 +106,14 @@ export class Slot {
   }
 
   entryOf(section: SectionId): NameEntry | undefined {
-    if (this.#section === section) return this.#entry
+    if (this.#firstEntrySectionId === section) return this.#entry
     return this.#otherEntries.length === 0 ? undefined : this.#otherEntries.find(([id]) => id === section)?.[1]
   }
 
   /**
    * The claim (registry entry) of the node that holds the name, even if that node is dead. A claim that its node has
    * released doesn't count. A claim whose epoch isn't above a tombstone's is ignored until its node raises the epoch,
-   * so that no observer sees epochs decrease (hazard H17 in protocol.md).
+   * so that no observer sees epochs decrease (failure history H17 in protocol.md).
    */
   get top(): Held | undefined {
     if (this.#cachedTop !== null) return this.#cachedTop
@@ -121,7 +123,7 @@ export class Slot {
     if (only?.claim !== undefined && only.tombstone === undefined) {
       return this.#cachedTop = only.claim.mode === "released"
         ? undefined
-        : { section: this.#section!, claim: only.claim }
+        : { section: this.#firstEntrySectionId!, claim: only.claim }
     }
     const { claims: [top], endedEpoch } = this.view
     const isUsable = top !== undefined && top.claim.mode !== "released" && top.claim.epoch > endedEpoch

@@ -10,7 +10,7 @@ import { SLICE_SIZE } from "../../util/slices.ts"
 
 /**
  * Reads the names of a sworm or a group in any order. The reader may pause, and the names that are added to
- * `NameOrders` meanwhile may be omitted. The iterator yields `undefined` for a name of another sworm, so that skipping
+ * `SortedNameCache` meanwhile may be omitted. The iterator yields `undefined` for a name of another sworm, so that skipping
  * names counts as work, too.
  */
 export type ReadNames = (sworm: string, group: string | undefined) => Iterable<string | undefined>
@@ -24,7 +24,7 @@ interface SortedNameList {
 }
 
 /** Caches sorted lists of names, one for each sworm or group that has recently been listed. */
-export class NameOrders {
+export class SortedNameCache {
   readonly #readNames: ReadNames
   /** The sorted name lists, by sworm and group. The list under the group `undefined` has all names of its sworm. */
   readonly #sworms = new Map<string, Map<string | undefined, SortedNameList>>()

@@ -15,13 +15,13 @@ const CACHE_ONE_IN = 4
 const SHARD_COUNT = 8
 
 /** The shards are plain maps, which are faster than `LargeMap` for strings that are looked up repeatedly. */
-type HolderShards = ReadonlyArray<Map<string, RestingHolder>>
+type HolderShards = ReadonlyArray<Map<string, ColdNameHolder>>
 
 const shardOf = (name: string): number =>
   (name.charCodeAt(name.length - 1) + name.charCodeAt(name.length >> 1)) & SHARD_COUNT - 1
 
 /** The location of a process whose registry entry is in compact cold storage. */
-export class RestingHolder implements Location {
+export class ColdNameHolder implements Location {
   readonly name: string
   readonly section: SectionId
   readonly epoch: number
@@ -54,7 +54,7 @@ export class RecentHolders {
   #size = 0
   #readCount = 0
 
-  get(sworm: string, name: string): RestingHolder | undefined {
+  get(sworm: string, name: string): ColdNameHolder | undefined {
     return this.#shardsOf(sworm)?.[shardOf(name)]?.get(name)
   }
 
@@ -62,7 +62,7 @@ export class RecentHolders {
    * Considers caching a process location that was just read from cold storage. Only one in `CACHE_ONE_IN` locations is
    * cached.
    */
-  offer(sworm: string, holder: RestingHolder): void {
+  offer(sworm: string, holder: ColdNameHolder): void {
     if (this.#readCount++ % CACHE_ONE_IN !== 0) return
     if (this.#size >= MAX_NAMES) {
       this.#sworms.clear()

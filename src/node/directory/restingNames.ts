@@ -11,7 +11,7 @@ import { keyOf } from "../../util/keyOf.ts"
 import { SLICE_SIZE } from "../../util/slices.ts"
 import { ChangedNames } from "./changedNames.ts"
 import { Slot } from "./nameEntries.ts"
-import { RecentHolders, RestingHolder } from "./recentHolders.ts"
+import { ColdNameHolder, RecentHolders } from "./recentHolders.ts"
 import type { Replica } from "../../protocol/rules/replica.ts"
 
 /** Names that have not changed for this long go to cold storage. */
@@ -131,15 +131,15 @@ export class RestingNames {
   }
 
   /** Returns the location of a process from the cache of recent lookups. Only names in cold storage are cached. */
-  recentHolder(sworm: string, name: string): RestingHolder | undefined {
+  recentHolder(sworm: string, name: string): ColdNameHolder | undefined {
     return this.#holders.get(sworm, name)
   }
 
   /** Reads the location of a process from cold storage, and may add it to the cache of recent lookups. */
-  readHolder(sworm: string, name: string): RestingHolder | undefined {
+  readHolder(sworm: string, name: string): ColdNameHolder | undefined {
     const coldHolder = this.#options.cold().coldHolder(sworm, name)
     if (coldHolder === undefined) return undefined
-    const holder = new RestingHolder(sworm, name, coldHolder.section, coldHolder.epoch, coldHolder.continuity)
+    const holder = new ColdNameHolder(sworm, name, coldHolder.section, coldHolder.epoch, coldHolder.continuity)
     this.#holders.offer(sworm, holder)
     return holder
   }

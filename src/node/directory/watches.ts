@@ -5,11 +5,17 @@
 import { Effect, Equal, Stream } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
-import { claimId, originOf, replacementAt, type SectionId, sectionOfClaim } from "../../protocol/rules/ids.ts"
+import {
+  claimId,
+  originOf,
+  replacementMarkerAtEpoch,
+  type SectionId,
+  sectionOfClaim
+} from "../../protocol/rules/ids.ts"
 import type { DownReason, Entry, MonitorEvent, WatchEvent, WatchTarget } from "../../Registry.ts"
 import type { ProcessRef } from "../../SwormError.ts"
 import { entryOf, type Slot } from "./nameEntries.ts"
-import { areEnded, overlap } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded, overlap } from "../../protocol/rules/lives.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
@@ -92,7 +98,7 @@ export class Watches {
     const sleepers = this.#sleepingClaims.get(slot.sworm)
     const last = sleepers?.get(slot.name)
     if (last === undefined) return undefined
-    const hasEnded = slot.first === undefined && areEnded(last.claim.registrations, slot.view.tombed)
+    const hasEnded = slot.first === undefined && haveRegistrationsEnded(last.claim.registrations, slot.view.tombed)
     if (hasEnded || slot.first !== undefined) sleepers!.delete(slot.name)
     return hasEnded ? last : undefined
   }
@@ -251,7 +257,7 @@ export class Watches {
     }
     // When one adopted process replaces another, the new registry entry may arrive before the old entry's tombstone. An
     // adopted entry on the old node therefore also counts as replaced.
-    const isReplaced = slot.view.tombed.includes(replacementAt(claim.epoch)) ||
+    const isReplaced = slot.view.tombed.includes(replacementMarkerAtEpoch(claim.epoch)) ||
       (section !== top.section && claimOnOldNode?.mode === "adopted")
     if (isReplaced && top.claim.mode === "adopted") return "Superseded"
     if (!isSameRegistration(before.held, top)) return slot.view.endReason ?? "Unregistered"

@@ -89,12 +89,12 @@ export class Hosts {
 
   /** Members that host a sworm, or one of its types. */
   of(sworm: string, type?: string): ReadonlyArray<Host> {
-    return this.listsOf(sworm, type).all
+    return this.hostListsOfSworm(sworm, type).all
   }
 
   /** Returns the hosts that may get new processes. Cordoned hosts are returned only if all hosts are cordoned. */
   candidates(sworm: string, type?: string): ReadonlyArray<Host> {
-    const { all, uncordoned } = this.listsOf(sworm, type)
+    const { all, uncordoned } = this.hostListsOfSworm(sworm, type)
     return uncordoned.length > 0 ? uncordoned : all
   }
 
@@ -113,7 +113,7 @@ export class Hosts {
    * Returns the host lists of a sworm or a type. The arrays stay identical until the members or the process types that
    * they host change, but the loads in them are always current.
    */
-  listsOf(sworm: string, type?: string): HostsOfSworm {
+  hostListsOfSworm(sworm: string, type?: string): HostsOfSworm {
     const view = this.#parts.members.view()
     const generation = this.#parts.directory.generation(sworm)
     const last = type === undefined ? this.#lastOfSworm : this.#lastOfType

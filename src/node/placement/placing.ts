@@ -6,7 +6,7 @@ import { textOf } from "../../protocol/wire/failures.ts"
 import type { Candidate, PlacementContext } from "../../Placement.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
-import { pickOf } from "../../util/withoutQuorum.ts"
+import { ungatedPickFunction } from "../../util/withoutQuorum.ts"
 import { markedType } from "../../protocol/rules/claimExtras.ts"
 import type { Directory } from "../directory/directory.ts"
 import type { Host, HostsOfSworm } from "./hosts.ts"
@@ -34,7 +34,7 @@ export class Placing {
   #hostsOf({ id, names }: Hosted, name: string, type: string): HostsOfSworm {
     const { directory, hosts } = this.#parts
     const hasSends = names === "durable" && directory.view(id, name).claims[0]?.claim.extras?.hasSends === true
-    return hosts.listsOf(id, hasSends ? markedType(type) : type)
+    return hosts.hostListsOfSworm(id, hasSends ? markedType(type) : type)
   }
 
   /**
@@ -51,7 +51,7 @@ export class Placing {
   }
 
   /** Whether this node must not take the process, because this node is cordoned and an uncordoned node can take it. */
-  isClosedTo(sworm: string, name: string, type: string): boolean {
+  isCordonedForProcess(sworm: string, name: string, type: string): boolean {
     const { members, processes, self } = this.#parts
     const hosted = processes.hosted(sworm)
     return members.self().cordoned === true && hosted !== undefined &&
@@ -147,7 +147,7 @@ export class Placing {
     context?: PlacementContext
   ): Candidate | undefined {
     try {
-      return pickOf(placement)(name, candidates, context)
+      return ungatedPickFunction(placement)(name, candidates, context)
     } catch (error) {
       // A user's placement may throw. No node is selected then, so the process stays where it is.
       this.#parts.warn({ sworm: id, name }, `Placement "${placement.name}" failed for "${name}": ${textOf(error)}`)

@@ -27,7 +27,7 @@ import {
   type StateWithAnswers,
   unpack,
   withAttachments,
-  withRecent
+  withRecentResponses
 } from "./packedState.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
 import { ownTimers } from "../../protocol/wire/suspicion.ts"
@@ -51,7 +51,7 @@ export const encodeState = (type: HostedType, { form, state }: Image): Exit.Exit
 }
 
 /** Returns the version and the unknown fields of an encoded state, or `undefined` if it is encoded like a new state. */
-export const formOf = (codec: PlainCodec, data: unknown): Image["form"] => {
+export const formOfEncodedState = (codec: PlainCodec, data: unknown): Image["form"] => {
   const [version, value] = untagVersion(data)
   const writingCodec = codecAfterReading(codec, version)
   // A state that still needs a migration has no unknown fields, since the migration decides all fields of the next
@@ -73,7 +73,7 @@ export const decodeImage = (
 ): Exit.Exit<Image, unknown> => {
   const decoded = codec.decode(data)
   if (decoded._tag === "Failure") return Exit.failCause(decoded.cause)
-  return Exit.succeed({ ...attachments, state: decoded.value, form: formOf(codec, data) })
+  return Exit.succeed({ ...attachments, state: decoded.value, form: formOfEncodedState(codec, data) })
 }
 
 // ---- the attachments
@@ -185,7 +185,7 @@ export const savepointOf = (
   if (encoded._tag === "Failure") return `its state does not encode: ${describe(encoded)}`
   // The unknown fields (those of other program versions) are collected again from the encoded state. Otherwise, the
   // fields of a struct that was removed would pass to the next struct in its place.
-  if (image.form?.unknownFields !== undefined) image = { ...image, form: formOf(type.state, encoded.value) }
+  if (image.form?.unknownFields !== undefined) image = { ...image, form: formOfEncodedState(type.state, encoded.value) }
   try {
     return { image, state: pack(encoded.value, previousSnapshot), answers: image.answers?.frozen ?? NO_ANSWERS }
   } catch (error) {
@@ -202,7 +202,7 @@ export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState
  * again, since a running turn may have changed the state or the responses in place.
  */
 export const withLedger = (packed: PackedState, ledger: Ledger): PackedState =>
-  withRecent(packed as StateWithAnswers, (recent) => {
+  withRecentResponses(packed as StateWithAnswers, (recent) => {
     const [first, firstEnd] = msgpack.decodePart(recent, 0)
     const from = asArray(first)[0] === AGENDA_ID ? firstEnd : 0
     const to = from === 0 ? firstEnd : msgpack.decodePart(recent, from)[1]
@@ -231,7 +231,7 @@ export const withoutAnswers = (packed: Uint8Array): Uint8Array => {
  * Returns the timers and the pending `stop` in a snapshot, without decoding its state. Returns `undefined` for an empty
  * or damaged snapshot.
  */
-export const agendaIn = (packed: Uint8Array): Agenda | undefined =>
+export const agendaInSnapshot = (packed: Uint8Array): Agenda | undefined =>
   orUndefined(() => {
     const { answers } = unpack(packed)
     const [id, , , agenda] = answers === undefined ? [] : asArray(msgpack.decodePart(answers, 0)[0])
@@ -240,7 +240,7 @@ export const agendaIn = (packed: Uint8Array): Agenda | undefined =>
 
 /** Whether a snapshot records a call of `stop` that deletes the process. A `permanent` process restarts instead. */
 export const hasFinalStop = (packed: Uint8Array, spec: Spec | undefined): boolean =>
-  agendaIn(packed)?.isStopping === true && spec?.restart !== "permanent"
+  agendaInSnapshot(packed)?.isStopping === true && spec?.restart !== "permanent"
 
 /** Decodes responses that were stored as separate entries, or returns `undefined` if there are none. */
 export const decodeSpilled = (

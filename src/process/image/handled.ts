@@ -47,7 +47,7 @@ export interface HandledTableOptions {
    * Whether the table is for a snapshot, which is read after this node is lost. Open streams then count as failed,
    * whereas after a move their calls are retried.
    */
-  readonly isForLoss?: boolean
+  readonly isForFailover?: boolean
 }
 
 const NONE: ReadonlyArray<never> = []
@@ -60,7 +60,7 @@ export const encodeHandled = <P>(
   sworm: string,
   name: string,
   process: P | undefined,
-  { answered = NONE, floors, isForLoss = false }: HandledTableOptions
+  { answered = NONE, floors, isForFailover = false }: HandledTableOptions
 ): ReadonlyArray<unknown> => {
   const calls: ReadonlyArray<MovedCall> = dispatch.calls.hasCallers
     ? dispatch.calls.movingWith(keyOf(sworm, name))
@@ -68,7 +68,7 @@ export const encodeHandled = <P>(
   const casts = process === undefined ? NONE : dispatch.casts.progress(process)
   if (calls.length + answered.length + casts.length + floors.length === 0) return EMPTY_TABLE
   return [
-    (isForLoss ? encodeCallsForSnapshot : encodeCallsForMove)(calls.concat(answered), nowMs()),
+    (isForFailover ? encodeCallsForSnapshot : encodeCallsForMove)(calls.concat(answered), nowMs()),
     encodeCasts(casts),
     floors
   ]

@@ -79,7 +79,7 @@ export const mergeImages = (
   if (resolve !== undefined) {
     try {
       const sides = { sworm, name, mine: sideOf(mine), theirs: sideOf(theirs) }
-      const state = type.inLayer(() => resolve(mine.state, theirs.state, sides))
+      const state = type.enterLayerContext(() => resolve(mine.state, theirs.state, sides))
       const includesBothStates = (state === mine.state) === (state === theirs.state)
       const { agenda, answers, form, ledger } = includesBothStates
         ? { ...joinedAttachments(mine, theirs), form: joinedForms(mine.form, theirs.form) }

@@ -68,7 +68,7 @@ export class StateWithAnswers {
   }
 
   /** Returns the encoded responses without the last `skippedBlocks` blocks. */
-  answersBefore(skippedBlocks: number): Uint8Array {
+  responsesWithoutLastBlocks(skippedBlocks: number): Uint8Array {
     if (skippedBlocks === this.blocks.length) return this.recent
     const parts = [this.recent, ...this.blocks.slice(0, this.blocks.length - skippedBlocks).map(({ bytes }) => bytes)]
     return joined(parts)
@@ -135,7 +135,7 @@ export const diffOf = (before: PackedState, after: PackedState, maxBytes: number
   const state = diff(before.state, after.state, maxBytes)
   if (state === undefined) return undefined
   const common = commonBlocks(before.blocks, after.blocks)
-  const [oldAnswers, newAnswers] = [before.answersBefore(common), after.answersBefore(common)]
+  const [oldAnswers, newAnswers] = [before.responsesWithoutLastBlocks(common), after.responsesWithoutLastBlocks(common)]
   const answers = diff(oldAnswers, newAnswers, maxBytes)
   if (answers === undefined) return undefined
   const skippedBytes = after.byteLength - after.state.byteLength - newAnswers.byteLength
@@ -167,7 +167,7 @@ export const packWithReferences = ({ recent, state }: StateWithAnswers, refs: un
 /**
  * Returns the references to a snapshot's older responses, or `undefined` if the snapshot contains all its responses.
  */
-export const referencesIn = (packed: Uint8Array): unknown =>
+export const responseBlockReferences = (packed: Uint8Array): unknown =>
   packed[0] === ARRAY_OF_THREE ? asArray(msgpack.decode(packed), 3)[2] : undefined
 
 /** Replaces the references in a snapshot with the blocks of responses to which they refer. */
@@ -192,7 +192,7 @@ export const withOtherState = (packed: Uint8Array, plain: unknown): Uint8Array =
  * Returns a copy of a snapshot in which the bytes of `recent` are replaced. The copy shares the blocks of older
  * responses.
  */
-export const withRecent = (
+export const withRecentResponses = (
   { blocks, recent, state }: StateWithAnswers,
   replace: (recent: Uint8Array) => ReadonlyArray<Uint8Array>
 ): StateWithAnswers => {

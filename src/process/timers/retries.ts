@@ -47,7 +47,7 @@ const attemptsByProcess = new WeakMap<object, Array<TimerAttempts>>()
  * each crash, with a later time. A timer whose message can't be decoded is matched exactly, so that it doesn't delay
  * the timer that has replaced it.
  */
-const areAttemptsOf = ({ isUnreadable, timer: triedTimer }: TimerAttempts, timer: Timer): boolean => {
+const attemptsBelongToTimer = ({ isUnreadable, timer: triedTimer }: TimerAttempts, timer: Timer): boolean => {
   if (isUnreadable) return isSameSetting(triedTimer, timer)
   return isRepeated(triedTimer) || isRepeated(timer)
     ? isSameMessage(triedTimer, timer)
@@ -55,7 +55,7 @@ const areAttemptsOf = ({ isUnreadable, timer: triedTimer }: TimerAttempts, timer
 }
 
 const findAttempts = (process: object, timer: Timer): TimerAttempts | undefined =>
-  attemptsByProcess.get(process)?.find((timerAttempts) => areAttemptsOf(timerAttempts, timer))
+  attemptsByProcess.get(process)?.find((timerAttempts) => attemptsBelongToTimer(timerAttempts, timer))
 
 const findOrCreateAttempts = (process: object, timer: Timer): TimerAttempts => {
   const existing = findAttempts(process, timer)
@@ -136,7 +136,8 @@ export const countFailure = (
 export const forget = (process: object, timer: Timer, listedTimers: ReadonlyArray<Timer> = []): boolean => {
   const existing = findAttempts(process, timer)
   if (
-    existing === undefined || listedTimers.some((other) => other.id !== ownId(other) && areAttemptsOf(existing, other))
+    existing === undefined ||
+    listedTimers.some((other) => other.id !== ownId(other) && attemptsBelongToTimer(existing, other))
   ) {
     return false
   }
@@ -150,7 +151,7 @@ export const forgetAll = (process: object): boolean => attemptsByProcess.delete(
 /** Forgets the attempts of timers that are consumed or cancelled. */
 export const pruneAttemptsOf = (process: object, timers: ReadonlyArray<Timer>): void => {
   const remaining = attemptsByProcess.get(process)?.filter((timerAttempts) =>
-    timers.some((timer) => areAttemptsOf(timerAttempts, timer))
+    timers.some((timer) => attemptsBelongToTimer(timerAttempts, timer))
   )
   if (remaining === undefined) return
   if (remaining.length === 0) attemptsByProcess.delete(process)

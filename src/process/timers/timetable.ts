@@ -41,7 +41,7 @@ const includesFiring = (timers: List.TimerList, firing: Timer): boolean =>
   timers.some((candidate) => List.isSameFiring(candidate, firing))
 
 /** Whether a message was sent by this firing of the timer. */
-export const isMessageOf = (envelope: Envelope | undefined, timer: Timer): boolean =>
+export const isMessageOfFiring = (envelope: Envelope | undefined, timer: Timer): boolean =>
   envelope?.firing !== undefined && List.isSameFiring(envelope.firing, timer)
 
 /** Where a new instance has got its state and timers from. */
@@ -86,7 +86,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   }
 
   /** Returns the timers for the first registry entry of this instance. */
-  forNewClaim(): List.TimerList {
+  timersForNewClaim(): List.TimerList {
     return this.process.image.committedTimers
   }
 
@@ -115,7 +115,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   /** The timers as they will be after the message that is being handled. */
   protected get upcoming(): List.TimerList {
     const { currentEnvelope, image } = this.process
-    return (currentEnvelope && this.#timersAfter(currentEnvelope)) ?? image.timers
+    return (currentEnvelope && this.#timersAfterFiring(currentEnvelope)) ?? image.timers
   }
 
   /**
@@ -206,8 +206,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   }
 
   protected hasMessageOf(timer: Timer): boolean {
-    return isMessageOf(this.process.currentEnvelope, timer) ||
-      this.process.queued.some((candidate) => isMessageOf(candidate, timer))
+    return isMessageOfFiring(this.process.currentEnvelope, timer) ||
+      this.process.queued.some((candidate) => isMessageOfFiring(candidate, timer))
   }
 
   fire(id: string): void {
@@ -315,12 +315,12 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   /** Removes the timer of a message whose handler has ended, or moves it to its next tick. */
   protected consume(envelope: Envelope, exit: Exit.Exit<unknown, unknown>): void {
     envelope.firingExit = exit
-    const timers = this.#timersAfter(envelope) ?? this.process.image.timers
+    const timers = this.#timersAfterFiring(envelope) ?? this.process.image.timers
     const mark = envelope.turn?.isHalfDone === true ? List.halfDoneMark(envelope.firing!) : undefined
     this.setTimers(mark === undefined ? timers : timers.filter((timer) => !List.isSameFiring(timer, mark)))
   }
 
-  #timersAfter({ firing, firingSinceMs }: Envelope): List.TimerList | undefined {
+  #timersAfterFiring({ firing, firingSinceMs }: Envelope): List.TimerList | undefined {
     return firing &&
       List.consumeTimer(this.process.image.timers, firing, firingSinceMs ?? this.process.wallMs(), nextRunMs)
   }

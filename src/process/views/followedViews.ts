@@ -50,7 +50,7 @@ export interface FollowingParts {
   readonly open: (callee: Callee, message: Message, everyMs: number) => Effect.Effect<unknown, unknown>
 }
 
-type AddReader<A> = (followed: FollowedView) => ViewPull<A>
+type AddFollower<A> = (followed: FollowedView) => ViewPull<A>
 
 /** Manages the views that the programs of this node follow, and shares one stream among the followers of each view. */
 export class FollowedViews {
@@ -68,7 +68,7 @@ export class FollowedViews {
   follow(callee: Callee, view: AnyView, everyMs: number): Following {
     const intervalMs = Math.max(MIN_EVERY_MS, everyMs)
     // A follower keeps every operator of its stream in memory, so the stream is a single channel.
-    const read = <A>(addReader: AddReader<A>): Stream.Stream<A, CallError> =>
+    const read = <A>(addFollower: AddFollower<A>): Stream.Stream<A, CallError> =>
       Stream.fromChannel(
         Channel.fromTransformBracket((_upstream, _outer, scope) =>
           Effect.uninterruptible(Effect.suspend(() => {
@@ -77,7 +77,7 @@ export class FollowedViews {
             const followed = this.#findOrCreate(callee, view)
             this.#followerCount++
             const leave = (): Effect.Effect<void> => Effect.sync(() => this.#leave(followed))
-            const pull = followed.join(callee, intervalMs, addReader)
+            const pull = followed.join(callee, intervalMs, addFollower)
             return Effect.as(Scope.addFinalizerExit(scope, leave), pull)
           }))
         )
@@ -197,7 +197,7 @@ class FollowedView {
   /**
    * Adds a follower. The follower gets its values from a newly opened stream, and fails if no value arrives in time.
    */
-  join<A>({ name, timeoutMs }: Callee, everyMs: number, addReader: AddReader<A>): ViewPull<A> {
+  join<A>({ name, timeoutMs }: Callee, everyMs: number, addFollower: AddFollower<A>): ViewPull<A> {
     this.#followerCount++
     this.#everyMs = Math.min(this.#everyMs, everyMs)
     const orElse = (): Effect.Effect<never, CallError> => {
@@ -205,7 +205,7 @@ class FollowedView {
       return Effect.fail(new CallError({ name, reason: "Timeout", detail: `no value within ${timeoutMs} ms${suffix}` }))
     }
     const firstFrame = Effect.timeoutOrElse(Deferred.await(this.#open()), { duration: timeoutMs, orElse })
-    let pull: ViewPull<A> = Effect.flatMap(firstFrame, () => pull = addReader(this))
+    let pull: ViewPull<A> = Effect.flatMap(firstFrame, () => pull = addFollower(this))
     return Effect.suspend(() => pull)
   }
 

@@ -19,7 +19,7 @@ import { overloadResponse, SUCCESS } from "../wire/callFrames.ts"
 import { asArray, asCount } from "../wire/reading.ts"
 import type { SectionId } from "./ids.ts"
 import { RefusedCalls } from "./refusedCalls.ts"
-import { isSettledBy, mergedOpenCalls, type OpenCalls } from "./openCalls.ts"
+import { isCallNoLongerOpen, mergedOpenCalls, type OpenCalls } from "./openCalls.ts"
 
 /** The state of one incoming call, as the receiving node has recorded it. */
 export type CallRecord =
@@ -80,8 +80,8 @@ export interface MovedCall {
  */
 const WATERMARK_SEQ = 0
 
-const isCallerDoneWith = ({ floor, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
-  seq < floor || (processWatermarks.size > 0 && isSettledBy(processWatermarks.get(process)?.calls ?? [], seq))
+const isCallBelowWatermark = ({ floor, processWatermarks }: CallerRecord, process: string, seq: number): boolean =>
+  seq < floor || (processWatermarks.size > 0 && isCallNoLongerOpen(processWatermarks.get(process)?.calls ?? [], seq))
 
 /** The one `CallRecord` that represents every call that this node has rejected because it was overloaded. */
 const REJECTED_CALL_RECORD: CallRecord = {
@@ -184,7 +184,7 @@ export class CallTable {
     const { calls } = record
     const existingCall = calls.get(seq)
     if (existingCall !== undefined) return existingCall
-    if (isCallerDoneWith(record, process, seq)) return { _tag: "Settled" }
+    if (isCallBelowWatermark(record, process, seq)) return { _tag: "Settled" }
     if (this.#isRejected(caller, seq)) return REJECTED_CALL_RECORD
     record.emptySinceMs = undefined
     calls.set(seq, { _tag: "Running", process, deadlineMs, reply: undefined })
@@ -231,7 +231,7 @@ export class CallTable {
    * Sets a caller's watermark for one process: the caller needs no more responses from that process below the last
    * number in `calls`, except for the listed numbers. The watermark expires `MAX_DUPLICATE_DELAY_MS` after `deadlineMs`.
    */
-  settleExcept(caller: SectionId, process: string, calls: OpenCalls, deadlineMs: number): void {
+  setProcessWatermark(caller: SectionId, process: string, calls: OpenCalls, deadlineMs: number): void {
     const { processWatermarks } = this.#callerRecord(caller)
     const before = processWatermarks.get(process) ?? { calls: [], deadlineMs }
     processWatermarks.set(process, {
@@ -261,7 +261,7 @@ export class CallTable {
     for (const [id, caller] of this.#callers) {
       for (const [seq, { _tag, deadlineMs, process }] of caller.calls) {
         const isExpired = deadlineMs + MAX_DUPLICATE_DELAY_MS < nowMs ||
-          (_tag === "Answered" && isCallerDoneWith(caller, process, seq))
+          (_tag === "Answered" && isCallBelowWatermark(caller, process, seq))
         if (isExpired) this.#drop(caller, id, seq)
       }
       for (const [process, { calls, deadlineMs }] of caller.processWatermarks) {
@@ -287,7 +287,7 @@ export class CallTable {
       for (const seq of [...seqs].sort((a, b) => a - b)) {
         const call = record.calls.get(seq)
         if (call?._tag !== "Answered") continue
-        if (isCallerDoneWith(record, process, seq)) this.#drop(record, caller, seq)
+        if (isCallBelowWatermark(record, process, seq)) this.#drop(record, caller, seq)
         else movedCalls.push({ caller, seq, deadlineMs: call.deadlineMs, reply: call.reply })
       }
     }
@@ -310,7 +310,9 @@ export class CallTable {
     const changedCallers = new Set<CallerRecord>()
     for (const { caller: id, deadlineMs, reply, seq } of movedCalls) {
       const caller = this.#callerRecord(id)
-      if (seq === WATERMARK_SEQ) this.settleExcept(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
+      if (seq === WATERMARK_SEQ) {
+        this.setProcessWatermark(id, process, asArray(asArray(reply)[1]).map(asCount), deadlineMs)
+      }
       if (seq === WATERMARK_SEQ || seq < caller.floor) continue
       this.#drop(caller, id, seq)
       caller.calls.set(seq, { _tag: "Answered", process, deadlineMs, reply })

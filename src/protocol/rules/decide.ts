@@ -43,12 +43,12 @@ export interface LocalState {
    * If this node has an instance that is prepared as the target of a handoff, the section id of the handoff's source
    * node.
    */
-  readonly preparedFrom: SectionId | undefined
+  readonly handoffSourceSection: SectionId | undefined
   /**
    * If this node has an instance that is prepared as the target of a handoff, the epoch of the registry entry that the
    * source node offered.
    */
-  readonly preparedAbove?: number | undefined
+  readonly handoffSourceEpoch?: number | undefined
   /**
    * Whether the process's lease is still valid on this node, so that it may continue although another instance's lease
    * has expired.
@@ -164,7 +164,7 @@ export const decide = (view: NameView, ownEntry: NameEntry | undefined, local: L
   // serves again, or has retained the state that it handed off to another node. No node may wait for the prepared
   // instance, even if other nodes have died.
   const isAborted = running === "prepared" && ownClaim !== undefined && isHandoffWithdrawn(view, local, ownClaim)
-  if (isAborted && !local.isGone(local.preparedFrom!)) return { _tag: "Close" }
+  if (isAborted && !local.isGone(local.handoffSourceSection!)) return { _tag: "Close" }
   if (topClaim.section === self) {
     return running === "no" ? decideWithoutInstance(view, topClaim, local) : decideAsHolder(view, topClaim, local)
   }
@@ -186,7 +186,7 @@ const decideForEndedRegistration = (view: NameView, ownClaim: Claim, local: Loca
   if (local.running === "prepared") {
     // The process is in the middle of a move to this node. This node waits while the source node still runs the
     // process, and continues the process only if the source has released it to this node.
-    const source = view.suspended?.find(({ section }) => section === local.preparedFrom)
+    const source = view.suspended?.find(({ section }) => section === local.handoffSourceSection)
     if (source?.claim.mode === "live" && !local.isGone(source.section)) return undefined
     if (source?.claim.successor !== local.self) return { _tag: "Stop" }
   }
@@ -223,8 +223,8 @@ const hasNoSuccessor = (
   mode === "released" &&
   (successor === undefined || isGone(successor) || (successor === self && ownClaim === undefined))
 
-const handoffSourceClaim = ({ claims }: NameView, { preparedFrom }: LocalState): Claim | undefined =>
-  claims.find(({ section }) => section === preparedFrom)?.claim
+const handoffSourceClaim = ({ claims }: NameView, { handoffSourceSection }: LocalState): Claim | undefined =>
+  claims.find(({ section }) => section === handoffSourceSection)?.claim
 
 /**
  * Whether the instance that this node has prepared for a handoff is obsolete. That is so if the source node has resumed
@@ -246,28 +246,30 @@ const isHandoffWithdrawn = (view: NameView, local: LocalState, prepared: Claim):
  * Whether the source node of a handoff has released the process to another node since it offered the process to this
  * node. The source's epoch then need not be above the prepared instance's epoch: see `resume` in `handoff/source.ts`.
  */
-const isReleasedElsewhere = ({ epoch, mode, successor }: Claim, { preparedAbove = Infinity }: LocalState): boolean =>
-  mode === "released" && successor !== undefined && epoch >= preparedAbove
+const isReleasedElsewhere = (
+  { epoch, mode, successor }: Claim,
+  { handoffSourceEpoch = Infinity }: LocalState
+): boolean => mode === "released" && successor !== undefined && epoch >= handoffSourceEpoch
 
 /**
  * Whether another instance has resumed from the state that the handoff's source node retained when it made this offer
  * or a later offer. That state includes everything in the instance that this node has prepared.
  */
-const includesPreparedState = ({ claim }: Held, { preparedFrom }: LocalState, prepared: Claim): boolean =>
-  claim.merged.some((id) => sectionOfClaim(id) === preparedFrom && epochOfClaim(id) >= prepared.epoch)
+const includesPreparedState = ({ claim }: Held, { handoffSourceSection }: LocalState, prepared: Claim): boolean =>
+  claim.merged.some((id) => sectionOfClaim(id) === handoffSourceSection && epochOfClaim(id) >= prepared.epoch)
 
 /**
  * Whether the instance that this node has prepared for a handoff may serve, because the source node has released the
  * name to this node or is dead. If the source's registry entry is unknown, neither is proved.
  */
 const mayGoLive = (view: NameView, local: LocalState, prepared: Claim): boolean => {
-  const { isGone, preparedFrom, self } = local
+  const { isGone, handoffSourceSection, self } = local
   if (isHandoffWithdrawn(view, local, prepared)) return false
-  if (preparedFrom === undefined || isGone(preparedFrom)) return true
+  if (handoffSourceSection === undefined || isGone(handoffSourceSection)) return true
   const source = handoffSourceClaim(view, local)
   if (source === undefined) return false
   if (source.mode === "released") return source.successor === undefined || source.successor === self
-  return isServing({ section: preparedFrom, claim: source }) && source.epoch > prepared.epoch &&
+  return isServing({ section: handoffSourceSection, claim: source }) && source.epoch > prepared.epoch &&
     source.continuity > prepared.continuity
 }
 
@@ -296,7 +298,7 @@ const decideForLostHolder = (view: NameView, topClaim: Held, local: LocalState):
     // If the source node withdrew its handoff and has died since, this node serves its prepared instance anyway. The
     // prepared state is older than the lost state, but better than no state.
     const isStale = isHandoffWithdrawn(view, local, prepared.claim)
-    if (isStale && isGone(local.preparedFrom!)) return { _tag: "Renew", epoch, registrations, isStale }
+    if (isStale && isGone(local.handoffSourceSection!)) return { _tag: "Renew", epoch, registrations, isStale }
     return mayGoLive(view, local, prepared.claim) ? { _tag: "Renew", epoch, registrations } : undefined
   }
   if (!isHome()) return declineDecision

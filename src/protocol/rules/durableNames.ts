@@ -4,13 +4,13 @@
  * may write. Of two claims, the higher epoch wins, and with equal epochs the first write wins. A deletion wins against
  * any epoch, and so does the first of two registrations. The expiry of a lease wins only up to its epoch.
  */
-import { extrasOf, nextAt, withExtras } from "./claimExtras.ts"
+import { extrasOf, nextFiringMs, withExtras } from "./claimExtras.ts"
 import { wakeAt, withMissedTicks, withNextTicks } from "./timers.ts"
 import { type Claim, type Replicas, union } from "./claims.ts"
 import { msgpack } from "../wire/codec.ts"
 import { decodeClaim, encodeClaim } from "../wire/entries.ts"
 import { isLapse, lapsedIn, type RegistrationId, type SectionId } from "./ids.ts"
-import { areDifferentLives, areEnded, hasLife, lifeIn, overlap } from "./lives.ts"
+import { areDifferentLives, hasLife, haveRegistrationsEnded, highestLifeNumber, overlap } from "./lives.ts"
 import { asArray, asCount, asMillis, asText, fail } from "../wire/reading.ts"
 
 /** A registration that has ended permanently. */
@@ -54,7 +54,7 @@ export interface NameWrite {
   readonly holder: SectionId
   readonly atMs: number
   readonly claim: Claim | undefined
-  /** The registrations that have ended. A registration whose lease has expired is written as `lapseOf(id)`. */
+  /** The registrations that have ended. A registration whose lease has expired is written as `toLapseMarker(id)`. */
   readonly ended: ReadonlyArray<RegistrationId>
   /** The epoch up to which the registrations in `ended` have ended, or 0 if the list is empty. */
   readonly endedEpoch: number
@@ -98,7 +98,7 @@ export const END_RETENTION_MS = 7 * 24 * 60 * 60 * 1000
 const MAX_ENDED = 100
 
 /** Returns the ids of the registrations that a name's record in the name store lists as ended. */
-export const endedOf = (record: DurableName | undefined): ReadonlyArray<RegistrationId> =>
+export const endedRegistrationsOfRecord = (record: DurableName | undefined): ReadonlyArray<RegistrationId> =>
   record?.ended.map(({ registration }) => registration) ?? []
 
 /**
@@ -106,10 +106,14 @@ export const endedOf = (record: DurableName | undefined): ReadonlyArray<Registra
  * a different registration is such a proof, because a durable registration (a life) stays in the record until it ends.
  * The exception is a record that was restored from a backup older than the registration.
  */
-export const hasEndedIn = (record: DurableName | undefined, registrations: ReadonlyArray<RegistrationId>): boolean => {
+export const recordProvesEnded = (
+  record: DurableName | undefined,
+  registrations: ReadonlyArray<RegistrationId>
+): boolean => {
   if (record === undefined) return false
-  if (areEnded(registrations, endedOf(record))) return true
-  return areDifferentLives(record.claim?.registrations ?? [], registrations) && record.epoch >= lifeIn(registrations)
+  if (haveRegistrationsEnded(registrations, endedRegistrationsOfRecord(record))) return true
+  return areDifferentLives(record.claim?.registrations ?? [], registrations) &&
+    record.epoch >= highestLifeNumber(registrations)
 }
 
 /**
@@ -119,7 +123,7 @@ export const hasEndedIn = (record: DurableName | undefined, registrations: Reado
 export const endOf = (
   record: DurableName
 ): { readonly registrations: ReadonlyArray<RegistrationId>; readonly epoch: number } => ({
-  registrations: [...endedOf(record), ...record.claim?.registrations ?? []],
+  registrations: [...endedRegistrationsOfRecord(record), ...record.claim?.registrations ?? []],
   epoch: record.epoch
 })
 
@@ -193,7 +197,9 @@ export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite =>
     renewedMs: after.renewedMs ?? before.renewedMs,
     erased: after.erased ?? before.erased,
     dropsSenders: after.dropsSenders ?? before.dropsSenders,
-    claim: claim === undefined || areEnded(claim.registrations, withoutLapseMarks(ended)) ? undefined : claim,
+    claim: claim === undefined || haveRegistrationsEnded(claim.registrations, withoutLapseMarks(ended))
+      ? undefined
+      : claim,
     ended,
     endedEpoch: Math.max(before.endedEpoch, after.endedEpoch)
   }
@@ -231,7 +237,7 @@ export const applyWrite = (
     -MAX_ENDED
   )
   const endedIds = ended.map(({ registration }) => registration)
-  const survivingClaim = before?.claim === undefined || areEnded(before.claim.registrations, endedIds)
+  const survivingClaim = before?.claim === undefined || haveRegistrationsEnded(before.claim.registrations, endedIds)
     ? undefined
     : before.claim
   // While a durable registration (a life) exists, the late deletion of another registration doesn't raise the record's
@@ -250,11 +256,11 @@ export const applyWrite = (
     ...renewalField
   }
   if (claim === undefined) return [baseRecord, "written"]
-  if (hasEndedIn({ ...baseRecord, epoch: before?.epoch ?? 0 }, claim.registrations)) return [baseRecord, "ended"]
+  if (recordProvesEnded({ ...baseRecord, epoch: before?.epoch ?? 0 }, claim.registrations)) return [baseRecord, "ended"]
   const isLater = before === undefined || claim.epoch > before.epoch ||
     (claim.epoch === before.epoch && holder === before.holder)
   const losesToRival = tombed !== undefined && isRival(survivingClaim, claim) &&
-    !areEnded(survivingClaim.registrations, tombed)
+    !haveRegistrationsEnded(survivingClaim.registrations, tombed)
   if (!isLater || losesToRival) return [baseRecord, "outdated"]
   const hadSends = survivingClaim?.extras?.hasSends === true
   const claimToWrite = preservesMark === true && hadSends ? withExtras(claim, { hasSends: true }) : claim
@@ -277,7 +283,8 @@ export const hasEndedByForce = (
   { claim, forcedEndMs = -Infinity }: DurableName,
   tombed: ReadonlyArray<RegistrationId>,
   sinceMs: number
-): boolean => forcedEndMs > sinceMs || (claim?.extras?.hasSends === true && areEnded(claim.registrations, tombed))
+): boolean =>
+  forcedEndMs > sinceMs || (claim?.extras?.hasSends === true && haveRegistrationsEnded(claim.registrations, tombed))
 
 /**
  * Returns when a sleeping process must wake by itself: to deliver its sends, for its next timer, or to be deleted if
@@ -287,7 +294,7 @@ export const dueAt = (claim: Claim, wallMs: number): number | undefined => {
   const { hasSends, leaseMs, timers } = extrasOf(claim)
   let dueMs = hasSends === true ? wallMs : leaseMs === undefined ? Infinity : wallMs + leaseMs
   for (const { atMs, everyMs } of timers) {
-    dueMs = Math.min(dueMs, everyMs === undefined ? atMs : nextAt(atMs, everyMs, wallMs))
+    dueMs = Math.min(dueMs, everyMs === undefined ? atMs : nextFiringMs(atMs, everyMs, wallMs))
   }
   return dueMs === Infinity ? undefined : Math.floor(dueMs)
 }

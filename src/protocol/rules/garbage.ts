@@ -61,7 +61,7 @@ export type Leftover =
 const NOTHING: Leftover = { _tag: "Nothing" }
 
 /** Returns what is still needed of a dead node's registry entry for one name (rule R9 in protocol.md). */
-export const leftoverOf = (
+export const neededPartOfDeadEntry = (
   entries: Entries,
   view: NameView,
   deadSection: SectionId,

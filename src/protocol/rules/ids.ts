@@ -46,11 +46,11 @@ const LAPSED_PREFIX = "~"
  * Marks a registration in a tombstone as lapsed, which means that one instance has failed or its lease has expired.
  * Another instance may continue.
  */
-export const lapseOf = (id: RegistrationId): string => `${LAPSED_PREFIX}${id}`
+export const toLapseMarker = (id: RegistrationId): string => `${LAPSED_PREFIX}${id}`
 
 export const isLapse = (listedId: string): boolean => listedId.startsWith(LAPSED_PREFIX)
 
-/** Returns the registration id inside a string that `lapseOf` has made. */
+/** Returns the registration id inside a string that `toLapseMarker` has made. */
 export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED_PREFIX.length)
 
 /**
@@ -63,7 +63,7 @@ export const REPLACING = ">"
  * Returns the form that the marker `REPLACING` takes in a tombstone with this epoch. Earlier releases treat the string
  * as an unknown registration id.
  */
-export const replacementAt = (epoch: number): string => `${REPLACING}${epoch}`
+export const replacementMarkerAtEpoch = (epoch: number): string => `${REPLACING}${epoch}`
 
 /**
  * A marker that is listed among the registration ids in a tombstone. The marker means that the tombstone's reason

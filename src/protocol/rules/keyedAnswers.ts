@@ -48,7 +48,7 @@ export interface Moment {
   readonly wallMs: number
 }
 
-export const momentOf = (clocks: { nowMs(): number; wallMs(): number }): Moment => ({
+export const currentMoment = (clocks: { nowMs(): number; wallMs(): number }): Moment => ({
   nowMs: clocks.nowMs(),
   wallMs: clocks.wallMs()
 })
@@ -86,7 +86,7 @@ interface RememberedResponse {
 
 const scopedIdOf = ({ id, origin }: RememberedResponse): string => scopedId(id, origin?.caller)
 
-const responseIn = ({ encoded }: RememberedResponse): PlainResponse => {
+const decodeRememberedResponse = ({ encoded }: RememberedResponse): PlainResponse => {
   const [, , kind, value] = asArray(msgpack.decodePart(encoded, 0)[0], 4)
   return [asCount(kind), value]
 }
@@ -137,12 +137,15 @@ export class KeyedAnswers {
 
   get(id: string, nowMs: number, caller?: string): PlainResponse | undefined {
     const remembered = this.#find(id, nowMs, caller)
-    return remembered && responseIn(remembered)
+    return remembered && decodeRememberedResponse(remembered)
   }
 
   /** All responses, with the tags of their messages. */
   get all(): ReadonlyArray<readonly [tag: string, answer: PlainResponse]> {
-    return Array.from(this.#responses.values(), (response) => [response.id.split("\n", 1)[0]!, responseIn(response)])
+    return Array.from(
+      this.#responses.values(),
+      (response) => [response.id.split("\n", 1)[0]!, decodeRememberedResponse(response)]
+    )
   }
 
   /** Whether the response that `get` returns is known to belong to a different payload. */

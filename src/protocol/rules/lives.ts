@@ -25,7 +25,7 @@ export const withoutLives = (registrations: Registrations): Registrations => reg
  * Returns the highest number of a life (a registration of a durable name) among registration ids, or 0 if no id is such
  * a number.
  */
-export const lifeIn = (registrations: Registrations): number => {
+export const highestLifeNumber = (registrations: Registrations): number => {
   let life = 0
   for (const id of registrations) if (isLife(id)) life = Math.max(life, Number(id.slice(LIFE_PREFIX.length)))
   return life
@@ -51,17 +51,17 @@ export const areDifferentLives = (a: Registrations, b: Registrations): boolean =
  * `earlier`.
  */
 export const isLaterLife = (later: Registrations, earlier: Registrations): boolean =>
-  earlier.some(isLife) && lifeIn(later) > lifeIn(earlier) && !overlap(later, earlier)
+  earlier.some(isLife) && highestLifeNumber(later) > highestLifeNumber(earlier) && !overlap(later, earlier)
 
 /**
  * Whether all of `registrations` are in `ended`. A numbered registration of a durable name (a life) also counts as
  * ended if a later life has ended.
  */
-export const areEnded = (registrations: Registrations, ended: Registrations): boolean => {
-  const life = ended.length === 0 ? 0 : lifeIn(registrations)
+export const haveRegistrationsEnded = (registrations: Registrations, ended: Registrations): boolean => {
+  const life = ended.length === 0 ? 0 : highestLifeNumber(registrations)
   if (life === 0) return registrations.every((id) => ended.includes(id))
   // The life's number itself need not be listed in `ended` if its other registration ids are, because an instance that
   // didn't know the number may have deleted the process.
-  return life <= lifeIn(ended) ||
+  return life <= highestLifeNumber(ended) ||
     (overlap(registrations, ended) && registrations.every((id) => isLife(id) || ended.includes(id)))
 }

@@ -70,7 +70,7 @@ export const isLog = (field: unknown): field is LogValue => {
 }
 
 /** Returns the logs among the fields of a process's state, whether the state is encoded or not. */
-export const logsIn = (data: unknown): ReadonlyArray<LogValue> => {
+export const logsInState = (data: unknown): ReadonlyArray<LogValue> => {
   const [, state] = untagVersion(data)
   return Object.values(typeof state === "object" && state !== null && !(Symbol.iterator in state) ? state : {}).filter(
     isLog

@@ -56,7 +56,7 @@ export interface Announcement {
 }
 
 /** Returns the fields of a member's record that are sent to other nodes. */
-export const updateOf = ({ hash: _, ...update }: MemberRecord): Update => update
+export const toMemberUpdate = ({ hash: _, ...update }: MemberRecord): Update => update
 
 const STATUS_RANK: Record<Status, number> = { alive: 0, leaving: 1, suspect: 2, dead: 3, left: 4 }
 

@@ -11,4 +11,4 @@
 const NUMBERS_PER_MS = 512
 
 /** Returns the number that precedes the first call number of a node that boots at `wallMs`, in ms since 1970. */
-export const numbersFrom = (wallMs: number): number => Math.max(0, Math.floor(wallMs)) * NUMBERS_PER_MS
+export const callNumberBaseAtBoot = (wallMs: number): number => Math.max(0, Math.floor(wallMs)) * NUMBERS_PER_MS

@@ -7,7 +7,7 @@ export type OpenCalls = ReadonlyArray<number>
 
 export const MAX_OPEN_CALLS = 16
 
-export const isSettledBy = (openCalls: OpenCalls, seq: number): boolean =>
+export const isCallNoLongerOpen = (openCalls: OpenCalls, seq: number): boolean =>
   seq < (openCalls.at(-1) ?? 0) && !openCalls.includes(seq)
 
 /**
@@ -17,4 +17,4 @@ export const isSettledBy = (openCalls: OpenCalls, seq: number): boolean =>
 export const mergedOpenCalls = (first: OpenCalls, second: OpenCalls): OpenCalls =>
   (first.at(-1) ?? 0) < (second.at(-1) ?? 0)
     ? mergedOpenCalls(second, first)
-    : first.filter((seq) => !isSettledBy(second, seq))
+    : first.filter((seq) => !isCallNoLongerOpen(second, seq))

@@ -170,7 +170,7 @@ export class Replica {
   /**
    * Returns up to `limit` keys of a section that have a value and were written after the version `after`, oldest first.
    */
-  keysAfter(id: SectionId, after: number, limit: number): ReadonlyArray<WrittenKey> {
+  keysWrittenAfterVersion(id: SectionId, after: number, limit: number): ReadonlyArray<WrittenKey> {
     const keys: Array<WrittenKey> = []
     for (const item of this.#sections.get(id)?.since(after) ?? []) {
       if (typeof item === "number") {
@@ -343,7 +343,7 @@ export class Replica {
   }
 
   /** Whether a member may still have a section that this node has dropped. */
-  get hasBurialMarks(): boolean {
+  get mayPeersHaveDroppedSections(): boolean {
     return this.#droppedVersions.size > 0
   }
 
@@ -381,7 +381,9 @@ export class Replica {
     )
   }
 
-  /** Like `deltasFor`, but encoded: the bytes are valid until the next call. */
+  /**
+   * Returns the deltas that a peer with these versions lacks, in encoded form. The bytes are valid until the next call.
+   */
   packedFor(
     peerVersions: VersionVector,
     maxBytes: number,
@@ -409,16 +411,16 @@ export class Replica {
    * earlier versions are missing here.
    */
   apply(delta: AnyDelta): boolean {
-    return this.applySome(delta, Infinity) !== "gap"
+    return this.applyDeltaUpToLimit(delta, Infinity) !== "gap"
   }
 
   /**
    * Merges a delta, but stops after `maxChanges` expensive changes, which are those that don't go straight to cold
    * storage. If the result is `"some"`, another call with the same delta continues the merge.
    */
-  applySome(delta: AnyDelta, maxChanges: number): "all" | "some" | "gap" {
+  applyDeltaUpToLimit(delta: AnyDelta, maxChanges: number): "all" | "some" | "gap" {
     if (delta.section === this.own || this.#droppedVersions.has(delta.section)) return "all"
-    if (this.#sectionsToDiscard.has(delta.section)) this.#discardSome(delta.section, Infinity)
+    if (this.#sectionsToDiscard.has(delta.section)) this.#discardEntryBatch(delta.section, Infinity)
     let section = this.#sections.get(delta.section)
     const localVersion = section?.version ?? 0
     if (section !== undefined && delta.swept > Math.max(localVersion, section.sweptAtCreation)) {
@@ -467,7 +469,7 @@ export class Replica {
   }
 
   /** Drops the sections of all other nodes, when this node rejoins after it was evicted (rule R11 in protocol.md). */
-  dropForeign(): void {
+  dropSectionsOfOtherNodes(): void {
     for (const [id, section] of [...this.#sections]) if (id !== this.own) this.#discard(id, section)
     this.#droppedVersions.clear()
   }
@@ -476,7 +478,7 @@ export class Replica {
     this.#sections.delete(id)
     this.#digestHash = undefined
     this.#sectionsToDiscard.set(id, { section, steps: this.#discardSteps(id, section) })
-    this.#discardSome(id, DISCARD_BATCH)
+    this.#discardEntryBatch(id, DISCARD_BATCH)
   }
 
   /** Discards the entries of a dropped section one by one, and reports each to the listener. */
@@ -497,7 +499,7 @@ export class Replica {
     }
   }
 
-  #discardSome(id: SectionId, maxEntries: number): void {
+  #discardEntryBatch(id: SectionId, maxEntries: number): void {
     const { steps } = this.#sectionsToDiscard.get(id)!
     for (let step = 0; step < maxEntries; step++) {
       if (steps.next().done !== true) continue
@@ -510,10 +512,10 @@ export class Replica {
    * Does one more batch of background cleanup: discarding the entries of dropped sections, or removing deletion
    * markers. Call this method until it returns `false`.
    */
-  discardMore(): boolean {
+  runCleanupBatch(): boolean {
     for (const section of this.#sections.values()) if (section.sweepMore()) return true
     const [id] = this.#sectionsToDiscard.keys()
-    if (id !== undefined) this.#discardSome(id, DISCARD_BATCH)
+    if (id !== undefined) this.#discardEntryBatch(id, DISCARD_BATCH)
     return this.#sectionsToDiscard.size > 0
   }
 

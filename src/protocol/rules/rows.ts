@@ -10,7 +10,7 @@
  */
 import { applyChange, type Change, extrasOf, withExtras } from "./claimExtras.ts"
 import { type Claim, type NameView, union } from "./claims.ts"
-import { areEnded, hasLife, isLaterLife, overlap, withoutLives } from "./lives.ts"
+import { hasLife, haveRegistrationsEnded, isLaterLife, overlap, withoutLives } from "./lives.ts"
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
 import { type Generations, NO_GENERATIONS } from "./collections.ts"
@@ -92,7 +92,7 @@ export const commitOf = ({ id }: Pick<RowHead, "id">): CommitRange => {
   return [id.slice(0, dotAt), seq, seq]
 }
 
-export const isCommitAmong = (ranges: ReadonlyArray<CommitRange>, head: Pick<RowHead, "id">): boolean => {
+export const isCommitInRanges = (ranges: ReadonlyArray<CommitRange>, head: Pick<RowHead, "id">): boolean => {
   const [writer, seq] = commitOf(head)
   return ranges.some(([rangeWriter, first, last]) => rangeWriter === writer && first <= seq && seq <= last)
 }
@@ -100,7 +100,7 @@ export const isCommitAmong = (ranges: ReadonlyArray<CommitRange>, head: Pick<Row
 /** Whether both commits come from the same writer, and `a` precedes `b`. */
 export const isBefore = (a: Pick<RowHead, "id">, b: Pick<RowHead, "id">): boolean => {
   const [writer, seq] = commitOf(b)
-  return isCommitAmong([[writer, 0, seq - 1]], a)
+  return isCommitInRanges([[writer, 0, seq - 1]], a)
 }
 
 /** The condition under which the snapshot store accepts a process's next commit. */
@@ -118,7 +118,7 @@ export interface Precondition {
   readonly rejectionCount: number
 }
 
-export const preconditionAfter = ({ id, version }: Pick<RowHead, "id" | "version">): Precondition => ({
+export const preconditionForNextCommit = ({ id, version }: Pick<RowHead, "id" | "version">): Precondition => ({
   id,
   version: version + 1,
   fence: "none",
@@ -129,14 +129,14 @@ export const preconditionAfter = ({ id, version }: Pick<RowHead, "id" | "version
  * Raises the version of the next commit above an epoch, so that the store rejects the writes that an instance of an
  * earlier release makes with that epoch.
  */
-export const aboveEpoch = (precondition: Precondition, epoch: number): Precondition =>
+export const raiseVersionAboveEpoch = (precondition: Precondition, epoch: number): Precondition =>
   precondition.version > epoch ? precondition : { ...precondition, version: epoch + 1, fence: "due" }
 
 /**
  * Returns a version at which to fence a stored row that another instance keeps writing. The store then rejects that
  * instance's commits for a few round trips, until the instance has guessed the version.
  */
-export const fenceAgainst = ({ head }: ProcessRow): number => head.version === 0 ? 0 : head.version + 2 ** 16
+export const fencingVersionOfRow = ({ head }: ProcessRow): number => head.version === 0 ? 0 : head.version + 2 ** 16
 
 /**
  * Returns the condition for a commit that replaces a stored row that has just been read. `before` is the condition of a
@@ -146,7 +146,9 @@ export const preconditionOf = (row: ProcessRow | undefined, before?: Preconditio
   const head = row?.head ?? NO_HEAD
   if (before?.fence === "due" && head.version < before.version) return { ...before, id: head.id, fence: "set" }
   if (before?.id !== head.id) {
-    return head.version === 0 ? aboveEpoch(preconditionAfter(head), row?.epoch ?? 0) : preconditionAfter(head)
+    return head.version === 0
+      ? raiseVersionAboveEpoch(preconditionForNextCommit(head), row?.epoch ?? 0)
+      : preconditionForNextCommit(head)
   }
   // The row is unchanged, so the store rejected the commit because the row is fenced at a higher version. A store
   // doesn't report that version, so the writer guesses it, in growing steps. From the second guess on, the version is
@@ -185,8 +187,8 @@ export type RowVerdict = InstanceFacts["resolution"] | "yield" | "end"
  */
 export const verdictOn = (row: ProcessRow | undefined, instance: InstanceFacts): RowVerdict => {
   if (row === undefined) return "replace"
-  if (hasEndOf(row.head, instance.registrations)) return "end"
-  if (isCommitAmong(instance.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
+  if (headShowsEnded(row.head, instance.registrations)) return "end"
+  if (isCommitInRanges(instance.included, row.head) || (isEmptyRow(row) && row.head.version > 0)) return "replace"
   if (row.epoch > instance.epoch || (row.epoch === instance.epoch && row.holder !== instance.holder)) return "yield"
   return row.type === instance.type ? instance.resolution : "replace"
 }
@@ -281,8 +283,8 @@ export const amendedRow = (
 const MAX_ENDED = 8
 
 /** Whether the header of a process's row in the snapshot store shows that these registrations have ended. */
-export const hasEndOf = (head: RowHead, registrations: ReadonlyArray<RegistrationId>): boolean =>
-  areEnded(registrations, head.ended) || isLaterLife(head.registrations, registrations)
+export const headShowsEnded = (head: RowHead, registrations: ReadonlyArray<RegistrationId>): boolean =>
+  haveRegistrationsEnded(registrations, head.ended) || isLaterLife(head.registrations, registrations)
 
 /**
  * Whether a stored row has no state, as after the deletion of a process and right after the registration of a durable
@@ -301,13 +303,13 @@ export interface RowEnd {
  * Whether the deletion of a process erases this row of the snapshot store. A registration that has never committed has
  * continued from the row of an earlier registration, so deleting its process erases that row, too.
  */
-export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
+export const isRowErasedByDeletion = (row: ProcessRow | undefined, { epoch, registrations }: RowEnd): boolean => {
   if (row !== undefined && hasLife(row.head)) {
     return sharesRegistration(row, registrations) || isLaterLife(registrations, row.head.registrations)
   }
   if (row === undefined || (isEmptyRow(row) && row.head.garbage.length > 0)) return true
   if (sharesRegistration(row, registrations)) return true
-  const isDeletionRecorded = registrations.length > 0 && areEnded(registrations, row.head.ended)
+  const isDeletionRecorded = registrations.length > 0 && haveRegistrationsEnded(registrations, row.head.ended)
   return isEmptyRow(row) ? registrations.length > 0 && !isDeletionRecorded : !isDeletionRecorded && row.epoch <= epoch
 }
 
@@ -315,12 +317,13 @@ export const isErasedBy = (row: ProcessRow | undefined, { epoch, registrations }
  * Whether the tombstones of a name show that its row in the snapshot store belongs to a deleted process. The epoch
  * alone doesn't decide that, since the row may belong to an instance that has outlived an earlier registration.
  */
-export const isTombed = (
+export const isRowDeletedByTombstones = (
   { epoch, head }: ProcessRow,
   { endedEpoch, endReason, tombed }: Pick<NameView, "endedEpoch" | "endReason" | "tombed">
 ): boolean => {
   if (endReason === "GivenUp" || epoch > endedEpoch) return false
-  return areEnded(head.registrations, tombed) || (!hasLife(head) && !areEnded(tombed.slice(-1), head.ended))
+  return haveRegistrationsEnded(head.registrations, tombed) ||
+    (!hasLife(head) && !haveRegistrationsEnded(tombed.slice(-1), head.ended))
 }
 
 /**
@@ -369,8 +372,9 @@ export const endedRow = (
 })
 
 /**
- * Returns the first row in the snapshot store for a new registration of a durable name. The row has no state, unless
- * the registration takes over the state in `continued`, a row whose process was not deleted.
+ * Builds the first row that a new registration of a durable name writes to the snapshot store. If `continued` is given,
+ * the new row takes over the state of that stored row, whose process was not deleted. Otherwise, the new row has no
+ * state.
  */
 export const firstRow = (
   before: RowHead,

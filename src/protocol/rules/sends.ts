@@ -227,7 +227,7 @@ export const nextBatch = (sends: ReadonlyArray<StoredSend>): ReadonlyArray<Store
  * Whether a sender will never deliver the sends up to `number` again, provided that the first argument is the sender's
  * latest outbox.
  */
-export const isDoneWith = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
+export const hasFinishedSendsUpToNumber = ({ pending }: Ledger, to: SendAddress, { series, number }: SendId): boolean =>
   !pending.some((send) =>
     send.series === series && send.number <= number && isAddressedTo(send, to) && send.refusal === undefined
   )
@@ -263,7 +263,7 @@ export const isNew = (ledger: Ledger, continuity: number, number: number, proof:
  * Issues a ticket, a number with which an unknown sender later proves that its send is not a duplicate. The ticket
  * stays valid until the receiver drops a record of a sender that was created or changed after the ticket.
  */
-export const ticketOf = (ledger: Ledger): number => ledger.lastSerial
+export const issueSenderTicket = (ledger: Ledger): number => ledger.lastSerial
 
 export const withRecord = (ledger: Ledger, record: Omit<KnownSender, "serial">): Ledger => {
   const before = recordOf(ledger, record.series, record.to)
@@ -316,13 +316,13 @@ export const NO_WAIT: SendWait = { depth: 0, ends: [] }
  * Returns what the deletion of a stopping process waits for, given the waits of its pending sends. One chain is enough:
  * in a deadlock every process has a chain, so following the first chain of each process leads into a cycle.
  */
-export const waitOfEnd = (instanceId: string, waits: ReadonlyArray<SendWait>): SendWait => ({
+export const waitOfDeletion = (instanceId: string, waits: ReadonlyArray<SendWait>): SendWait => ({
   depth: Math.max(0, ...waits.map(({ depth }) => depth)),
   ends: [instanceId, ...waits.find(({ ends }) => ends.length > 0)?.ends ?? []].slice(0, MAX_WAITING_ENDS)
 })
 
 /** Whether the deletion of a receiver may be waiting for the deletion of this instance of a sender. */
-export const mayWaitFor = (wait: SendWait | undefined, instanceId: string): boolean =>
+export const mayWaitForSender = (wait: SendWait | undefined, instanceId: string): boolean =>
   wait === undefined || wait.ends.includes(instanceId) || wait.ends.length >= MAX_WAITING_ENDS
 
 /**

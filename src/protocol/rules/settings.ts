@@ -182,7 +182,8 @@ export const compare = (
     const difference = other === undefined ? undefined : differenceOf(mine, other)
     if (difference !== undefined && differences.push(difference) === MAX_DIFFERENCES) break
   }
-  // Placements with different names also select different nodes, so the warning about the names is enough.
+  // Omit the warning that a sworm's placements select different nodes if there is already a warning that these
+  // placements have different names. The different names explain the different selection.
   const isRenamed = (sworm: string | undefined): boolean =>
     differences.some(({ of, option }) => option === "placement" && of[0] === sworm)
   return differences.filter(({ of, option }) => option !== "placement's choice" || !isRenamed(of[0]))
@@ -262,5 +263,5 @@ export const lineOf = (difference: SettingDifference, node: string): string => {
 }
 
 /** Returns the log line that says that a setting is the same on all nodes again. */
-export const settledLine = (difference: Pick<SettingDifference, "of" | "option">): string =>
+export const settingAgreesLogLine = (difference: Pick<SettingDifference, "of" | "option">): string =>
   `${subjectOf(difference)}: the same on all nodes again`

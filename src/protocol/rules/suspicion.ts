@@ -92,7 +92,7 @@ export const afterTakeover = (before: Suspicion | undefined, nowMs: number, retr
  * Returns the evidence against a process after its suspected work has finished, or has run for `trialMs` without
  * killing the node.
  */
-export const afterPass = (before: Suspicion): Suspicion => ({
+export const suspicionAfterPassedTrial = (before: Suspicion): Suspicion => ({
   ...before,
   ...before.mark?.attempt === before.attempt ? NO_DEATHS : {},
   mark: undefined
@@ -100,7 +100,7 @@ export const afterPass = (before: Suspicion): Suspicion => ({
 
 export const needsMarks = ({ takeovers }: Suspicion): boolean => takeovers >= TAKEOVERS_BEFORE_MARKING
 
-export const deathsFor = (suspicion: Suspicion, attempt: string): number =>
+export const deathCountOfAttempt = (suspicion: Suspicion, attempt: string): number =>
   attempt === suspicion.attempt ? suspicion.deaths : 0
 
 export const whySuspected = ({ attempt, deaths }: Suspicion): string =>

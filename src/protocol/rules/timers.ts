@@ -6,7 +6,7 @@
  * the process's registry entry has the timer, the time just gives the phase, except for the cases that
  * `Timetable.inherit` lists.
  */
-import { nextAt } from "./claimExtras.ts"
+import { nextFiringMs } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"
 import { msgpack } from "../wire/codec.ts"
 import { areSame } from "../wire/patches.ts"
@@ -119,7 +119,7 @@ export const consumeTimer = (
   if (timer === undefined) return undefined
   const { atMs, everyMs } = timer
   const afterMs = Math.max(atMs, wallMs)
-  const nextMs = everyMs === undefined ? nextRunMs(timer, afterMs) : nextAt(atMs, everyMs, afterMs)
+  const nextMs = everyMs === undefined ? nextRunMs(timer, afterMs) : nextFiringMs(atMs, everyMs, afterMs)
   return nextMs === Infinity
     ? timers.filter((other) => other !== timer)
     : timers.map((other) => other === timer ? { ...timer, atMs: nextMs } : other)
@@ -128,7 +128,7 @@ export const consumeTimer = (
 /** Gives each repeated timer from a registry entry the time of its next tick. */
 export const withNextTicks = (timers: TimerList, wallMs: number): TimerList =>
   timers.map((timer) =>
-    timer.everyMs === undefined ? timer : { ...timer, atMs: nextAt(timer.atMs, timer.everyMs, wallMs) }
+    timer.everyMs === undefined ? timer : { ...timer, atMs: nextFiringMs(timer.atMs, timer.everyMs, wallMs) }
   )
 
 /** Adds one message for each repeated timer that has had a tick since `sinceMs`, while no node ran its process. */
@@ -141,7 +141,7 @@ export const withMissedTicks = (
   ...timers,
   ...timers.filter(isSelected).flatMap((timer) => {
     if (timer.everyMs === undefined || hasOverdueTimer(timers, timer)) return []
-    const tickMs = nextAt(timer.atMs, timer.everyMs, sinceMs - 1)
+    const tickMs = nextFiringMs(timer.atMs, timer.everyMs, sinceMs - 1)
     return tickMs <= wallMs ? [asOverdueTimer(timer, tickMs)] : []
   })
 ]

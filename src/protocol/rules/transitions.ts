@@ -1,6 +1,6 @@
 /**
  * The registry entry that one node writes for a name, as a state machine. `transition(entry, event)` returns the entry
- * after an event, and `outputOf` says whether the process serves then. This module is pure: the event carries all
+ * after an event, and `processActionAfterTransition` says whether the process serves then. This module is pure: the event carries all
  * epochs and timestamps, and `node/names.ts` writes the entry and performs what follows.
  *
  * ```text
@@ -219,7 +219,7 @@ const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefi
  * Returns what the process does once an event is written to the registry. The process begins to serve at the entry's
  * epoch (`"serve"`), or takes that epoch while it keeps running (`"rise"`).
  */
-export const outputOf = (event: Transition): "serve" | "rise" | undefined => {
+export const processActionAfterTransition = (event: Transition): "serve" | "rise" | undefined => {
   switch (event._tag) {
     case "Start":
     case "Serve":

@@ -20,10 +20,10 @@ export interface Visitor {
   readonly may: Right | Readonly<Record<string, Right>>
 }
 
-const rightIn = ({ may }: Visitor, sworm: unknown): Right | undefined =>
+const visitorRightInSworm = ({ may }: Visitor, sworm: unknown): Right | undefined =>
   typeof may === "string" ? may : typeof sworm === "string" && Object.hasOwn(may, sworm) ? may[sworm] : undefined
 
-export const mayFind = (visitor: Visitor, sworm: unknown): boolean => rightIn(visitor, sworm) !== undefined
+export const mayFind = (visitor: Visitor, sworm: unknown): boolean => visitorRightInSworm(visitor, sworm) !== undefined
 
 /** Removes the entries of sworms that a visitor has no right to look up. */
 export const deltasVisibleTo = (visitor: Visitor | undefined, deltas: Array<Delta>): Array<Delta> => {
@@ -41,7 +41,9 @@ export const deltasVisibleTo = (visitor: Visitor | undefined, deltas: Array<Delt
 export const whyCallForbidden = (visitor: Visitor, frame: ReadonlyArray<unknown>): string | undefined => {
   const sworm = frame[0] === CALL ? frame[3] : frame[0] === CAST ? frame[2] : undefined
   if (sworm === undefined) return undefined
-  if (rightIn(visitor, sworm) !== "call") return `it is a visitor, which may not call processes of "${String(sworm)}"`
+  if (visitorRightInSworm(visitor, sworm) !== "call") {
+    return `it is a visitor, which may not call processes of "${String(sworm)}"`
+  }
   const isForwarded = frame[0] === CAST && (frame[7] ?? null) !== null
   return isForwarded ? "it is a visitor, which sends only casts of its own" : undefined
 }

@@ -61,7 +61,7 @@ export const hasMetadata = (bytes: Uint8Array, from: number): boolean => (bytes[
 export const isMostlyGaps = (chunk: LogChunk | undefined): boolean =>
   chunk !== undefined && 2 * chunk.deadBytes > chunk.end
 
-export function* placesIn(chunkIndex: number, chunk: LogChunk): Generator<number> {
+export function* placesInChunk(chunkIndex: number, chunk: LogChunk): Generator<number> {
   for (let from = 4 * FIRST_PLACE; from < chunk.end; from += lengthAt(chunk.bytes, from)) {
     if ((chunk.bytes[from]! & REMOVED) === 0) yield placeOf(chunkIndex, from)
   }

@@ -30,14 +30,14 @@ export class WriteLog<A extends object | number> {
   /** Replaces the item that was written at a version. */
   replace(version: number, item: A): void {
     const block = this.#blocks[this.#blockOf(version)]
-    const at = block === undefined ? -1 : indexAfter(block.versions, version - 1)
+    const at = block === undefined ? -1 : indexAfterVersion(block.versions, version - 1)
     if (block?.versions[at] === version) block.items[at] = item
   }
 
   drop(version: number): void {
     const blockIndex = this.#blockOf(version)
     const block = this.#blocks[blockIndex]
-    const at = block === undefined ? -1 : indexAfter(block.versions, version - 1)
+    const at = block === undefined ? -1 : indexAfterVersion(block.versions, version - 1)
     if (block === undefined || block.versions[at] !== version || block.items[at] === undefined) return
     block.items[at] = undefined
     block.dropped++
@@ -51,7 +51,7 @@ export class WriteLog<A extends object | number> {
       const block = this.#blocks[this.#blockOf(after + 1)]
       if (block === undefined || lastOf(block.versions) <= after) return
       const { items, versions } = block
-      const from = indexAfter(versions, after)
+      const from = indexAfterVersion(versions, after)
       after = lastOf(versions)
       for (let at = from; at < items.length; at++) {
         const item = items[at]
@@ -85,7 +85,7 @@ export class WriteLog<A extends object | number> {
 
 const lastOf = (versions: ReadonlyArray<number>): number => versions[versions.length - 1]!
 
-const indexAfter = (versions: ReadonlyArray<number>, version: number): number => {
+const indexAfterVersion = (versions: ReadonlyArray<number>, version: number): number => {
   let low = 0
   let high = versions.length
   while (low < high) {

@@ -41,7 +41,7 @@ export const msgpack = {
   },
   /** Encodes into a buffer of its own. With the right `expectedBytes`, a large value is written without copying. */
   encodeAlone: (value: unknown, expectedBytes: number): Uint8Array =>
-    new MessagePacker().packAlone(value, expectedBytes),
+    new MessagePacker().packIntoOwnBuffer(value, expectedBytes),
   join,
   /** Throws on anything that is not exactly one encoded value. */
   decode: (bytes: Uint8Array): unknown => unpacker.unpack(bytes),

@@ -200,7 +200,7 @@ export const fields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<
 export const ofLength = <A>(length: number, { decode, encode, shape }: WireFormat<A>): WireFormat<A> =>
   format(shape, (u) => decode(asArray(u, length)), encode)
 
-/** Like `fields`, but rejects additional elements. */
+/** Creates the wire format of an object as an array of its fields. Unlike `fields`, it rejects additional elements. */
 export const exactFields = <S extends FieldFormats>(formats: S): WireFormat<FieldsOf<S>> =>
   ofLength(Object.keys(formats).length, fields(formats))
 

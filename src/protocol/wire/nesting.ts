@@ -23,8 +23,8 @@ export const nestingOf = (value: unknown): string | undefined => {
 }
 
 /**
- * Like `nestingOf`, for a value that was parsed from JSON of this length. Each level takes two characters, so short
- * JSON needs no check.
+ * Returns an error detail if a value that was parsed from JSON of this length is nested too deeply. Each level takes
+ * two characters, so short JSON needs no check.
  */
 export const nestingOfJson = (value: unknown, length: number): string | undefined =>
   length <= 2 * MAX_NESTING ? undefined : nestingOf(value)

@@ -52,7 +52,7 @@ export class MessagePacker {
   }
 
   /** Encodes a value into a buffer of its own, which initially has `byteCount` bytes. */
-  packAlone(value: unknown, byteCount: number): Uint8Array {
+  packIntoOwnBuffer(value: unknown, byteCount: number): Uint8Array {
     this.#newBuffer(byteCount)
     this.#valueStart = 0
     this.#write(value)

@@ -22,7 +22,7 @@ export const weigh = (value: unknown): number => {
 }
 
 /** Returns the size in bytes that a value takes on the wire if that size is above `max`, and otherwise `undefined`. */
-export const bytesAbove = (encoded: unknown, max: number): number | undefined => {
+export const sizeIfAboveLimit = (encoded: unknown, max: number): number | undefined => {
   // A non-ASCII string may take three times its length, so only a value that could exceed the limit is encoded and
   // measured.
   if (4 * weigh(encoded) <= max) return undefined

@@ -79,7 +79,7 @@ const ownCondition = Effect.fnUntraced(
 export interface ConditionRequests {
   /** The health of all nodes, and their views of the members. */
   readonly conditions: Effect.Effect<Conditions>
-  /** Like `conditions`, but includes each node's problems, which `sworm top` doesn't need. */
+  /** Reads the cluster's conditions together with each node's problems, which `sworm top` doesn't need. */
   readonly conditionsWithProblems: Effect.Effect<Conditions>
 }
 

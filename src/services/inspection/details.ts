@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { Method } from "../../messaging/requests/table.ts"
 import type { InspectedParts } from "./parts.ts"
 import { localExplanation } from "./explain.ts"
-import { inspectAt, type Inspection, type WaitingMessage } from "./inspecting.ts"
+import { type Inspection, inspectOnHost, type WaitingMessage } from "./inspecting.ts"
 import { sendsOf, type SendsSummary } from "./pendingSends.ts"
 import { findAsleep, readAsleep, summaryOf } from "./sleepingNames.ts"
 
@@ -66,7 +66,7 @@ export const makeDetails = (engine: InspectedParts): DetailsOf => {
     const summary = summaryOf(slot.name, slot.top.claim)
     const inspection = ref.node === node.id
       ? inspect(engine, sworm, slot.name)
-      : yield* inspectAt(core, ref.node, sworm, slot.name)
+      : yield* inspectOnHost(core, ref.node, sworm, slot.name)
     const waiting = inspection?.waiting ?? (yield* witnesses.mailboxLength(sworm, slot.name, ref.node))
     const { mailbox, sends, views } = inspection ?? {}
     // The summary of a durable process is requested from the node that runs it, since only that node knows the

@@ -7,10 +7,10 @@ import { historyOf } from "../../protocol/rules/history.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { nodeOf } from "../../protocol/rules/ids.ts"
 import { stampMillis } from "../../protocol/rules/stamp.ts"
-import { pickOf } from "../../util/withoutQuorum.ts"
+import { ungatedPickFunction } from "../../util/withoutQuorum.ts"
 import type { Explanation, Plan, PlanChange } from "../../Supervisor.ts"
 import type { InspectedParts } from "./parts.ts"
-import { inspectAt } from "./inspecting.ts"
+import { inspectOnHost } from "./inspecting.ts"
 import type { Core } from "../../node/core.ts"
 import { UNREADABLE_RECORD } from "../../storage/names/storeAccess.ts"
 import type { DurableEntry } from "../../Registry.ts"
@@ -87,7 +87,7 @@ const remoteExplanation = (
     : undefined
   if (host === undefined || host === node.id) return Effect.succeed({})
   return Effect.map(
-    inspectAt(core, host, sworm, name),
+    inspectOnHost(core, host, sworm, name),
     (inspection) =>
       inspection === undefined
         ? {}
@@ -233,7 +233,7 @@ const placeBy = (
   candidates: ReadonlyArray<PlannedNode>
 ): Candidate | undefined => {
   if (candidates.length < (placement.quorum ?? 0)) return undefined
-  const pick = pickOf(placement)
+  const pick = ungatedPickFunction(placement)
   const current = candidates.find(({ id }) => id === from)
   const allowedCurrent = current !== undefined && (placement.allows?.(name, current) ?? true) ? current : undefined
   const isSticky = placement.isSticky === true

@@ -20,7 +20,7 @@ export type Inspection = ReplyOf<typeof Method.inspect>
  * Inspects a process on `host`. Returns `undefined` if the host doesn't respond, or if the caller can't wait
  * (`Effect.runSync`).
  */
-export const inspectAt = (
+export const inspectOnHost = (
   { parts: { isVisitor, requests } }: Core,
   host: string,
   sworm: string,

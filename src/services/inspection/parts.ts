@@ -6,7 +6,7 @@ import type { StoredSends } from "../../storage/sends/storedSends.ts"
 import type { Reconciler } from "../../supervisor/reconciler.ts"
 import type { Takeovers } from "../../supervisor/takeover.ts"
 import type { Recorder } from "./recorder.ts"
-import type { Witnesses } from "./witnesses.ts"
+import type { ProcessReportCollector } from "./witnesses.ts"
 import type { DurableParts } from "../../storage/names/parts.ts"
 import type { SnapshotParts } from "../../storage/snapshots/parts.ts"
 
@@ -21,6 +21,6 @@ export interface InspectedParts
   readonly reconciler: Reconciler
   readonly takeovers: Takeovers
   readonly recorder: Recorder
-  readonly witnesses: Witnesses
+  readonly witnesses: ProcessReportCollector
   readonly readiness: { readonly isReady: boolean }
 }

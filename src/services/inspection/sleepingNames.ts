@@ -7,7 +7,7 @@ import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { withoutBusy } from "../../protocol/rules/timers.ts"
 import { Method, type ReplyOf } from "../../messaging/requests/table.ts"
-import { rowOfLastInstance, withTimersOf } from "../../storage/commit/rowTimers.ts"
+import { rowOfLastInstance, withTimersOfRow } from "../../storage/commit/rowTimers.ts"
 import type { InspectedParts } from "./parts.ts"
 
 const REQUEST_TIMEOUT_MS = 3000
@@ -43,10 +43,13 @@ export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durab
   if (ownClaim?.mode === "live") return summaryOf(name, ownClaim)
   const stored = yield* waking.find(sworm, name)
   const row = stored && rows && (yield* Effect.orElseSucceed(rows.read({ sworm, name: stored.name }), () => undefined))
-  return stored && summaryOf(stored.name, withTimersOf(rowOfLastInstance(row, stored.record), stored.claim))
+  return stored && summaryOf(stored.name, withTimersOfRow(rowOfLastInstance(row, stored.record), stored.claim))
 }, Effect.catch(Effect.succeed))
 
-/** Like `requestAsleep`, but returns `undefined` both if the name doesn't exist and if the read fails. */
+/**
+ * Reads the summary of a sleeping process's stored registry entry. Returns `undefined` both if the name doesn't exist
+ * and if the read fails.
+ */
 export const findAsleep = (...args: Parameters<typeof requestAsleep>): Effect.Effect<ClaimSummary | undefined> =>
   Effect.map(requestAsleep(...args), (result) => typeof result === "object" ? result : undefined)
 

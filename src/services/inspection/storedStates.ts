@@ -13,7 +13,13 @@ import { msgpack } from "../../protocol/wire/codec.ts"
 import { readPart } from "../../model/rows/logParts.ts"
 import { ITEMS } from "../../model/rows/transactions.ts"
 import { entryMaskOf, mask, type MaskedValue } from "../../model/schemas/masking.ts"
-import { collectionsIn, findRow, scanEntries, type ScannedRow, scanRows } from "../../storage/snapshots/storeScan.ts"
+import {
+  collectionNamesInRow,
+  findRow,
+  scanEntries,
+  type ScannedRow,
+  scanRows
+} from "../../storage/snapshots/storeScan.ts"
 import type { InspectedParts } from "./parts.ts"
 import { findAsleep } from "./sleepingNames.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
@@ -122,7 +128,7 @@ const linesOf = (
       const { logs, shown, unreadable } = mask(type.state, data)
       return Stream.flatten(Stream.fromIterable<Stream.Stream<ExportLine, SnapshotStoreError>>([
         Stream.succeed({ name, type: type.name, state: shown, unreadable }),
-        ...collectionsIn(row).map((collection) => entryLines(store, sworm, { name, row }, type, collection)),
+        ...collectionNamesInRow(row).map((collection) => entryLines(store, sworm, { name, row }, type, collection)),
         ...Object.entries(logs).map((log) => logLines(store, name, type, log))
       ]))
     }
@@ -150,7 +156,7 @@ export const makeStateReading = (engine: InspectedParts): StateReading => {
     const { shown: state, unreadable } = masked
     return {
       shown: { sworm, name, type: type.name, revision: revisionOf(row, masked), unreadable, state },
-      collections: collectionsIn(row),
+      collections: collectionNamesInRow(row),
       entries: (collection, after) =>
         Stream.mapError(entryLines(store, sworm, scannedRow, type, collection, after), ({ message }) => message)
     }

@@ -18,9 +18,9 @@ import type { StoredSend } from "../../protocol/rules/sends.ts"
 import { ownId } from "../../protocol/rules/timers.ts"
 import { CALL_ERROR, SUCCESS } from "../../protocol/wire/callFrames.ts"
 import { textOf } from "../../protocol/wire/failures.ts"
-import { withTimersOf } from "../../storage/commit/rowTimers.ts"
+import { withTimersOfRow } from "../../storage/commit/rowTimers.ts"
 import { fromBytes } from "../../storage/sends/payloads.ts"
-import { blockKey, blockRefsIn, decodeBlock } from "../../storage/snapshots/storedAnswers.ts"
+import { blockKey, blockRefsInState, decodeBlock } from "../../storage/snapshots/storedAnswers.ts"
 import { findRow, scanEntries, type ScannedRow, stateIn } from "../../storage/snapshots/storeScan.ts"
 import { describe } from "../../util/describe.ts"
 
@@ -91,7 +91,7 @@ export const unreadableInRow = (
       }
     }
     check(unpack(row.state).answers)
-    for (const ref of blockRefsIn(row.state)) {
+    for (const ref of blockRefsInState(row.state)) {
       check(decodeBlock(ref, yield* store.get(ITEMS, blockKey({ sworm: id, name }, ref))))
     }
     for (const collection of withoutExpired(row.head.collections, wallMs - type.options.rememberKeysMs).keys()) {
@@ -118,7 +118,7 @@ const recordFailures = (
     return [
       ...failureOf("its args", type.args.decode(claim.spec.args)),
       ...metadata && claim.metadata !== undefined ? failureOf("its metadata", metadata.decode(claim.metadata)) : [],
-      ...withTimersOf(scannedRow?.row, claim).extras?.timers.flatMap((timer) => timerFailures(type, timer)) ?? []
+      ...withTimersOfRow(scannedRow?.row, claim).extras?.timers.flatMap((timer) => timerFailures(type, timer)) ?? []
     ]
   } catch (error) {
     return [`its record: ${textOf(error)}`]

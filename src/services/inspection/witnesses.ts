@@ -41,7 +41,7 @@ type ProcessReport = ReplyOf<typeof Method.testimony>
 const EMPTY_REPORT: ProcessReport = { waiting: 0, status: undefined, accounts: [] }
 
 /** Asks other nodes what they know about a process: its status, its mailbox and its history. */
-export interface Witnesses {
+export interface ProcessReportCollector {
   /** Requests the length of a process's mailbox. Returns `undefined` if the process's node doesn't respond. */
   readonly mailboxLength: (sworm: string, name: string, node: string) => Effect.Effect<number | undefined>
   /**
@@ -57,7 +57,7 @@ export interface Witnesses {
   readonly withReportedStatuses: (sworm: string, children: ReadonlyArray<Child>) => Effect.Effect<ReadonlyArray<Child>>
 }
 
-export const makeWitnesses = ({ parts, reports }: Core): Witnesses => {
+export const makeProcessReportCollector = ({ parts, reports }: Core): ProcessReportCollector => {
   const { directory, isVisitor, members, node, processes, requests } = parts
 
   const whyBlocked = (process: LocalProcess | undefined): string | undefined => {

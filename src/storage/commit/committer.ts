@@ -24,9 +24,9 @@ import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import { hasLife } from "../../protocol/rules/lives.ts"
 import type { StoredSends } from "../sends/storedSends.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
-import { floorsFor } from "../snapshots/finalSnapshots.ts"
+import { callerWatermarksOfProcess } from "../snapshots/finalSnapshots.ts"
 import { RecordWriter, type RejectedInstances } from "./recordWriter.ts"
-import { logPartsIn } from "./rowItems.ts"
+import { logPartsOfStore } from "./rowItems.ts"
 import { type RowOutcome, RowWriter } from "./rowWriter.ts"
 import * as Plain from "../../util/plain.ts"
 import type { MovedCall } from "../../protocol/rules/calls.ts"
@@ -90,7 +90,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     this.#recordWriter = new RecordWriter(parts)
     this.#rowWriter = rows && new RowWriter({ ...parts, rows, records: this.#recordWriter })
     this.hasStore = rows !== undefined
-    this.logParts = rows && logPartsIn(rows)
+    this.logParts = rows && logPartsOfStore(rows)
   }
 
   /**
@@ -111,7 +111,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { process, taken } = commit
     if (!isSendsFlagSet) return failedStep
     if (this.#recordWriter.isWrittenWithRow(process, taken)) return this.#store(commit, true)
-    return Plain.andThen(this.#recordWriter.writeBefore(process, taken), this, this.#afterRecord, commit)
+    return Plain.andThen(this.#recordWriter.awaitRecordBeforeRow(process, taken), this, this.#afterRecord, commit)
   }
 
   #afterRecord(recordOutcome: CommitOutcome, commit: CommitInProgress): CommitStep {
@@ -188,16 +188,16 @@ export class Committer implements StorageOwner<LocalProcess> {
    */
   #mayCommit(process: LocalProcess): boolean {
     const { quorum } = this.#parts.core
-    if (quorum.isBigEnough(process.hosted)) return true
+    if (quorum.doLiveMembersFormQuorum(process.hosted)) return true
     return this.hasStore && (!process.isAtomic || process.lifecycle.step === "commit") &&
-      quorum.isDeserted(process.hosted)
+      quorum.haveOtherMembersStopped(process.hosted)
   }
 
   /** Builds a snapshot without its state, which is added only where the whole state is sent or stored. */
   #snapshotOf(process: LocalProcess, { continuity, epoch }: Claim, taken: TakenSnapshot): Snapshot {
     const { core } = this.#parts
     const { name, snapshots, sworm, type } = process
-    const floors = floorsFor(core, process)
+    const floors = callerWatermarksOfProcess(core, process)
     const answered = pendingReplies(process, taken)
     return {
       epoch,
@@ -209,7 +209,7 @@ export class Committer implements StorageOwner<LocalProcess> {
       isComplete: snapshots!.isAtomic,
       type: type.name,
       state: EMPTY_STATE,
-      handled: encodeHandled(core.parts, sworm, name, process, { answered, floors, isForLoss: true })
+      handled: encodeHandled(core.parts, sworm, name, process, { answered, floors, isForFailover: true })
     }
   }
 
@@ -221,7 +221,7 @@ export class Committer implements StorageOwner<LocalProcess> {
    * Whether the process's row in the snapshot store also stores changes of groups, aliases and metadata. A strict
    * backend needs no such copy, because its database has the only registry entry.
    */
-  storesOrders({ type }: LocalProcess): boolean {
+  storesClaimChangesInRow({ type }: LocalProcess): boolean {
     return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)
   }
 

@@ -14,9 +14,9 @@ import type { Core } from "../../node/core.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { union } from "../../protocol/rules/claims.ts"
 import { withoutLapseMarks } from "../../protocol/rules/durableNames.ts"
-import { areEnded, overlap } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded, overlap } from "../../protocol/rules/lives.ts"
 import { sectionOfClaim } from "../../protocol/rules/ids.ts"
-import { isErasedBy, type RowEnd } from "../../protocol/rules/rows.ts"
+import { isRowErasedByDeletion, type RowEnd } from "../../protocol/rules/rows.ts"
 import { withMergedStates } from "../../protocol/rules/snapshots.ts"
 import { isClusterWhole, isUnknownBoot } from "../snapshots/formerHolders.ts"
 import { erase, itemsOf } from "../snapshots/rowEnds.ts"
@@ -112,7 +112,8 @@ export class Erasure {
     const { base, name, registrations, sworm } = pending
     const erased = Effect.suspend(() => {
       if (!this.#rows.isFenced) return this.#remove(pending)
-      const isErased = base !== undefined && base.head.garbage.length === 0 && areEnded(registrations, base.head.ended)
+      const isErased = base !== undefined && base.head.garbage.length === 0 &&
+        haveRegistrationsEnded(registrations, base.head.ended)
       return isErased ? Effect.undefined : erase(this.#core, this.#rows, pending, pending, base)
     })
     return Effect.flatMap(this.#permits.withPermits(1)(erased), (nextBase) => {
@@ -132,7 +133,10 @@ export class Erasure {
     const row = yield* orMissing(rows.read(pending))
     // The row stays if the name has been registered again. The later registration erased the old row when it started,
     // and may write its own row at any moment.
-    if (!isErasedBy(row, pending) || directory.view(sworm, name).claims.some(({ claim }) => claim.epoch > epoch)) return
+    if (
+      !isRowErasedByDeletion(row, pending) ||
+      directory.view(sworm, name).claims.some(({ claim }) => claim.epoch > epoch)
+    ) return
     const base = rows.baseOf(pending, row)
     const mayRunElsewhere = !isClusterWhole(members) || base.head.ended.length > 0 ||
       (row !== undefined &&

@@ -38,7 +38,8 @@ const warnOfLostWrites = ({ reports }: Core, { name, sworm }: LocalProcess): voi
  */
 const isCursorFromThisStore = (sharing: StoreSharing, process: LocalProcess): boolean => {
   const [{ sworm }, { row, storage }] = [process, process.snapshots!]
-  return !row.hasMovedHere || sharing.isShared(sworm) || (storage.hasLife(process) && !sharing.isDivided(sworm))
+  return !row.hasMovedHere || sharing.isShared(sworm) ||
+    (storage.hasLife(process) && !sharing.doHostsUseDifferentStores(sworm))
 }
 
 /** Whether the row is older than `version`, the version that the process knew before the read. */

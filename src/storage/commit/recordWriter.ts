@@ -31,7 +31,7 @@ import { changesRecordDueTime, storesTimersInRow } from "./rowTimers.ts"
 /** The instances whose writes a store has rejected. The supervisor tracks them in `supervisor/outdatedCopies.ts`. */
 export interface RejectedInstances {
   has(process: LocalProcess): boolean
-  refusedByRow(process: LocalProcess, row: ProcessRow): void
+  onRowWriteRejected(process: LocalProcess, row: ProcessRow): void
   endedElsewhere(process: LocalProcess): void
   drop(process: LocalProcess): void
 }
@@ -111,7 +111,7 @@ export class RecordWriter {
    * Waits until the name's record is stored, if the process's row must not be written before. That is the case if the
    * snapshot has new timers or uses sends, and for the first row of a registration.
    */
-  writeBefore(process: LocalProcess, taken: TakenSnapshot): Effect.Effect<CommitOutcome> {
+  awaitRecordBeforeRow(process: LocalProcess, taken: TakenSnapshot): Effect.Effect<CommitOutcome> {
     const { core, durable } = this.#parts
     const { name, sworm } = process
     const dueMs = recordDueTime(process, taken)
@@ -147,8 +147,9 @@ export class RecordWriter {
   }
 
   /**
-   * Like `settled`, but first writes the name's record again, because only a write makes the name store detect that
-   * this instance is outdated.
+   * Writes the name's record to the name store again, and waits for the outcome. The write is repeated because the name
+   * store detects an outdated instance of a process only during a write. If this instance is already known to be
+   * outdated, the result is `SUPERSEDED`, and nothing is written.
    */
   confirm(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { core, durable, outdated } = this.#parts

@@ -9,7 +9,7 @@ import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { areEnded } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { type InstanceFacts, type ProcessRow, sharesRegistration } from "../../protocol/rules/rows.ts"
 import { includesState } from "../../protocol/rules/snapshots.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
@@ -44,7 +44,7 @@ export const resolutionOf = (
   const view = directory.view(sworm, name)
   const hasEnded = row.head.version === 0
     ? row.epoch <= view.endedEpoch
-    : !sharesRegistration(row, claim.registrations) && areEnded(row.head.registrations, view.tombed)
+    : !sharesRegistration(row, claim.registrations) && haveRegistrationsEnded(row.head.registrations, view.tombed)
   // A row counts as a repetition only if the process has no collections. Equal state bytes say nothing about collection
   // entries, which another instance may have written or cleared.
   const isRepeated = cursor.base?.state !== undefined && areSame(cursor.base.state, row.state) &&

@@ -11,7 +11,7 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import type { TakenSnapshot } from "../../process/storage.ts"
 import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
-import { fullParts, logsIn, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
+import { fullParts, logsInState, partKey, partKeysOf, storedPartsOf } from "../../protocol/rules/logs.ts"
 import type { ProcessRow } from "../../protocol/rules/rows.ts"
 import { queryAfter } from "../../model/rows/pages.ts"
 import { type ItemQuery, ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
@@ -68,7 +68,7 @@ const responseItemsOf = (rows: RowStore, process: NamedProcess, base: RowBase, s
 }
 
 const logWritesOf = (base: RowBase, { state }: Image) => {
-  const logs = logsIn(state)
+  const logs = logsInState(state)
   const parts = logs.flatMap((log) =>
     fullParts(log).map((entries, at) => ({ key: partKey(log, log.parts + at), entries }))
   )
@@ -145,7 +145,7 @@ export const withdrawBlocks = (
   return Effect.ignore(rows.writeItems(removals))
 }
 
-export const logPartsIn = (rows: RowStore): LogParts => {
+export const logPartsOfStore = (rows: RowStore): LogParts => {
   const withStoreError = Effect.mapError(({ detail }: StoreRequestFailure) => new SnapshotStoreError({ detail }))
   const read = (query: ItemQuery | undefined): Effect.Effect<ReadonlyArray<RangeEntry>, StoreRequestFailure> => {
     const { requests, transactions } = rows

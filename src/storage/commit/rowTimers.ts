@@ -4,7 +4,7 @@
  * record either. The next instance reads the timers from the row, and a record that is due too early only causes a
  * needless wake.
  */
-import { agendaIn } from "../../process/image/formats.ts"
+import { agendaInSnapshot } from "../../process/image/formats.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { withExtras } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
@@ -39,7 +39,9 @@ export const rowOfLastInstance = <Row extends ProcessRow>(
  * Returns the registry entry (claim) with the timers from the process's stored row, if the row has any. Timers from
  * `init` exist only in the claim until a turn changes a timer.
  */
-export const withTimersOf = (row: ProcessRow | undefined, claim: Claim): Claim => {
-  const agenda = row !== undefined && sharesRegistration(row, claim.registrations) ? agendaIn(row.state) : undefined
+export const withTimersOfRow = (row: ProcessRow | undefined, claim: Claim): Claim => {
+  const agenda = row !== undefined && sharesRegistration(row, claim.registrations)
+    ? agendaInSnapshot(row.state)
+    : undefined
   return agenda === undefined ? claim : withExtras(claim, { timers: agenda.timers })
 }

@@ -12,27 +12,27 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { areDifferentLives, areEnded, hasLife } from "../../protocol/rules/lives.ts"
+import { areDifferentLives, hasLife, haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import {
-  aboveEpoch,
   amendedRow,
   claimAfter,
   type ClaimDetails,
   detailsOf,
-  fenceAgainst,
+  fencingVersionOfRow,
   isAmendment,
-  isCommitAmong,
+  isCommitInRanges,
   isEmptyRow,
   NO_HEAD,
   type Order,
-  preconditionAfter,
+  preconditionForNextCommit,
   type ProcessRow,
+  raiseVersionAboveEpoch,
   type RowVerdict,
   sharesRegistration,
   verdictOn
 } from "../../protocol/rules/rows.ts"
 import { mergedStatesOverRow, type Snapshot } from "../../protocol/rules/snapshots.ts"
-import { endedOf } from "../../protocol/rules/durableNames.ts"
+import { endedRegistrationsOfRecord } from "../../protocol/rules/durableNames.ts"
 import { nameKey } from "../../protocol/wire/entries.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { commitEnd } from "../snapshots/rowEnds.ts"
@@ -124,11 +124,11 @@ export class RowWriter {
     const { core, rows } = this.#parts
     const { row: cursor, storage } = process.snapshots!
     const claim = core.names.claimOf(process)
-    const base = claim === undefined || taken.isVoid() ? undefined : this.#baseFor(process, claim)
+    const base = claim === undefined || taken.isVoid() ? undefined : this.#expectedStoredRow(process, claim)
     if (claim === undefined || base === undefined) return this.#onRejection(attempt)
     const { orders } = cursor
     const { collections, items, owned, parts, state, unused } = splitImage(rows, process, base, taken)
-    const details = storage.storesOrders(process) ? this.#detailsOf(process, claim, base) : undefined
+    const details = storage.storesClaimChangesInRow(process) ? this.#detailsOf(process, claim, base) : undefined
     const indexed = indexEntriesOf(process, process.type, state)
     const { registrations } = claim
     const head = { ...base.head, id: cursor.nextId(rows), registrations, details, collections, indexed }
@@ -145,7 +145,7 @@ export class RowWriter {
     if (committed === undefined) return this.#onRejection(attempt)
     cursor.fence = 0
     cursor.mayHaveEnded = false
-    cursor.removeStoredOrders(orders)
+    cursor.removeStoredClaimChanges(orders)
     // The committed row becomes the base of the next commit, unless the instance has been rolled back meanwhile, and so
     // lacks the row's state.
     if (cursor.includes(change.head)) this.#rememberCommittedRow(committed, sent)
@@ -165,7 +165,7 @@ export class RowWriter {
     if (taken.image.lastWrite !== undefined) taken.image.lastWrite.before = "committed"
     if (collections.size > 0) this.#parts.rows.cache.advance(base.head, committed.head, items)
     const { blocks, expiry, logs } = owned
-    const over = preconditionAfter(committed.head)
+    const over = preconditionForNextCommit(committed.head)
     const parts = committed.hasParts ? owned.parts : []
     cursor.advance({ over, head: committed.head, continuity, blocks, expiry, logs, parts })
   }
@@ -192,12 +192,12 @@ export class RowWriter {
    * Returns the row that the next conditional write expects in the store, or `undefined` if the row has to be read
    * first.
    */
-  #baseFor({ snapshots, sworm }: LocalProcess, { epoch, registrations }: Claim): RowBase | undefined {
+  #expectedStoredRow({ snapshots, sworm }: LocalProcess, { epoch, registrations }: Claim): RowBase | undefined {
     const { rows, sharing } = this.#parts
     const cursor = snapshots!.row
-    if (cursor.base === undefined || areEnded(registrations, cursor.base.head.ended)) return undefined
+    if (cursor.base === undefined || haveRegistrationsEnded(registrations, cursor.base.head.ended)) return undefined
     if (rows.isFenced && !sharing.isShared(sworm)) {
-      cursor.base = { ...cursor.base, over: aboveEpoch(cursor.base.over, epoch - 1) }
+      cursor.base = { ...cursor.base, over: raiseVersionAboveEpoch(cursor.base.over, epoch - 1) }
     }
     return cursor.base.over.fence === "due" ? undefined : cursor.base
   }
@@ -228,10 +228,10 @@ export class RowWriter {
       ) {
         const claim = core.names.claimOf(process)
         if (claim === undefined || !isDue()) return FAILED
-        const base = this.#baseFor(process, claim)
+        const base = this.#expectedStoredRow(process, claim)
         const after = base &&
           (yield* lives.has(process.sworm, claim)
-            ? lives.commitDeletionOver(process, claim, base)
+            ? lives.commitDeletionIfRowUnchanged(process, claim, base)
             : commitEnd(core, rows, process, base, claim))
         if (after === "outdated") return (yield* records.isOutdated(process)) ? SUPERSEDED : FAILED
         if (after !== undefined) cursor.base = after
@@ -266,7 +266,7 @@ export class RowWriter {
     const cursor = process.snapshots!.row
     const { base: previousBase, version } = cursor
     const over = cursor.fence > 0
-      ? aboveEpoch(previousBase?.over ?? preconditionAfter(NO_HEAD), cursor.fence)
+      ? raiseVersionAboveEpoch(previousBase?.over ?? preconditionForNextCommit(NO_HEAD), cursor.fence)
       : previousBase?.over
     const row = yield* orMissing(rows.read(process, over))
     if (row !== undefined && cursor.base === previousBase) handleOlderRow(this.#parts, process, row, version)
@@ -283,7 +283,7 @@ export class RowWriter {
     // instance gives up only after it has seen a row of this instance, and could otherwise win every race to write.
     const isWriteRace = row !== undefined && !isUnchanged && !isEmptyRow(row) && row.epoch < claim.epoch &&
       !cursor.includes(row.head)
-    cursor.fence = isWriteRace && row.holder !== core.parts.node.section ? fenceAgainst(row) : 0
+    cursor.fence = isWriteRace && row.holder !== core.parts.node.section ? fencingVersionOfRow(row) : 0
     if (row === undefined || verdict === "replace") {
       const base = rows.baseOf(process, row, over)
       if (hasLostEntries) return yield* Effect.as(dropAfterLostWrites(this.#parts, process, claim, base), SUPERSEDED)
@@ -300,7 +300,7 @@ export class RowWriter {
     } else if (verdict === "yield") {
       const refused = yield* rows.requests.use.freshLockoutReason
       if (refused !== undefined) return { _tag: "Refused", detail: refused }
-      outdated.refusedByRow(process, row)
+      outdated.onRowWriteRejected(process, row)
     } else if (taken === undefined) return STORED
     // The row says that the process was deleted, so this instance stops. The exception is a registration that may only
     // have expired, for example with its lease: unless its row is the source of truth, that process survives once the
@@ -348,7 +348,7 @@ export class RowWriter {
       resolution
     })
     const isOwnRow = sharesRegistration(row, registrations) || row.continuity === claim.continuity ||
-      isCommitAmong(included, row.head)
+      isCommitInRanges(included, row.head)
     if (isOwnRow || verdict === "end" || verdict === "yield" || !durable.storesNamesOf(sworm)) return verdict
     // The row belongs to another registration of the name, so the name's record in the name store decides which
     // registration is the valid one.
@@ -356,7 +356,7 @@ export class RowWriter {
     if (recordOutcome !== STORED) return recordOutcome === SUPERSEDED ? "yield" : undefined
     if (hasLife(claim)) return "replace"
     const record = yield* Effect.orElseSucceed(durable.read(sworm, name), () => undefined)
-    return record && (sharesRegistration(row, endedOf(record)) ? "replace" : verdict)
+    return record && (sharesRegistration(row, endedRegistrationsOfRecord(record)) ? "replace" : verdict)
   })
 
   /**
@@ -378,7 +378,7 @@ export class RowWriter {
       const snapshot = amendedRow(row, claim, orders, rows.newId())
       const change = { snapshot, head: snapshot.head, items: [], parts: [], unused: [] }
       if ((yield* rows.commit(process, rows.baseOf(process, row), change)) !== undefined) {
-        return cursor.removeStoredOrders(orders)
+        return cursor.removeStoredClaimChanges(orders)
       }
     }
   })

@@ -75,7 +75,9 @@ export class HostedIndex {
   /** Describes a host that may change states without updating the index, or is `undefined` if there is no such host. */
   get #missingHostReason(): string | undefined {
     const { prefix, sworm } = this.index
-    if (this.#sharing.isDivided(sworm)) return "a host has another store. Give all the same one, and restart them"
+    if (this.#sharing.doHostsUseDifferentStores(sworm)) {
+      return "a host has another store. Give all the same one, and restart them"
+    }
     const host = possibleHosts(this.#core, sworm).find((member) => {
       const announced = this.#core.parts.sections.replica.get(sectionOf(member), INDEXES_KEY)
       return !Array.isArray(announced) || !announced.includes(prefix)

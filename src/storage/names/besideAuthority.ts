@@ -16,7 +16,7 @@ import type { Core } from "../../node/core.ts"
 import { info } from "../../util/log.ts"
 import type { DurableNames } from "./durableNames.ts"
 import type { PacedWaking } from "./pacedWaking.ts"
-import { allLetSleep } from "./sleepAbility.ts"
+import { doAllSupportSleeping } from "./sleepAbility.ts"
 
 const POLL_MS = 1000
 const PAGE_SIZE = 500
@@ -116,7 +116,7 @@ export class BesideAuthority {
     return Effect.gen({ self: this }, function* () {
       yield* core.warming.untilSyncedOrTimeout
       for (let isComplete = false; durable.storesNamesOf(sworm); yield* Effect.sleep(POLL_MS)) {
-        if (!durable.isScannerOf(sworm) || (yield* allLetSleep(core)) === true) isComplete = false
+        if (!durable.isScannerOfSworm(sworm) || (yield* doAllSupportSleeping(core)) === true) isComplete = false
         else if (!isComplete) {
           isComplete = yield* Effect.orElseSucceed(this.#wakeAll(sworm), () => false)
           if (isComplete) {
@@ -137,7 +137,7 @@ export class BesideAuthority {
     return Effect.gen(function* () {
       let isComplete = true
       for (let after: string | undefined, hasMore = true; hasMore;) {
-        if ((yield* allLetSleep(core)) !== false || !durable.isScannerOf(sworm)) return false
+        if ((yield* doAllSupportSleeping(core)) !== false || !durable.isScannerOfSworm(sworm)) return false
         const page = yield* durable.access.use("list names", (store) => store.list(sworm, { after, limit: PAGE_SIZE }))
         const sleepingNames = page.map(({ name }) => name).filter((name) => !directory.isClaimed(sworm, name))
         yield* paced.each(sworm, sleepingNames, (_, outcome) =>

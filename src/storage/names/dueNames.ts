@@ -1,7 +1,7 @@
 /**
  * Wakes sleeping processes when a timer is due, or when their lease may have expired. One host of the sworm, its
  * _scanner_, does that for all names. The scanner may be cut off from other hosts, or have a slow clock, so every other
- * host also wakes the overdue names for which it is the waker (`Waking.wakerOf`).
+ * host also wakes the overdue names for which it is the waker (`Waking.wakingHostOfName`).
  *
  * A cursor goes through the records of the name store in the order of their due times, as fast as `pacedWaking.ts`
  * admits their names. A name is done once the registry has it: from then on its home starts the process, and retries if
@@ -178,7 +178,7 @@ export class DueNames {
     const { node, nowMs, sections } = this.#core.parts
     const hosts = this.#durable.storeHostsOf(sworm)
     if (!sections.synced || !hosts.some(({ id }) => id === node.id)) return void this.#searches.delete(sworm)
-    const wakers = this.#durable.isScannerOf(sworm) ? undefined : hosts.map(({ id }) => id).join(" ")
+    const wakers = this.#durable.isScannerOfSworm(sworm) ? undefined : hosts.map(({ id }) => id).join(" ")
     const currentSearch = this.#searches.get(sworm)
     if (currentSearch !== undefined && currentSearch.wakers === wakers) return currentSearch
     const search: DueSearch = {
@@ -215,7 +215,7 @@ export class DueNames {
         for (const stored of dueRecords) {
           const { dueMs = 0, name } = stored
           after = { dueMs, name }
-          if (!isScanner && this.#waking.wakerOf(sworm, name)?.id !== node.id) continue
+          if (!isScanner && this.#waking.wakingHostOfName(sworm, name)?.id !== node.id) continue
           const record = this.#core.parts.directory.isClaimed(sworm, name)
             ? undefined
             : this.#durable.access.decode(stored)

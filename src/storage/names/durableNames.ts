@@ -157,7 +157,7 @@ export class DurableNames {
    * Whether this node is the sworm's scanner: the one host that searches all stored names of the sworm, for example for
    * due timers.
    */
-  isScannerOf(sworm: string): boolean {
+  isScannerOfSworm(sworm: string): boolean {
     const { node, sections } = this.#core.parts
     return sections.synced && rendezvous(hash32(sworm), this.storeHostsOf(sworm))?.id === node.id
   }
@@ -325,7 +325,10 @@ export class DurableNames {
     return Effect.flatMap(stored, (found) => this.decode(found))
   }
 
-  /** Like `NameReader.find`, but waits for this node's earlier writes, as `read` does. */
+  /**
+   * Looks up a name in the name store (see `NameReader.find`), after waiting for this node's earlier writes of that
+   * name.
+   */
   readonly find: NameReader["find"] = (sworm, name, lookUp, withRow) =>
     Effect.flatMapEager(this.#awaitPendingWrites(sworm, name), () => this.#reader!.find(sworm, name, lookUp, withRow))
 

@@ -24,7 +24,7 @@ import { expireResponses } from "../../process/keyedCalls.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
 import type { DurableNames } from "./durableNames.ts"
-import { allLetSleep } from "./sleepAbility.ts"
+import { doAllSupportSleeping } from "./sleepAbility.ts"
 import { STORED, SUPERSEDED } from "../../process/storage.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { polling } from "../../util/loops.ts"
@@ -110,7 +110,7 @@ export class LeavingMemory {
     const isClusterStable = members.self().status === "alive" &&
       (authority?.holds() ?? unavailableMembers.every(({ status }) => status === "dead"))
     const leaving: Array<LocalProcess> = []
-    const passiveBeforeMs = sections.replica.hasBurialMarks ? nowMs() - DEAD_SECTION_WAIT_MS : Infinity
+    const passiveBeforeMs = sections.replica.mayPeersHaveDroppedSections ? nowMs() - DEAD_SECTION_WAIT_MS : Infinity
     for (const [process, passivePeriod] of [...Iterable.take(this.#passiveProcesses, MAX_CHECKS_PER_PASS)]) {
       if (leaving.length === (workload.store.isOverloaded ? MAX_SLEEPS_PER_OVERLOADED_PASS : MAX_SLEEPS_PER_PASS)) break
       // A process that can't sleep is removed from the queue. `note` adds the process again when its last follower
@@ -135,7 +135,10 @@ export class LeavingMemory {
       concurrency: "unbounded",
       discard: true
     })
-    return Effect.flatMap(allLetSleep(this.#core), (doAllLetSleep) => doAllLetSleep === true ? leave : Effect.void)
+    return Effect.flatMap(
+      doAllSupportSleeping(this.#core),
+      (doAllLetSleep) => doAllLetSleep === true ? leave : Effect.void
+    )
   }
 
   #maySleep(process: LocalProcess): boolean {
@@ -150,7 +153,7 @@ export class LeavingMemory {
     // attempts of that tick are counted only in memory.
     const dueMs = Math.min(dueAt(claim, nowMs) ?? Infinity, earliestMs(process.image.committedTimers))
     return dueMs - nowMs > TIMER_HORIZON_MS &&
-      !this.#core.operations.isUnderWay(sworm, name)
+      !this.#core.operations.hasOperationInProgress(sworm, name)
   }
 
   /**
@@ -184,7 +187,7 @@ export class LeavingMemory {
       // The process stays in memory if it was active during these writes, because it may have changes that the writes
       // lack.
       if (this.#passiveProcesses.get(process) !== passivePeriod) return
-      if (process.image.history.hasUnstored || process.isEnding) return
+      if (process.image.history.hasUnstoredChange || process.isEnding) return
       this.#passiveProcesses.delete(process)
       yield* this.#snapshots.finalStates.exit(process, "asleep")
     })

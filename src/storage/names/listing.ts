@@ -10,7 +10,7 @@
 import { Effect, Option, Schedule, Stream } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { areEnded } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import type { Core } from "../../node/core.ts"
 import type { DurableEntry, GroupMembers, StoredQuery } from "../../Registry.ts"
 import { Method } from "../../messaging/requests/table.ts"
@@ -269,7 +269,8 @@ export class Listing {
    * that deletion, or has lost it.
    */
   #isDeleted(sworm: string, name: string, claim: Claim | undefined): boolean {
-    return claim !== undefined && areEnded(claim.registrations, this.#core.parts.directory.view(sworm, name).tombed)
+    return claim !== undefined &&
+      haveRegistrationsEnded(claim.registrations, this.#core.parts.directory.view(sworm, name).tombed)
   }
 }
 

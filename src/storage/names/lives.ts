@@ -21,9 +21,9 @@ import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { hasImage } from "../../process/unusedOptions.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { endedOf, hasEndedIn } from "../../protocol/rules/durableNames.ts"
+import { endedRegistrationsOfRecord, recordProvesEnded } from "../../protocol/rules/durableNames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
-import { areEnded, hasLife, withLife, withoutLives } from "../../protocol/rules/lives.ts"
+import { hasLife, haveRegistrationsEnded, withLife, withoutLives } from "../../protocol/rules/lives.ts"
 import { commitId, firstRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { LIVES_KEY } from "../../protocol/wire/entries.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
@@ -90,7 +90,7 @@ export class Lives {
   }
 
   /** Whether the node with this `section` id deletes the sworm's processes with transactions in the store. */
-  areTransactionalOn(sworm: string, section: SectionId): boolean {
+  nodeDeletesTransactionally(sworm: string, section: SectionId): boolean {
     return this.#hasAnnounced(section) && this.#core.parts.directory.storeOf(sworm, section) !== undefined
   }
 
@@ -108,7 +108,7 @@ export class Lives {
    */
   mayBegin(sworm: string, type: HostedType | undefined): boolean {
     if (type === undefined || !this.#durable.storesNamesOf(sworm) || !this.#hasStore) return false
-    return hasImage(type) && this.#sharing.canCache(type) && this.areTransactionalOnAllHosts(sworm)
+    return hasImage(type) && this.#sharing.canCache(type) && this.allHostsDeleteTransactionally(sworm)
   }
 
   /**
@@ -124,8 +124,8 @@ export class Lives {
   }
 
   /** Whether all hosts of a sworm register and delete its processes with transactions in the store. */
-  areTransactionalOnAllHosts(sworm: string): boolean {
-    return possibleHosts(this.#core, sworm).every((member) => this.areTransactionalOn(sworm, sectionOf(member)))
+  allHostsDeleteTransactionally(sworm: string): boolean {
+    return possibleHosts(this.#core, sworm).every((member) => this.nodeDeletesTransactionally(sworm, sectionOf(member)))
   }
 
   /**
@@ -137,7 +137,9 @@ export class Lives {
     const { names, operations } = this.#core
     const { name, sworm, type } = process
     const claim = this.mayBegin(sworm, type) ? names.claimOf(process) : undefined
-    if (claim?.epoch !== epoch || hasLife(claim) || !process.isServing || operations.isUnderWay(sworm, name)) return
+    if (
+      claim?.epoch !== epoch || hasLife(claim) || !process.isServing || operations.hasOperationInProgress(sworm, name)
+    ) return
     const registrations = withLife(claim.registrations, epoch)
     names.apply(sworm, name, { _tag: "Rise", epoch, registrations, isRunning: true })
   }
@@ -159,11 +161,11 @@ export class Lives {
     const isContinued = stored.recalled !== undefined
     for (let base = stored.base, reads = 0; reads < MAX_READS; reads++) {
       const { after, known } = yield* withRetries(this.#readRecordDraft(process))
-      if (areEnded(withoutLives(claim.registrations), endedOf(known))) return "over"
+      if (haveRegistrationsEnded(withoutLives(claim.registrations), endedRegistrationsOfRecord(known))) return "over"
       // The name also counts as free if the registry shows that the stored registration has been deleted. For a
       // registration without a life, the deletion reaches the name store only later.
       const ended = known?.claim?.registrations ?? []
-      const isNameFree = areEnded(ended, directory.view(process.sworm, process.name).tombed)
+      const isNameFree = haveRegistrationsEnded(ended, directory.view(process.sworm, process.name).tombed)
       if (!isNameFree || (known?.epoch ?? 0) >= claim.epoch) return "refused"
       let row: ProcessRow | undefined
       if (reads > 0 || isContinued) {
@@ -226,10 +228,10 @@ export class Lives {
    * `undefined` if the store has another row. Returns `"outdated"` if the name's record belongs to a later instance,
    * whose lease may have been renewed without a commit.
    */
-  commitDeletionOver(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
+  commitDeletionIfRowUnchanged(process: LocalProcess, claim: Claim, base: RowBase): DeletionCommit {
     return Effect.flatMap(this.#readRecordDraft(process), (draft): DeletionCommit => {
       const { known } = draft
-      if (hasEndedIn(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
+      if (recordProvesEnded(known, claim.registrations)) return commitEnd(this.#core, this.#rows!, process, base, claim)
       if ((known?.epoch ?? 0) > claim.epoch) return Exit.succeed("outdated")
       return commitEnd(this.#core, this.#rows!, process, base, claim, recordAfterDeletion(draft, claim))
     })
@@ -241,7 +243,7 @@ export class Lives {
    */
   end(process: NamedProcess, claim: Claim, isForced: boolean): Effect.Effect<EndOfLife, StoreRequestFailure> {
     const record = Effect.flatMap(this.#readRecordDraft(process), (draft): Effect.Effect<WrittenName, EndOfLife> => {
-      if (hasEndedIn(draft.known, claim.registrations)) return Exit.fail("over")
+      if (recordProvesEnded(draft.known, claim.registrations)) return Exit.fail("over")
       const mayHaveSends = draft.known?.claim?.extras?.hasSends === true && !isForced
       return mayHaveSends ? Exit.fail("bound") : Exit.succeed(recordAfterDeletion(draft, claim))
     })

@@ -12,7 +12,7 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import * as Rules from "../../protocol/rules/durableNames.ts"
-import { areEnded } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { StoredName, WrittenName } from "../../NameStore.ts"
 import { keyOf } from "../../util/keyOf.ts"
@@ -346,7 +346,7 @@ export const recordOf = (
   hadRow: boolean
 ): WrittenName => {
   const isErasing = after.claim === undefined && hadRow &&
-    !areEnded(Rules.endOf(after).registrations.slice(-1), erased ?? NONE)
+    !haveRegistrationsEnded(Rules.endOf(after).registrations.slice(-1), erased ?? NONE)
   const aliases = after.claim === undefined ? NONE : extrasOf(after.claim).aliases
   const groups = after.claim?.groups ?? NONE
   return {

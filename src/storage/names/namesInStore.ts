@@ -21,14 +21,14 @@ const NO_STORE_REASON =
   "Sql.layerSqlite({ file }) of @sworm/sworm/sql, or leave out the sworm's option names"
 
 /** Moves the processes of a sworm to other nodes. */
-type MoveAway = (sworm: string) => Effect.Effect<unknown>
+type MoveProcessesToOtherNodes = (sworm: string) => Effect.Effect<unknown>
 
 /** Hosts the sworms with durable names on this node, and lists and wakes their processes for the services. */
 export class NamesInStore implements Registry.StoredNames {
   readonly #core: Core
   readonly #durable: DurableNames
   readonly #waking: Waking
-  readonly #moveAway: MoveAway
+  readonly #moveAway: MoveProcessesToOtherNodes
   readonly #pacedWaking: PacedWaking
   readonly due: DueNames
   readonly #cronJobs: CronJobs
@@ -37,7 +37,13 @@ export class NamesInStore implements Registry.StoredNames {
   /** Manages the name store beside a strict backend. The value is `undefined` on a gossip backend. */
   readonly besideAuthority: BesideAuthority | undefined
 
-  constructor(core: Core, durable: DurableNames, waking: Waking, moveAway: MoveAway, eraseRow: EraseRow) {
+  constructor(
+    core: Core,
+    durable: DurableNames,
+    waking: Waking,
+    moveAway: MoveProcessesToOtherNodes,
+    eraseRow: EraseRow
+  ) {
     this.#core = core
     this.#moveAway = moveAway
     this.#durable = durable

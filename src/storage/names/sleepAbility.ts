@@ -4,7 +4,7 @@
  * registry.
  */
 import { Effect, Exit } from "effect"
-import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import { sectionOf } from "../../membership/views.ts"
 
@@ -12,11 +12,11 @@ import { sectionOf } from "../../membership/views.ts"
  * Returns whether all members support sleeping processes. Returns `undefined` while some member has not responded, and
  * no other member is known to lack the support.
  */
-export const allLetSleep = (
+export const doAllSupportSleeping = (
   { parts: { authority, members, node, requests: { peers } } }: Core
 ): Effect.Effect<boolean | undefined> =>
   Effect.suspend(() => {
     if (authority?.letsSleep === false) return Exit.succeed(false)
     const others = members.view().present.filter(({ id }) => id !== node.id)
-    return peers.allLetSleep(others.map(sectionOf), ASK_TIMEOUT_MS)
+    return peers.doAllSupportSleeping(others.map(sectionOf), QUICK_REQUEST_TIMEOUT_MS)
   })

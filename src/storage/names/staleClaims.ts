@@ -5,7 +5,7 @@
  */
 import { Effect } from "effect"
 import { union } from "../../protocol/rules/claims.ts"
-import { claimToWake, hasEndedIn } from "../../protocol/rules/durableNames.ts"
+import { claimToWake, recordProvesEnded } from "../../protocol/rules/durableNames.ts"
 import { areDifferentLives } from "../../protocol/rules/lives.ts"
 import type { Core } from "../../node/core.ts"
 import type { Slot } from "../../node/directory/nameEntries.ts"
@@ -27,7 +27,7 @@ export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Eff
     const { claims, highestEpoch } = directory.view(sworm, name)
     if (record === undefined || claims.length === 0) return false
     const claimedRegistrations = union(...claims.map(({ claim }) => claim.registrations))
-    const hasEnded = hasEndedIn(record, claimedRegistrations)
+    const hasEnded = recordProvesEnded(record, claimedRegistrations)
     if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return false
     if (record.claim === undefined || areDifferentLives(claimedRegistrations, record.claim.registrations)) {
       core.names.apply(sworm, name, {

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import type { RequestKind } from "../../messaging/requests/table.ts"
-import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import type { Host } from "../../node/placement/hosts.ts"
 
@@ -43,7 +43,7 @@ export class StoreHosts {
         this.#preferredHosts.set(body.sworm, idAt(attempt + 1))
         return attempt + 1 < Math.min(hosts.length, MAX_ASKED_HOSTS) ? requestFrom(attempt + 1) : Effect.fail(reason)
       }
-      return Effect.matchEffect(this.#core.parts.requests.ask(idAt(attempt), kind, body, ASK_TIMEOUT_MS), {
+      return Effect.matchEffect(this.#core.parts.requests.ask(idAt(attempt), kind, body, QUICK_REQUEST_TIMEOUT_MS), {
         onFailure: ({ detail }) => tryNextHost(`"${idAt(attempt)}" does not answer: ${detail}`),
         onSuccess: (reply) => typeof reply === "string" ? tryNextHost(reply) : Effect.succeed(reply)
       })

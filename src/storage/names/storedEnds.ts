@@ -6,13 +6,13 @@ import { Effect, Exit, Schedule } from "effect"
 import { asTombstoneEntries } from "../../protocol/rules/claims.ts"
 import { nodeOf, type RegistrationId, type SectionId } from "../../protocol/rules/ids.ts"
 import { nameKey } from "../../protocol/wire/wire.ts"
-import { CHANGE_TIMEOUT_MS, tryAsk } from "../../node/attempts.ts"
+import { CHANGE_TIMEOUT_MS, tryQuickRequest } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import { Method } from "../../messaging/requests/table.ts"
 import { Unavailable } from "../../SwormError.ts"
 import { inGroups } from "../../util/slices.ts"
 import type { DurableNames } from "./durableNames.ts"
-import { areEnded } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { sharesRegistration } from "../../protocol/rules/rows.ts"
 import { isClusterWhole } from "../snapshots/formerHolders.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
@@ -83,7 +83,7 @@ export class StoredEnds {
     const ended: ReadonlyArray<EndedName> = [[name, []]]
     return holder === node.section
       ? Effect.isSuccess(this.#storeDeletions(sworm, ended))
-      : Effect.map(tryAsk(this.#core, nodeOf(holder), Method.keepEnds, { sworm, ended }), (isStored) =>
+      : Effect.map(tryQuickRequest(this.#core, nodeOf(holder), Method.keepEnds, { sworm, ended }), (isStored) =>
         isStored === true)
   }
 
@@ -166,7 +166,8 @@ export class StoredEnds {
           record?.claim === undefined ? orMissing(rows.read({ sworm, name })) : Effect.undefined
         ),
         Effect.flatMap((row) =>
-          row !== undefined && sharesRegistration(row, registrations) && areEnded(row.head.registrations, registrations)
+          row !== undefined && sharesRegistration(row, registrations) &&
+            haveRegistrationsEnded(row.head.registrations, registrations)
             ? erase(this.#core, rows, { sworm, name }, { registrations: row.head.registrations, epoch: 0 })
             : Effect.undefined
         ),
@@ -187,7 +188,9 @@ export class StoredEnds {
       for (let tries = 0;; tries++) {
         const hosts = this.#durable.storeHostsOf(sworm)
         const host = hosts[tries % Math.max(1, hosts.length)]
-        if (host !== undefined && (yield* tryAsk(this.#core, host.id, Method.keepEnds, { sworm, ended }))) return
+        if (host !== undefined && (yield* tryQuickRequest(this.#core, host.id, Method.keepEnds, { sworm, ended }))) {
+          return
+        }
         yield* Effect.sleep(RETRY_MS)
       }
     })

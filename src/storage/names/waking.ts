@@ -22,10 +22,10 @@
 import { Cause, Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { claimToWake, type DurableName, endOf } from "../../protocol/rules/durableNames.ts"
-import { areEnded } from "../../protocol/rules/lives.ts"
+import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
-import { ASK_TIMEOUT_MS, checkName } from "../../node/attempts.ts"
+import { checkName, QUICK_REQUEST_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import type { Authority } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/views.ts"
@@ -163,7 +163,7 @@ export class Waking {
   }
 
   /** Returns the host that looks this name up in the name store on behalf of all nodes. */
-  wakerOf(sworm: string, name: string): Host | undefined {
+  wakingHostOfName(sworm: string, name: string): Host | undefined {
     return rendezvous(hash32(name), this.#durable.storeHostsOf(sworm))
   }
 
@@ -179,13 +179,13 @@ export class Waking {
   wake(sworm: string, name: string, timeoutMs?: number, ensuredType?: string): Effect.Effect<Woken> {
     return Effect.suspend(() => {
       const { node, requests } = this.#core.parts
-      const waker = this.wakerOf(sworm, name)
+      const waker = this.wakingHostOfName(sworm, name)
       const woken = waker === undefined
         ? this.#declaredSworms.has(sworm) ? failedResult(`no node that hosts "${sworm}" is there`) : absentResult
         : waker.id === node.id
         ? this.#wakeHere(sworm, name, timeoutMs, ensuredType)
         : Effect.catch(
-          requests.ask(waker.id, Method.wake, { sworm, name, timeoutMs }, ASK_TIMEOUT_MS),
+          requests.ask(waker.id, Method.wake, { sworm, name, timeoutMs }, QUICK_REQUEST_TIMEOUT_MS),
           // The caller retries later. By then, the host will respond, or will have been declared dead.
           ({ detail }) => failedResult(`"${waker.id}" does not answer: ${detail}`)
         )
@@ -268,7 +268,7 @@ export class Waking {
    */
   #reserve(sworm: string, name: string, type: string): (() => void) | undefined {
     const { names, operations, parts: { authority } } = this.#core
-    const isNeeded = this.#lives.beginsHere(sworm, name, type) && !operations.isUnderWay(sworm, name) &&
+    const isNeeded = this.#lives.beginsHere(sworm, name, type) && !operations.hasOperationInProgress(sworm, name) &&
       checkName("name", name) === undefined
     return isNeeded ? authority?.reserve?.(sworm, name, names.nextEpoch(sworm, name)) : undefined
   }
@@ -328,7 +328,7 @@ export class Waking {
     const claim = record?.claim
     if (record === undefined || claim === undefined) return undefined
     const { tombed } = this.#core.parts.directory.view(sworm, name)
-    return areEnded(claim.registrations, tombed) ? undefined : { name, record, claim }
+    return haveRegistrationsEnded(claim.registrations, tombed) ? undefined : { name, record, claim }
   }
 
   #beginWake(sworm: string, sleeping: Sleeping): Effect.Effect<Woken> {
@@ -350,7 +350,7 @@ export class Waking {
     const target = hosted && claim.spec && placing.target(hosted, name, claim.spec.type, node.id)?.id
     const beginHere = () => this.#acquireAndWake(authority, sworm, name, target === node.id ? node.section : undefined)
     if (target === node.id || !this.#durable.storeHostsOf(sworm).some(({ id }) => id === target)) return beginHere()
-    return Effect.catch(requests.ask(target!, Method.wakeOwn, { sworm, name }, ASK_TIMEOUT_MS), beginHere)
+    return Effect.catch(requests.ask(target!, Method.wakeOwn, { sworm, name }, QUICK_REQUEST_TIMEOUT_MS), beginHere)
   }
 
   /**
@@ -410,7 +410,7 @@ export class Waking {
     if (holder === node.section || !isPresent) return Exit.succeed(false)
     // A failed request counts as "yes", so that the process isn't started twice. Before the caller retries, the other
     // node either responds or is declared dead.
-    return Effect.orElseSucceed(requests.ask(id, Method.claimed, { sworm, name }, ASK_TIMEOUT_MS), () => true)
+    return Effect.orElseSucceed(requests.ask(id, Method.claimed, { sworm, name }, QUICK_REQUEST_TIMEOUT_MS), () => true)
   }
 
   /**

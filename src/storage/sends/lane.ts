@@ -110,7 +110,7 @@ export class SendLane {
   }
 
   get #deliverableSends(): ReadonlyArray<Rules.StoredSend> {
-    return this.#outbox.deliverableTo(this.#to)
+    return this.#outbox.sendsDeliverableToAddress(this.#to)
   }
 
   /** Delivers sends until no deliverable send is left, and then calls `onEnd` synchronously. */
@@ -150,7 +150,7 @@ export class SendLane {
     const [first] = sends
     if (first === undefined || !Rules.isSameSend(first, attempts.send)) return proceed
     const { instanceId, process: { name, sworm } } = outbox
-    const openReturn = outbox.openReturnOf(first)
+    const openReturn = outbox.pendingReturnOfSend(first)
     if (openReturn !== undefined) return this.#returnToSender(first, openReturn.refusal, openReturn.copy)
     const refusal = outbox.refusalOf(first)
     if (refusal !== undefined) return this.#returnToSender(first, refusal, instanceId)
@@ -233,7 +233,7 @@ export class SendLane {
         if (send.start === undefined) {
           return this.#unlessOutcomeUnknown(send, instanceId, () => returnAsNotRegistered("it has called stop"))
         }
-        if (this.#outbox.process.image.isStopping && Rules.mayWaitFor(obstacle.wait, instanceId)) {
+        if (this.#outbox.process.image.isStopping && Rules.mayWaitForSender(obstacle.wait, instanceId)) {
           const detail = "it has called stop, and its deletion may be waiting for the deletion of the sender"
           return this.#unlessOutcomeUnknown(send, instanceId, () => returnAsNotRegistered(detail))
         }

@@ -9,7 +9,7 @@
  */
 import { Effect, Exit } from "effect"
 import type { DurableNames } from "../names/durableNames.ts"
-import { ASK_TIMEOUT_MS } from "../../node/attempts.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../node/attempts.ts"
 import type { Core } from "../../node/core.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { markedType } from "../../protocol/rules/claimExtras.ts"
@@ -96,7 +96,7 @@ export class Marks {
       : []
     // A host responds to this request only once it has received this version of this node's registry entries.
     const awaitHost = ({ id }: { readonly id: string }) =>
-      requests.ask(id, Method.ended, { name, section: node.section, version }, ASK_TIMEOUT_MS)
+      requests.ask(id, Method.ended, { name, section: node.section, version }, QUICK_REQUEST_TIMEOUT_MS)
     return Effect.isSuccess(Effect.forEach(nonDurableHosts, awaitHost, { concurrency: "unbounded", discard: true }))
   }
 }

@@ -122,7 +122,7 @@ export class Outbox {
     return this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
   }
 
-  deliverableTo(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
+  sendsDeliverableToAddress(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
     const stored = this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.#storedSends : []
     return stored.filter((send) => Rules.isAddressedTo(send, to) && !this.#confirmedIds.has(this.#idOf(send)))
   }
@@ -174,7 +174,7 @@ export class Outbox {
     this.#pendingReturnRequests.delete(this.#idOf(send))
   }
 
-  openReturnOf(send: Rules.SendId): Return | undefined {
+  pendingReturnOfSend(send: Rules.SendId): Return | undefined {
     return this.#pendingReturnRequests.size === 0 ? undefined : this.#pendingReturnRequests.get(this.#idOf(send))
   }
 
@@ -206,7 +206,7 @@ export class Outbox {
       ledger?.pending.forEach((send) => referencedIds.add(this.#idOf(send)))
     collect(image.stored?.image.ledger)
     collect(image.parts.ledger)
-    for (const writer of [...image.history.turns, ...image.history.authorsSince(0)]) {
+    for (const writer of [...image.history.turns, ...image.history.authorsSinceVersion(0)]) {
       if (typeof writer !== "string") collect(writer.checkpoint.image.ledger)
     }
     for (const id of this.#confirmedIds) if (!referencedIds.has(id)) this.#confirmedIds.delete(id)
@@ -223,13 +223,13 @@ export class Outbox {
   }
 
   /**
-   * Like `isDone`, but needs no turn. The result comes from the process's stored data, after any receipts that this
-   * data lacks have been stored.
+   * Whether this sender will never deliver the queried send again. Unlike `isDone`, this check needs no turn. The
+   * result comes from the process's stored data, after any receipts that this data lacks have been stored.
    */
   isDoneOutsideTurn(query: DoneQuery): Effect.Effect<boolean> {
     const { image, snapshots } = this.process
     const stored = (): Rules.Ledger => image.stored?.image.ledger ?? Rules.EMPTY_LEDGER
-    const isDone = (ledger: Rules.Ledger): boolean => Rules.isDoneWith(ledger, query.to, query)
+    const isDone = (ledger: Rules.Ledger): boolean => Rules.hasFinishedSendsUpToNumber(ledger, query.to, query)
     if (!isDone(this.#withReceipts(stored()))) return Exit.succeed(false)
     const needsProof = !this.#hasMadeSend(stored(), query)
     if (isDone(stored()) && !needsProof && snapshots!.isStoredInEpoch) return Exit.succeed(true)
@@ -248,7 +248,7 @@ export class Outbox {
   isDone(query: DoneQuery): boolean {
     this.applyReceipts()
     const ledger = this.process.image.parts.ledger ?? Rules.EMPTY_LEDGER
-    if (!Rules.isDoneWith(ledger, query.to, query)) return false
+    if (!Rules.hasFinishedSendsUpToNumber(ledger, query.to, query)) return false
     if (!this.#hasMadeSend(ledger, query)) this.process.image.changeLedger(Rules.touchedLedger)
     return true
   }

@@ -57,7 +57,7 @@ const obstacleOf = (
     const detail = `it is a "${process.type.name}", not a "${type}"`
     return isOtherType
       ? { _tag: "Refused", refusal: { reason: "NotRegistered", detail } }
-      : { _tag: "Ending", wait: Rules.waitOfEnd(instanceId(), waits()) }
+      : { _tag: "Ending", wait: Rules.waitOfDeletion(instanceId(), waits()) }
   }
   if (unfit !== undefined) return retryLater(`it can't receive sends: ${unfit}`)
   // A process that is being unregistered rejects deliveries, unless it has pending sends itself. Two such processes
@@ -67,7 +67,7 @@ const obstacleOf = (
   if (ledger.senders.length >= Rules.MAX_SENDERS) return retryLater(`it remembers ${Rules.MAX_SENDERS} senders already`)
   return Rules.isNew(ledger, continuity, sends[0]!.number, proof)
     ? undefined
-    : { _tag: "Doubted", proof: { continuity, ticket: Rules.ticketOf(ledger) } }
+    : { _tag: "Doubted", proof: { continuity, ticket: Rules.issueSenderTicket(ledger) } }
 }
 
 /**

@@ -241,7 +241,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
       return Effect.sync(() =>
         unfit === undefined
           ? this.#sendStateOf(process).outbox.isDone(query)
-          : Rules.isDoneWith(process.image.parts.ledger ?? Rules.EMPTY_LEDGER, query.to, query)
+          : Rules.hasFinishedSendsUpToNumber(process.image.parts.ledger ?? Rules.EMPTY_LEDGER, query.to, query)
       )
     }
     if (unfit !== undefined) return Exit.succeed(`the sender can't take part in sends: ${unfit}`)

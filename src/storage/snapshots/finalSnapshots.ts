@@ -9,19 +9,19 @@ import type { LocalProcess } from "../../process/localProcess.ts"
 import type { ProcessSnapshots } from "../../process/processSnapshots.ts"
 import type { CallTable } from "../../protocol/rules/calls.ts"
 import type { Held } from "../../protocol/rules/claims.ts"
-import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
+import { currentMoment } from "../../protocol/rules/keyedAnswers.ts"
 import { FINAL_SEQ, type Snapshot, withMergedInstance, withMergedStates } from "../../protocol/rules/snapshots.ts"
 
 /**
  * Returns, for each caller of a process, the lowest number of a call whose response the caller still awaits. The
  * responses to earlier calls needn't be stored.
  */
-export const floorsFor = (core: Core, { snapshots }: LocalProcess): Floors =>
-  snapshots?.hasCallers === true ? floorsOf(core.parts.dispatch.calls, snapshots) : NO_FLOORS
+export const callerWatermarksOfProcess = (core: Core, { snapshots }: LocalProcess): Floors =>
+  snapshots?.hasCallers === true ? callerWatermarksFromTable(core.parts.dispatch.calls, snapshots) : NO_FLOORS
 
 const NO_FLOORS: Floors = []
 
-const floorsOf = (calls: Pick<CallTable, "floorOf">, snapshots: ProcessSnapshots): Floors =>
+const callerWatermarksFromTable = (calls: Pick<CallTable, "floorOf">, snapshots: ProcessSnapshots): Floors =>
   snapshots.pruneCallers((caller) => calls.floorOf(caller) !== undefined)
     .map((caller) => [caller, calls.floorOf(caller) ?? 0] as const)
 
@@ -35,7 +35,7 @@ export const finalSnapshot = (
 ): Snapshot => {
   const { dispatch, node, wallMs } = core.parts
   const after = process.snapshots?.ancestry.after ?? []
-  const floors = kind === "entrusted" ? [...dispatch.calls.floors()] : floorsFor(core, process)
+  const floors = kind === "entrusted" ? [...dispatch.calls.floors()] : callerWatermarksOfProcess(core, process)
   return {
     epoch,
     seq: FINAL_SEQ[kind],
@@ -47,7 +47,10 @@ export const finalSnapshot = (
     isComplete: kind === "entrusted" || process.isAtomic,
     type: process.type.name,
     state: bytesOf(packed),
-    handled: encodeHandled(core.parts, process.sworm, process.name, process, { floors, isForLoss: kind !== "retained" })
+    handled: encodeHandled(core.parts, process.sworm, process.name, process, {
+      floors,
+      isForFailover: kind !== "retained"
+    })
   }
 }
 
@@ -80,7 +83,7 @@ export const snapshotOfMove = (
     // because such a process acknowledges nothing before that.
     isComplete: type.options.snapshot?.everyMs === 0 && claim.extras?.replicas === undefined,
     type: type.name,
-    state: bytesOf(packImage(encoded, decodeAttachments(type, answers, momentOf(parts)))),
+    state: bytesOf(packImage(encoded, decodeAttachments(type, answers, currentMoment(parts)))),
     handled: [[], [], []]
   }
 }

@@ -71,7 +71,7 @@ export const isParkable = ({ parts }: Core, { hasState, options }: HostedType): 
  */
 const leavingSourceOf = ({ hosts, parts }: Core, process: LocalProcess, continuity: number): SectionId | undefined => {
   const { existing, name, sworm } = process
-  const source = existing.arrival?.preparedFrom
+  const source = existing.arrival?.handoffSourceSection
   if (source === undefined || parts.authority || hosts.of(sworm).some(({ section }) => section === source)) return
   return parts.directory.entryAt(source, sworm, name)?.claim?.continuity === continuity ? source : undefined
 }
@@ -114,7 +114,7 @@ export class FinalStates {
       if (plan.reason === "Superseded") reports.emit({ _tag: "Stopped", ref: process.ref })
       return closings.close(process, plan.reason)
     }
-    const hasState = process.isYetToStart ? process.deferredStart!.state !== undefined : process.isServing
+    const hasState = process.isUnstartedAfterMove ? process.deferredStart!.state !== undefined : process.isServing
     const shouldCommit = plan.commits && mayCommit && hasState && needsLastCommit(process)
     return (shouldCommit ? process.lifecycle.freeze("shutdown") : Exit.void).pipe(
       Effect.flatMapEager(() => this.close(process, cause, move)),

@@ -1,6 +1,6 @@
 /**
  * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that the claim
- * lists as replicas, and each node that responds rejects snapshots of earlier epochs from then on (hazard H23 in
+ * lists as replicas, and each node that responds rejects snapshots of earlier epochs from then on (failure history H23 in
  * docs/internals/protocol.md). It also fetches the state that the last instance has parked on its node
  * (`finalStates.ts`).
  */

@@ -1,5 +1,5 @@
 /**
- * Holds snapshots as a replica for processes on other nodes, until no failover or merge can need them any more (hazard
+ * Holds snapshots as a replica for processes on other nodes, until no failover or merge can need them any more (failure history
  * H23 in docs/internals/protocol.md).
  */
 import { Effect } from "effect"
@@ -93,14 +93,14 @@ export class HeldReplicas {
 
   #checkName(sworm: string, name: string): void {
     const slot = this.#core.parts.directory.slot(sworm, name)
-    if (slot !== undefined) this.lookAt(slot)
+    if (slot !== undefined) this.recheckHeldSnapshots(slot)
   }
 
   /**
    * Checks whether the snapshots that this node holds for a name are still needed, after the name's registry entries
    * have changed.
    */
-  lookAt(slot: Slot): void {
+  recheckHeldSnapshots(slot: Slot): void {
     if (this.table.isEmpty) return
     const { name, sworm } = slot
     const key = keyOf(sworm, name)

@@ -1,5 +1,5 @@
 /**
- * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds (hazard H23 in
+ * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds (failure history H23 in
  * docs/internals/protocol.md).
  */
 import { Effect } from "effect"

@@ -1,5 +1,5 @@
 /**
- * Restores the state of a process that is about to start, from the store or from the snapshots of a lost node (hazard
+ * Restores the state of a process that is about to start, from the store or from the snapshots of a lost node (failure history
  * H23 in docs/internals/protocol.md). After a network partition, several instances may have acknowledged calls, so
  * their states are merged.
  */
@@ -7,10 +7,16 @@ import { Deferred, Effect, Exit } from "effect"
 import { type Held, registrationsOf, type Spec, union } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
 import type { ClaimId, SectionId } from "../../protocol/rules/ids.ts"
-import { finalClaimOf, lineages, type Snapshot, storedFirst, withMergedStates } from "../../protocol/rules/snapshots.ts"
+import {
+  finalClaimOf,
+  lineages,
+  type Snapshot,
+  withMergedStates,
+  withStoredSnapshotFirst
+} from "../../protocol/rules/snapshots.ts"
 import type { HostedType } from "../../model/hosted/hosted.ts"
 import { type InstanceImage, mergeImages } from "../../process/image/merge.ts"
-import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
+import { currentMoment } from "../../protocol/rules/keyedAnswers.ts"
 import { Unavailable } from "../../SwormError.ts"
 import type { Core } from "../../node/core.ts"
 import { reportDropped } from "./droppedStates.ts"
@@ -35,7 +41,7 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import {
   type ClaimDetails,
   isEmptyRow,
-  isTombed,
+  isRowDeletedByTombstones,
   type ProcessRow,
   type RowEnd,
   type RowHead,
@@ -50,7 +56,7 @@ import type { StoreRequestFailure } from "./storeRequests.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
 import { NO_GENERATIONS } from "../../protocol/rules/collections.ts"
-import { hasLife, lifeIn } from "../../protocol/rules/lives.ts"
+import { hasLife, highestLifeNumber } from "../../protocol/rules/lives.ts"
 
 /** A restored state with its metadata. */
 export interface Recalled extends GivenState {
@@ -130,7 +136,7 @@ const snapshotsOfCurrentLife = (
   held: ReadonlyArray<Held>
 ): Snapshots => {
   const registrations = registrationsOf(held)
-  const life = lifeIn(registrations)
+  const life = highestLifeNumber(registrations)
   if (life === 0) return found
   const ownRow = row !== undefined && sharesRegistration(row, registrations) ? row : undefined
   return ownRow !== undefined && isEmptyRow(ownRow)
@@ -273,7 +279,7 @@ export class Recall {
         ? this.#rows?.baseOf(slot, row ?? failure?.row)
         : undefined
       const isFromRow = row !== undefined &&
-        (isRowAuthoritative || (isRowOnly(found) && !this.#sharing.isDivided(sworm)))
+        (isRowAuthoritative || (isRowOnly(found) && !this.#sharing.doHostsUseDifferentStores(sworm)))
       const recovery = { found, row, base, details: isFromRow ? this.#newerDetails(slot, row) : undefined }
       const plan = type?.options.snapshot
       if (failure === undefined || plan === undefined) return recovery
@@ -382,7 +388,7 @@ export class Recall {
       // registration.
       const isDeleted = storedEnd !== undefined &&
         (found.head.version === 0 ? found.epoch <= storedEnd.epoch : sharesRegistration(found, storedEnd.registrations))
-      if (isDeleted || isTombed(found, this.#core.parts.directory.view(sworm, name))) {
+      if (isDeleted || isRowDeletedByTombstones(found, this.#core.parts.directory.view(sworm, name))) {
         const end = { registrations: found.head.registrations, epoch: found.epoch }
         const erased = erase(this.#core, rows, process, end, freshStart.base)
         return Effect.map(erased, (base = freshStart.base) => ({ ...freshStart, base }))
@@ -435,7 +441,9 @@ export class Recall {
     const isLineageClaimed = (candidate: Snapshot): boolean =>
       held.some(({ claim }) => claim.continuity === candidate.continuity)
     const isValid = (candidate: Snapshot): boolean =>
-      candidate === stored ? !isTombed(stored, view) || isLineageClaimed(candidate) : candidate.epoch > view.endedEpoch
+      candidate === stored
+        ? !isRowDeletedByTombstones(stored, view) || isLineageClaimed(candidate)
+        : candidate.epoch > view.endedEpoch
     const usableSnapshots = lineages(found.filter((candidate) => isValid(candidate) && candidate.type === type))
     const hosted = this.#typeOf(sworm, type)
     if (hosted === undefined) return undefined
@@ -445,12 +453,12 @@ export class Recall {
     // Without `resolveConflict`, the stored row comes first, because the default conflict resolution prefers the first
     // of two states with the same history.
     const orderedSnapshots = hosted.implementation?.resolveConflict === undefined
-      ? storedFirst(usableSnapshots, stored)
+      ? withStoredSnapshotFirst(usableSnapshots, stored)
       : usableSnapshots
     for (
       const candidate of isRowAuthoritative && stored?.type === type && isValid(stored) ? [stored] : orderedSnapshots
     ) {
-      const side = decodeInstanceImage(hosted, candidate, momentOf(this.#core.parts))
+      const side = decodeInstanceImage(hosted, candidate, currentMoment(this.#core.parts))
       if (isUndecodableImage(side)) undecodable ??= side
       else {
         const next: InstanceImage = merged === undefined

@@ -1,5 +1,5 @@
 /**
- * Replicates the snapshots of this node's processes (hazard H23 in docs/internals/protocol.md). The replicas of a name
+ * Replicates the snapshots of this node's processes (failure history H23 in docs/internals/protocol.md). The replicas of a name
  * are the next nodes in its placement order. Once all of them have a snapshot, the claim lists these nodes, so that a
  * failover waits for their responses (`recall.ts`).
  */
@@ -70,7 +70,7 @@ export class SnapshotReplication {
   ): Effect.Effect<CommitOutcome> {
     if (replicas.length === 0) return Exit.succeed(STORED)
     const sending = prepareSending(process, snapshot, taken)
-    const sendToAll = Effect.forEach(replicas, (replica) => this.#sendTo(process, replica, sending), {
+    const sendToAll = Effect.forEach(replicas, (replica) => this.#sendToReplica(process, replica, sending), {
       concurrency: "unbounded"
     })
     return Effect.flatMap(
@@ -136,7 +136,7 @@ export class SnapshotReplication {
       candidates[0]!
   }
 
-  #sendTo(process: LocalProcess, section: SectionId, sending: SnapshotSending): Effect.Effect<CommitOutcome> {
+  #sendToReplica(process: LocalProcess, section: SectionId, sending: SnapshotSending): Effect.Effect<CommitOutcome> {
     const node = nodeOf(section)
     if (this.#avoidedNodes.get(node)?.isFull === true) return Effect.succeed(FAILED)
     return Effect.map(this.#sender.send(section, sending), ({ outcome, promised }) => {

@@ -116,10 +116,10 @@ export const erase = <E = never>(
       const nextBase = base &&
         (yield* commitEnd(core, rows, process, base, { ...end, epoch }, record && (yield* record)))
       if (nextBase !== undefined) return nextBase
-      const over = base && Rows.aboveEpoch(base.over, fence)
+      const over = base && Rows.raiseVersionAboveEpoch(base.over, fence)
       const row = yield* orMissing(rows.read(process, over))
-      if (!Rows.isErasedBy(row, end)) return undefined
-      fence = row === undefined || row.head.id === over?.id ? 0 : Rows.fenceAgainst(row)
+      if (!Rows.isRowErasedByDeletion(row, end)) return undefined
+      fence = row === undefined || row.head.id === over?.id ? 0 : Rows.fencingVersionOfRow(row)
       base = rows.baseOf(process, row, over)
       epoch = Math.max(epoch, row?.epoch ?? 0)
     }

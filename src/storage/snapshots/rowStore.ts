@@ -15,12 +15,12 @@ import type { Core } from "../../node/core.ts"
 import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { union } from "../../protocol/rules/claims.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
-import { logsIn, storedPartsOf } from "../../protocol/rules/logs.ts"
+import { logsInState, storedPartsOf } from "../../protocol/rules/logs.ts"
 import {
   isEmptyRow,
   NO_HEAD,
   type Precondition,
-  preconditionAfter,
+  preconditionForNextCommit,
   preconditionOf,
   type ProcessRow,
   type RowHead
@@ -37,7 +37,7 @@ import {
 } from "../../model/rows/transactions.ts"
 import { keyOf } from "../../util/keyOf.ts"
 import { type DescribedOperation, orMissing, type StoreRequestFailure, StoreRequests } from "./storeRequests.ts"
-import { blockKey, blockRefsIn, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
+import { blockKey, blockRefsInState, decodeBlock, type NamedProcess } from "./storedAnswers.ts"
 import { collectionItems, directoryKey, withDirectory } from "./housekeeping.ts"
 import { withGrace } from "../../util/timeLimit.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
@@ -191,7 +191,7 @@ export class RowStore {
   /** The sweeper tasks that this node's commits have stored. This queue saves the sweeper from searching for them. */
   readonly trash: Queue.Queue<RangeEntry> = Effect.runSync(Queue.dropping(MAX_QUEUED_SWEEP_TASKS))
   /** Opens when the store may have tasks for the sweeper that are not in `trash`. */
-  readonly hasSweepTasks: Latch.Latch = Latch.makeUnsafe(false)
+  readonly sweepTasksLatch: Latch.Latch = Latch.makeUnsafe(false)
   /** Is called with the id of the sworm whenever a stored row can't be decoded. */
   readonly onDamaged: Port<(sworm: string) => void> = new Port()
   /** Returns an effect that must succeed before a row with this head is replaced, or `undefined` if none is needed. */
@@ -289,7 +289,7 @@ export class RowStore {
     attemptsLeft: number
   ): Effect.fn.Return<LoadedRow | undefined, StoreRequestFailure> {
     const what = `the answers of "${process.name}"`
-    const refs = yield* this.requests.decoded(what, () => blockRefsIn(row.state), process)
+    const refs = yield* this.requests.decoded(what, () => blockRefsInState(row.state), process)
     if (refs.length === 0) return { ...row, blocks: NONE }
     const blocks = refs.map((ref) => blockKey(process, ref))
     const items = yield* Effect.forEach(blocks, (key) => this.item(key), CONCURRENCY)
@@ -318,14 +318,16 @@ export class RowStore {
    */
   baseOf(process: NamedProcess, row: ProcessRow | LoadedRow | undefined, before?: Precondition): RowBase {
     const head = row?.head ?? NO_HEAD
-    const over = this.isFenced ? preconditionOf(row, before, this.#core.parts.wallMs()) : preconditionAfter(head)
+    const over = this.isFenced
+      ? preconditionOf(row, before, this.#core.parts.wallMs())
+      : preconditionForNextCommit(head)
     if (row === undefined || isEmptyRow(row)) {
       return { over, head, continuity: 0, blocks: NONE, logs: NONE, parts: NONE }
     }
     const blocks = "blocks" in row
       ? row.blocks
-      : orEmpty(() => blockRefsIn(row.state).map((ref) => blockKey(process, ref)))
-    const logs = orEmpty(() => storedPartsOf(logsIn(unpackState(row.state))))
+      : orEmpty(() => blockRefsInState(row.state).map((ref) => blockKey(process, ref)))
+    const logs = orEmpty(() => storedPartsOf(logsInState(unpackState(row.state))))
     const state = blocks.length === 0 ? row.state : undefined
     const snapshot = this.isFenced && row.isComplete ? row : undefined
     return { over, head, continuity: row.continuity, state, snapshot, blocks, logs, parts: NONE }
@@ -347,7 +349,7 @@ export class RowStore {
     const committed = this.#commit(process, base, { ...change, parts: [...change.parts, ...directory, ...trash] })
     return trash.length === 0 ? committed : Effect.onExit(committed, (exit) => {
       const isStored = Exit.isSuccess(exit) && exit.value !== undefined
-      return isStored && Queue.offerAllUnsafe(this.trash, trash).length === 0 ? Effect.void : this.hasSweepTasks.open
+      return isStored && Queue.offerAllUnsafe(this.trash, trash).length === 0 ? Effect.void : this.sweepTasksLatch.open
     })
   }
 

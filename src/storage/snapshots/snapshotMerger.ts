@@ -1,6 +1,6 @@
 /**
  * Merges snapshots into a running process: those of a duplicate instance that died before the conflict was resolved
- * (hazard H23 in docs/internals/protocol.md), and the row that another instance has committed to the snapshot store. A
+ * (failure history H23 in docs/internals/protocol.md), and the row that another instance has committed to the snapshot store. A
  * process whose stored row is the source of truth merges nothing, and loads the row instead.
  */
 import { Effect } from "effect"
@@ -14,7 +14,7 @@ import {
   withMergedStates
 } from "../../protocol/rules/snapshots.ts"
 import { winsByDefault } from "../../process/image/merge.ts"
-import { momentOf } from "../../protocol/rules/keyedAnswers.ts"
+import { currentMoment } from "../../protocol/rules/keyedAnswers.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { Core } from "../../node/core.ts"
 import { applyHandled, decodeHandled } from "../../process/image/handled.ts"
@@ -33,7 +33,7 @@ import { hasHolderStopped } from "./formerHolders.ts"
 import type { FinalStates } from "./finalStates.ts"
 import {
   claimAfter,
-  isCommitAmong,
+  isCommitInRanges,
   isEmptyRow,
   type ProcessRow,
   sharesRegistration
@@ -49,7 +49,7 @@ const NO_CLAIMS: ReadonlyArray<never> = []
  */
 const isBehindRow = ({ snapshots, type }: LocalProcess, claim: Claim, row: ProcessRow): boolean =>
   row.type === type.name && (sharesRegistration(row, claim.registrations) || row.continuity === claim.continuity) &&
-  snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isCommitAmong(snapshots!.row.included, row.head)
+  snapshots!.row.hasOrigin && !snapshots!.row.isReset && !isCommitInRanges(snapshots!.row.included, row.head)
 
 /** Merges the snapshots of other instances into a running process, or reloads the process from the snapshot store. */
 export class SnapshotMerger {
@@ -144,7 +144,7 @@ export class SnapshotMerger {
         !includesState(after, snapshot)
       )
       const ahead = others.filter((other) =>
-        snapshots.isIncludedIn(withMergedStates(other.after, [other]), node.section)
+        snapshots.isIncludedInOtherState(withMergedStates(other.after, [other]), node.section)
       )
       const isCached = this.#sharing.isCached(process)
       const undecodable = isCached && stored !== undefined && isBehindRow(process, claim, stored)
@@ -172,10 +172,10 @@ export class SnapshotMerger {
         if (
           claim.epoch !== epoch || row?.holder !== rejectingRow.holder || row.epoch !== rejectingRow.epoch
         ) return undefined
-        if (isEmptyRow(row) || isCommitAmong(snapshots.row.included, row.head)) return undefined
+        if (isEmptyRow(row) || isCommitInRanges(snapshots.row.included, row.head)) return undefined
         if (resolution === "take") return this.#loadFromRow(process, claim, row)
         const after = withMergedStates(row.after, [row])
-        const isBehind = snapshots.isIncludedIn(after, this.#core.parts.node.section)
+        const isBehind = snapshots.isIncludedInOtherState(after, this.#core.parts.node.section)
         const undecodable = this.#mergeInto(process, claim, [row], isBehind ? [row] : [])
         if (undecodable === undefined) snapshots.ancestry.recordMerge(after, false)
         return undecodable
@@ -202,7 +202,7 @@ export class SnapshotMerger {
     const { names, parts } = this.#core
     const { name, sworm, type } = process
     const { ancestry, row: cursor } = process.snapshots!
-    const side = decodeInstanceImage(type, row, momentOf(parts))
+    const side = decodeInstanceImage(type, row, currentMoment(parts))
     if (isUndecodableImage(side)) return side
     const handled = decodeHandled(row.handled, parts.nowMs())
     // If the row has no timers, only those in the published registry entry are used. Timers that this node hasn't
@@ -266,7 +266,7 @@ export class SnapshotMerger {
   ): UndecodableSnapshot | undefined {
     const core = this.#core
     const { name, sworm, type } = process
-    const decodedInstances = others.map((other) => decodeInstanceImage(type, other, momentOf(core.parts)))
+    const decodedInstances = others.map((other) => decodeInstanceImage(type, other, currentMoment(core.parts)))
     const isNeeded = (other: Snapshot): boolean =>
       type.implementation?.resolveConflict !== undefined || winsByDefault(other, claim, ahead.includes(other))
     const decodingFailure = decodedInstances.find((side, at): side is UndecodableSnapshot =>

@@ -109,7 +109,7 @@ export const scanEntries = (
 }
 
 /** Returns the names of the collections that programs have declared, without Sworm's internal expiring ones. */
-export const collectionsIn = ({ head }: ProcessRow): ReadonlyArray<string> =>
+export const collectionNamesInRow = ({ head }: ProcessRow): ReadonlyArray<string> =>
   [...head.collections.keys()].filter((name) => !isExpiring(name))
 
 /** Decodes the state in a process's stored row, or returns the reason why that fails. */

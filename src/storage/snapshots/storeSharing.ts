@@ -97,14 +97,14 @@ export class StoreSharing {
    * as sharing.
    */
   isShared(sworm: string, held: ReadonlyArray<Held> = []): boolean {
-    return !this.isDivided(sworm) && this.#isSharedNow(sworm, held)
+    return !this.doHostsUseDifferentStores(sworm) && this.#isSharedNow(sworm, held)
   }
 
   /**
    * Whether a host of the sworm is known to have used another snapshot store. While some host hasn't said which store
    * it uses, both this method and `isShared` return `false`.
    */
-  isDivided(sworm: string): boolean {
+  doHostsUseDifferentStores(sworm: string): boolean {
     const foreignHosts = this.#foreignTickets.get(sworm)
     if (foreignHosts === undefined) return false
     for (const [section, text] of foreignHosts) {
@@ -133,20 +133,20 @@ export class StoreSharing {
   #isSharedNow(sworm: string, held: ReadonlyArray<Held>): boolean {
     if (this.#log === undefined) return false
     const hosts = this.#core.hosts.of(sworm)
-    if (!this.#sharingHostLists.has(hosts) && !this.#areSharing(sworm, hosts)) return false
+    if (!this.#sharingHostLists.has(hosts) && !this.#doHostsShareStore(sworm, hosts)) return false
     if (
       !this.#sharingHostLists.has(hosts) && hosts.every(({ section }) => this.#ticketOf(section) !== PENDING_TICKET)
     ) {
       this.#sharingHostLists.add(hosts)
     }
-    return held.length === 0 || this.#areSharing(sworm, held)
+    return held.length === 0 || this.#doHostsShareStore(sworm, held)
   }
 
   #ticketOf(section: SectionId): unknown {
     return this.#core.parts.sections.replica.get(section, ROW_STORE_KEY)
   }
 
-  #areSharing(sworm: string, candidates: ReadonlyArray<{ readonly section: SectionId }>): boolean {
+  #doHostsShareStore(sworm: string, candidates: ReadonlyArray<{ readonly section: SectionId }>): boolean {
     const log = this.#log!
     const nodes = candidates.filter(({ section }) => this.#ticketOf(section) !== PENDING_TICKET)
     const announcements = nodes.flatMap(({ section }) => {

@@ -41,7 +41,7 @@ export class StoreUse {
    * Sets the backend name that this node writes into the store's heartbeat entry. With `shouldMarkNow`, the heartbeats
    * start immediately instead of on the first use of the store.
    */
-  markAs(backend: string, shouldMarkNow: boolean): void {
+  setBackendNameInMark(backend: string, shouldMarkNow: boolean): void {
     this.#backend = backend
     if (shouldMarkNow) this.#core.parts.fork(this.lockoutReason)
   }
@@ -59,8 +59,8 @@ export class StoreUse {
   }
 
   /**
-   * Like `lockoutReason`, but demands a fresh check, since another cluster may have taken the store while this node
-   * stalled.
+   * Returns why this node must not use the snapshot store, or `undefined` if it may. The result comes from a fresh
+   * check, since another cluster may have taken the store while this node stalled.
    */
   get freshLockoutReason(): Effect.Effect<string | undefined> {
     return this.#lockoutReasonWithin(RECHECK_MS)

@@ -9,7 +9,7 @@
  *
  * A slot number is random and is written only once, so no instance can overwrite a block of another instance.
  */
-import { referencesIn } from "../../process/image/packedState.ts"
+import { responseBlockReferences } from "../../process/image/packedState.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import type { ResponseBlock } from "../../protocol/rules/keyedAnswers.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
@@ -42,8 +42,8 @@ export const decodeBlock = ([, id]: BlockRef, item: Uint8Array | undefined): Uin
   return found === id ? asBytes(bytes) : undefined
 }
 
-export const blockRefsIn = (state: Uint8Array): ReadonlyArray<BlockRef> =>
-  asArray(referencesIn(state) ?? []).map((ref) => {
+export const blockRefsInState = (state: Uint8Array): ReadonlyArray<BlockRef> =>
+  asArray(responseBlockReferences(state) ?? []).map((ref) => {
     const [slot, id] = asArray(ref, 2)
     return [asCount(slot), asText(id)]
   })

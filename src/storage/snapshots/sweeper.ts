@@ -49,7 +49,7 @@ export class Sweeper {
   }
 
   begin({ id, types }: Hosted): void {
-    const { hasSweepTasks, transactions, trash } = this.#rows
+    const { sweepTasksLatch, transactions, trash } = this.#rows
     if (transactions === undefined) return
     const startSweeping = (queue: string, beforeSweep: Effect.Effect<unknown>, hasWork: Effect.Effect<void>): void => {
       this.#startedQueues.add(queue)
@@ -66,12 +66,12 @@ export class Sweeper {
       startSweeping(answerQueue(id), Effect.sleep(RESPONSE_SWEEP_DELAY_MS), Effect.never)
     }
     if (this.#startedQueues.has(SWEEP_QUEUE)) return
-    startSweeping(SWEEP_QUEUE, hasSweepTasks.close, hasSweepTasks.await)
+    startSweeping(SWEEP_QUEUE, sweepTasksLatch.close, sweepTasksLatch.await)
     const runLocalTasks = Effect.flatMap(
       Queue.takeBetween(trash, 1, TASKS_PER_PAGE),
       (tasks) => this.#runTasks(transactions, tasks)
     )
-    this.#core.parts.fork(Effect.forever(Effect.catch(runLocalTasks, () => hasSweepTasks.open)))
+    this.#core.parts.fork(Effect.forever(Effect.catch(runLocalTasks, () => sweepTasksLatch.open)))
   }
 
   #sweep(

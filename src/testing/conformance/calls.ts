@@ -1,7 +1,7 @@
 /** Cases about calls and casts: delivery, responses, order and errors. */
 import { Clock, Effect, Fiber } from "effect"
 import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
-import { awaitSeenBy, group, numbered, type TestNode, whereis } from "./cluster.ts"
+import { awaitResolvedOnAllNodes, group, numbered, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Echo, Journal, Narrow } from "./sworms.ts"
 
@@ -232,7 +232,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (const home of ["a", "b"]) {
       const name = `journal@${home}`
       yield* a.workers.register(name, Journal, {})
-      yield* awaitSeenBy([b], name, yield* whereis(a, name))
+      yield* awaitResolvedOnAllNodes([b], name, yield* whereis(a, name))
       yield* a.workers.cast(Journal, name, "Pause", { millis: 30 })
       const lines = (node: string) => numbered(300, (i) => `${node}${i}`)
       yield* Effect.forEach(
@@ -302,7 +302,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P124] a message larger than a frame fails with a typed error, and both nodes continue",
     function* ([a, b]) {
       yield* a.workers.register("big@b", Echo, {})
-      yield* awaitSeenBy([b], "big@b", yield* whereis(a, "big@b"))
+      yield* awaitResolvedOnAllNodes([b], "big@b", yield* whereis(a, "big@b"))
       const text = "x".repeat(3 * 1024 * 1024)
       const client = a.workers.client(Echo, "big@b", { timeout: "15 seconds" })
       yield* fails(client.Say({ text }), { _tag: "CallError" }, "3 MiB")

@@ -239,7 +239,7 @@ export const whereis = (node: TestNode, name: string): Effect.Effect<ProcessRef 
   Effect.map(node.workers.whereis(name), Option.getOrUndefined)
 
 /** Waits until every node resolves `name` to the node and epoch of `ref`, or to nothing if `ref` is `undefined`. */
-export const awaitSeenBy = (
+export const awaitResolvedOnAllNodes = (
   nodes: ReadonlyArray<TestNode>,
   name: string,
   ref: ProcessRef | undefined
@@ -274,7 +274,7 @@ export const numbered = (count: number, nameOf = (i: number): string => `p${i}`)
   Array.from({ length: count }, (_, i) => nameOf(i))
 
 /** Asserts that a process runs on the given node, as a precondition of a case. */
-export const assertRunsOn = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unknown> =>
+export const assertRunsOnNode = (ref: ProcessRef, node: TestNode): Effect.Effect<void, unknown> =>
   ref.node === node.id
     ? Effect.void
     : failure(`"${ref.name}" runs on "${ref.node}": placement wants it on "${node.id}"`)

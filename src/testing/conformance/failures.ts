@@ -1,7 +1,16 @@
 /** Cases about nodes that die, and whose processes continue on other nodes. */
 import { Effect, Fiber } from "effect"
 import { callFails, check, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
-import { awaitSeenBy, childrenOf, group, memberNames, names, numbered, type TestNode, whereis } from "./cluster.ts"
+import {
+  awaitResolvedOnAllNodes,
+  childrenOf,
+  group,
+  memberNames,
+  names,
+  numbered,
+  type TestNode,
+  whereis
+} from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Temporary } from "./sworms.ts"
 
@@ -81,7 +90,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c]) {
       const before = yield* registerCounters(c, 30, "bc")
       for (const { name, epoch } of before) {
-        yield* awaitSeenBy([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
+        yield* awaitResolvedOnAllNodes([a], name, { sworm: "", name, epoch, node: name.at(-1)! })
       }
       yield* b.kill
       yield* c.kill
@@ -146,7 +155,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     for (let i = 0; i < 30; i++) yield* equal(yield* b.counter(`after${i}`).Get(), i, `after${i}`)
     yield* fails(b.workers.register("held@c", Counter, { start: 2 }), { _tag: "NameTaken" }, "the dead node's name")
     yield* a.workers.unregister("held@c")
-    yield* awaitSeenBy([a, b], "held@c", undefined)
+    yield* awaitResolvedOnAllNodes([a, b], "held@c", undefined)
     const secondRef = yield* b.workers.register("held@c", Counter, { start: 3 })
     yield* check(secondRef.epoch > firstRef.epoch, "a higher epoch")
   }, { needs }),
@@ -168,9 +177,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(3, "a name that a killed node had adopted is free", function* ([a, b, c]) {
     const ref = yield* c.workers.adopt("by hand")
-    yield* awaitSeenBy([a, b], "by hand", ref)
+    yield* awaitResolvedOnAllNodes([a, b], "by hand", ref)
     yield* c.kill
-    yield* awaitSeenBy([a, b], "by hand", undefined)
+    yield* awaitResolvedOnAllNodes([a, b], "by hand", undefined)
     yield* a.workers.register("by hand", Counter, { start: 0 })
   }, { needs }),
 

@@ -11,7 +11,7 @@ import {
   forkNow,
   show
 } from "./check.ts"
-import { assertOneWinner, awaitSeenBy, group, memberNames, numbered, whereis } from "./cluster.ts"
+import { assertOneWinner, awaitResolvedOnAllNodes, group, memberNames, numbered, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Echo, Journal } from "./sworms.ts"
 
@@ -186,17 +186,17 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const ref = yield* Scope.provide(b.workers.adopt("by hand", { metadata: { port: 1 } }), scope)
       yield* equal(ref.node, "b", "its node")
       yield* equal(yield* whereis(b, "by hand"), ref, "whereis right after")
-      yield* awaitSeenBy(nodes, "by hand", ref)
+      yield* awaitResolvedOnAllNodes(nodes, "by hand", ref)
       for (const node of nodes) {
         yield* fails(Effect.scoped(node.workers.adopt("by hand")), { _tag: "NameTaken", ref }, `adopt on ${node.id}`)
       }
       yield* fails(c.workers.register("by hand", Counter, { start: 0 }), { _tag: "NameTaken", ref }, "register")
-      yield* awaitSeenBy(nodes, "by hand", ref)
+      yield* awaitResolvedOnAllNodes(nodes, "by hand", ref)
       yield* a.workers.join("hands", "by hand")
       for (const node of nodes) yield* eventuallyEqual(memberNames(node, "hands"), ["by hand"], `group on ${node.id}`)
       yield* Scope.close(scope, Exit.void)
       yield* equal(yield* whereis(b, "by hand"), undefined, "whereis right after its end")
-      yield* awaitSeenBy(nodes, "by hand", undefined)
+      yield* awaitResolvedOnAllNodes(nodes, "by hand", undefined)
       for (const node of nodes) yield* eventuallyEqual(memberNames(node, "hands"), [], `group on ${node.id}`)
       yield* a.workers.register("by hand", Counter, { start: 0 })
     }
@@ -209,11 +209,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       Say: ({ text }: { readonly text: string }) => Effect.sync(() => `heard ${receivedTexts.push(text)}`)
     }
     const ref = yield* Scope.provide(a.workers.adopt("ear", Echo, handlers), scope)
-    yield* awaitSeenBy([a, b], "ear", ref)
+    yield* awaitResolvedOnAllNodes([a, b], "ear", ref)
     yield* equal(yield* a.workers.client(Echo, "ear").Say({ text: "here" }), "heard 1", "a call of its own node")
     yield* equal(yield* b.workers.client(Echo, "ear").Say({ text: "there" }), "heard 2", "a call of another")
     yield* Scope.close(scope, Exit.void)
-    yield* awaitSeenBy([a, b], "ear", undefined)
+    yield* awaitResolvedOnAllNodes([a, b], "ear", undefined)
     yield* fails(b.workers.client(Echo, "ear").Say({ text: "late" }), { _tag: "CallError" }, "a call after its end")
   }, { needs: ["reliable"] }),
 
@@ -226,13 +226,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         node.workers.adopt("ear", Echo, { Say: () => Effect.succeed(`${round}`) }),
         scope
       )
-      yield* awaitSeenBy([a, b], "ear", ref)
+      yield* awaitResolvedOnAllNodes([a, b], "ear", ref)
       for (const { id, workers } of [a, b]) {
         yield* equal(yield* workers.client(Echo, "ear").Say({ text: "who" }), `${round}`, `a call of ${id}`)
       }
     }
     yield* Scope.close(scope, Exit.void)
-    yield* awaitSeenBy([a, b], "ear", undefined)
+    yield* awaitResolvedOnAllNodes([a, b], "ear", undefined)
   }, { needs: ["reliable"] }),
 
   define(2, "an adopt with replace takes the name on any node, and the earlier holder is told", function* ([a, b]) {
@@ -242,7 +242,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         replace: true,
         onLost: Effect.sync(() => replacedRounds.push(round))
       })
-      yield* awaitSeenBy([a, b], "ear", ref)
+      yield* awaitResolvedOnAllNodes([a, b], "ear", ref)
     }
     yield* eventuallyEqual(Effect.succeed(replacedRounds), [0, 1, 2], "the holders that were told")
   }, { needs: ["reliable"] }),
@@ -253,7 +253,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       ({ workers }) => Effect.exit(workers.adopt("contended")),
       { concurrency: "unbounded" }
     )
-    yield* awaitSeenBy(nodes, "contended", yield* assertOneWinner("contended", exits))
+    yield* awaitResolvedOnAllNodes(nodes, "contended", yield* assertOneWinner("contended", exits))
   }),
 
   define(2, "an adopted name stays where it is when nodes join", function* ([a, b], cluster) {
@@ -262,7 +262,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* a.workers.register("moves@c", Counter, { start: 0 })
     const c = yield* cluster.start("c")
     yield* eventuallyThat(whereis(c, "moves@c"), (ref) => ref?.node === "c", "a process has moved to c")
-    for (const ref of refs) yield* awaitSeenBy([a, b, c], ref.name, ref)
+    for (const ref of refs) yield* awaitResolvedOnAllNodes([a, b, c], ref.name, ref)
   }),
 
   define(
@@ -271,11 +271,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b]) {
       const scope = yield* Scope.make()
       const ref = yield* Scope.provide(b.workers.adopt("borrowed"), scope)
-      yield* awaitSeenBy([a], "borrowed", ref)
+      yield* awaitResolvedOnAllNodes([a], "borrowed", ref)
       yield* a.workers.unregister("borrowed")
-      yield* awaitSeenBy([a, b], "borrowed", undefined)
+      yield* awaitResolvedOnAllNodes([a, b], "borrowed", undefined)
       const nextRef = yield* a.workers.register("borrowed", Counter, { start: 1 })
-      yield* awaitSeenBy([b], "borrowed", nextRef)
+      yield* awaitResolvedOnAllNodes([b], "borrowed", nextRef)
       yield* Scope.close(scope, Exit.void)
       yield* equal(yield* whereis(a, "borrowed"), nextRef, "the next holder of the name")
       yield* equal(yield* a.counter("borrowed").Get(), 1, "the next holder's state")

@@ -21,8 +21,8 @@ export interface Hosting {
 }
 
 /**
- * Like `group` in `cluster.ts`, but builds an additional layer on each node. `layerFor` chooses the layer by the node's
- * id.
+ * Defines a group of conformance cases that build an additional layer on each node. `layerFor` chooses the layer by the
+ * node's id.
  */
 export const groupHosting = <A>(
   topic: string,

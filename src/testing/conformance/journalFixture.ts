@@ -190,7 +190,7 @@ export class JournalFixture {
   }
 }
 
-/** Like `group` in `cluster.ts`, but each node also hosts a sworm of journals. */
+/** Defines a group of conformance cases in which each node also hosts a sworm of journals. */
 export const groupWithJournals = (
   topic: string,
   sworm: JournalSworm,

@@ -4,7 +4,7 @@ import { check, equal, eventuallyEqual, eventuallyThat, fails } from "./check.ts
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  awaitFoundOn,
+  awaitFoundOnNode,
   countOf,
   crash,
   group,
@@ -39,7 +39,7 @@ const registerLinked = (
     yield* client.link({ strategy, names })
     // A link is replicated as part of each process's registry entry, so the case waits until all nodes have the
     // entries.
-    for (const name of names) yield* awaitFoundOn(clients, name, nodeOf(name))
+    for (const name of names) yield* awaitFoundOnNode(clients, name, nodeOf(name))
     for (const name of names) yield* equal(yield* countOf(fixture, client, name), 5, `"${name}" at first`)
   })
 
@@ -80,7 +80,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       // count would mean that a restart has triggered further restarts.
       for (const name of names) {
         yield* equal(fixture.eventLog.count("acquired", name), 5, `starts of "${name}"`)
-        yield* awaitFoundOn(clients, name, nodeOf(name))
+        yield* awaitFoundOnNode(clients, name, nodeOf(name))
         yield* equal(yield* countOf(fixture, clients[0], name), 0, `the state of "${name}"`)
       }
     }
@@ -114,7 +114,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* registerLinked(fixture, clients, "rest_for_one", ["before@a", "lost@c,b", "after@b"])
       yield* registerLinked(fixture, clients, "one_for_all", ["all1@a", "all2@c,a"])
       yield* c.kill
-      yield* awaitFoundOn([clients[0], clients[1]], "lost@c,b", "b")
+      yield* awaitFoundOnNode([clients[0], clients[1]], "lost@c,b", "b")
       yield* awaitStartCounts(fixture, clients[0], { "before@a": 1, "lost@c,b": 2, "after@b": 2 })
       yield* awaitStartCounts(fixture, clients[0], { "all1@a": 2, "all2@c,a": 2 })
     },
@@ -125,7 +125,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const clients = yield* fixture.hostAll([a, b], LinkSworm)
     yield* registerLinked(fixture, clients, "one_for_all", ["stays@a", "moves@b,a"])
     yield* b.stop
-    yield* awaitFoundOn([clients[0]], "moves@b,a", "a")
+    yield* awaitFoundOnNode([clients[0]], "moves@b,a", "a")
     yield* fixture.eventLog.awaitCount("serves", "moves@b,a", 2)
     for (const name of ["stays@a", "moves@b,a"]) {
       yield* equal(yield* clients[0].client(Probe, name).Get(), 5, `the state of "${name}"`)
@@ -152,7 +152,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* crash(onB, "follower@b")
     yield* fixture.eventLog.awaitCount("serves", "follower@b", 6)
     yield* crash(onB, "follower@b")
-    yield* awaitFoundOn(clients, "follower@b", undefined)
+    yield* awaitFoundOnNode(clients, "follower@b", undefined)
     yield* equal(yield* countOf(fixture, onB, "leader@a"), 0, "the leader goes on")
     yield* equal(fixture.eventLog.count("acquired", "leader@a"), 5, "starts of the leader")
   }),
@@ -172,12 +172,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     }
     yield* fixture.eventLog.awaitCount("released", "two@b", 1)
     yield* onB.reset("two@b")
-    yield* awaitFoundOn(clients, "two@b", "b")
+    yield* awaitFoundOnNode(clients, "two@b", "b")
     for (const client of clients) {
       yield* eventuallyEqual(namesIn(client.givenUp), ["one@a"], "given up still")
     }
     yield* onB.reset("one@a")
-    yield* awaitFoundOn(clients, "one@a", "a")
+    yield* awaitFoundOnNode(clients, "one@a", "a")
     yield* equal(yield* countOf(fixture, onB, "one@a"), 1, "its state")
   }),
 

@@ -15,7 +15,7 @@ import {
   forkNow,
   show
 } from "./check.ts"
-import { awaitSeenBy, memberNames, namesIn, numbered, type TestNode, whereis } from "./cluster.ts"
+import { awaitResolvedOnAllNodes, memberNames, namesIn, numbered, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { groupHosting } from "./hosting.ts"
 import { Loop, Member, Sources, sourcesLayer, Straight } from "./sources.ts"
@@ -119,7 +119,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* a.workers.unregister(name)
         yield* equal(yield* cluster.retry(clients[1]!.Get()), 100, "what ended is started again, from its args")
         yield* cluster.retry(clients[0]!.StopNormally())
-        yield* awaitSeenBy([a, b], name, undefined)
+        yield* awaitResolvedOnAllNodes([a, b], name, undefined)
         yield* equal(yield* clients[0]!.Get(), 100, "and after it has stopped itself")
       }
       yield* fails(

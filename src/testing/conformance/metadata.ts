@@ -4,7 +4,7 @@
  */
 import { Clock, Effect, Exit, Option, Ref, Scope, Stream } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, fails, show } from "./check.ts"
-import { awaitSeenBy, group, metadataOf, type TestNode, whereis } from "./cluster.ts"
+import { awaitResolvedOnAllNodes, group, metadataOf, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { groupHosting } from "./hosting.ts"
 import { Room, Rooms, roomsLayer } from "./rooms.ts"
@@ -138,7 +138,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* Scope.provide(b.workers.adopt("by hand", { lease }), scope)
       for (const home of ["a", "b"]) yield* a.workers.register(`left@${home}`, Counter, { start: 0 }, { lease })
       for (const name of ["left@a", "left@b", "by hand"]) {
-        yield* awaitSeenBy([a, b], name, undefined)
+        yield* awaitResolvedOnAllNodes([a, b], name, undefined)
         yield* fails(a.workers.renew(name), { _tag: "NotRegistered", name }, "what has ended is not renewed")
       }
       yield* a.workers.register("left@a", Counter, { start: 0 })

@@ -2,8 +2,8 @@
 import { Effect, Fiber, Option, Random, Stream } from "effect"
 import { check, collect, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
 import {
-  assertRunsOn,
-  awaitSeenBy,
+  assertRunsOnNode,
+  awaitResolvedOnAllNodes,
   childrenOf,
   group,
   memberNames,
@@ -215,7 +215,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const c = yield* cluster.start("c")
       yield* eventuallyThat(whereis(a, "active@c"), (ref) => ref?.node === "c", "an active one has moved")
       for (const node of [a, b, c]) yield* eventuallyEqual(node.settled.registered, [...refs].sort(byName), node.id)
-      yield* assertRunsOn(yield* a.settled.register("new@c", Counter, { start: 1 }), c)
+      yield* assertRunsOnNode(yield* a.settled.register("new@c", Counter, { start: 1 }), c)
     }
   ),
 
@@ -250,7 +250,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "a move of an unknown name, or to an unknown node, fails and changes nothing", function* ([a, b]) {
     yield* fails(a.handoff.move("conformance/Workers", "nobody", "b"), { _tag: "NotRegistered" }, "an unknown name")
     const ref = yield* a.workers.register("stays@a", Counter, { start: 4 })
-    yield* awaitSeenBy([b], "stays@a", ref)
+    yield* awaitResolvedOnAllNodes([b], "stays@a", ref)
     for (const node of [a, b]) {
       yield* fails(node.handoff.move("conformance/Workers", "stays@a", "nowhere"), { _tag: "HandoffError" }, node.id)
       yield* equal(yield* node.counter("stays@a").Get(), 4, "it goes on")
@@ -277,7 +277,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(2, "messages that wait while a process moves are answered in order on its new node", function* ([a, b]) {
     yield* a.workers.register("waited@a", Journal, {})
-    yield* awaitSeenBy([b], "waited@a", yield* whereis(a, "waited@a"))
+    yield* awaitResolvedOnAllNodes([b], "waited@a", yield* whereis(a, "waited@a"))
     const clients = [a, b].map(({ workers }) => workers.client(Journal, "waited@a", { timeout: "20 seconds" }))
     const pause = yield* forkNow(clients[0]!.Pause({ millis: 150 }))
     const move = yield* forkNow(a.handoff.move("conformance/Workers", "waited@a", "b"))

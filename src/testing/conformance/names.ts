@@ -2,7 +2,16 @@
 import { Effect, Exit, Option } from "effect"
 import type { ProcessRef } from "../../SwormError.ts"
 import { callFails, check, equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
-import { assertRunsOn, awaitSeenBy, childrenOf, group, metadataOf, names, type TestNode, whereis } from "./cluster.ts"
+import {
+  assertRunsOnNode,
+  awaitResolvedOnAllNodes,
+  childrenOf,
+  group,
+  metadataOf,
+  names,
+  type TestNode,
+  whereis
+} from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Echo, Sleeper, Temporary } from "./sworms.ts"
 
@@ -19,7 +28,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const sampleMetadata = { role: "printer", floors: [1, 2] }
       const ref = yield* nodes[0].workers.register("known@b", Counter, { start: 1 }, { metadata: sampleMetadata })
       yield* nodes[0].workers.register("other@b", Counter, { start: 1 })
-      yield* awaitSeenBy(nodes, "known@b", ref)
+      yield* awaitResolvedOnAllNodes(nodes, "known@b", ref)
       for (const node of nodes) {
         const entry = { ref, type: "Counter", metadata: sampleMetadata, groups: [], names: ["known@b"] }
         yield* equal<unknown>(Option.getOrUndefined(yield* node.workers.entry("known@b")), entry, "the entry")
@@ -88,10 +97,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal(yield* node.counter("y").Get(), 5, "a call by one that stays")
       }
       const nextRef = yield* b.workers.register("x", Counter, { start: 6 })
-      yield* awaitSeenBy(nodes, "x", nextRef)
+      yield* awaitResolvedOnAllNodes(nodes, "x", nextRef)
       yield* a.workers.unregister("main@b")
       for (const name of ["main@b", "y", "z"]) {
-        yield* awaitSeenBy(nodes, name, undefined)
+        yield* awaitResolvedOnAllNodes(nodes, name, undefined)
         yield* callFails(c.counter(name).Get(), "NotRegistered", `a call of "${name}"`)
       }
       for (const node of nodes) yield* equal(yield* node.workers.keys(ref), [], "the names of what is gone")
@@ -111,7 +120,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* Effect.ignore(a.workers.client(Counter, `s-${home}`).StopNormally())
       yield* Effect.ignore(a.workers.client(Temporary, `c-${home}`).Crash())
       for (const name of [stoppingName, crashingName, `s-${home}`, `c-${home}`]) {
-        yield* awaitSeenBy([a, b], name, undefined)
+        yield* awaitResolvedOnAllNodes([a, b], name, undefined)
       }
       for (const node of [a, b]) yield* eventuallyEqual(names(node), [], `names on ${node.id}`)
     }
@@ -267,7 +276,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const ref of foundRefs) {
         yield* check(ref.name === name && ref.node === home.id && ref.epoch === foundRefs[0]!.epoch, show(ref))
       }
-      yield* assertRunsOn(foundRefs[0]!, home)
+      yield* assertRunsOnNode(foundRefs[0]!, home)
     }
   })
 ]

@@ -5,7 +5,7 @@ import { check, equal, eventuallyEqual, eventuallySucceeds, eventuallyThat, fail
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  awaitFoundOn,
+  awaitFoundOnNode,
   countOf,
   group,
   holderOf,
@@ -36,7 +36,7 @@ const registerInTurn = (clients: ReadonlyArray<ProbesClient>, names: ReadonlyArr
   Effect.forEach(names, (name, i) =>
     Effect.gen(function* () {
       const { node } = yield* register(clients[i % clients.length]!, name)
-      yield* awaitFoundOn(clients, name, node)
+      yield* awaitFoundOnNode(clients, name, node)
       return node
     }))
 
@@ -106,18 +106,18 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const [onA, onB] = clients
       yield* onA.register("pinned-c", Probe, { start: 6 }, { metadata: "kept" })
       yield* register(onA, "free")
-      yield* awaitFoundOn(clients, "pinned-c", "c")
+      yield* awaitFoundOnNode(clients, "pinned-c", "c")
       yield* fails(register(onB, "pinned-d"), { _tag: "Unavailable" }, "one that is pinned to nobody")
       yield* c.stop
       for (const client of [onA, onB]) {
-        yield* awaitFoundOn([client], "pinned-c", undefined)
+        yield* awaitFoundOnNode([client], "pinned-c", undefined)
         const { home, status, why } = yield* client.explain("pinned-c")
         yield* equal([status, home], ["waiting", undefined], `what is told of it: ${why}`)
         yield* check(why.includes("accepts none"), why)
       }
       const restartedNode = yield* fixture.cluster.start("c")
       const onC = yield* fixture.host(restartedNode, PinnedSworm)
-      yield* awaitFoundOn([onA, onB, onC], "pinned-c", "c")
+      yield* awaitFoundOnNode([onA, onB, onC], "pinned-c", "c")
       yield* equal(yield* countOf(fixture, onA, "pinned-c"), 6, "its state")
       yield* equal(Option.getOrUndefined(yield* onA.entry("pinned-c"))?.metadata, "kept", "its metadata")
     }
@@ -202,7 +202,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const [onA] = clients
     const names = ["one@a", "two@b,a", "three@c,b"]
     const refsBefore = yield* Effect.forEach(names, (name) => register(onA, name))
-    for (const { name, node } of refsBefore) yield* awaitFoundOn(clients, name, node)
+    for (const { name, node } of refsBefore) yield* awaitFoundOnNode(clients, name, node)
     const plan = (change: Parameters<typeof onA.plan>[0]) => Effect.map(onA.plan(change), Option.getOrThrow)
     yield* equal((yield* plan({})).moves, [], "without a change")
     const planWithoutNodes = yield* plan({ without: ["b", "c"] })

@@ -304,7 +304,7 @@ const makeProbeFixture = (startedNodes: ReadonlyMap<string, StartedNode>, cluste
   }
 }
 
-/** Like `group` in `cluster.ts`, but gives each case a `ProbeFixture`. */
+/** Defines a group of conformance cases, each of which receives a `ProbeFixture`. */
 export const group = (topic: string): Define<ProbeFixture> => (nodes, name, body, options) => ({
   ...describeCase(topic, name, options),
   // The map of started nodes is created each time the case runs, because one case may run on several harnesses
@@ -338,7 +338,7 @@ export const holderOf = (client: ProbesClient, name: string): Effect.Effect<stri
   Effect.map(client.whereis(name), (ref) => ref._tag === "Some" ? ref.value.node : undefined)
 
 /** Waits until every client finds the name on `node`, or doesn't find the name if `node` is `undefined`. */
-export const awaitFoundOn = (
+export const awaitFoundOnNode = (
   clients: ReadonlyArray<ProbesClient>,
   name: string,
   node: string | undefined

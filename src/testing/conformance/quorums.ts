@@ -7,7 +7,7 @@ import { callFails, check, equal, eventually, eventuallyEqual, eventuallySucceed
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  awaitFoundOn,
+  awaitFoundOnNode,
   countOf,
   group,
   makeProbeSworm,
@@ -47,7 +47,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const onC = yield* fixture.host(c, QuorumOfThreeSworm)
       const register = onC.register("one@a", Probe, { start: 5 })
       yield* eventuallySucceeds(register, "it starts")
-      yield* awaitFoundOn([...clients, onC], "one@a", "a")
+      yield* awaitFoundOnNode([...clients, onC], "one@a", "a")
       yield* equal(yield* countOf(fixture, clients[1], "one@a"), 5, "its state")
     }
   ),
@@ -88,7 +88,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const allClients = [onA, onB, restartedClient]
       yield* awaitNames(allClients, names)
       for (const [i, name] of names.entries()) {
-        yield* awaitFoundOn(allClients, name, name.includes("@c") ? "c" : name.at(-1))
+        yield* awaitFoundOnNode(allClients, name, name.includes("@c") ? "c" : name.at(-1))
         yield* equal(yield* countOf(fixture, onB, name), i, `the state of "${name}"`)
         yield* equal(Option.getOrThrow(yield* onB.entry(name)).metadata, { i }, `the metadata of "${name}"`)
       }
@@ -121,7 +121,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* fixture.host(c, QuorumOfTwoSworm)
       yield* clients[0].register("two@c,b", Probe, { start: 4 })
       yield* c.stop
-      yield* awaitFoundOn(clients, "two@c,b", "b")
+      yield* awaitFoundOnNode(clients, "two@c,b", "b")
       yield* equal(fixture.eventLog.count("acquired", "one@a"), 1, "starts of the other")
     },
     // The case needs a reliable network, because lost frames can make a node seem dead for a moment, and the sworm
@@ -138,7 +138,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(candidates.map(({ node }) => node), ["a", "b"], "the candidates")
     }
     const ref = yield* onA.register("told@b", Probe, { start: 0 })
-    yield* awaitFoundOn(clients, "told@b", "b")
+    yield* awaitFoundOnNode(clients, "told@b", "b")
     const explanations = yield* Effect.forEach(clients, (client) => client.explain("told@b"))
     for (const { aliveSince, candidates, history, holder, home, pendingMove, placement, status, why } of explanations) {
       yield* equal([holder, home, status, pendingMove], [ref, "b", "running", undefined] as const, "where it is")
@@ -157,7 +157,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* equal(explanations[0]!.registrar, explanations[1]!.registrar, "the registrar, asked from both")
     yield* check(["a", "b"].includes(explanations[0]!.registrar!), "the registrar")
     const movedRef = yield* b.handoff.move("conformance/SettledProbes", "told@b", "a")
-    yield* awaitFoundOn(clients, "told@b", "a")
+    yield* awaitFoundOnNode(clients, "told@b", "a")
     for (const client of clients) {
       const { aliveSince, history, holder, home, pendingMove, status, why } = yield* client.explain("told@b")
       yield* equal([holder, home, status], [movedRef, "b", "running"] as const, "after a move")
@@ -167,7 +167,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* check(pendingMove === undefined || pendingMove === "b", "where it would go")
     }
     yield* onB.unregister("told@b")
-    yield* awaitFoundOn(clients, "told@b", undefined)
+    yield* awaitFoundOnNode(clients, "told@b", undefined)
     for (const client of clients) {
       const { history, status } = yield* client.explain("told@b")
       yield* equal(status, "not registered", "once it has ended")

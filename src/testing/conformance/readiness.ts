@@ -23,7 +23,7 @@ const { build, define, on } = groupHosting(
 const nodesRunningType = (node: TestNode, type: "Room" | "Closet"): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(on(node, Rooms).select({ type }), (entries) => [...new Set(entries.map(({ ref }) => ref.node))].sort())
 
-const processCountOn = (node: TestNode): Effect.Effect<number> =>
+const processCountOnNode = (node: TestNode): Effect.Effect<number> =>
   Effect.map(node.supervisor.which("conformance/Rooms", node.id), ({ length }) => length)
 
 export const cases: ReadonlyArray<ConformanceCase> = [
@@ -44,7 +44,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a"], `rooms, as ${node.id} knows them`)
         yield* eventuallyEqual(nodesRunningType(node, "Closet"), ["a", "b"], `closets, as ${node.id} knows them`)
       }
-      yield* equal(yield* processCountOn(c), 0, "processes of a client")
+      yield* equal(yield* processCountOnNode(c), 0, "processes of a client")
       const d = yield* cluster.start("d")
       const runsRoomsOnD = Effect.map(nodesRunningType(c, "Room"), (all) => all.includes("d"))
       yield* eventually(runsRoomsOnD, "a node that knows rooms gets its share")
@@ -71,7 +71,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* eventuallyThat(on(c, Rooms).whereis(key), Option.isNone, "nobody can run it")
       const call = on(c, Rooms).client(Room, key, { timeout: "100 millis" }).Where()
       yield* fails(call, { _tag: "CallError" }, "a call while it waits")
-      yield* equal(yield* processCountOn(b), 0, "processes of the older program")
+      yield* equal(yield* processCountOnNode(b), 0, "processes of the older program")
       const d = yield* cluster.start("d")
       for (const node of [b, c, d]) {
         const readNodeId = Effect.map(on(node, Rooms).whereis(key), (ref) => Option.getOrUndefined(ref)?.node)
@@ -94,7 +94,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       for (const node of [a, b, c]) {
         yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a", "c"], `with c, as ${node.id} knows it`)
       }
-      yield* check((yield* processCountOn(c)) > 0, show(yield* hostClient.registered))
+      yield* check((yield* processCountOnNode(c)) > 0, show(yield* hostClient.registered))
       yield* Scope.close(layerScope, Exit.void)
       for (const node of [a, b, c]) {
         yield* eventuallyEqual(nodesRunningType(node, "Room"), ["a"], `without c, as ${node.id} knows it`)

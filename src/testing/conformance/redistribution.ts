@@ -5,7 +5,7 @@ import { check, equal, eventuallyThat, fails } from "./check.ts"
 import { numbered, type TestNode } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  awaitFoundOn,
+  awaitFoundOnNode,
   awaitHostCount,
   group,
   makeProbeSworm,
@@ -36,7 +36,7 @@ const awaitRebalancing = Effect.fnUntraced(
     const names = nodes.map(({ id }) => `marker@${joinedNode.id},${id}`)
     for (const [i, name] of names.entries()) yield* register(clients[i]!, name)
     yield* fixture.host(joinedNode, MarkerSworm)
-    for (const name of names) yield* awaitFoundOn(clients, name, joinedNode.id)
+    for (const name of names) yield* awaitFoundOnNode(clients, name, joinedNode.id)
   }
 )
 
@@ -59,7 +59,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const clients = yield* fixture.hostAll([a, b], sworm)
         for (const [i, name] of numbered(12, (i) => `p${i}@c,${"ab"[i % 2]}`).entries()) {
           const { epoch, node } = yield* register(clients[i % 2]!, name)
-          yield* awaitFoundOn(clients, name, node)
+          yield* awaitFoundOnNode(clients, name, node)
           initialPlacements.push([clients[0], name, node, epoch])
         }
       }
@@ -86,7 +86,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const c = yield* fixture.cluster.start("c")
       const onC = yield* fixture.host(c, RebalancingSworm)
       for (const { epoch, name, node } of refsBefore) {
-        yield* awaitFoundOn([...clients, onC], name, name.startsWith("goes") ? "c" : node)
+        yield* awaitFoundOnNode([...clients, onC], name, name.startsWith("goes") ? "c" : node)
         const currentEpoch = Option.getOrThrow(yield* onC.whereis(name)).epoch
         yield* check(name.startsWith("goes") ? currentEpoch > epoch : currentEpoch === epoch, `the epoch of "${name}"`)
       }
@@ -101,10 +101,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const names = numbered(12, (i) => `p${i}@${"abc"[i % 3]},a`)
       for (const name of names) {
         const { node } = yield* register(onC, name)
-        yield* awaitFoundOn([onA, onB], name, node)
+        yield* awaitFoundOnNode([onA, onB], name, node)
       }
       yield* c.kill
-      for (const name of names) yield* awaitFoundOn([onA, onB], name, name.includes("@c") ? "a" : name.split(/[@,]/)[1])
+      for (const name of names) {
+        yield* awaitFoundOnNode([onA, onB], name, name.includes("@c") ? "a" : name.split(/[@,]/)[1])
+      }
     },
     { needs: ["kill"] }
   ),
@@ -112,7 +114,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P84] an adopted name isn't moved to a node that joins", function* ([a, b], fixture) {
     const clients = yield* fixture.hostAll([a, b], RebalancingSworm)
     const ref = yield* clients[0].adopt("by hand@c,b")
-    yield* awaitFoundOn(clients, "by hand@c,b", "a")
+    yield* awaitFoundOnNode(clients, "by hand@c,b", "a")
     const { status, why } = yield* clients[1].explain("by hand@c,b")
     yield* equal(status, "adopted", why)
     const c = yield* fixture.cluster.start("c")
@@ -139,9 +141,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* equal((yield* register([onA, onC][i % 2]!, name)).node, "ab"[i % 2], `where "${name}" runs`)
       }
       yield* b.stop
-      for (const name of names) yield* awaitFoundOn([onC], name, "a")
+      for (const name of names) yield* awaitFoundOnNode([onC], name, "a")
       yield* a.stop
-      for (const name of names) yield* awaitFoundOn([onC], name, undefined)
+      for (const name of names) yield* awaitFoundOnNode([onC], name, undefined)
       yield* equal((yield* onC.which("c")).length, 0, "processes of c")
       yield* fails(register(onC, "new"), { _tag: "Unavailable" }, "a registration, with no host left")
     }
@@ -160,11 +162,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const names = numbered(8, (i) => `p${i}@c,${"ab"[i % 2]}`)
       for (const [i, name] of names.entries()) yield* register(clients[i % 3]!, name)
       for (const name of ["kept@c,a", ...names]) {
-        yield* awaitFoundOn(clients, name, name.startsWith("kept") ? "c" : name.split(",")[1])
+        yield* awaitFoundOnNode(clients, name, name.startsWith("kept") ? "c" : name.split(",")[1])
       }
       yield* b.handoff.uncordon("c")
       yield* awaitCordonSeen(nodes, "c", false)
-      for (const name of ["kept@c,a", ...names]) yield* awaitFoundOn(clients, name, "c")
+      for (const name of ["kept@c,a", ...names]) yield* awaitFoundOnNode(clients, name, "c")
       yield* equal(
         Option.getOrThrow(yield* clients[2].whereis("kept@c,a")).epoch,
         existingRef.epoch,
@@ -189,7 +191,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         ["c", 12, 0, true],
         "node, moved, left, final"
       )
-      for (const name of names) yield* awaitFoundOn(clients, name, "a")
+      for (const name of names) yield* awaitFoundOnNode(clients, name, "a")
     }
   )
 ]

@@ -3,7 +3,7 @@ import { Effect, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Process from "../../Process.ts"
 import { callFails, check, equal, eventuallyEqual, fails } from "./check.ts"
-import { assertRunsOn, awaitSeenBy, childrenOf, group, names, whereis } from "./cluster.ts"
+import { assertRunsOnNode, awaitResolvedOnAllNodes, childrenOf, group, names, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter } from "./sworms.ts"
 
@@ -36,7 +36,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         const name = `${node.id}@${home.id}`
         const ref = yield* node.workers.register(name, Counter, { start: 0 })
         yield* equal(yield* whereis(node, name), ref, `whereis of "${name}" right after register`)
-        yield* assertRunsOn(ref, home)
+        yield* assertRunsOnNode(ref, home)
         yield* node.workers.unregister(name)
         yield* equal(yield* whereis(node, name), undefined, `whereis of "${name}" right after unregister`)
       }
@@ -65,14 +65,14 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(3, "[P5] [P14] a registration becomes visible on every other node, and so does its end", function* (nodes) {
     const ref = yield* nodes[0].workers.register("seen@b", Counter, { start: 0 })
-    yield* awaitSeenBy(nodes, "seen@b", ref)
+    yield* awaitResolvedOnAllNodes(nodes, "seen@b", ref)
     yield* nodes[0].workers.unregister("seen@b")
-    yield* awaitSeenBy(nodes, "seen@b", undefined)
+    yield* awaitResolvedOnAllNodes(nodes, "seen@b", undefined)
   }),
 
   define(3, "[P5] [P6] a name can be unregistered from any node, and its process stops", function* ([a, b, c]) {
     yield* a.workers.register("remote@b", Counter, { start: 0 })
-    yield* awaitSeenBy([c], "remote@b", yield* whereis(a, "remote@b"))
+    yield* awaitResolvedOnAllNodes([c], "remote@b", yield* whereis(a, "remote@b"))
     yield* c.workers.unregister("remote@b")
     yield* eventuallyEqual(Effect.map(childrenOf(b), (children) => children.length), 0, "processes of b")
     yield* callFails(a.counter("remote@b").Get(), "NotRegistered", "a call after")
@@ -86,7 +86,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* a.workers.register("somebody", Counter, { start: 0 })
       yield* a.workers.unregister("somebody")
       yield* fails(a.workers.unregister("somebody"), { _tag: "NotRegistered" }, "again on the same node")
-      yield* awaitSeenBy([b], "somebody", undefined)
+      yield* awaitResolvedOnAllNodes([b], "somebody", undefined)
       yield* fails(b.workers.unregister("somebody"), { _tag: "NotRegistered" }, "again on another node")
     }
   ),
@@ -182,7 +182,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       const c = yield* cluster.start("c", { hosts: false })
       for (let i = 0; i < 30; i++) {
         const home = i % 2 === 0 ? a : b
-        yield* assertRunsOn(yield* c.workers.register(`placed-${i}@${home.id}`, Counter, { start: 0 }), home)
+        yield* assertRunsOnNode(yield* c.workers.register(`placed-${i}@${home.id}`, Counter, { start: 0 }), home)
       }
     }
   ),

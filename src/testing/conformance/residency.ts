@@ -4,7 +4,7 @@ import { check, equal, eventuallyEqual, eventuallyThat, forkNow } from "./check.
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  awaitFoundOn,
+  awaitFoundOnNode,
   countOf,
   crash,
   group,
@@ -21,11 +21,11 @@ const IdleSworm = makeProbeSworm("Idle", { idleTimeout: "60 millis" })
 const NoIdleTimeoutSworm = makeProbeSworm("Lasting")
 const ThreeResidentsSworm = makeProbeSworm("Few", { maxResident: 3 })
 
-const statusOn = (client: ProbesClient, node: string, name: string) =>
+const statusOnNode = (client: ProbesClient, node: string, name: string) =>
   Effect.map(client.which(node), (all) => all.find(({ ref }) => ref.name === name)?.status)
 
 const awaitPassive = (client: ProbesClient, node: string, name: string) =>
-  eventuallyThat(statusOn(client, node, name), (status) => status === "passive", `"${name}" is passive`)
+  eventuallyThat(statusOnNode(client, node, name), (status) => status === "passive", `"${name}" is passive`)
 
 export const cases: ReadonlyArray<ConformanceCase> = [
   define(
@@ -41,7 +41,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (let round = 1; round <= 3; round++) {
           yield* awaitPassive(homeClient, ref.node, name)
           yield* fixture.eventLog.awaitCount("released", name, round)
-          for (const client of clients) yield* awaitFoundOn([client], name, ref.node)
+          for (const client of clients) yield* awaitFoundOnNode([client], name, ref.node)
           // The rounds alternate between waking the process from its own node and from another node.
           const wakingClient = clients[(i + round) % 2]!
           yield* equal(yield* countOf(fixture, wakingClient, name), 11, "its state")
@@ -71,7 +71,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* idleClient.register("short", Probe, { start: 0 })
     yield* awaitPassive(noTimeoutClient, "a", "brief")
     yield* awaitPassive(idleClient, "a", "short")
-    yield* equal(yield* statusOn(idleClient, "a", "long"), "running", "the one with an hour")
+    yield* equal(yield* statusOnNode(idleClient, "a", "long"), "running", "the one with an hour")
   }),
 
   define(1, "a busy process is not idle, however long its work takes", function* ([a], fixture) {
@@ -85,7 +85,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* awaitPassive(client, "a", "idle")
     yield* client.client(Probe, "idle").Add({ by: 1 })
     yield* awaitPassive(client, "a", "idle")
-    yield* equal(yield* statusOn(client, "a", "working"), "running", "the one at work")
+    yield* equal(yield* statusOnNode(client, "a", "working"), "running", "the one at work")
     yield* Deferred.succeed(gate, undefined)
     yield* Fiber.join(blockedCall)
     yield* awaitPassive(client, "a", "working")
@@ -115,7 +115,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* onC.client(Probe, "moved@c,b").Add({ by: 20 })
     yield* awaitPassive(onC, "c", "moved@c,b")
     yield* c.stop
-    yield* awaitFoundOn([onA, onB], "moved@c,b", "b")
+    yield* awaitFoundOnNode([onA, onB], "moved@c,b", "b")
     yield* equal(yield* countOf(fixture, onA, "moved@c,b"), 21, "its state")
     yield* equal(yield* withRetries(fixture, probe(fixture, onA, "moved@c,b").Where()), "b", "where it is")
     yield* awaitPassive(onB, "b", "moved@c,b")
@@ -129,9 +129,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* onA.register("lost@c,b", Probe, { start: 1 })
       yield* onC.client(Probe, "lost@c,b").Add({ by: 20 })
       yield* awaitPassive(onC, "c", "lost@c,b")
-      yield* awaitFoundOn([onA, onB], "lost@c,b", "c")
+      yield* awaitFoundOnNode([onA, onB], "lost@c,b", "c")
       yield* c.kill
-      yield* awaitFoundOn([onA, onB], "lost@c,b", "b")
+      yield* awaitFoundOnNode([onA, onB], "lost@c,b", "b")
       yield* equal(yield* countOf(fixture, onA, "lost@c,b"), 1, "its state")
     },
     { needs: ["kill"] }
@@ -171,7 +171,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(yield* onB.client(Probe, "p0@b").Get(), 7, "the state of one that is woken")
       yield* eventuallyEqual(listPassiveNames, ["p1@b", "p2@b", "p3@b"], "another makes room for it")
       for (const name of names) {
-        yield* awaitFoundOn([onA, onB], name, "b")
+        yield* awaitFoundOnNode([onA, onB], name, "b")
       }
       yield* equal((yield* onA.registered).length, 6, "names")
     }

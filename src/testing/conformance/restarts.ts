@@ -11,7 +11,7 @@ import {
   forkNow,
   show
 } from "./check.ts"
-import { awaitSeenBy, childrenOf, group, memberNames, type TestNode, whereis } from "./cluster.ts"
+import { awaitResolvedOnAllNodes, childrenOf, group, memberNames, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Limited, Permanent, Temporary, type WorkersClient } from "./sworms.ts"
 
@@ -22,7 +22,8 @@ type AnyCounter = typeof Counter | typeof Permanent | typeof Temporary | typeof 
 const crash = (workers: WorkersClient, type: AnyCounter, name: string) =>
   callFails(workers.client(type as typeof Counter, name).Crash(), "Crashed", `the call that crashes "${name}"`)
 
-const awaitUnregistered = (nodes: ReadonlyArray<TestNode>, name: string) => awaitSeenBy(nodes, name, undefined)
+const awaitUnregistered = (nodes: ReadonlyArray<TestNode>, name: string) =>
+  awaitResolvedOnAllNodes(nodes, name, undefined)
 
 /** Waits until the process runs again, at a higher epoch and with its initial state. */
 const awaitRestarted = (node: TestNode, name: string, type: AnyCounter, epoch: number, start: number) =>

@@ -3,7 +3,7 @@ import { Deferred, Effect, Fiber, Option } from "effect"
 import { check, equal, eventuallyThat, forkNow } from "./check.ts"
 import { numbered } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, group, makeProbeSworm, Probe, probe } from "./probes.ts"
+import { awaitFoundOnNode, group, makeProbeSworm, Probe, probe } from "./probes.ts"
 
 const define = group("shutdowns")
 
@@ -91,7 +91,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       )
       yield* Deferred.succeed(gate, undefined)
       yield* Fiber.join(stopFiber)
-      yield* awaitFoundOn([onA], "slow@b,a", "a")
+      yield* awaitFoundOnNode([onA], "slow@b,a", "a")
       yield* fixture.eventLog.awaitCount("serves", "slow@b,a", 2)
       const eventOrder = fixture.eventLog.of("slow@b,a")
       yield* check(

@@ -6,7 +6,7 @@ import { Deferred, Effect, Fiber } from "effect"
 import { check, equal, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
 import { childrenOf, group, names, numbered, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, group as groupWithProbes, holderOf, makeProbeSworm, Probe } from "./probes.ts"
+import { awaitFoundOnNode, group as groupWithProbes, holderOf, makeProbeSworm, Probe } from "./probes.ts"
 import { Counter, Hasty, Starter } from "./sworms.ts"
 
 const define = group("starts")
@@ -63,7 +63,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal(slowRegistration.pollUnsafe(), undefined, "the slow registration, after 60 others")
       yield* Deferred.succeed(gate, undefined)
       yield* Fiber.join(slowRegistration)
-      yield* awaitFoundOn([onA, onB], "slow@b", "b")
+      yield* awaitFoundOnNode([onA, onB], "slow@b", "b")
     }
   ),
 

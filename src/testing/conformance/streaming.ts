@@ -13,7 +13,7 @@ const { define, on } = groupHosting("streaming", () => sourcesLayer)
 
 const longTimeoutOptions = { timeout: "15 seconds" } as const
 
-const sourceOn = (node: TestNode, name: string) => on(node, Sources).client(Source, name, longTimeoutOptions)
+const sourceClientOnNode = (node: TestNode, name: string) => on(node, Sources).client(Source, name, longTimeoutOptions)
 
 /**
  * Returns a case that registers a `Source` process on each of two nodes, and runs `body` twice for each process: with
@@ -44,13 +44,13 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "a stream arrives completely and in order, from a process on this node and on another",
     forEachReader(function* (reader, name) {
       for (const to of [1, 10, 20_000]) {
-        const read = yield* Stream.runCollect(sourceOn(reader, name).Count({ to }))
+        const read = yield* Stream.runCollect(sourceClientOnNode(reader, name).Count({ to }))
         yield* equal(read.length, to, `elements of "${name}" on ${reader.id}`)
         yield* check(read.every((element, i) => element === i + 1), "their order")
       }
       const collectors = Array.from(
         { length: 10 },
-        (_, i) => Stream.runCollect(sourceOn(reader, name).Count({ to: i * 100 }))
+        (_, i) => Stream.runCollect(sourceClientOnNode(reader, name).Count({ to: i * 100 }))
       )
       const read = yield* Effect.all(collectors.slice(1), { concurrency: "unbounded" })
       yield* equal(read.map(({ length }) => length), Array.from({ length: 9 }, (_, i) => (i + 1) * 100), "at once")
@@ -63,7 +63,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     forEachReader(function* (reader, name) {
       const count = 1500
       const gate = yield* Deferred.make<void>()
-      const source = sourceOn(reader, name)
+      const source = sourceClientOnNode(reader, name)
       const countBefore = (yield* source.Tally()).produced
       const read: Array<string> = []
       const readSlowly = Stream.runForEach(source.Pages({ count, size: 8192 }), (page) => {
@@ -89,7 +89,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "a reader that stops early, or is interrupted, ends the stream at its process",
     forEachReader(function* (reader, name) {
-      const source = sourceOn(reader, name)
+      const source = sourceClientOnNode(reader, name)
       const countFinishedStreams = Effect.map(source.Tally(), (tally) => tally.ended)
       const countBefore = yield* countFinishedStreams
       const firstPages = yield* Stream.runCollect(Stream.take(source.Pages({ count: 1_000_000, size: 100 }), 3))
@@ -108,7 +108,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "a stream fails with its declared error, after all elements before that",
     forEachReader(function* (reader, name) {
-      const { fiber, read } = yield* startReading(sourceOn(reader, name).Refuse({ after: 300 }))
+      const { fiber, read } = yield* startReading(sourceClientOnNode(reader, name).Refuse({ after: 300 }))
       const exit = yield* Fiber.join(fiber)
       yield* fails(exit, { _tag: "Refused", code: 300 }, `"${name}" on ${reader.id}`)
       yield* equal(read.length, 300, "elements before it")
@@ -119,7 +119,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "a stream that dies is Crashed for its reader, and its process continues",
     forEachReader(function* (reader, name) {
-      const source = sourceOn(reader, name)
+      const source = sourceClientOnNode(reader, name)
       const { produced } = yield* source.Tally()
       const { fiber, read } = yield* startReading(source.Break({ after: 20 }))
       yield* callFails(yield* Fiber.join(fiber), "Crashed", `"${name}" on ${reader.id}`)
@@ -136,7 +136,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         for (const stopMethod of ["unregister", "Stop", "Crash"] as const) {
           const { unregister, whereisOrRegister } = on(reader, Sources)
           yield* whereisOrRegister(name, Source, {})
-          const source = sourceOn(reader, name)
+          const source = sourceClientOnNode(reader, name)
           const { fiber, read } = yield* startReading(source.Hang())
           yield* eventually(Effect.sync(() => read.length === 1), "the first element")
           const stopProcess: Effect.Effect<void, unknown> = stopMethod === "unregister"
@@ -171,7 +171,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       )
     yield* awaitAllSee(0)
     for (const [index, to] of [b, a, b].entries()) {
-      yield* Stream.runDrain(sourceOn(b, "followed@a").Count({ to: 1000 }))
+      yield* Stream.runDrain(sourceClientOnNode(b, "followed@a").Count({ to: 1000 }))
       yield* awaitAllSee((index + 1) * 1000)
       yield* a.handoff.move(Sources.key, "followed@a", to.id)
     }
@@ -185,9 +185,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     2,
     "a stream of an unknown name, or with an invalid payload, fails like a call",
     forEachReader(function* (reader, name) {
-      const unknownNameCall = Stream.runDrain(sourceOn(reader, "nobody").Count({ to: 1 }))
+      const unknownNameCall = Stream.runDrain(sourceClientOnNode(reader, "nobody").Count({ to: 1 }))
       yield* fails(unknownNameCall, { _tag: "CallError", reason: "NotRegistered", name: "nobody" }, "of nobody")
-      const invalidCall = Stream.runDrain(sourceOn(reader, name).Count({ to: 0.5 }))
+      const invalidCall = Stream.runDrain(sourceClientOnNode(reader, name).Count({ to: 0.5 }))
       yield* callFails(invalidCall, "Encoding", "what does not fit")
       const ensuredClient = on(reader, Sources).ensure(Source, `ensured-${reader.id}-${name}`, {}, longTimeoutOptions)
       yield* equal((yield* Stream.runCollect(ensuredClient.Count({ to: 3 }))).length, 3, "of one that it starts")
@@ -200,8 +200,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* ([a, b, c]) {
       yield* on(a, Sources).register("lost@c", Source, {})
       yield* on(a, Sources).register("kept@a", Source, {})
-      const readerOfKilledHost = yield* startReading(sourceOn(b, "lost@c").Hang())
-      const readerOnKilledNode = yield* startReading(sourceOn(c, "kept@a").Hang())
+      const readerOfKilledHost = yield* startReading(sourceClientOnNode(b, "lost@c").Hang())
+      const readerOnKilledNode = yield* startReading(sourceClientOnNode(c, "kept@a").Hang())
       yield* eventually(
         Effect.sync(() => readerOfKilledHost.read.length + readerOnKilledNode.read.length === 2),
         "both are read"
@@ -209,7 +209,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* c.kill
       yield* eventually(Effect.sync(() => readerOfKilledHost.fiber.pollUnsafe() !== undefined), "the reader is told")
       yield* callFails(yield* Fiber.join(readerOfKilledHost.fiber), "OutcomeUnknown", "the stream of a lost node")
-      const countFinishedStreams = Effect.map(sourceOn(a, "kept@a").Tally(), (tally) => tally.ended)
+      const countFinishedStreams = Effect.map(sourceClientOnNode(a, "kept@a").Tally(), (tally) => tally.ended)
       yield* eventuallyEqual(countFinishedStreams, 1, "the stream that nobody reads any more")
       yield* Fiber.interrupt(readerOnKilledNode.fiber)
     },

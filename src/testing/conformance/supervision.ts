@@ -6,7 +6,7 @@ import { Deferred, Effect, Fiber, Option, Schedule } from "effect"
 import { callFails, check, collect, equal, eventuallyEqual, eventuallyThat, fails, forkNow } from "./check.ts"
 import { namesIn } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
-import { awaitFoundOn, countOf, crash, group, makeProbeSworm, namesOf, Probe, probe } from "./probes.ts"
+import { awaitFoundOnNode, countOf, crash, group, makeProbeSworm, namesOf, Probe, probe } from "./probes.ts"
 
 const define = group("supervision")
 
@@ -28,7 +28,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     const noRestartOptions = { restartLimit: { max: 0, within: "1 minute" } } as const
     yield* onA.register("strict@b", Probe, { start: 0 }, noRestartOptions)
     yield* crash(onB, "strict@b")
-    yield* awaitFoundOn([onA, onB], "strict@b", undefined)
+    yield* awaitFoundOnNode([onA, onB], "strict@b", undefined)
     const sixRestartsOptions = { restartLimit: { max: 6, within: "1 minute" } } as const
     yield* onA.register("lenient@b", Probe, { start: 0 }, sixRestartsOptions)
     for (let i = 1; i <= 6; i++) {
@@ -36,7 +36,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* fixture.eventLog.awaitCount("serves", "lenient@b", i + 1)
     }
     yield* crash(onB, "lenient@b")
-    yield* awaitFoundOn([onA, onB], "lenient@b", undefined)
+    yield* awaitFoundOnNode([onA, onB], "lenient@b", undefined)
   }),
 
   define(1, "[P108] the mailbox capacity of a registration overrides the process type's", function* ([a], fixture) {
@@ -64,7 +64,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         yield* fixture.eventLog.awaitCount("serves", "patient@b", i + 1)
       }
       yield* crash(onB, "patient@b")
-      yield* awaitFoundOn([onA, onB], "patient@b", undefined)
+      yield* awaitFoundOnNode([onA, onB], "patient@b", undefined)
       yield* eventuallyThat(events, (all) => all.some(({ _tag }) => _tag === "GivenUp"), "a GivenUp event")
       yield* equal(fixture.eventLog.count("acquired", "patient@b"), 3, "starts")
     }
@@ -90,7 +90,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
         )
       }
       yield* onA.unregister("waiting@b")
-      yield* awaitFoundOn([onA, onB], "waiting@b", undefined)
+      yield* awaitFoundOnNode([onA, onB], "waiting@b", undefined)
       yield* equal(fixture.eventLog.count("acquired", "waiting@b"), 1, "starts")
     }
   ),
@@ -199,7 +199,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* equal((yield* onA.explain("three@b")).status, "waiting", "its status meanwhile")
       yield* fails(onA.register("three@b", Probe, { start: 0 }), { _tag: "NameTaken" }, "its name meanwhile")
       yield* onA.unregister("one@a")
-      yield* awaitFoundOn([onA], "three@b", "a")
+      yield* awaitFoundOnNode([onA], "three@b", "a")
       yield* equal(yield* probe(fixture, onA, "three@b").Get(), 3, "its state")
     },
     { needs: ["kill"] }

@@ -3,7 +3,7 @@ import { Clock, Effect } from "effect"
 import { check, equal, eventually, eventuallyEqual, eventuallyThat, failure } from "./check.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import {
-  awaitFoundOn,
+  awaitFoundOnNode,
   countOf,
   crash,
   group,
@@ -23,11 +23,11 @@ const NoRebalancingSworm = makeProbeSworm("TimedSent", { redistribution: "passiv
 const NEVER_MS = 3_600_000
 
 /** Returns the timer messages that a process has received, on any node. */
-const receivedBy = (fixture: ProbeFixture, name: string): ReadonlyArray<string> =>
+const receivedTimerMessages = (fixture: ProbeFixture, name: string): ReadonlyArray<string> =>
   fixture.eventLog.details("heard", name)
 
 const awaitReceived = (fixture: ProbeFixture, name: string, what: string, times = 1): Effect.Effect<void, unknown> => {
-  const all = (): ReadonlyArray<string> => receivedBy(fixture, name)
+  const all = (): ReadonlyArray<string> => receivedTimerMessages(fixture, name)
   return Effect.catch(
     eventually(Effect.sync(() => all().filter((item) => item === what).length >= times), `"${name}" hears "${what}"`),
     ({ message }) => failure(`${message} ${times} times; so far ${all().length}: ${all().slice(0, 10).join(", ")}`)
@@ -56,12 +56,12 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* timedProbe.Cancel({ id: "every" })
       yield* timedProbe.Cancel({ id: "every" })
       yield* timedProbe.Cancel({ id: "never" })
-      const countBefore = receivedBy(fixture, "timed@b").length
+      const countBefore = receivedTimerMessages(fixture, "timed@b").length
       // The timer "last" marks the end of the observation. A cancelled timer that still fired would be received before
       // it.
       yield* timedProbe.After({ id: "last", millis: 60, what: "last" })
       yield* awaitReceived(fixture, "timed@b", "last")
-      const all = receivedBy(fixture, "timed@b")
+      const all = receivedTimerMessages(fixture, "timed@b")
       yield* equal(all.slice(countBefore), ["last"], "heard after they were cancelled")
       for (const oneTimeMessage of ["after", "at", "past"]) {
         yield* equal(all.filter((what) => what === oneTimeMessage).length, 1, `how often "${oneTimeMessage}" was heard`)
@@ -87,10 +87,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitReceived(fixture, "one", "every")
       yield* timedProbe.After({ id: "turns", millis: 10, what: "no longer" })
       yield* awaitReceived(fixture, "one", "no longer")
-      const count = receivedBy(fixture, "one").length
+      const count = receivedTimerMessages(fixture, "one").length
       yield* timedProbe.After({ id: "last", millis: 50, what: "last" })
       yield* awaitReceived(fixture, "one", "last")
-      yield* equal(receivedBy(fixture, "one").slice(count), ["last"], "what was heard since")
+      yield* equal(receivedTimerMessages(fixture, "one").slice(count), ["last"], "what was heard since")
     }
   ),
 
@@ -110,7 +110,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* fullProbe.Cancel({ id: "7" })
       yield* fullProbe.After({ id: "instead", millis: 10, what: "instead" })
       yield* awaitReceived(fixture, name, "instead")
-      yield* equal(receivedBy(fixture, name), ["instead"], "heard")
+      yield* equal(receivedTimerMessages(fixture, name), ["instead"], "heard")
     }
   }),
 
@@ -124,10 +124,10 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* awaitReceived(fixture, name, "every")
       yield* crash(clients[i]!, name)
       yield* fixture.eventLog.awaitCount("serves", name, 2)
-      const countBefore = receivedBy(fixture, name).length
+      const countBefore = receivedTimerMessages(fixture, name).length
       yield* awaitReceived(fixture, name, "every", countBefore + 2)
       yield* awaitReceived(fixture, name, "later")
-      yield* equal(receivedBy(fixture, name).filter((what) => what === "later").length, 1, "how often")
+      yield* equal(receivedTimerMessages(fixture, name).filter((what) => what === "later").length, 1, "how often")
     }
   }),
 
@@ -141,7 +141,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* a.handoff.move("conformance/TimedSent", "moving@a", "b")
     const eventCountAtMove = fixture.eventLog.lines.length
     yield* awaitReceived(fixture, "moving@a", "later")
-    yield* awaitReceived(fixture, "moving@a", "every", receivedBy(fixture, "moving@a").length + 3)
+    yield* awaitReceived(fixture, "moving@a", "every", receivedTimerMessages(fixture, "moving@a").length + 3)
     const laterEvents = fixture.eventLog.lines.slice(eventCountAtMove).filter(({ what }) => what === "heard")
     yield* check(laterEvents.every(({ node }) => node === "b"), "what is heard since the move is heard on b")
     const all = yield* movingProbe.Heard()
@@ -166,7 +166,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       )
     }
     yield* c.kill
-    yield* awaitFoundOn([onA, onB], "lost@c,b", "b")
+    yield* awaitFoundOnNode([onA, onB], "lost@c,b", "b")
     yield* eventually(
       Effect.sync(() => fixture.eventLog.lines.some((line) => line.node === "b" && line.detail === "every")),
       "the repeated timer fires on b"
@@ -198,9 +198,9 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       yield* deletedProbe.Every({ id: "every", millis: 15, what: "every" })
       yield* awaitReceived(fixture, "ending@b", "every")
       yield* onA.unregister("ending@b")
-      yield* awaitFoundOn([onA, onB], "ending@b", undefined)
+      yield* awaitFoundOnNode([onA, onB], "ending@b", undefined)
       yield* register(onA, "ending@b")
-      yield* awaitFoundOn([onB], "ending@b", "b")
+      yield* awaitFoundOnNode([onB], "ending@b", "b")
       yield* deletedProbe.After({ id: "last", millis: 100, what: "last" })
       yield* awaitReceived(fixture, "ending@b", "last")
       yield* eventuallyEqual(deletedProbe.Heard(), ["last"], "what the new one has heard")

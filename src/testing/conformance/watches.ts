@@ -2,7 +2,7 @@
 import { Deferred, Effect, Option, Scope, Stream } from "effect"
 import type { MonitorEvent, WatchEvent } from "../../Registry.ts"
 import { equal, eventually, eventuallyEqual, eventuallyThat, fails, forkNow, show } from "./check.ts"
-import { awaitSeenBy, group, names, type TestNode, whereis } from "./cluster.ts"
+import { awaitResolvedOnAllNodes, group, names, type TestNode, whereis } from "./cluster.ts"
 import type { ConformanceCase } from "./Harness.ts"
 import { Counter, Limited, Temporary } from "./sworms.ts"
 
@@ -88,7 +88,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     function* (nodes) {
       const [a, b, c] = nodes
       const firstRef = yield* a.workers.register("first@a", Counter, { start: 0 })
-      yield* awaitSeenBy(nodes, "first@a", firstRef)
+      yield* awaitResolvedOnAllNodes(nodes, "first@a", firstRef)
       const watches = yield* Effect.forEach(nodes, ({ workers }) => collect(workers.watch("everything")))
       const expected = ["Present first@a"]
       const expectEvent = Effect.fnUntraced(function* (event: string) {
@@ -295,7 +295,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     "[P31] [P44] a monitor reports that the node was lost, and that the process runs again",
     function* ([a, b, c]) {
       const ref = yield* a.workers.register("lost@c", Counter, { start: 0 })
-      yield* awaitSeenBy([a, b], "lost@c", ref)
+      yield* awaitResolvedOnAllNodes([a, b], "lost@c", ref)
       const monitors = yield* monitorAll([a, b], "lost@c")
       yield* c.kill
       for (const events of monitors) {
@@ -313,11 +313,11 @@ export const cases: ReadonlyArray<ConformanceCase> = [
   define(2, "[P31] a monitor reports that an adopted name is gone when its node leaves", function* ([a, b]) {
     // The scope of `adopt` is never closed, so that the name is freed only because node b leaves the cluster.
     const adoptedRef = yield* Scope.provide(b.workers.adopt("by hand"), yield* Scope.make())
-    yield* awaitSeenBy([a], "by hand", adoptedRef)
+    yield* awaitResolvedOnAllNodes([a], "by hand", adoptedRef)
     const [events] = yield* monitorAll([a], "by hand")
     const watchEvents = yield* collect(a.workers.watch("everything"))
     yield* b.stop
-    yield* awaitSeenBy([a], "by hand", undefined)
+    yield* awaitResolvedOnAllNodes([a], "by hand", undefined)
     yield* eventually(
       Effect.sync(() => events!.map(describeMonitorEvent).at(-1)?.endsWith("for good") ?? false),
       "a final end"
@@ -328,7 +328,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
 
   define(3, "a monitor reports that an adopted name is gone for good when its node is killed", function* ([a, b, c]) {
     const adoptedRef = yield* Scope.provide(c.workers.adopt("by hand"), yield* Scope.make())
-    yield* awaitSeenBy([a, b], "by hand", adoptedRef)
+    yield* awaitResolvedOnAllNodes([a, b], "by hand", adoptedRef)
     const monitors = yield* monitorAll([a, b], "by hand")
     yield* c.kill
     for (const events of monitors) {

@@ -139,7 +139,7 @@ const randomFaultWithRepair = (
       return [{ _tag: "Part", sides }, { _tag: "Heal" }]
     }
     case "weather":
-      return [{ _tag: "Weather", weather: badWeather(dice) }, { _tag: "Weather", weather: FAIR }]
+      return [{ _tag: "Weather", weather: randomBadNetworkConditions(dice) }, { _tag: "Weather", weather: FAIR }]
     case "jump":
       return [{ _tag: "Jump", node, byMs: Math.round(dice.between(-600_000, 600_000)) }, undefined]
     case "drift":
@@ -163,7 +163,7 @@ const randomStoreFault = (dice: Dice): StoreCondition =>
     { away: "silent" }
   ])
 
-const badWeather = (dice: Dice): Weather => ({
+const randomBadNetworkConditions = (dice: Dice): Weather => ({
   delay: { minMs: 0.2, maxMs: dice.pick([2, 20, 100, 250]) },
   loss: dice.chance(0.6) ? dice.between(0, 0.2) : 0,
   duplication: dice.chance(0.4) ? dice.between(0, 0.1) : 0,

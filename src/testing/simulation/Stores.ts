@@ -64,7 +64,7 @@ const makeDatabase = () => {
 
 type SimulatedDatabase = ReturnType<typeof makeDatabase>
 
-const executeOn = (database: SimulatedDatabase, method: string, args: ReadonlyArray<unknown>) =>
+const callDatabaseMethod = (database: SimulatedDatabase, method: string, args: ReadonlyArray<unknown>) =>
   (database[method as keyof SimulatedDatabase] as StoreMethod<ReadonlyArray<unknown>, unknown, SnapshotStoreError>)(
     ...args
   )
@@ -127,14 +127,14 @@ export class Stores {
       executedRequests = executedRequests.filter(({ atMs }) => atMs <= this.#timeline.nowMs - lagMs)
       this.#database = makeDatabase()
       for (const { request } of executedRequests) {
-        Effect.runSyncExit(executeOn(this.#database, request.method, request.args))
+        Effect.runSyncExit(callDatabaseMethod(this.#database, request.method, request.args))
       }
     }
   }
 
   /** Returns the stores for the code on a machine. */
   of(machine: Machine): NodeStores {
-    const unfencedSnapshots = this.#unfencedOf(machine)
+    const unfencedSnapshots = this.#unfencedStoreOfMachine(machine)
     const remote = this.#databaseOf(machine, "snapshots")
     const fenced = { fence: remote("fenced.fence"), put: remote("fenced.put") }
     const snapshots = { ...unfencedSnapshots, fenced }
@@ -143,11 +143,11 @@ export class Stores {
     const layer = Layer.succeedContext(
       Context.add(Context.make(SnapshotStore.SnapshotStore, snapshots), NameStore.NameStore, names)
     )
-    return { layer, snapshots, unfencedSnapshots, names, strict: this.#strictOf(machine) }
+    return { layer, snapshots, unfencedSnapshots, names, strict: this.#sharedStoreOfMachine(machine) }
   }
 
   /** Returns a function that turns a method of a store into a request from this machine. */
-  #remoteMethodsFor<E>(machine: Machine, store: StoreKind, failure: (detail: string) => E) {
+  #makeRemoteMethodWrapper<E>(machine: Machine, store: StoreKind, failure: (detail: string) => E) {
     return <Args extends ReadonlyArray<unknown>, A>(
       method: string,
       execute: StoreMethod<Args, A, E>
@@ -163,12 +163,12 @@ export class Stores {
    * the new database.
    */
   #databaseOf(machine: Machine, store: StoreKind) {
-    const remote = this.#remoteMethodsFor(machine, store, snapshotStoreError)
+    const remote = this.#makeRemoteMethodWrapper(machine, store, snapshotStoreError)
     return <Method extends keyof SimulatedDatabase>(method: Method) =>
-      remote(method, (...args) => executeOn(this.#database, method, args)) as SimulatedDatabase[Method]
+      remote(method, (...args) => callDatabaseMethod(this.#database, method, args)) as SimulatedDatabase[Method]
   }
 
-  #unfencedOf(machine: Machine): SnapshotStore.SnapshotStore {
+  #unfencedStoreOfMachine(machine: Machine): SnapshotStore.SnapshotStore {
     const remote = this.#databaseOf(machine, "snapshots")
     return { get: remote("get"), put: remote("put"), remove: remote("remove") }
   }
@@ -199,8 +199,8 @@ export class Stores {
     }
   }
 
-  #strictOf(machine: Machine): SharedStore {
-    const remote = this.#remoteMethodsFor<StoreError>(
+  #sharedStoreOfMachine(machine: Machine): SharedStore {
+    const remote = this.#makeRemoteMethodWrapper<StoreError>(
       machine,
       "strict",
       (message) => ({ reason: "Unreachable", message })

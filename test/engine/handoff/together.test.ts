@@ -6,7 +6,7 @@ import type { LocalDispatch } from "../../../src/messaging/calls/dispatch.ts"
 import { Dispatch } from "../../../src/Dispatch.ts"
 import { Method } from "../../../src/messaging/requests/table.ts"
 import { msgpack } from "../../../src/protocol/wire/codec.ts"
-import { numbersFrom } from "../../../src/protocol/rules/numbering.ts"
+import { callNumberBaseAtBoot } from "../../../src/protocol/rules/numbering.ts"
 import { Channel } from "../../../src/protocol/wire/wire.ts"
 import { TestCluster } from "../testCluster.ts"
 import { TIMEOUT_MS } from "../support.ts"
@@ -28,7 +28,7 @@ const lateCopy = (cluster: TestCluster<Lists, Client>, name: string, nth: number
   const { boot } = Context.get(cluster.world.nodes.get("c")!.services!, Node.Node)
   const holder = cluster.world.nodes.get(cluster.whereis("c", name)!)!
   const { calls } = Context.get(holder.services!, Dispatch) as LocalDispatch
-  return calls.receive(`${boot}/c`, numbersFrom(boot) + nth, `Lists\n${name}`, Infinity)
+  return calls.receive(`${boot}/c`, callNumberBaseAtBoot(boot) + nth, `Lists\n${name}`, Infinity)
 }
 
 describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {

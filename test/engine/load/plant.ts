@@ -5,7 +5,7 @@ import { Rpc } from "effect/rpc"
 import { Membership, Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
-import { conditionsOf, obstaclesIn } from "../../../adapters/observe/conditions.ts"
+import { conditionsOf, obstaclesInReports } from "../../../adapters/observe/conditions.ts"
 import { lookInside } from "../../../src/services/inspection/inside.ts"
 
 export const backends = ["gossip", "strict"] as const
@@ -157,6 +157,6 @@ export class Plant {
   /** What `sworm doctor` says about processes. */
   async findings(): Promise<string> {
     const conditions = await this.get(Effect.flatMap(inside, (node) => node.conditionsWithProblems))
-    return conditionsOf(obstaclesIn(conditions)).map(({ advice, text }) => `${text}: ${advice}`).join("\n")
+    return conditionsOf(obstaclesInReports(conditions)).map(({ advice, text }) => `${text}: ${advice}`).join("\n")
   }
 }

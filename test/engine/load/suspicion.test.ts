@@ -1,7 +1,12 @@
 // The evidence against a process that may kill its nodes, and its form in a claim.
 import { assert, it } from "@effect/vitest"
 import { withExtras } from "../../../src/protocol/rules/claimExtras.ts"
-import { afterPass, afterTakeover, needsMarks, type Suspicion } from "../../../src/protocol/rules/suspicion.ts"
+import {
+  afterTakeover,
+  needsMarks,
+  type Suspicion,
+  suspicionAfterPassedTrial
+} from "../../../src/protocol/rules/suspicion.ts"
 import * as Entries from "../../../src/protocol/wire/entries.ts"
 import { importReleased } from "../../released/version.ts"
 
@@ -12,7 +17,7 @@ const after = (events: string): Suspicion => {
     if (event === ".") return (nowMs += 15 * 60_000, before)
     if (event === "!") return afterTakeover(before, nowMs)
     return event === "+"
-      ? afterPass(before)
+      ? suspicionAfterPassedTrial(before)
       : { ...before, mark: { attempt: event.toLowerCase(), isApart: event < "a" } }
   }, afterTakeover(undefined, 0))
 }

@@ -82,7 +82,7 @@ describe("a message in chunks", () => {
     post.deliver()
     assert.deepStrictEqual(post.arrived, [bytesOf(length)])
     assert.isFalse(post.out.has("b", 1))
-    assert.strictEqual(post.in.reservedOf(a), 0)
+    assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
   })
 
   /** Returns the maximum number of chunks in flight after the first ten, if each takes this long. */
@@ -126,7 +126,7 @@ describe("a message in chunks", () => {
         post.tick(150)
       }
       assert.strictEqual(post.arrived.length, messages.length)
-      assert.strictEqual(post.in.reservedOf(a), 0)
+      assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
     }
   )
 
@@ -136,7 +136,7 @@ describe("a message in chunks", () => {
     post.deliver()
     assert.deepStrictEqual(post.refused, ["TooLarge"])
     assert.isFalse(post.out.has("b", 1))
-    assert.strictEqual(post.in.reservedOf(a), 0)
+    assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
   })
 
   it("waits while the receiver's buffer is full", () => {
@@ -159,11 +159,11 @@ describe("a message in chunks", () => {
     const post = new Post()
     post.send(1, bytesOf(10 * CHUNK))
     post.take(post.toB.shift()!)
-    assert.isAbove(post.in.reservedOf(a), 0)
+    assert.isAbove(post.in.reservedBytesOfPeer(a), 0)
     post.out.abandon("b", 1)
     post.deliver()
     // chunks in flight arrive before the message that the transfer was cancelled
-    assert.strictEqual(post.in.reservedOf(a), 0)
+    assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
     assert.deepStrictEqual(post.arrived, [])
   })
 
@@ -173,9 +173,9 @@ describe("a message in chunks", () => {
     post.take(post.toB.shift()!)
     post.isOpen = false
     post.tick(999)
-    assert.isAbove(post.in.reservedOf(a), 0)
+    assert.isAbove(post.in.reservedBytesOfPeer(a), 0)
     post.tick(2)
-    assert.strictEqual(post.in.reservedOf(a), 0)
+    assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
     assert.isFalse(post.out.has("b", 1))
   })
 
@@ -194,8 +194,8 @@ describe("a message in chunks", () => {
     for (let key = 0; key < 1000; key++) {
       post.take(msgpack.encode([ChunkMessage.chunk, key, 0, 8, 8 * CHUNK, 60_000, bytesOf(CHUNK)]))
     }
-    assert.isAtMost(post.in.reservedOf(a), LIMIT)
-    assert.strictEqual(post.in.reservedOf(b), 0)
+    assert.isAtMost(post.in.reservedBytesOfPeer(a), LIMIT)
+    assert.strictEqual(post.in.reservedBytesOfPeer(b), 0)
   })
 
   const broken: ReadonlyArray<readonly [string, ReadonlyArray<unknown>]> = [
@@ -211,7 +211,7 @@ describe("a message in chunks", () => {
   it.each(broken)("a chunk %s is refused", (_, message) => {
     const post = new Post()
     assert.throws(() => post.in.chunk(a, message), BadFrame)
-    assert.strictEqual(post.in.reservedOf(a), 0)
+    assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
   })
 
   it("chunks that disagree about their message are refused", () => {

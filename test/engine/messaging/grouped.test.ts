@@ -1,7 +1,7 @@
 // Requests about single names that are sent together.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { beginEachAsked, type Grouping, type Responded } from "../../../src/messaging/requests/grouped.ts"
+import { beginEachWithFirstResponse, type Grouping, type Responded } from "../../../src/messaging/requests/grouped.ts"
 import { makeRequests, NoAnswer, type NoAnswerReason } from "../../../src/messaging/requests/requests.ts"
 import type { RequestKind } from "../../../src/messaging/requests/table.ts"
 import type { Exchange } from "../../../src/messaging/requests/exchange.ts"
@@ -57,7 +57,7 @@ const askAll = (
     }
     const begin = (_: ToDo, responded?: Responded<ToDo, unknown>): Effect.Effect<unknown, NoAnswer> =>
       responded?.response ?? Exit.succeed("asked nobody")
-    const exits = yield* beginEachAsked(requests, grouping, all, requestOf, begin)
+    const exits = yield* beginEachWithFirstResponse(requests, grouping, all, requestOf, begin)
     return { exits, sent }
   })
 

@@ -36,7 +36,7 @@ it.effect.each<readonly [response: Exit.Exit<unknown, NoAnswer>, lets: boolean |
   ([response, lets]) =>
     Effect.gen(function* () {
       const { requests: { peers } } = askingB(() => response, true)
-      assert.strictEqual(yield* peers.allLetSleep(["1/b"], 1000), lets)
+      assert.strictEqual(yield* peers.doAllSupportSleeping(["1/b"], 1000), lets)
     })
 )
 

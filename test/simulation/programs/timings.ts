@@ -7,9 +7,9 @@ import { TIMINGS } from "../../../adapters/setup/timings.ts"
 import { OVERTIME_MS } from "../../../src/handoff/leaveBudget.ts"
 import { resolveOptions as resolveEngineOptions } from "../../../src/membership/options.ts"
 import { LEAVE_MS } from "../../../src/membership/strict/session.ts"
-import { ASK_TIMEOUT_MS, CHANGE_TIMEOUT_MS } from "../../../src/node/attempts.ts"
+import { CHANGE_TIMEOUT_MS, QUICK_REQUEST_TIMEOUT_MS } from "../../../src/node/attempts.ts"
 import { resolveOptions as resolveProcessOptions } from "../../../src/process/options.ts"
-import { LOOSE_CHANGE_MS } from "../../../src/process/processSnapshots.ts"
+import { CHANGE_OUTSIDE_TURN_DELAY_MS } from "../../../src/process/processSnapshots.ts"
 import { BACKSTOP_MS, SCAN_INTERVAL_MS as DUE_NAMES_MS } from "../../../src/storage/names/dueNames.ts"
 import { RETRY_MAX_MS as FAILOVER_RETRY_MS } from "../../../src/supervisor/takeover.ts"
 import { FAIR } from "../../../src/testing/simulation/World.ts"
@@ -20,7 +20,7 @@ export { TEND_MS as DEADLINE_CHECK_MS } from "../../../src/messaging/calls/dispa
 export { PAUSE_MAX_MS as ENSURE_PAUSE_MS } from "../../../src/messaging/calls/ensured.ts"
 export { WARN_EVERY_MS } from "../../../src/node/reports.ts"
 export { COMMIT_MS as LAST_COMMIT_MS } from "../../../src/process/lifecycle.ts"
-export { ORDER_TIMEOUT_MS as NAME_WRITE_MS } from "../../../src/process/processSnapshots.ts"
+export { CLAIM_CHANGE_TIMEOUT_MS as NAME_WRITE_MS } from "../../../src/process/processSnapshots.ts"
 export { MAX_PAUSE_MS } from "../../../src/process/restartBudget.ts"
 export { MIN_WAIT_MS as RUN_WAIT_MS } from "../../../src/process/runSequence.ts"
 export { COMMIT_MS as STREAM_COMMIT_MS } from "../../../src/process/streamWriter.ts"
@@ -31,7 +31,7 @@ export { INDEX_CHECK_MS } from "../../../src/storage/indexes/hostedIndex.ts"
 export { AUDIT_MS } from "../../../src/storage/names/audit.ts"
 export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/post.ts"
 export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreLinks.ts"
-export { CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS, LOOSE_CHANGE_MS }
+export { CHANGE_OUTSIDE_TURN_DELAY_MS, CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS }
 
 // ---- the options of the nodes, which are those of `Setup`
 
@@ -54,7 +54,7 @@ export const SAFE_OUTAGE_MS: number = LEASE_MS / 2
 export const RECOVERY_MS: number = SILENCE_MS + Math.max(LEASE_MS, node.redialIntervalMs) + FAILOVER_RETRY_MS
 
 /** In a partition, a host looks for overdue timers itself, and may first ask a node that it can't reach. */
-export const BACKSTOP_DELAY_MS: number = 2 * BACKSTOP_MS + ASK_TIMEOUT_MS
+export const BACKSTOP_DELAY_MS: number = 2 * BACKSTOP_MS + QUICK_REQUEST_TIMEOUT_MS
 
 // ---- the options of the processes
 
@@ -90,7 +90,7 @@ const MOVE_TRIPS = 6
  * may have to wait for a periodic check, and then move and start.
  */
 export const promptMs = (program: Program): number =>
-  Math.max(DUE_NAMES_MS, LOOSE_CHANGE_MS, SYNC_MS) + (START_TRIPS + MOVE_TRIPS) * roundTripMs(program)
+  Math.max(DUE_NAMES_MS, CHANGE_OUTSIDE_TURN_DELAY_MS, SYNC_MS) + (START_TRIPS + MOVE_TRIPS) * roundTripMs(program)
 
 /** A query may first build its index, in five steps that each need no more than a start. */
 export const queryMs = (program: Program): number => 5 * promptMs(program)

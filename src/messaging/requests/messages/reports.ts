@@ -98,13 +98,13 @@ const STATUSES: ReadonlyArray<Child["status"]> = ["starting", "moving", "running
 const status = maybe(format("status", (value) => STATUSES.find((known) => known === value)))
 
 const account = fields({ epoch: count, section: text, isEnd: flag, rank: count, atMs: millis, what: text })
-const latestAccounts = (accounts: ReadonlyArray<HistoryReport>): ReadonlyArray<HistoryReport> =>
+const latestHistoryReports = (accounts: ReadonlyArray<HistoryReport>): ReadonlyArray<HistoryReport> =>
   accounts.slice(-MAX_HISTORY_ENTRIES)
 
 export const testimony = fields({
   waiting: count,
   status,
-  accounts: mapped(list(account), latestAccounts, latestAccounts),
+  accounts: mapped(list(account), latestHistoryReports, latestHistoryReports),
   holdUp: omissible(text)
 })
 

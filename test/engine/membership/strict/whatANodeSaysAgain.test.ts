@@ -182,7 +182,12 @@ describe("a name that was passed to a node which doesn't continue it", () => {
       const mine = replica.get(SELF, KEY) as NameEntry
       assert.deepStrictEqual(mine, entry(released(20, ["r1"])))
       const view = viewOf([[OTHER, others], [SELF, mine]])
-      const standing = { isGone: () => false, isHome: () => true, running: "no", preparedFrom: undefined } as const
+      const standing = {
+        isGone: () => false,
+        isHome: () => true,
+        running: "no",
+        handoffSourceSection: undefined
+      } as const
       assert.strictEqual(decide(view, undefined, { ...standing, self: sectionId("c", 1) })?._tag, "TakeOver")
     }
   })

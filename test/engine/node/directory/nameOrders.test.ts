@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Directory } from "../../../../src/node/directory/directory.ts"
-import { NameOrders } from "../../../../src/node/directory/nameOrders.ts"
+import { SortedNameCache } from "../../../../src/node/directory/nameOrders.ts"
 import type { NameEntry } from "../../../../src/protocol/rules/claims.ts"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
 import { Replica } from "../../../../src/protocol/rules/replica.ts"
@@ -45,7 +45,7 @@ const makeDirectory = (): { readonly directory: Directory; readonly replica: Rep
 }
 
 /** Reads a page, and calls `onBreak` whenever the order is still incomplete. */
-const pageOf = (orders: NameOrders, query: StoredQuery, onBreak = (): void => {}): ReadonlyArray<string> => {
+const pageOf = (orders: SortedNameCache, query: StoredQuery, onBreak = (): void => {}): ReadonlyArray<string> => {
   while (true) {
     const names = orders.page("Rooms", { ...query, limit: query.limit ?? Infinity })
     if (names !== undefined) return names
@@ -97,7 +97,7 @@ describe("the order of names", () => {
 
   it.each([1000, 10_000])("reads %i names once, a slice at a time, however many pages follow", (count) => {
     let read = 0
-    const orders = new NameOrders(function* () {
+    const orders = new SortedNameCache(function* () {
       for (const name of numbered(count)) yield (read++, name)
     })
     let breaks = 0
@@ -108,7 +108,7 @@ describe("the order of names", () => {
   })
 
   it("is not kept for a few names", () => {
-    const orders = new NameOrders(() => ["b", "a"])
+    const orders = new SortedNameCache(() => ["b", "a"])
     assert.deepStrictEqual(pageOf(orders, {}), ["a", "b"])
     assert.isTrue(orders.isEmpty)
   })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@effect/vitest"
 import { Clock, Cron, Effect } from "effect"
 import { Membership, Process } from "@sworm/sworm"
-import { conditionsOf, obstaclesIn } from "../../../../adapters/observe/conditions.ts"
+import { conditionsOf, obstaclesInReports } from "../../../../adapters/observe/conditions.ts"
 import { lookInside } from "../../../../src/services/inspection/inside.ts"
 import { type Code, type Init, inOrder, MINUTE_MS, NAME, note, onlyAt, openDiaries, sleep } from "./diaries.ts"
 
@@ -82,7 +82,7 @@ it.each([true, false])(
         "a",
         () => Membership.Membership.use((one) => lookInside(one)!.conditionsWithProblems)
       )
-      return conditionsOf(obstaclesIn(conditions)).map(({ text }) => text).filter((text) =>
+      return conditionsOf(obstaclesInReports(conditions)).map(({ text }) => text).filter((text) =>
         text.startsWith("The timer")
       ).join("\n")
     }

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { END_RETENTION_MS } from "../../../../src/protocol/rules/durableNames.ts"
-import { lifeIn } from "../../../../src/protocol/rules/lives.ts"
+import { highestLifeNumber } from "../../../../src/protocol/rules/lives.ts"
 import { isEmptyRow } from "../../../../src/protocol/rules/rows.ts"
 import type { RowCommit } from "../../../../src/model/rows/transactions.ts"
 import { backends, type Carts, LEASE_MS, NAME, openCarts } from "./carts.ts"
@@ -11,7 +11,7 @@ import { withEndedCopy } from "./endedCopy.ts"
 /** The number of the life in the record and in the row. */
 const livesOf = async ({ stored }: Carts): Promise<readonly [record: number, row: number]> => {
   const { record, row } = await stored()
-  return [lifeIn(record?.claim?.registrations ?? []), lifeIn(row?.head.registrations ?? [])]
+  return [highestLifeNumber(record?.claim?.registrations ?? []), highestLifeNumber(row?.head.registrations ?? [])]
 }
 
 /** The writes of rows and records that an operation causes, within half a minute. */

@@ -10,7 +10,7 @@ import type { Core } from "../../../../src/node/core.ts"
 import type { Claim } from "../../../../src/protocol/rules/claims.ts"
 import { encodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
-import { NameOrders } from "../../../../src/node/directory/nameOrders.ts"
+import { SortedNameCache } from "../../../../src/node/directory/nameOrders.ts"
 import type { Exchange, RequestHandler } from "../../../../src/messaging/requests/exchange.ts"
 import { makeRequests } from "../../../../src/messaging/requests/requests.ts"
 import type { StoredQuery } from "../../../../src/Registry.ts"
@@ -42,7 +42,7 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
   /** The number of names that have been read from the registry. */
   const counts = { reads: 0 }
   const directory = {
-    orders: new NameOrders(function* (sworm, group) {
+    orders: new SortedNameCache(function* (sworm, group) {
       for (const name of group === undefined ? registry.keys() : claimedIn(sworm, group)) yield (counts.reads++, name)
     }),
     claimedIn,

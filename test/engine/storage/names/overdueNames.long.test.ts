@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Placement, Process, Sworm } from "@sworm/sworm"
-import { ASK_TIMEOUT_MS } from "../../../../src/node/attempts.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/attempts.ts"
 import { hash32, rendezvous } from "../../../../src/protocol/rules/hash.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
@@ -65,7 +65,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
   it("fire during a network partition if the placement selects a node on the other side", async () => {
     const { cluster, names, passDueBy, rung } = await withSleepers("strict", 12, Placement.pin(() => OTHERS[0]))
     cluster.world.network.partition([OTHERS[0]!], [KEEPER, OTHERS[1]!])
-    await passDueBy(BACKSTOP_MS + ASK_TIMEOUT_MS)
+    await passDueBy(BACKSTOP_MS + QUICK_REQUEST_TIMEOUT_MS)
     assert.deepStrictEqual(rung.toSorted(), names)
   })
 

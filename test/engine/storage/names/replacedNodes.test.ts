@@ -40,7 +40,7 @@ describe.each(["leaves", "crashes"] as const)("a durable name whose node %s", { 
   })
 
   it("answers on all nodes if its holder does not wait for that, like one of an earlier release", async () => {
-    vi.spyOn(Replica.prototype, "hasBurialMarks", "get").mockReturnValue(false)
+    vi.spyOn(Replica.prototype, "mayPeersHaveDroppedSections", "get").mockReturnValue(false)
     const { name, cluster } = await replaced(how)
     await cluster.until("it leaves memory", () => !cluster.isRegistered("a", name))
     await cluster.pass(100)

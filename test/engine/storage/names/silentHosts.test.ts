@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema, Stream } from "effect"
 import { Process, Sworm } from "@sworm/sworm"
-import { ASK_TIMEOUT_MS } from "../../../../src/node/attempts.ts"
+import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/attempts.ts"
 import { MAX_ASKED_HOSTS } from "../../../../src/storage/names/storeHosts.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { failureOf, TestCluster } from "../../testCluster.ts"
@@ -52,7 +52,7 @@ describe("a node that has only the client of a durable sworm", { timeout: TIMEOU
     cluster.world.network.partition([GATEWAY], ["a"])
     const sinceMs = cluster.nowMs
     for (let times = 0; times < 3; times++) assert.deepStrictEqual(await cluster.get(GATEWAY, listed), [name])
-    assert.isBelow(cluster.nowMs - sinceMs, 2 * ASK_TIMEOUT_MS)
+    assert.isBelow(cluster.nowMs - sinceMs, 2 * QUICK_REQUEST_TIMEOUT_MS)
   })
 
   it("gives up after a few hosts, and goes on with the others the next time", async () => {

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Membership } from "@sworm/sworm"
-import { conditionsOf, obstaclesIn } from "../../../../adapters/observe/conditions.ts"
+import { conditionsOf, obstaclesInReports } from "../../../../adapters/observe/conditions.ts"
 import { type Inside, lookInside } from "../../../../src/services/inspection/inside.ts"
 import { backends, Tellers } from "./tellers.ts"
 
@@ -16,7 +16,7 @@ const inside = async <A>({ cluster }: Tellers, id: string, use: (inside: Inside)
 
 const waiting = async (bank: Tellers, id: string): Promise<string> => {
   const conditions = await inside(bank, id, ({ conditionsWithProblems }) => conditionsWithProblems)
-  return conditionsOf(obstaclesIn(conditions)).map(({ text }) => text).join("|")
+  return conditionsOf(obstaclesInReports(conditions)).map(({ text }) => text).join("|")
 }
 
 describe.each(backends)("on %s, another node", (backend) => {

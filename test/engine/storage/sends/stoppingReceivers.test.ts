@@ -50,16 +50,16 @@ it("a handler replaces its receiver with two sends", async () => {
 
 describe("the chain in a receipt", () => {
   it("takes the place that earlier releases ignore, and counts as a cycle if it is missing", () => {
-    const obstacle = { _tag: "Ending", wait: Rules.waitOfEnd("receiver", []) } as const
+    const obstacle = { _tag: "Ending", wait: Rules.waitOfDeletion("receiver", []) } as const
     assert.deepStrictEqual(receipt.encode({ handled: 0, obstacle }), [0, [5, [0, ["receiver"]]]])
-    assert.isTrue(Rules.mayWaitFor(undefined, "sender"))
+    assert.isTrue(Rules.mayWaitForSender(undefined, "sender"))
   })
 
   it("is bounded, and counts as a cycle at its bound", () => {
     let wait = Rules.NO_WAIT
     for (let length = 1; length < 2 * Rules.MAX_WAITING_ENDS; length++) {
-      wait = Rules.waitOfEnd(`${length}`, [Rules.NO_WAIT, wait])
-      assert.strictEqual(Rules.mayWaitFor(wait, "sender"), length >= Rules.MAX_WAITING_ENDS)
+      wait = Rules.waitOfDeletion(`${length}`, [Rules.NO_WAIT, wait])
+      assert.strictEqual(Rules.mayWaitForSender(wait, "sender"), length >= Rules.MAX_WAITING_ENDS)
     }
     assert.lengthOf(wait.ends, Rules.MAX_WAITING_ENDS)
   })

@@ -17,7 +17,7 @@ const dueMsOf = (change: Step, { runs }: Facts): number => {
   )
   return blocking.reduce(
     (dueMs, one) => one.startMs <= dueMs && lastMsOf(one) >= change.startMs ? Math.max(dueMs, lastMsOf(one)) : dueMs,
-    change.endMs + T.LOOSE_CHANGE_MS
+    change.endMs + T.CHANGE_OUTSIDE_TURN_DELAY_MS
   )
 }
 
