@@ -100,7 +100,7 @@ export class EnvFiles {
     return value === undefined || name in this.inherited ? value : expand(value, variables)
   }
 
-  /** Whether a variable is set for a node, or will be set if the program itself loads one of the usual `.env` files. */
+  /** True if a variable is set for a node, or will be set if the program itself loads one of the usual `.env` files. */
   isSet(name: string): boolean {
     return Boolean(this.currentValue(name)) || conventionalFiles().some((file) => readEnvFile(file)[name])
   }

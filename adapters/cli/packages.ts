@@ -19,11 +19,9 @@ interface Manifest {
 
 type Paths = ReadonlyArray<string>
 
-/**
- * These patterns match the comments and trailing commas of JSONC. They also match whole strings, so that the contents
- * of strings are skipped.
- */
+/** Matches a comment in JSONC. The pattern also matches whole strings, so that their contents are skipped. */
 const COMMENT = /("(?:[^"\\]|\\.)*")|\/\/[^\n]*|\/\*[^]*?\*\//g
+/** Matches a trailing comma in JSONC. The pattern also matches whole strings, so that their contents are skipped. */
 const TRAILING_COMMA = /("(?:[^"\\]|\\.)*")|,(?=\s*[\]}])/g
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>

@@ -64,7 +64,7 @@ const reasonOf = (status: number, code: number, detail: string): EtcdReason =>
     "Unexpected"
 
 /**
- * Whether etcd has rejected the client's login token, because the token has expired, was lost in a restart, or predates
+ * True if etcd has rejected the client's login token, because the token has expired, was lost in a restart, or predates
  * a change of etcd's users.
  */
 export const isStaleToken = (failure: GatewayFailure): boolean =>

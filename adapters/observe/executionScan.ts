@@ -17,7 +17,9 @@ import { ExecutionTally, type StatusCounts } from "./executionTally.ts"
 const PAUSE_PER_NAME_MS = 0.5
 /** The pause between two scans is this multiple of the last scan's duration, within the limits below. */
 const SCAN_PAUSE_FACTOR = 20
+/** The shortest pause between two scans of the workflow executions. */
 const MIN_SCAN_PAUSE_MS = 60_000
+/** The longest pause between two scans of the workflow executions. */
 const MAX_SCAN_PAUSE_MS = 60 * 60_000
 const RETRY_MS = 5000
 const FIND_WORKFLOWS_EVERY_MS = 1000

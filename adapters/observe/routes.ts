@@ -18,8 +18,9 @@ import { js } from "./page/js.ts"
 import * as Prometheus from "./prometheus.ts"
 import type { MembersResponse, NamesResponse, SwormsResponse } from "./responses.ts"
 
-/** Limits for one page of search results: the names returned, and the names examined. */
+/** The maximum number of names in one page of search results. */
 const MAX_RESULTS = 500
+/** The maximum number of names that are examined for one page of search results. */
 const MAX_EXAMINED_NAMES = 200_000
 /** Maximum number of concurrent readers of `/events`. */
 const MAX_EVENT_READERS = 64

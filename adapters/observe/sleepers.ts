@@ -9,18 +9,18 @@ import { steadyMs } from "../../src/util/clocks.ts"
 
 /** The number of names that one request to the store counts. */
 const BATCH_SIZE = 10_000
+/** The pause between two requests to the store while sleeping processes are counted. */
 const PAUSE_MS = 100
 /**
  * A sworm's sleeping processes are not recounted until this multiple of the last count's total pause time has elapsed,
  * so that large sworms are recounted less often.
  */
 const RECOUNT_DELAY_FACTOR = 20
-/**
- * The age at which a count of sleeping processes is refreshed: in the background, and when an operator requests the
- * count.
- */
+/** The age at which a count of sleeping processes is refreshed in the background. */
 const BACKGROUND_MAX_AGE_MS = 60_000
+/** When an operator requests a count of sleeping processes, a count older than this is refreshed. */
 const REQUESTED_MAX_AGE_MS = 1000
+/** The interval at which the node looks for counts that need a refresh. */
 const CHECK_EVERY_MS = 10_000
 /** How long an operator's request waits for a new count before the previous count is shown. */
 const RECOUNT_WAIT_MS = 500

@@ -8,8 +8,9 @@ import type { StoredResponse } from "./responses.ts"
 import { CountParameter, errorResponse, json, ShortText, withQuery } from "./routes.ts"
 import { INVALID_METADATA_ADVICE, matchesFilter, parseFilter, type StoredFilter } from "./storedFilter.ts"
 
-/** Limits for one request: the names returned, and the names examined for a filter or a count. */
+/** The maximum number of names that one request returns. */
 export const MAX_LISTED = 200
+/** The maximum number of names that one request examines for a filter or a count. */
 export const MAX_EXAMINED = 10_000
 
 const Query = Schema.Struct({

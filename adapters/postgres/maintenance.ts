@@ -13,8 +13,9 @@ import type { PostgresError } from "./PostgresError.ts"
 import type { PostgresStore, StoreSettings } from "./store.ts"
 import { microsecondsSql, singleRowSql } from "./tables.ts"
 
-/** Leases are checked at an interval of a tenth of the shortest TTL, within these bounds. */
+/** The shortest interval between checks for expired leases. The interval is normally a tenth of the shortest TTL. */
 const LEASE_CHECK_MS_MIN = 100
+/** The longest interval between checks for expired leases. */
 const LEASE_CHECK_MS_MAX = 500
 
 /** How long changes are retained. A watch that falls further behind must read all keys again. */

@@ -12,7 +12,7 @@ const QUERY_TIMEOUT_MS = 5000
  * the identifying comments in `$1`. Behind a pooler, which is recognized because it invents the process id in `$2`, an
  * idle session belongs to the pool and is not selected.
  */
-const FROM_ORPHANS =
+const FROM_ORPHANS_SQL =
   `from pg_stat_activity a join json_array_elements_text($1::text::json) tag on starts_with(a.query, tag)
   where a.pid <> pg_backend_pid() and (a.state <> 'idle' or pg_backend_pid()::text = $2::text)`
 
@@ -80,7 +80,7 @@ export const findOrphans = Effect.fnUntraced(function* (
       String(driver.processId)
     ])
   const orphans = yield* select(
-    `tag, coalesce(a.wait_event, 'running') as wait, ${WAITS_FOR_CLIENT} as idle ${FROM_ORPHANS}`
+    `tag, coalesce(a.wait_event, 'running') as wait, ${WAITS_FOR_CLIENT} as idle ${FROM_ORPHANS_SQL}`
   )
     .pipe(
       // A role that may not read `pg_stat_activity` assumes that no sessions are left over. It could otherwise never
@@ -89,7 +89,7 @@ export const findOrphans = Effect.fnUntraced(function* (
     )
   const busyOrphans = orphans.filter(({ idle }) => idle !== true)
   const blockingOrphans = busyOrphans.length === orphans.length ? orphans : yield* Effect.catch(
-    Effect.as(select(`pg_terminate_backend(a.pid) ${FROM_ORPHANS} and ${WAITS_FOR_CLIENT}`), orphans),
+    Effect.as(select(`pg_terminate_backend(a.pid) ${FROM_ORPHANS_SQL} and ${WAITS_FOR_CLIENT}`), orphans),
     // A role that may not terminate the idle orphans ignores them, because it would otherwise be locked out for hours.
     (error) => error.reason === "PermissionDenied" ? Effect.succeed(busyOrphans) : Effect.fail(error)
   )

@@ -12,11 +12,9 @@ import { roomConnections, slowClients } from "./metrics.ts"
 import type { RoomSettings } from "./options.ts"
 import * as Protocol from "./protocol.ts"
 
-/**
- * The minimum time between two presence updates to the clients, and between two reports to the room of which sockets
- * this server has.
- */
+/** The minimum time between two presence updates to the clients. */
 const PRESENCE_INTERVAL_MS = 50
+/** The minimum time between two reports that tell the room which sockets this server has. */
 const SOCKET_REPORT_INTERVAL_MS = 250
 /** Clients are told that the room is unreachable after this time, so that they don't notice an ordinary move. */
 const UNREACHABLE_NOTICE_DELAY_MS = 1000

@@ -36,11 +36,9 @@ const LEFTOVER_AGE_MS = 10 * 60_000
 const FILE_MODE = 0o600
 const DIRECTORY_MODE = 0o700
 
-/**
- * The error codes of file systems that can't open or flush a directory. PostgreSQL's `fsync_fname_ext` ignores the same
- * codes.
- */
+/** The error codes of file systems that can't open a directory. PostgreSQL's `fsync_fname_ext` ignores them too. */
 const CANNOT_OPEN_CODES: ReadonlyArray<unknown> = ["EACCES", "EISDIR"]
+/** The error codes of file systems that can't flush a directory. */
 const CANNOT_FLUSH_CODES: ReadonlyArray<unknown> = ["EBADF", "EINVAL", "ENOSYS", "ENOTSUP", "EOPNOTSUPP"]
 
 const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown } | undefined)?.code

@@ -84,7 +84,7 @@ class PendingCall implements Plain.Interruptible {
   readonly #requester: Plain.Requester<unknown, SnapshotStoreError>
   readonly #results: Array<unknown> | undefined
   #remainingRows: number
-  /** Whether the caller has received its response, or was interrupted. */
+  /** True if the caller has received its response, or was interrupted. */
   isSettled = false
 
   constructor(requester: Plain.Requester<unknown, SnapshotStoreError>, { isSingle, rows }: Submission) {

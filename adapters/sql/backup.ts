@@ -63,7 +63,7 @@ export const backup = (options: BackupOptions): Effect.Effect<BackupContent, Sna
   })
 }
 
-/** Whether `path` is the store's file, or one of the log and journal files that SQLite creates beside it. */
+/** True if `path` is the store's file, or one of the log and journal files that SQLite creates beside it. */
 const isFileOfStore = (store: string, path: string): boolean =>
   ["", "-wal", "-shm", "-journal"].some((suffix) => resolve(store + suffix) === resolve(path))
 

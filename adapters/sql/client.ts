@@ -18,7 +18,7 @@ export const RESPONSE_MS_MAX = 15_000
 const LIMITS = { lockMs: 2000, statementMs: RESPONSE_MS_MAX, idleMs: 5000 }
 
 /** These errors are conflicts with other transactions. The failed transaction has changed nothing, so it is retried. */
-const CONFLICTS: ReadonlyArray<string> = ["DeadlockError", "LockTimeoutError", "SerializationError"]
+const CONFLICT_ERROR_TAGS: ReadonlyArray<string> = ["DeadlockError", "LockTimeoutError", "SerializationError"]
 const RETRIES = 10
 
 export const fromClient = (client: SqlClient.SqlClient): Effect.Effect<Database, SnapshotStoreError> => {
@@ -120,5 +120,5 @@ const withTimeout = <A>(effect: Effect.Effect<A, SqlError.SqlError>): Effect.Eff
 
 const isConflict = (error: SqlError.SqlError): boolean => {
   const { code } = failureOf(error)
-  return CONFLICTS.includes(error.reason._tag) || (typeof code === "number" && (code & 0xff) === SQLITE_BUSY)
+  return CONFLICT_ERROR_TAGS.includes(error.reason._tag) || (typeof code === "number" && (code & 0xff) === SQLITE_BUSY)
 }

@@ -46,7 +46,7 @@ export const failureOf = ({ message, reason: { cause } }: SqlError.SqlError): Fa
   }
 }
 
-/** Whether the server has ended the session (shutdown, crash or time limit), or the socket is broken. */
+/** True if the server has ended the session (shutdown, crash or time limit), or the socket is broken. */
 export const isConnectionLost = ({ code }: Failure): boolean =>
   typeof code === "string" && /^(08...|25P0[34]|57P0[125]|ECONNRESET|EPIPE)$/.test(code)
 
@@ -95,7 +95,7 @@ export const noResponse = (millis: number): SnapshotStoreError => {
 }
 
 /**
- * Whether the client has stopped waiting for a statement, or PostgreSQL has cancelled it. The statement may have been
+ * True if the client has stopped waiting for a statement, or PostgreSQL has cancelled it. The statement may have been
  * executed nevertheless.
  */
 export const isTimedOut = (error: unknown): error is SnapshotStoreError =>

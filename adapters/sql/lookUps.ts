@@ -1,6 +1,7 @@
 /**
- * Reads everything that a process needs to start, in one statement: its record in the name store, the record of any
- * process that has the same name as an alias, and its row in the snapshot store.
+ * Reads everything that a process needs to start, in one statement. The statement returns the process's record in the
+ * name store and its row in the snapshot store. If another process uses the name as an alias, the statement also
+ * returns that process's record.
  */
 import { Effect } from "effect"
 import { MAX_REQUEST_BYTES } from "../../src/model/rows/pages.ts"

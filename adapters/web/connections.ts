@@ -15,7 +15,7 @@ import {
   HEARTBEAT_MS,
   type RequestId
 } from "../remote/frames.ts"
-import { type CallHandler, type RequestOwner, RunningRequest } from "./runningRequest.ts"
+import { type CallHandler, type RequestConnection, RunningRequest } from "./runningRequest.ts"
 import { webConnections } from "../../src/messaging/calls/webConnections.ts"
 
 /** How many requests of one connection may run concurrently. Further requests are rejected. */
@@ -124,7 +124,7 @@ interface InheritedContext {
 }
 
 /** The connection of one client, with its running requests. */
-export class ClientConnection implements RequestOwner {
+export class ClientConnection implements RequestConnection {
   readonly id: number
   readonly #connections: Connections
   readonly #sink: ResponseSink

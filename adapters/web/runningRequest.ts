@@ -27,7 +27,7 @@ export interface CallHandler {
 }
 
 /** The client connection to which a request belongs, and through which its responses are sent. */
-export interface RequestOwner {
+export interface RequestConnection {
   readonly id: number
   send(response: FromServer): Effect.Effect<void>
   /**
@@ -78,7 +78,7 @@ const withServerSpan = <A, E>(
 /** A request that has begun, and has no final response yet. */
 export class RunningRequest {
   readonly id: RequestId
-  readonly connection: RequestOwner
+  readonly connection: RequestConnection
   readonly handler: CallHandler
   readonly headers: Headers.Headers
   /** The fiber that runs the request. `start` assigns it. */
@@ -89,7 +89,7 @@ export class RunningRequest {
   #failure: Exit.Exit<never, object> | undefined
   #chunkPrefix: string | undefined
 
-  constructor(id: RequestId, connection: RequestOwner, handler: CallHandler, headers: Headers.Headers) {
+  constructor(id: RequestId, connection: RequestConnection, handler: CallHandler, headers: Headers.Headers) {
     this.id = id
     this.connection = connection
     this.handler = handler

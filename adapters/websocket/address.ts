@@ -31,7 +31,7 @@ export const parseAddress = (text: string, defaultPort = DEFAULT_PORT): Address 
   return { host: host === "" ? "0.0.0.0" : host, port }
 }
 
-/** Whether this is an IPv4 address, a DNS name, or empty (all interfaces). */
+/** True if this is an IPv4 address, a DNS name, or empty (all interfaces). */
 const isHostName = (host: string): boolean =>
   host === "" || isIPv4(host) ||
   (!/^[\d.]+$/.test(host) && host.length <= 253 && /^(?:[a-z0-9_](?:[a-z0-9_-]*[a-z0-9_])?(?:\.|$))+$/i.test(host))

@@ -5,7 +5,7 @@ import { closeSocket, Code } from "./connection.ts"
 import { acceptorTlsProblem, missingTlsMessage } from "./tlsErrors.ts"
 import { maxPayload } from "./server.ts"
 import { startTimeout } from "./timers.ts"
-import { type GetTls, PARTIAL_CHAIN } from "./tls.ts"
+import { type GetTls, PARTIAL_CHAIN_OPTIONS } from "./tls.ts"
 
 export interface SocketSettings {
   readonly maxFrameBytes: number
@@ -26,7 +26,7 @@ const open = (
     handshakeTimeout: handshakeTimeoutMs,
     // A mask of zeros is valid framing, and saves both sides the work of masking.
     generateMask: () => {},
-    ...getTls === undefined ? {} : { ca, cert, key, ...PARTIAL_CHAIN, servername: name, rejectUnauthorized }
+    ...getTls === undefined ? {} : { ca, cert, key, ...PARTIAL_CHAIN_OPTIONS, servername: name, rejectUnauthorized }
   })
 }
 

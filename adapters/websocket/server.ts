@@ -6,7 +6,7 @@ import { type WebSocket, WebSocketServer } from "ws"
 import type { TransportError } from "../../src/SwormError.ts"
 import type { Address } from "./address.ts"
 import { BATCH_BYTES } from "./connection.ts"
-import { makeTlsFront } from "./tlsFront.ts"
+import { makeTlsTerminator } from "./tlsFront.ts"
 import { openPort } from "./listening.ts"
 import { startTimeout } from "./timers.ts"
 import type { GetTls } from "./tls.ts"
@@ -45,7 +45,7 @@ export const listen = (
     const httpServer = createServer((_, response) => response.writeHead(426).end())
     const { tlsProblemOf, server } = limits.getTls === undefined
       ? { tlsProblemOf: () => undefined, server: httpServer }
-      : makeTlsFront(httpServer, limits.getTls)
+      : makeTlsTerminator(httpServer, limits.getTls)
     const closeServer = Effect.callback<void>((resume) => {
       server.close(() => resume(Effect.void))
     }).pipe(Effect.timeoutOrElse({ duration: 500, orElse: () => Effect.sync(() => httpServer.closeAllConnections()) }))

@@ -87,11 +87,9 @@ export const isValidForName = (name: string, subjectaltname: string | undefined)
   subjectaltname !== undefined &&
   checkServerIdentity(name, { subject: { CN: "" }, subjectaltname } as PeerCertificate) === undefined
 
-/**
- * The DER encodings of the extended key usage extension, and of the two purposes that a node needs: `serverAuth` and
- * `clientAuth` (RFC 5280, 4.2.1.12).
- */
+/** The DER encoding of the id of a certificate's extended key usage extension (RFC 5280, 4.2.1.12). */
 const EXTENDED_KEY_USAGE = Buffer.from("0603551d25", "hex")
+/** The DER encodings of the two purposes that a node's certificate needs: `serverAuth` and `clientAuth`. */
 const REQUIRED_PURPOSES = ["06082b06010505070301", "06082b06010505070302"].map((oid) => Buffer.from(oid, "hex"))
 
 /**
@@ -107,7 +105,7 @@ export const isValidForBothRoles = (der: Uint8Array): boolean => {
  * Trusts an authority in `ca` even if its own issuer is missing: cert-manager writes only the issuing authority to
  * `ca.crt`. Deno always does this; Node supports the option since 20.18 and 22.9.
  */
-export const PARTIAL_CHAIN = { allowPartialTrustChain: true }
+export const PARTIAL_CHAIN_OPTIONS = { allowPartialTrustChain: true }
 
 /** Validates TLS settings. If they can't be used, the result is a string that explains the problem. */
 export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: number): CheckedTls | string => {
@@ -139,7 +137,7 @@ export const check = ({ ca, cert, key, name, optional = false }: Tls, nowMs: num
   const { untilMs } = periodOf(leaf)
   if (untilMs <= nowMs) return `the certificate has expired on ${new Date(untilMs).toISOString()}: renew it`
   try {
-    createSecureContext({ ca, cert, key: secretKey, ...PARTIAL_CHAIN })
+    createSecureContext({ ca, cert, key: secretKey, ...PARTIAL_CHAIN_OPTIONS })
   } catch (error) {
     return `this runtime can't use the certificate: ${asLine(String(error))}. Issue one with an EC key (prime256v1)`
   }

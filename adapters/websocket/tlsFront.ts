@@ -7,18 +7,18 @@ import type { Server as HttpServer } from "node:http"
 import { createServer, type Server } from "node:net"
 import { createSecureContext, createServer as createTlsServer, type Server as TlsServer } from "node:tls"
 import { diallerTlsProblem, missingTlsMessage } from "./tlsErrors.ts"
-import { type CheckedTls, type GetTls, PARTIAL_CHAIN } from "./tls.ts"
+import { type CheckedTls, type GetTls, PARTIAL_CHAIN_OPTIONS } from "./tls.ts"
 
 /** The first byte of every TLS connection, which is the record type of a handshake. */
 const TLS_HANDSHAKE_RECORD = 0x16
 
-export interface TlsFront {
+export interface TlsTerminator {
   readonly server: Server
   /** Explains why the peer on a socket can't be trusted, or returns `undefined` if the peer is trusted. */
   readonly tlsProblemOf: (socket: object) => string | undefined
 }
 
-export const makeTlsFront = (httpServer: HttpServer, getTls: GetTls): TlsFront => {
+export const makeTlsTerminator = (httpServer: HttpServer, getTls: GetTls): TlsTerminator => {
   const tlsProblems = new WeakMap<object, string | undefined>()
   // This function creates a TLS server that doesn't listen itself. Each renewed certificate gets a new server, because
   // not all runtimes can replace the certificate of a listening server.
@@ -26,7 +26,7 @@ export const makeTlsFront = (httpServer: HttpServer, getTls: GetTls): TlsFront =
     const { ca, cert, key } = tls
     // An untrusted peer is let through (`rejectUnauthorized: false`), so that it can be sent the reason for its
     // rejection.
-    const credentials = { ca, cert, key, ...PARTIAL_CHAIN }
+    const credentials = { ca, cert, key, ...PARTIAL_CHAIN_OPTIONS }
     // Node's TLS server ignores `allowPartialTrustChain` unless the option is set on a context.
     const context = createSecureContext(credentials)
     const options = {

@@ -10,7 +10,7 @@
  */
 import { Clock, Context, Duration, Effect, Fiber, Scheduler } from "effect"
 import { WebCrypto } from "effect/crypto"
-import { AWAITS_RESULT, type BranchFiber, FiberTree } from "./fibers.ts"
+import { AWAITS_RESULT_LABEL, type BranchFiber, FiberTree } from "./fibers.ts"
 import { OwedResults } from "./owedResults.ts"
 
 /** The maximum number of results that are delivered before the scheduler yields to other work. */
@@ -157,8 +157,9 @@ export class Branches {
   }
 
   /**
-   * Waits until each activity that has already succeeded has delivered its result to its branch. A sleep waits for this
-   * before it returns, so that a timeout can't interrupt a finished activity.
+   * Waits until each activity that has already succeeded has delivered its result to its branch. An `Effect.sleep` in a
+   * workflow waits for this before it returns. A timeout is a race against such a sleep, so it could otherwise win
+   * against an activity that has succeeded, and interrupt the branch before the result arrives.
    */
   readonly awaitOwedResults: Effect.Effect<void> = Effect.withFiber((fiber) => {
     const waits = this.owedResults.resultWaitsFor(fiber)
@@ -242,7 +243,7 @@ export class Branches {
         this.#waitersByKey.set(key, (this.#waitersByKey.get(key) ?? new Set<WaitingBranch>()).add(waiter))
         this.noteStored([key])
         return Effect.sync(stopWaiting)
-      }, { blockedOn: AWAITS_RESULT })
+      }, { blockedOn: AWAITS_RESULT_LABEL })
     )
   }
 

@@ -20,8 +20,9 @@ export interface JournalEntry extends EntryNotes {
 
 /** The maximum size of a value, which ensures that every value fits into a frame and into a turn. */
 export const MAX_VALUE_BYTES = 512 * 1024
-/** The next two constants limit a journal, since a running execution holds its whole journal in memory. */
+/** The maximum number of entries in a journal. A running execution holds its whole journal in memory. */
 export const MAX_ENTRIES = 100_000
+/** The maximum total size of a journal's entries, which limits the memory of a running execution. */
 export const MAX_JOURNAL_SIZE = 64 * 1024 * 1024
 
 export const JOURNAL_FULL: string = `its journal is full, with ${MAX_ENTRIES} steps or ${

@@ -5,7 +5,7 @@ import { UserFinalizers } from "./finalizers.ts"
 export type BranchFiber = Fiber.Fiber<unknown, unknown>
 
 /** The `blockedOn` label of a fiber that waits for a result in the journal. */
-export const AWAITS_RESULT: object = {}
+export const AWAITS_RESULT_LABEL: object = {}
 
 /** Records which fiber has forked which while a workflow's body runs, and which of those fibers are active. */
 export class FiberTree {
@@ -52,7 +52,7 @@ export class FiberTree {
   #isResultOrOwnFiber(blockedOn: unknown): boolean {
     // Effect passes a `Set` as `blockedOn` when a fiber waits for the fibers that its race or concurrent `forEach` has
     // forked.
-    if (blockedOn === AWAITS_RESULT || blockedOn instanceof Set) return true
+    if (blockedOn === AWAITS_RESULT_LABEL || blockedOn instanceof Set) return true
     if (Array.isArray(blockedOn)) return blockedOn.every((blocker) => this.#isResultOrOwnFiber(blocker))
     return Fiber.isFiber(blockedOn) && (this.#parents.has(blockedOn) || blockedOn.pollUnsafe() !== undefined)
   }

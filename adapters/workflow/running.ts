@@ -33,10 +33,9 @@ import { annotateWith, warn } from "./warn.ts"
 
 /** How long a new process waits for its first message before it stores its empty state. */
 const FIRST_MESSAGE_MS = 10_000
-/**
- * A suspended parent checks that its children exist after pauses that double from `FIRST_CHECK_MS` to `LAST_CHECK_MS`.
- */
+/** How long a suspended parent waits before it first checks that its children exist. Later pauses double. */
 const FIRST_CHECK_MS = 10 * 60_000
+/** The longest pause between two checks that the children of a suspended parent exist. */
 const LAST_CHECK_MS = 24 * 60 * 60_000
 
 export interface RunningParts {

@@ -9,8 +9,9 @@ import type { Mover } from "./source.ts"
 import { later } from "../util/alarms.ts"
 import { declinedMove } from "./refusals.ts"
 
-/** Backoff between rounds in which nothing could be moved. */
+/** The initial pause between two rounds of a drain. The pause doubles after a round that has moved no process. */
 const RETRY_MIN_MS = 50
+/** The longest pause between two rounds of a drain. */
 const RETRY_MAX_MS = 1000
 const MAX_LISTED_STAYING_PROCESSES = 100
 

@@ -48,7 +48,7 @@ export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArra
   members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
 
 /**
- * Whether another member is warming, or has synced within `joinGrace`. This node may not know yet which sworms such a
+ * True if another member is warming, or has synced within `joinGrace`. This node may not know yet which sworms such a
  * member hosts.
  */
 const hasNewMember = (core: Core): boolean => {

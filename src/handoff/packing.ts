@@ -136,7 +136,7 @@ const encode = (
 }
 
 /**
- * Whether the process can move in a batch. A process that is handling a message, or has a slow `init`, would delay the
+ * True if the process can move in a batch. A process that is handling a message, or has a slow `init`, would delay the
  * other processes of the batch.
  */
 export const isBatchable = (core: Core, process: LocalProcess): boolean =>
@@ -178,10 +178,11 @@ const defaultAnswer = ({ deferredStart, options, state, type }: LocalProcess): H
 // In all other cases, the first answer is discarded, and `beginHandoff` is called again after `run` has ended.
 
 /**
- * The time limit for calling `beginHandoff` while `run` is active, in milliseconds and as a fraction of
- * `handoffTimeout`. The limit is needed because `beginHandoff` may wait for `run` to end.
+ * The time limit for calling `beginHandoff` while `run` is active. The limit is needed because `beginHandoff` may wait
+ * for `run` to end.
  */
 const EARLY_ANSWER_MS = 1000
+/** While `run` is active, `beginHandoff` may also take at most this fraction of `handoffTimeout`. */
 const EARLY_ANSWER_FRACTION = 1 / 4
 
 /**

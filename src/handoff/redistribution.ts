@@ -23,8 +23,9 @@ import { declinedMove } from "./refusals.ts"
 
 /** The delay before rebalancing checks a process again that has a second live instance on another node. */
 const CONFLICT_RECHECK_MS = 100
-/** Backoff between rounds that could not move everything. A change of the cluster resets it. */
+/** The initial pause after a round that could not move all processes. A change of the cluster resets the pause. */
 const RETRY_MIN_MS = 1000
+/** The longest pause after a round that could not move all processes. */
 const RETRY_MAX_MS = 30_000
 /** The number of processes whose targets are chosen without yielding, which takes a few milliseconds. */
 const CHUNK_SIZE = 4000

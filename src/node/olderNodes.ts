@@ -9,7 +9,7 @@ import { Effect } from "effect"
 import type { Members, ReleaseChecks, ReleaseVerdict } from "../membership/backend.ts"
 import { type SectionId, sectionId } from "../protocol/rules/ids.ts"
 import { isGone, type MemberRecord } from "../protocol/rules/members.ts"
-import { olderReleaseReason, OLDEST_COMPATIBLE, SUPPORTED_VERSIONS } from "../protocol/rules/versions.ts"
+import { olderReleaseReason, OLDEST_COMPATIBLE_VERSION, SUPPORTED_VERSIONS } from "../protocol/rules/versions.ts"
 import type { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
 import type { Port } from "../util/port.ts"
@@ -113,7 +113,7 @@ export class OlderNodes implements ReleaseChecks {
    */
   #isCompatible({ boot, id }: MemberRecord): boolean {
     const { requests, transport } = this.#parts
-    return (transport.versionWith?.(id) ?? 0) >= OLDEST_COMPATIBLE ||
+    return (transport.versionWith?.(id) ?? 0) >= OLDEST_COMPATIBLE_VERSION ||
       requests.connected?.peers.bootHasAbility(sectionId(id, boot), Method.clock.number) === true
   }
 

@@ -10,7 +10,7 @@ import type { ProcessBasics } from "./basics.ts"
 
 /**
  * How long a moved instance waits for the next commit request, which brings more of the messages that were queued on
- * the old node. The instance already serves during that wait, because the old node has released the name.
+ * the source node. The instance already serves during that wait, because the source node has released the name.
  */
 const COMMIT_PART_TIMEOUT_MS = 2000
 
@@ -93,7 +93,7 @@ export class Arrival {
     this.#nextPartDeadlineMs = isLast ? 0 : this.#process.nowMs() + COMMIT_PART_TIMEOUT_MS
   }
 
-  /** Whether messages that were queued on the old node may still arrive with the requests that commit the move. */
+  /** Whether messages that were queued on the source node may still arrive with the requests that commit the move. */
   awaitsCommit(nowMs: number): boolean {
     return this.#process.status === "prepared" || this.#nextPartDeadlineMs > nowMs
   }

@@ -58,8 +58,9 @@ interface TimedTarget {
   readonly name: string
 }
 
-/** Sampling: one in `SAMPLE_EVERY` calls is timed while they take less than `SLOW_MS`. */
+/** A call that takes less than this counts as fast, and only a sample of the fast calls is timed. */
 const SLOW_MS = 1
+/** One in this many fast calls is timed. */
 const SAMPLE_EVERY = 64
 /**
  * If at least this many fast calls are waiting for their commits, only one in this many is timed, since such calls have

@@ -20,11 +20,12 @@ export const checkFields = ({ name, state: codec }: HostedType, state: unknown):
   }
 }
 
-/**
- * The first `CHECKED_TURNS` turns of each process type are checked for a mutation, and then one turn in `CHECK_EVERY`.
- * That number is a prime, so that no periodic pattern of messages evades the check.
- */
+/** The number of initial turns of each process type that are all checked for a mutation. */
 const CHECKED_TURNS = 100
+/**
+ * After the initial turns, one turn in this many is checked for a mutation. The number is a prime, so that no periodic
+ * pattern of messages evades the check.
+ */
 const CHECK_EVERY = 127
 const turnCounts = new WeakMap<HostedType, number>()
 

@@ -258,7 +258,7 @@ export class ProcessHandlers {
     const { timing } = envelope
     if (timing !== undefined) timing.handledMs = timings.nowMs
     if (snapshots!.commits === undefined) return void (Exit.hasDies(exit) || snapshots!.handled())
-    const isFrozenForCommit = snapshots!.commits.add(
+    const isTurnBeingCommitted = snapshots!.commits.add(
       envelope,
       exit,
       (finalExit) => reply.call(this, envelope, finalExit)
@@ -266,7 +266,7 @@ export class ProcessHandlers {
     if (timing !== undefined) timings.awaitsSnapshot(timing)
     // The next turn must wait for the process's first commit, since read-only messages have no stored state to read
     // until then.
-    return isFrozenForCommit && snapshots!.isStored ? "shareable" : "alone"
+    return isTurnBeingCommitted && snapshots!.isStored ? "shareable" : "alone"
   }
 
   // ---- the current message

@@ -197,7 +197,7 @@ const remember = (
   const add = (response: PlainResponse): void =>
     rememberedResponses.add(id, response, currentMoment(process), process.type.options.rememberKeysMs, origin)
   try {
-    add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE : answer)
+    add(weigh(answer[1]) > process.owner.maxAnswerBytes ? TOO_LARGE_RESPONSE : answer)
   } catch (error) {
     // A value that its schema accepts may still be impossible to encode, such as a cyclic object or a symbol.
     add(unsendableResponse(textOf(error)))
@@ -218,7 +218,10 @@ const overloadedError = (
   return new Overloaded({ name, reason: "MailboxFull", detail, mayHaveRun: false })
 }
 
-const TOO_LARGE: PlainResponse = [CALL_ERROR, "it was executed before, and its answer is too large to be remembered"]
+const TOO_LARGE_RESPONSE: PlainResponse = [
+  CALL_ERROR,
+  "it was executed before, and its answer is too large to be remembered"
+]
 
 /**
  * Encodes the response to remember. Returns `undefined` if the handler has crashed, was interrupted, or has failed with
@@ -279,7 +282,7 @@ export const makeResponseExpiry = (fork: (effect: Effect.Effect<void>) => void):
 // which also looks up the keys of the queued messages.
 
 /** The maximum number of queued messages whose keys are looked up in one read. */
-const READ_AHEAD = 128
+const READ_AHEAD_MESSAGES = 128
 const MAX_KEY_LENGTH = 200
 
 /**
@@ -313,7 +316,7 @@ const storedResponsesOf = (process: ProcessBasics): StoredResponses | undefined 
       if (periodCount === 0) return undefined
       const [ownKeys, missingKeys] = [entryKeysOf(id, caller), missingKeysByProcess.get(process)]
       if (missingKeys?.epoch === epoch && ownKeys.every((key) => missingKeys.keys.has(key))) return undefined
-      const queuedIds = process.queued.slice(0, READ_AHEAD).flatMap((envelope) => idOfKeyed(envelope) ?? [])
+      const queuedIds = process.queued.slice(0, READ_AHEAD_MESSAGES).flatMap((envelope) => idOfKeyed(envelope) ?? [])
       const keys = [...ownKeys, ...queuedIds.flatMap((queuedId) => entryKeysOf(queuedId, caller))].slice(
         0,
         MAX_PAGE_ENTRIES / periodCount

@@ -62,7 +62,7 @@ export class LocalProcesses {
     return this.get(sworm, name) ?? (this.#adopted.size === 0 ? undefined : this.adopted(sworm, name))
   }
 
-  /** Whether the name has either a running process on this node, or no process at all. */
+  /** True if the name has a running process on this node, or has no process at all. */
   isSettled(sworm: string, name: string): boolean {
     const process = this.getProcessOrAdopted(sworm, name)
     return process === undefined || process.status === "running"

@@ -14,7 +14,7 @@ import type { ProcessBasics } from "./basics.ts"
 /** The interval at which waits within a process check their condition, such as whether a commit can begin. */
 export const POLL_MS = 10
 
-const NOT_ENCODED: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
+const FAILING_CODEC: PlainCodec = { encode: Exit.fail, decode: Exit.fail, schema: Schema.Never.ast }
 
 /**
  * The internal message by which `Process.commit` runs a turn. Its payload is a function that returns the effect to run.
@@ -23,9 +23,9 @@ export const OwnTurn: Message = {
   type: "~own",
   tag: "Commit",
   make: (input) => input,
-  payload: NOT_ENCODED,
-  success: NOT_ENCODED,
-  error: NOT_ENCODED,
+  payload: FAILING_CODEC,
+  success: FAILING_CODEC,
+  error: FAILING_CODEC,
   isStream: false,
   untimed: Infinity
 }

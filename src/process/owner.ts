@@ -43,7 +43,7 @@ export interface SendsOwner<P> {
   beforeCommit(process: P): void
   stored(process: P): void
   /**
-   * Whether the deletion of the process has to wait for its pending sends, or for processes that have sent to it. Both
+   * True if the deletion of the process has to wait for its pending sends, or for processes that have sent to it. Both
    * are resolved only between turns.
    */
   isBound(process: P): boolean
@@ -60,7 +60,7 @@ export interface SendsOwner<P> {
   /** Reports the pending sends of a state that is about to be reset. */
   dropped(process: P): void
   /**
-   * Whether a deletion of the process is waiting for its pending sends or for its senders, or has timed out waiting for
+   * True if a deletion of the process is waiting for its pending sends or for its senders, or has timed out waiting for
    * them.
    */
   hasDelayedEnd(process: P): boolean

@@ -49,16 +49,16 @@ interface EntryView {
  */
 type ReadAttempt<A> = Effect.Effect<A, CallError | "overtaken">
 
-const OVERTAKEN = Exit.fail("overtaken" as const)
+const STALE_READ_FAILURE = Exit.fail("overtaken" as const)
 const isOvertaken = (error: unknown): error is "overtaken" => error === "overtaken"
 
 const RETRY_MS = 1000
 /** Results below this size are returned even if the node is short of memory. */
 const LARGE_BYTES = 1024 * 1024
-const NO_MEMORY = "this node has too little memory for the result of a read: ask for fewer entries at once"
+const NO_MEMORY_DETAIL = "this node has too little memory for the result of a read: ask for fewer entries at once"
 const UNCHANGED_NOTE = ". This message has changed nothing"
-const NOT_CONFIRMED = "the snapshot store has not confirmed that this is the latest instance of the process"
-const NOT_SHARED =
+const NOT_CONFIRMED_DETAIL = "the snapshot store has not confirmed that this is the latest instance of the process"
+const STORE_NOT_SHARED_DETAIL =
   "its collections can't be changed while a host of its sworm has another store, or has not reached this one"
 
 const contains = ({ from, to }: ItemRange, key: string): boolean =>
@@ -212,7 +212,7 @@ export class ProcessEntries implements EntryAccess {
       if (turn === undefined) {
         return this.reject(`only a handler that may change the state, or Process.commit, can write to "${collection}"`)
       }
-      if (!access.isShared) return this.#unavailable(NOT_SHARED)
+      if (!access.isShared) return this.#unavailable(STORE_NOT_SHARED_DETAIL)
       turn.image.write(turn, collection, () => this.append(collection, key, value))
       const [{ bytes = 0, count = 0 } = {}, before] = [turn.image.parts.lastWrite, turn.checkpoint.image.lastWrite]
       return count - (before?.count ?? 0) <= MAX_TURN_WRITES && bytes - (before?.bytes ?? 0) <= MAX_TURN_BYTES
@@ -262,7 +262,7 @@ export class ProcessEntries implements EntryAccess {
     const { memory } = this.#process.snapshots!.items!
     // A decoded value can take many times its bytes, so the memory is measured along the way.
     return Effect.forEach(found, (entry, index) => {
-      if (memory.isFull(remainingBytes)) return this.reject(NO_MEMORY)
+      if (memory.isFull(remainingBytes)) return this.reject(NO_MEMORY_DETAIL)
       remainingBytes -= sizeOf(entry)
       return Exit.succeed(decode(entry, index))
     })
@@ -308,7 +308,7 @@ export class ProcessEntries implements EntryAccess {
     const { snapshots } = this.#process
     const attempt = this.#attempt(use)
     const attemptUnderLock = () => snapshots!.lock.read(attempt)
-    const failAsUnconfirmed = () => this.#unavailable(NOT_CONFIRMED)
+    const failAsUnconfirmed = () => this.#unavailable(NOT_CONFIRMED_DETAIL)
     return attempt.pipe(
       Effect.catchIf(isOvertaken, attemptUnderLock),
       // `confirm` makes a commit. That commit makes a process that has moved here read its stored snapshot, and makes
@@ -338,7 +338,7 @@ export class ProcessEntries implements EntryAccess {
       const [turn, reader] = [this.#process.image.ifOpen(current), fiber.getRef(CurrentReader)]
       const seesPendingWrites = turn instanceof StreamWriter ? turn.hasWrittenEntries : turn !== undefined
       const generations = seesPendingWrites ? this.generations : snapshots!.row.collections
-      if (generations === undefined) return OVERTAKEN
+      if (generations === undefined) return STALE_READ_FAILURE
       return use({
         access,
         turn,
@@ -367,10 +367,10 @@ export class ProcessEntries implements EntryAccess {
     return Effect.flatMap(cachedPage ? Exit.succeed(cachedPage) : this.#readPages(access, query), ({ id, items }) => {
       // The read is rejected if the store responds with an earlier commit of this instance, which happens if the store
       // has lost commits.
-      if (id === undefined || (head !== undefined && isBefore({ id }, head))) return OVERTAKEN
+      if (id === undefined || (head !== undefined && isBefore({ id }, head))) return STALE_READ_FAILURE
       const isConsistent = (id === head?.id && hasSameGeneration(head.collections)) ||
         (isCommitInRanges(cursor.included, { id }) && hasSameGeneration(this.generations))
-      return isConsistent ? Exit.succeed(items) : OVERTAKEN
+      return isConsistent ? Exit.succeed(items) : STALE_READ_FAILURE
     })
   }
 
@@ -380,11 +380,11 @@ export class ProcessEntries implements EntryAccess {
       onFailure: ({ detail }) => this.#unavailable(detail),
       onSuccess: ({ id, items }) => {
         access.cache.put(this.#process.snapshots!.row.base?.head, query, { id, items })
-        if (earlierPages !== undefined && earlierPages.id !== id) return OVERTAKEN
+        if (earlierPages !== undefined && earlierPages.id !== id) return STALE_READ_FAILURE
         const [found, nextQuery] = [{ id, items: earlierPages?.items.concat(items) ?? items }, queryAfter(query, items)]
         if (nextQuery === undefined) return Exit.succeed(found)
         return access.memory.isFull(bytesIn(found.items))
-          ? this.reject(NO_MEMORY)
+          ? this.reject(NO_MEMORY_DETAIL)
           : this.#readPages(access, nextQuery, found)
       }
     })

@@ -455,8 +455,9 @@ export class ProcessSnapshots {
   #recommitStoredImage(): Effect.Effect<CommitOutcome> {
     return this.lock.write(() => {
       const { history: { first }, stored } = this.#process.image
-      // Changes of metadata, groups, aliases or the lease are committed now, with the state from before the first turn.
-      // If they waited for the end of that turn, they could override a later change by another instance.
+      // The process has no stored snapshot yet, and a turn is running, so `first` has the state from before that turn.
+      // Pending changes of metadata, groups, aliases or the lease are committed now, together with that state. If they
+      // waited for the end of the turn, they could override a later change by another instance.
       if (first !== undefined && this.row.orders.length > 0 && !this.isCommitting) {
         return this.#write(this.#toStoredImage(first), [])
       }
@@ -703,7 +704,7 @@ interface FinishedTurn {
   readonly sendReply: (reply: HandlerExit) => void
   readonly hasDied: boolean
   /**
-   * Whether the turn has written to a collection, or has changed the state or the timers since the previous waiting
+   * True if the turn has written to a collection, or has changed the state or the timers since the previous waiting
    * turn.
    */
   readonly isChange: boolean

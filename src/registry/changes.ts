@@ -235,7 +235,7 @@ export class Changes {
   }
 
   /**
-   * Whether an operation has locked the name, or the process is arriving by a move. A move may still be rolled back,
+   * True if an operation has locked the name, or the process is arriving by a move. A move may still be rolled back,
    * and a change made here would be lost with it.
    */
   #isLockedOrArriving(sworm: string, name: string): boolean {

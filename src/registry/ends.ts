@@ -5,7 +5,12 @@
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
-import { ADOPTION_ENDED, replacementMarkerAtEpoch, REPLACING, toLapseMarker } from "../protocol/rules/ids.ts"
+import {
+  ADOPTION_ENDED_MARKER,
+  replacementMarkerAtEpoch,
+  REPLACING_MARKER,
+  toLapseMarker
+} from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import type { Authority } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
@@ -167,7 +172,9 @@ export class Ends {
       : knownIds
     const registrations = [
       ...ended?.isReplaced === true ? [replacementMarkerAtEpoch(epoch)] : [],
-      ...onlyClaim?.mode === "adopted" && !appliesOnlyToThisInstance && view.lapsed.length > 0 ? [ADOPTION_ENDED] : [],
+      ...onlyClaim?.mode === "adopted" && !appliesOnlyToThisInstance && view.lapsed.length > 0
+        ? [ADOPTION_ENDED_MARKER]
+        : [],
       ...endedIds
     ]
     return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored })
@@ -204,7 +211,7 @@ export class Ends {
     }
     const heldIds = this.#deletableRegistrations(sworm, name)
     if (!heldIds.some((id) => registrations.includes(id))) return Exit.succeed(heldIds.length === 0 ? null : heldIds)
-    if (registrations.includes(REPLACING) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {
+    if (registrations.includes(REPLACING_MARKER) && this.#core.names.entry(sworm, name)?.claim?.mode === "adopted") {
       const replacedAdoption = this.#core.adopted.get(keyOf(sworm, name))?.end(true)
       if (replacedAdoption !== undefined) return Effect.as(replacedAdoption, null)
     }

@@ -24,7 +24,7 @@ const GRACE_AFTER_SUSPENSION_MS = 2000
  * early.
  */
 interface RegistrationLease extends SharedLease, Alarm {
-  /** Whether the store is being checked for the renewals of other instances, or the check has found no renewal. */
+  /** True if the store is being checked for the renewals of other instances, or the check has found no renewal. */
   storeCheck?: "now" | "in vain" | undefined
   /** Whether the previous check of the store has found no renewal. */
   hadNoStoredRenewal?: boolean | undefined

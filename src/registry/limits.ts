@@ -5,8 +5,9 @@ import type { Registration } from "../messaging/requests/messages/registration.t
 import { InvalidInput } from "../SwormError.ts"
 import { checkMetadata, checkName } from "../node/attempts.ts"
 
-/** Default timeout of `init`, plus time for the requests and for replication. */
+/** The default timeout of `init`. */
 const START_TIMEOUT_MS = 30_000
+/** The time that is added to the timeout of `init` for the requests between nodes and for replication. */
 const MARGIN_MS = 5000
 
 /**

@@ -40,7 +40,7 @@ const notLiving = (name: string): EnsureOutcome =>
   Exit.fail(new Unavailable({ operation: `register "${name}"`, detail: NOT_LIVING_DETAIL }))
 
 /**
- * Whether the deletion of a process would wait for the caller, which is so if the caller is that process, or is
+ * True if the deletion of a process would wait for the caller, which is so if the caller is that process, or is
  * handling one of its sends.
  */
 const wouldDeletionWaitForCaller = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>

@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import { Method } from "../messaging/requests/table.ts"
 import { AGAIN, again, tryQuickRequest } from "../node/attempts.ts"
 import type { Core } from "../node/core.ts"
-import { nodeOf, replacementMarkerAtEpoch, REPLACING } from "../protocol/rules/ids.ts"
+import { nodeOf, replacementMarkerAtEpoch, REPLACING_MARKER } from "../protocol/rules/ids.ts"
 import { NameTaken } from "../SwormError.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import { later } from "../util/alarms.ts"
@@ -35,7 +35,7 @@ export const endEarlierAdoption = (
     ? nameTaken
     : new NameTaken({ ref: { ...ref, node, epoch } })
   if (mode !== "adopted" || continuity > since) return Effect.fail(currentError)
-  const request = { sworm: ref.sworm, name, registrations: [...registrations, REPLACING] }
+  const request = { sworm: ref.sworm, name, registrations: [...registrations, REPLACING_MARKER] }
   return Effect.as(tryQuickRequest(core, node, Method.unregister, request), AGAIN)
 }
 

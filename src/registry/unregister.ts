@@ -80,9 +80,9 @@ const WAITS_FOR_CALLER =
   "its deletion has to wait until this process has handled a send from it, which can't finish before this handler " +
   "ends. It stays registered. Let it run self.stop, or unregister it in a later turn, such as that of a timer"
 
-const NOT_CONFIRMED =
+const NOT_CONFIRMED_DETAIL =
   "its node or the store has not confirmed the end, so the process may still be running. Retry when both are available"
-const UNKNOWN_OUTCOME = "it has ended, but the answer was lost: nobody knows whether this call ended it"
+const UNKNOWN_OUTCOME_DETAIL = "it has ended, but the answer was lost: nobody knows whether this call ended it"
 const REGISTERED_AGAIN =
   "the process that this node knew has ended, but the name is registered again. Call unregister again to delete the new process, too"
 
@@ -181,7 +181,14 @@ export class Unregistering {
     const limitMs = CHANGE_TIMEOUT_MS + QUICK_REQUEST_TIMEOUT_MS
     // Each request has a timeout of its own.
     return this.#parts.changes.rejectOwnChange(pending.sworm, pending.name, operationOf(pending), true) ??
-      retryingUntilReplicated(this.#core, operationOf(pending), limitMs, attempt, () => true, () => NOT_CONFIRMED)
+      retryingUntilReplicated(
+        this.#core,
+        operationOf(pending),
+        limitMs,
+        attempt,
+        () => true,
+        () => NOT_CONFIRMED_DETAIL
+      )
   }
 
   /**
@@ -200,7 +207,7 @@ export class Unregistering {
   #whyNotDeleted({ mayHaveEnded, name, sworm }: PendingUnregister): string {
     if (this.#parts.ends.lacksHost(sworm)) return `no node that hosts "${sworm}" is available to store the deletion`
     const claim = this.#core.parts.directory.view(sworm, name).claims[0]?.claim
-    return claim?.extras?.hasSends === true && !mayHaveEnded ? HAS_SENDS : NOT_CONFIRMED
+    return claim?.extras?.hasSends === true && !mayHaveEnded ? HAS_SENDS : NOT_CONFIRMED_DETAIL
   }
 
   #attempt(pending: PendingUnregister): Effect.Effect<WritePosition | typeof AGAIN, UnregisterError> {
@@ -224,7 +231,9 @@ export class Unregistering {
     const tombstonePosition = mayHaveEnded ? this.#findTombstone(pending) : undefined
     // With an external store, a tombstone doesn't show that this call has deleted the process. A concurrent call may
     // have done so, and the store doesn't record which.
-    if (tombstonePosition !== undefined && authority !== undefined) return yield* unavailable(pending, UNKNOWN_OUTCOME)
+    if (tombstonePosition !== undefined && authority !== undefined) {
+      return yield* unavailable(pending, UNKNOWN_OUTCOME_DETAIL)
+    }
     if (tombstonePosition !== undefined && !hasLife(pending)) return tombstonePosition
     const { lookups } = this.#parts
     const initialLocation = directory.find(sworm, name) ?? (yield* lookups.locate(sworm, name))
@@ -247,7 +256,7 @@ export class Unregistering {
       // tombstone, so a missing tombstone proves nothing.
       const isOutcomeUnknown = mayHaveEnded && (authority !== undefined || hasLife(pending))
       if (isOutcomeUnknown && directory.failure(sworm, name) === undefined) {
-        return yield* unavailable(pending, UNKNOWN_OUTCOME)
+        return yield* unavailable(pending, UNKNOWN_OUTCOME_DETAIL)
       }
       // The store is checked, since this node's view may be outdated.
       if (authority !== undefined && (yield* authority.registered(sworm, name)) !== undefined) return AGAIN

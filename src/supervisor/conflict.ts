@@ -44,8 +44,9 @@ import { inGroups } from "../util/slices.ts"
 import { ConflictMerger } from "./merging.ts"
 import type { StoreSharing } from "../storage/snapshots/storeSharing.ts"
 
-/** The limits of the backoff between attempts. They are short, because the instance is frozen meanwhile. */
+/** The shortest pause between two attempts to merge a superseded instance's state. */
 const RETRY_MIN_MS = 20
+/** The longest pause between two merge attempts. The pause is short, because the instance is frozen meanwhile. */
 const RETRY_MAX_MS = 200
 
 /** The maximum size of a batch. A larger batch would delay other messages at the receiving node. */

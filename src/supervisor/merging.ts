@@ -39,7 +39,7 @@ export const resolvedConflicts = Metric.counter("sworm_conflicts_settled", {
 const MAX_MERGED = 64
 
 /** The reply that makes the superseded instance send its state again. */
-const RETRY_LATER: MergeReply = { ok: false, version: 0 }
+const RETRY_LATER_REPLY: MergeReply = { ok: false, version: 0 }
 
 /**
  * The instances that have become the winners of conflicts because other nodes could not decode their state, each with
@@ -77,11 +77,11 @@ export class ConflictMerger {
     floors: Floors
   ): Effect.Effect<ReadonlyArray<MergeReply>> {
     const merged = requests.map((request) => {
-      if (request instanceof BadFrame) return RETRY_LATER
+      if (request instanceof BadFrame) return RETRY_LATER_REPLY
       const merging = attempted(() => this.#merge(request, floors))
       if (isDone(merging)) return merging.value
       if (!isOver(merging)) this.#core.parts.fork(merging)
-      return RETRY_LATER
+      return RETRY_LATER_REPLY
     })
     return Exit.succeed(merged)
   }
@@ -102,10 +102,12 @@ export class ConflictMerger {
       const claim = core.names.entry(sworm, name)?.claim
       const process = core.parts.processes.get(sworm, name)
       const id = claimId(theirs.claim.epoch, theirs.section)
-      if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) return Exit.succeed(RETRY_LATER)
+      if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) {
+        return Exit.succeed(RETRY_LATER_REPLY)
+      }
       // A process is not merged into an adopted name. The adopted name gives way as soon as the process's registry
       // entry arrives here.
-      if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(RETRY_LATER)
+      if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(RETRY_LATER_REPLY)
       // The merge waits while the process has yet to run its `init` after a move, because that `init` would replace the
       // merged state.
       const mayFreeze = process === undefined || process.isMovable ||
@@ -114,22 +116,22 @@ export class ConflictMerger {
       // other instance stop.
       const isOtherRegistration = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)
-      if (!mayFreeze || isOtherRegistration) return Exit.succeed(RETRY_LATER)
+      if (!mayFreeze || isOtherRegistration) return Exit.succeed(RETRY_LATER_REPLY)
       if (claim.merged.includes(id)) return this.#commitMerge(process, id)
-      if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(RETRY_LATER)
+      if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(RETRY_LATER_REPLY)
       // If the stored row is the process's source of truth, the sent state is ignored, because the row already has
       // every change that either instance has acknowledged.
       const isCached = process !== undefined && this.#sharing.isCached(process)
       const mergeLastSnapshot = (withState && !isCached) || process === undefined
         ? undefined
         : this.#mergeLastSnapshot(process, theirs)
-      if (mergeLastSnapshot !== undefined) return Effect.as(mergeLastSnapshot, RETRY_LATER)
+      if (mergeLastSnapshot !== undefined) return Effect.as(mergeLastSnapshot, RETRY_LATER_REPLY)
       const undecodable = withState && process !== undefined && !isCached
         ? this.#whyUndecodable(process, claim, theirs, state)
         : undefined
       const hasOutrankedSender = process !== undefined &&
         this.#outrankedNodes.get(process)?.has(theirs.section) === true
-      if (undecodable !== undefined && !hasOutrankedSender) return Exit.succeed({ ...RETRY_LATER, undecodable })
+      if (undecodable !== undefined && !hasOutrankedSender) return Exit.succeed({ ...RETRY_LATER_REPLY, undecodable })
       if (undecodable !== undefined) {
         const detail = `this instance continues without the state from "${
           nodeOf(theirs.section)
@@ -141,7 +143,7 @@ export class ConflictMerger {
         // it froze.
         const claim = core.names.entry(sworm, name)?.claim
         if (claim === undefined || (process !== undefined && !process.lifecycle.isStopped)) {
-          return Exit.succeed(RETRY_LATER)
+          return Exit.succeed(RETRY_LATER_REPLY)
         }
         const hasImage = process !== undefined && (withState || !process.type.hasState)
         const merged = hasImage && !isCached && !isAlreadyMerged(process, claim, theirs.section, snapshot)
@@ -186,7 +188,7 @@ export class ConflictMerger {
         return this.#commitMerge(process, id)
       })
     }
-    return core.operations.run(sworm, name, merge) ?? Exit.succeed(RETRY_LATER)
+    return core.operations.run(sworm, name, merge) ?? Exit.succeed(RETRY_LATER_REPLY)
   }
 
   /**
@@ -239,7 +241,7 @@ export class ConflictMerger {
     return Effect.flatMapEager(
       process?.snapshots?.commit ?? Exit.succeed(STORED),
       (commitOutcome) =>
-        Exit.succeed(commitOutcome === STORED ? confirmation(replica.version(replica.own)) : RETRY_LATER)
+        Exit.succeed(commitOutcome === STORED ? confirmation(replica.version(replica.own)) : RETRY_LATER_REPLY)
     )
   }
 

@@ -167,7 +167,7 @@ export class OutdatedInstances {
   }
 
   /**
-   * Whether the name store has recorded another instance of the process, or its deletion, so that any changes of this
+   * True if the name store has recorded another instance of the process, or its deletion, so that any changes of this
    * instance would be lost.
    */
   has(process: LocalProcess): boolean {

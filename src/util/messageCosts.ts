@@ -9,7 +9,7 @@ interface Cost {
 }
 
 /** Each call of `estimate` multiplies the older measurements by this factor, so that recent messages count more. */
-const DECAY = 7 / 8
+const DECAY_FACTOR = 7 / 8
 /** The most kinds of messages whose costs are measured. The number is limited because other nodes choose the kinds. */
 const MAX_KINDS = 256
 
@@ -36,8 +36,8 @@ export class MessageCosts {
   estimate(): void {
     let [ms, count] = [0, 0]
     for (const cost of this.#costByKind.values()) {
-      ms += cost.ms *= DECAY
-      count += cost.count *= DECAY
+      ms += cost.ms *= DECAY_FACTOR
+      count += cost.count *= DECAY_FACTOR
     }
     this.#meanMs = count === 0 ? 0 : ms / count
   }

@@ -30,10 +30,11 @@ const MIN_QUICK_EXECUTIONS = 256
 /** While all of the program's code is quick, only one in this many executions is timed. */
 const SAMPLE_EVERY = 64
 /**
- * A time slice begins only after slow code has taken this long, or after `SIGNIFICANT_RUNS` executions, because ending
- * a slice costs a task of the event loop.
+ * A time slice begins once slow code has taken this long. It doesn't begin at once, because ending a slice costs a task
+ * of the event loop.
  */
 const SIGNIFICANT_MS = 1
+/** A time slice also begins after this many timed executions, however short they were. */
 const SIGNIFICANT_RUNS = 8
 /**
  * The most processor time that may be reserved for suspended handlers that have yet to resume. Beyond this limit, new
@@ -44,7 +45,7 @@ const MAX_RESERVED_MS = 250
  * The weight of a new measurement in the moving average of the processor time that a message's handler takes after it
  * resumes.
  */
-const SMOOTHING = 1 / 8
+const SMOOTHING_WEIGHT = 1 / 8
 
 /** The result of `begin` for code that isn't measured. */
 export const UNMEASURED = -1
@@ -106,7 +107,7 @@ export class Pacer {
   }
 
   /**
-   * Whether slow code has used up the current time slice, or suspended handlers have reserved too much processor time.
+   * True if slow code has used up the current time slice, or suspended handlers have reserved too much processor time.
    */
   get isBusy(): boolean {
     return this.#slowMs >= SLICE_MS || this.#isOverReserved
@@ -183,10 +184,10 @@ export class Pacer {
     }
     // The first handler in an iteration of the event loop can't be timed, so its message's estimate decays instead,
     // until handlers follow each other closely again.
-    if (sinceMs === undefined) cost.meanMs *= 1 - SMOOTHING / 4
+    if (sinceMs === undefined) cost.meanMs *= 1 - SMOOTHING_WEIGHT / 4
     else if (cost.meanMs < Math.min(tookMs, cost.lastMs)) cost.meanMs = Math.min(tookMs, cost.lastMs)
     // The measurement is capped before it enters the average, because a single outlier may be a stall of the machine.
-    else cost.meanMs += (Math.min(tookMs, 2 * Math.max(cost.lastMs, cost.meanMs)) - cost.meanMs) * SMOOTHING
+    else cost.meanMs += (Math.min(tookMs, 2 * Math.max(cost.lastMs, cost.meanMs)) - cost.meanMs) * SMOOTHING_WEIGHT
     if (sinceMs !== undefined) cost.lastMs = tookMs
     if (cost.meanMs < MAX_QUICK_MS && sinceMs !== undefined) this.#resumeCosts.delete(message)
   }

@@ -15,7 +15,7 @@ export class SeenTokens<Token> {
   }
 
   /**
-   * Whether the process has never used the key in the fenced store, or has last seen the key with a fencing token that
+   * True if the process has never used the key in the fenced store, or has last seen the key with a fencing token that
    * passes `test`.
    */
   isCurrent(key: string, test: (token: Token) => boolean): boolean {

@@ -193,7 +193,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     rule: "rule 1",
     edits: edit(
       "src/supervisor/merging.ts",
-      "      if (mergeLastSnapshot !== undefined) return Effect.as(mergeLastSnapshot, RETRY_LATER)\n",
+      "      if (mergeLastSnapshot !== undefined) return Effect.as(mergeLastSnapshot, RETRY_LATER_REPLY)\n",
       ""
     ),
     test: [reported, "has its last snapshot merged"]

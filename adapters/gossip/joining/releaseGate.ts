@@ -8,7 +8,7 @@ import { olderReleaseReason } from "../../../src/protocol/rules/versions.ts"
 import type { Transport } from "../../../src/Transport.ts"
 
 export interface ReleaseGate {
-  /** Whether this node may join through the peer, or the peer through this node. */
+  /** True if this node may join through the peer, or the peer through this node. */
   readonly mayJoin: (peer: string) => boolean
   /**
    * Explains that a node of an older release prevents this node from joining, or returns `undefined` if no such node

@@ -8,11 +8,12 @@ import { Redials } from "../swim/redials.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 import type { ResolvedGossipOptions } from "../Options.ts"
 
-/**
- * The limits on concurrent dials. Dead members that a peer reports as alive have their own limit, so that they don't
- * queue behind the unreachable members.
- */
+/** The maximum number of concurrent dials to unreachable members. */
 const MAX_DIALS_TO_UNREACHABLE = 32
+/**
+ * The maximum number of concurrent dials to dead members that a peer reports as alive. These dials have their own
+ * limit, so that they don't queue behind the dials to unreachable members.
+ */
 const MAX_DIALS_TO_REACHABLE = 16
 
 export interface Redialing {

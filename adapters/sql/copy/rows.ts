@@ -7,11 +7,9 @@ import type { SnapshotStoreError } from "../../../src/SwormError.ts"
 import { BYTES, type Database, type Statement } from "../database.ts"
 import type { Tables } from "../tables.ts"
 
-/**
- * `ROWS_MAX` and `BYTES_MAX` limit a batch of copied rows. A single row that exceeds the byte limit forms a batch of
- * its own.
- */
+/** The maximum number of rows that are copied in one batch. */
 const ROWS_MAX = 2000
+/** The maximum size of a batch of copied rows. A single row that exceeds this size forms a batch of its own. */
 const BYTES_MAX = 4 * 1024 * 1024
 
 export type ColumnKind = "bytes" | "integer" | "json"

@@ -180,7 +180,7 @@ export class Eviction {
     }
   })
 
-  /** Whether nothing listens at a member's address, or a later boot of the member listens there. */
+  /** True if nothing listens at a member's address, or a later boot of the member listens there. */
   #isGoneFromAddress(section: SectionId): Effect.Effect<boolean> {
     const { mirror, transport } = this.#parts
     const address = mirror.members.get(section)?.address ?? ""

@@ -11,7 +11,7 @@ import { Effect } from "effect"
  * The fraction of a lease that is held in reserve, since clocks run at slightly different rates, and stopping takes a
  * moment.
  */
-const MARGIN = 0.2
+const MARGIN_FRACTION = 0.2
 
 /** Tracks whether this node's lease is still valid, by the node's own monotonic and wall clocks. */
 export class LeaseClock {
@@ -36,7 +36,7 @@ export class LeaseClock {
   }
 
   renewed(requestedAt: { readonly steadyMs: number; readonly wallMs: number }, ttlSeconds: number): void {
-    const validMs = ttlSeconds * 1000 * (1 - MARGIN)
+    const validMs = ttlSeconds * 1000 * (1 - MARGIN_FRACTION)
     if (this.#hasBegun) this.renewals++
     this.#validUntil = { steadyMs: requestedAt.steadyMs + validMs, wallMs: requestedAt.wallMs + validMs }
   }

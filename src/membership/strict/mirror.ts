@@ -54,7 +54,7 @@ interface SectionChanges {
 }
 
 /** The number of hash buckets in which the deletions of names are tracked. */
-const FREED_BUCKETS = 1024
+const DELETION_BUCKET_COUNT = 1024
 
 /** This node's local copy of the store, which a watch keeps up to date. */
 export class Mirror {
@@ -79,7 +79,7 @@ export class Mirror {
    * For each hash bucket of names, the last revision at which a name of that bucket may have been deleted from the
    * store.
    */
-  readonly #freedRevisions = new Float64Array(FREED_BUCKETS)
+  readonly #freedRevisions = new Float64Array(DELETION_BUCKET_COUNT)
   readonly #waiters = new Waiters()
 
   constructor(layout: Layout, replica: Replica, hooks: MirrorHooks) {
@@ -129,7 +129,7 @@ export class Mirror {
    * applied.
    */
   mayBeFreedAfter(name: string, revision: number): boolean {
-    return this.#freedRevisions[hash32(name) % FREED_BUCKETS]! > revision
+    return this.#freedRevisions[hash32(name) % DELETION_BUCKET_COUNT]! > revision
   }
 
   /**
@@ -224,7 +224,7 @@ export class Mirror {
         return this.#hooks.onPresence?.(parsedKey.section, removed)
       }
       case "Name":
-        this.#freedRevisions[hash32(parsedKey.name) % FREED_BUCKETS] = revision
+        this.#freedRevisions[hash32(parsedKey.name) % DELETION_BUCKET_COUNT] = revision
         return this.updateName(parsedKey.name, undefined, revision)
       case "Entry":
         return void changesOf(changes, parsedKey.section).erased.push(parsedKey.key)

@@ -12,7 +12,7 @@ const MAX_TIMEOUT_MULTIPLE = 6
  * The timeout is counted in this many intervals. If this node stalls, only one interval passes, so the node can handle
  * the responses that have arrived in the meantime before it gives up.
  */
-const INTERVALS = 10
+const INTERVALS_PER_TIMEOUT = 10
 
 export interface ProgressTimeout<E> {
   readonly deadlines: Alarms
@@ -33,11 +33,11 @@ const watchProgress = <E>(
     intervals++
     silentIntervals = responseCount() > previousCount ? 0 : silentIntervals + 1
     previousCount = responseCount()
-    if (silentIntervals === INTERVALS || intervals === MAX_TIMEOUT_MULTIPLE * INTERVALS) {
-      giveUp(Effect.fail(orElse(intervals * limitMs / INTERVALS)))
-    } else alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
+    if (silentIntervals === INTERVALS_PER_TIMEOUT || intervals === MAX_TIMEOUT_MULTIPLE * INTERVALS_PER_TIMEOUT) {
+      giveUp(Effect.fail(orElse(intervals * limitMs / INTERVALS_PER_TIMEOUT)))
+    } else alarm = deadlines.in(limitMs / INTERVALS_PER_TIMEOUT, checkProgress)
   }
-  let alarm = deadlines.in(limitMs / INTERVALS, checkProgress)
+  let alarm = deadlines.in(limitMs / INTERVALS_PER_TIMEOUT, checkProgress)
   return () => deadlines.cancel(alarm)
 }
 

@@ -3,14 +3,14 @@
 /** Converts one result. `memberName` names the method or the message, and `args` are its arguments. */
 export type ConvertResult = (result: unknown, memberName: string, args: ReadonlyArray<unknown>) => unknown
 
-const RETURNS_CLIENT = ["client", "ensure"]
+const METHODS_RETURNING_CLIENT = ["client", "ensure"]
 
 /** Returns a client whose results are converted. `convertValue` converts the members that are not functions. */
 export const mapClient = (
   client: object,
   convert: ConvertResult,
   convertValue: ConvertResult,
-  nestedClients = RETURNS_CLIENT
+  nestedClients = METHODS_RETURNING_CLIENT
 ): object =>
   Object.fromEntries(
     Object.entries(client).map(([memberName, member]) => [

@@ -24,8 +24,11 @@ import { decodeResponse, encodingError } from "./responses.ts"
 
 /** The maximum number of chunks that are in flight or waiting for the reader. */
 const WINDOW = 16
+/** The size up to which the elements of a stream are collected in one chunk. */
 const CHUNK_BYTES = 32 * 1024
+/** How long the sender waits for a chunk to be acknowledged before it sends the chunk again. */
 const RESEND_MS = 500
+/** How long the reader of a stream waits for a frame before it probes the sender. */
 const READER_PROBE_MS = 3000
 /**
  * After this long without an acknowledgement, the sending node checks that the stream still has a reader, because a
@@ -35,7 +38,7 @@ const HOLDER_PROBE_MS = 15_000
 /** After this much silence from the caller, the stream is cancelled. */
 const SILENCE_TIMEOUT_MS = 60_000
 /** Space in a frame for everything besides the elements. */
-const FRAME_HEADER = 256
+const FRAME_HEADER_BYTES = 256
 
 type Send = (to: SectionId, frame: ReadonlyArray<unknown>) => void
 
@@ -144,7 +147,7 @@ export class OutboundStreams {
    * three bytes for each code unit, so smaller values need not be measured exactly.
    */
   #whyTooLarge(part: FramedPart, value: unknown, size: number): string | undefined {
-    const bytes = size * 3 < this.#frameBytes ? 0 : msgpack.encode(value).byteLength + FRAME_HEADER
+    const bytes = size * 3 < this.#frameBytes ? 0 : msgpack.encode(value).byteLength + FRAME_HEADER_BYTES
     return bytes < this.#frameBytes ? undefined : exceedsFrame(part, bytes, this.#frameBytes)
   }
 

@@ -10,7 +10,7 @@ import type { SectionId } from "../../protocol/rules/ids.ts"
 /** Calls `settle` once, with whether the process's current state has been written to the snapshot store. */
 export type OnceStored = (settle: (isStored: boolean) => void) => void
 
-const OUTCOME_UNKNOWN = [CALL_ERROR, [
+const OUTCOME_UNKNOWN_RESPONSE = [CALL_ERROR, [
   "OutcomeUnknown",
   "its process restarted, and could not confirm that its changes are stored"
 ]]
@@ -40,7 +40,7 @@ export class UnstoredResponses {
         const isAwaited = this.#heldCalls.get(key) === true
         this.#heldCalls.delete(key)
         if (isAwaited || !isStored) {
-          this.#releaseResponse(isStored ? call : { ...call, reply: OUTCOME_UNKNOWN }, isAwaited)
+          this.#releaseResponse(isStored ? call : { ...call, reply: OUTCOME_UNKNOWN_RESPONSE }, isAwaited)
         }
       }
     })

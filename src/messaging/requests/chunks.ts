@@ -30,18 +30,21 @@ type ChunkFrame = ValueOf<typeof chunkFrame>
  * each other.
  */
 const MAX_WINDOW = 4
-/** A chunk counts as queued if its round trip exceeds `QUEUEING_FACTOR * fastest + QUEUEING_MS`. */
+/**
+ * A chunk counts as delayed by a queue if its round trip exceeds this multiple of the fastest round trip, plus
+ * `QUEUEING_MS`.
+ */
 const QUEUEING_FACTOR = 1.5
+/** The jitter that a round trip may have before its chunk counts as delayed by a queue. */
 const QUEUEING_MS = 30
 /** Resend interval of an unacknowledged chunk, doubled with each attempt. */
 const RESEND_MS = 300
 const MAX_DOUBLINGS = 4
 /** The minimum size of a chunk, which limits how many chunks a sender can announce for a message. */
 export const MIN_CHUNK_BYTES = 256
-/**
- * The limits for each sender on incomplete messages, and on complete messages that are remembered to detect duplicates.
- */
+/** The maximum number of incomplete messages from one sender. */
 const MAX_PARTIAL_MESSAGES = 64
+/** The number of complete messages from one sender that are remembered to detect duplicates. */
 const MAX_COMPLETE_MESSAGES = 256
 /** Maximum time for which an incomplete message is kept, whatever deadline its sender gives. */
 const MAX_BUFFERED_MS = 10 * 60_000

@@ -59,7 +59,7 @@ export class Peers {
     )
   }
 
-  /** Whether a node has an ability, or `undefined` until that node has announced its abilities. */
+  /** Returns whether a node has an ability. The result is `undefined` until that node has announced its abilities. */
   can(node: string, ability: Ability): boolean | undefined {
     const section = this.#sectionOf(node)
     return section === undefined ? undefined : this.bootHasAbility(section, ability)

@@ -43,7 +43,7 @@ const EMPTY_VIEW: NameView = {
 /** The callbacks through which the directory notifies and queries the higher layers. */
 export interface DirectoryListener {
   /**
-   * Whether a name must not be moved to compact cold storage, because an operation on the name is in progress, or its
+   * True if a name must not be moved to compact cold storage, because an operation on the name is in progress, or its
    * process is in a transitional status.
    */
   readonly isInUse: (slot: Slot) => boolean

@@ -79,10 +79,11 @@ export const decodeImage = (
 // ---- the attachments
 
 /**
- * The ids of the list entries that hold the timers (the agenda) and the sends (the ledger). These ids can't clash with
- * the id of a remembered response, which contains a line break.
+ * The id of the list entry that holds a process's timers. The id can't clash with the id of a remembered response,
+ * which contains a line break.
  */
 const AGENDA_ID = "agenda"
+/** The id of the list entry that holds a process's sends. Unlike the id of a response, it has no line break. */
 const LEDGER_ID = "sends"
 
 const encodedParts = new WeakMap<object, Uint8Array>()

@@ -148,11 +148,11 @@ export const withoutLapsedCalls = (table: unknown, ageMs: number): unknown => {
 const encodeCallsForMove = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
   calls.filter((call) => !isStream(call)).map((call) => encodeMovedCall(call, nowMs))
 
-const LOST_STREAM = [CALL_ERROR, ["OutcomeUnknown", "the stream's node was lost"]]
+const LOST_STREAM_RESPONSE = [CALL_ERROR, ["OutcomeUnknown", "the stream's node was lost"]]
 
 /** Encodes responses for an instance that starts after this node is lost, for which open streams have failed. */
 const encodeCallsForSnapshot = (calls: ReadonlyArray<MovedCall>, nowMs: number): ReadonlyArray<unknown> =>
-  calls.map((call) => encodeMovedCall(isStream(call) ? { ...call, reply: LOST_STREAM } : call, nowMs))
+  calls.map((call) => encodeMovedCall(isStream(call) ? { ...call, reply: LOST_STREAM_RESPONSE } : call, nowMs))
 
 const isStream = ({ reply }: MovedCall): boolean => (reply as readonly [number])[0] === STREAM
 

@@ -14,11 +14,11 @@ const MAX_SLACK = 0.25
 /** Larger states are written to a buffer of their own, which saves a copy. */
 const MIN_OWN_BUFFER_BYTES = 64 * 1024
 
-/**
- * The MessagePack headers of an array of two items, an array of three items, and a byte string with a 32-bit length.
- */
+/** The MessagePack header of an array of two items. */
 const ARRAY_OF_TWO = 0x92
+/** The MessagePack header of an array of three items. */
 const ARRAY_OF_THREE = 0x93
+/** The MessagePack encoding of an empty byte string with a 32-bit length. */
 const EMPTY_BYTES = Uint8Array.of(0xc6, 0, 0, 0, 0)
 const BYTES_HEADER_LENGTH = 5
 

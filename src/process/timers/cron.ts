@@ -30,8 +30,8 @@ export const decodeSchedule = (schedule: string): Cron.Cron => {
 export const nextInSchedule = (schedule: string, afterMs: number): number => {
   try {
     const { zone, ...fields } = JSON.parse(schedule)
-    // As in cron(8), a schedule that matches every hour keeps its period when the clocks go back. An empty field
-    // matches all values.
+    // As in cron(8), a schedule that matches every hour keeps its period when the clocks go back, so it fires in both
+    // occurrences of the repeated hour. A schedule matches every hour if it lists all 24 hours, or none.
     const onDstOverlap = fields.hours.length % 24 === 0 && fields.onDstOverlap !== "later"
       ? "both"
       : fields.onDstOverlap

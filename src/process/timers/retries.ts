@@ -16,10 +16,9 @@ export const FIRST_RETRY_MS = 1000
 /** After the fast retries, the delay between the attempts of a one-off timer doubles from a minute to a day. */
 const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
-/**
- * The range of the retry delay for a timer whose turn has to wait, for example for the store or for room in the outbox.
- */
+/** The first retry delay for a timer whose turn has to wait, for example for the store or for room in the outbox. */
 const MIN_PAUSE_MS = 100
+/** The longest retry delay for a timer whose turn has to wait. */
 const MAX_PAUSE_MS = 10_000
 
 interface TimerAttempts {

@@ -28,7 +28,7 @@ const isTypedFailure = (exit: Exit.Exit<unknown, unknown> | undefined): exit is 
   exit?._tag === "Failure" && !Cause.hasDies(exit.cause) && Cause.hasFails(exit.cause)
 
 /**
- * Whether a turn was rolled back for a reason that waiting won't fix: the turn has exceeded a limit, or was
+ * True if a turn was rolled back for a reason that waiting won't fix: the turn has exceeded a limit, or was
  * interrupted.
  */
 const isCausedByTurn = (exit: Exit.Failure<unknown, unknown>): boolean => {

@@ -18,7 +18,7 @@
  * | a name was released to a node without an instance | that node: `Decline`                                         |
  * | another claim has replaced a released one         | `Erase`                                                      |
  */
-import { ADOPTION_ENDED, claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
+import { ADOPTION_ENDED_MARKER, claimId, epochOfClaim, type SectionId, sectionOfClaim } from "./ids.ts"
 import {
   type Claim,
   endedByOrigin,
@@ -33,7 +33,7 @@ import {
 /** What this node knows about itself and its members, which `decide` needs besides the registry entries of the name. */
 export interface LocalState {
   readonly self: SectionId
-  /** Whether the node with this section id is dead, has left, or has started again under a later boot. */
+  /** True if the node with this section id is dead, has left, or has started again under a later boot. */
   readonly isGone: (section: SectionId) => boolean
   /** Whether this node is synced and placement selects it, so that it may start the process if no other node does. */
   readonly isHome: () => boolean
@@ -199,12 +199,13 @@ const decideForEndedRegistration = (view: NameView, ownClaim: Claim, local: Loca
  */
 const hasLapsedByFailure = ({ endReason, tombed }: NameView, ownClaim: Claim): boolean => {
   if (endReason === "GivenUp" || endReason === "Crashed") return true
-  const isRequestedEnd = endReason === "Ended" || (endReason === "Unregistered" && !tombed.includes(ADOPTION_ENDED))
+  const isRequestedEnd = endReason === "Ended" ||
+    (endReason === "Unregistered" && !tombed.includes(ADOPTION_ENDED_MARKER))
   return !isRequestedEnd && ownClaim.extras?.leaseMs === undefined
 }
 
 /**
- * Whether a supervised process has the same name as an adopted process. The two must not be merged, or the supervised
+ * True if a supervised process has the same name as an adopted process. The two must not be merged, or the supervised
  * process would be deleted when the adopter's scope closes.
  */
 const conflictsWithProcess = ({ claims }: NameView, adopted: Claim): boolean =>

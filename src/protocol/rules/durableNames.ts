@@ -120,7 +120,7 @@ export const recordProvesEnded = (
  * Returns all registrations in a name's record, current and ended, with the record's epoch. The result describes a
  * deletion that covers them all.
  */
-export const endOf = (
+export const deletionOf = (
   record: DurableName
 ): { readonly registrations: ReadonlyArray<RegistrationId>; readonly epoch: number } => ({
   registrations: [...endedRegistrationsOfRecord(record), ...record.claim?.registrations ?? []],

@@ -57,20 +57,20 @@ export const lapsedIn = (lapse: string): RegistrationId => lapse.slice(LAPSED_PR
  * A marker that is listed among the registration ids in a request to unregister an adopted process. The marker means
  * that another `adopt` is about to take the name.
  */
-export const REPLACING = ">"
+export const REPLACING_MARKER = ">"
 
 /**
- * Returns the form that the marker `REPLACING` takes in a tombstone with this epoch. Earlier releases treat the string
+ * Returns the form that `REPLACING_MARKER` takes in a tombstone with this epoch. Earlier releases treat the string
  * as an unknown registration id.
  */
-export const replacementMarkerAtEpoch = (epoch: number): string => `${REPLACING}${epoch}`
+export const replacementMarkerAtEpoch = (epoch: number): string => `${REPLACING_MARKER}${epoch}`
 
 /**
  * A marker that is listed among the registration ids in a tombstone. The marker means that the tombstone's reason
  * `Unregistered` applies only to an adopted process, so earlier registrations that had ended for only one instance
  * (lapsed) may still continue.
  */
-export const ADOPTION_ENDED = "="
+export const ADOPTION_ENDED_MARKER = "="
 
 const CONTINUATION_DELIMITER = "^"
 

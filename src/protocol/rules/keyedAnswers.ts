@@ -30,11 +30,9 @@ export const REMEMBER_MS = 10 * 60_000
  */
 export const MAX_ANSWERS = 10_000
 
-/**
- * Older responses are joined into immutable blocks. A new block has at least `MIN_BLOCK_BYTES`, and at least
- * `BLOCK_SHARE` of the total size of the earlier blocks.
- */
+/** Older responses are joined into immutable blocks, and a new block has at least this size. */
 const MIN_BLOCK_BYTES = 8 * 1024
+/** A new block of responses has at least this fraction of the total size of the earlier blocks. */
 const BLOCK_SHARE = 1 / 32
 /**
  * Blocks of expired responses are dropped only once they make up this fraction of all blocks, because the next snapshot

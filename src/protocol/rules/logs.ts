@@ -14,7 +14,7 @@ import { untagVersion } from "../wire/versionTag.ts"
  */
 const PART_LENGTH = 8 * 1024
 /** Each entry counts this much in addition to its length, so that empty entries fill a part, too. */
-const ENTRY_OVERHEAD = 8
+const ENTRY_OVERHEAD_BYTES = 8
 
 /** Identifies the parts (batches of entries) that a log has in the store: the log's id, and the number of parts. */
 export interface PartsOfLog {
@@ -43,7 +43,7 @@ export const fullParts = ({ tail }: LogValue): ReadonlyArray<ReadonlyArray<strin
   const parts: Array<ReadonlyArray<string>> = []
   let [from, length] = [0, 0]
   for (const [at, entry] of tail.entries()) {
-    length += entry.length + ENTRY_OVERHEAD
+    length += entry.length + ENTRY_OVERHEAD_BYTES
     if (length < PART_LENGTH) continue
     parts.push(tail.slice(from, at + 1))
     from = at + 1

@@ -22,10 +22,13 @@ const MIN_TRIAL_MS = 5000
  * of a trial is therefore short for the first failovers, and doubles with each later failover.
  */
 const SHORT_TRIAL_MS = 15_000
+/** The number of failovers after which the time limit for observing a suspected process begins to double. */
 const SHORT_TRIALS = 5
+/** The longest time for which a suspected process runs under observation. */
 const MAX_TRIAL_MS = 10 * 60_000
 const EARLY_RETRY_MS = 5000
 const FIRST_PAUSE_MS = 5 * 60_000
+/** The longest time for which a suspected process stays in quarantine before it is tried again. */
 const MAX_PAUSE_MS = 24 * 60 * 60_000
 
 /**

@@ -17,7 +17,7 @@ export const SUPPORTED_VERSIONS: Versions = { oldest: 1, newest: 4 }
  * The protocol version of the previous release. Older nodes may still connect, so that `node/olderNodes.ts` can reject
  * them.
  */
-export const OLDEST_COMPATIBLE = 3
+export const OLDEST_COMPATIBLE_VERSION = 3
 
 const LAST_RELEASE = "0.3.0"
 

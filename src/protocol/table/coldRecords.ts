@@ -11,13 +11,13 @@
  */
 import { FIRST_PLACE } from "./placeIndex.ts"
 
-/**
- * The offsets of the header's fields within an encoded registry entry. Numbers, args, metadata and groups follow the
- * name.
- */
+/** The offset of the total length within an encoded registry entry. */
 export const LENGTH_AT = 1
+/** The offset of the shape's number within an encoded registry entry. */
 export const SHAPE_AT = 3
+/** The offset of the name's length within an encoded registry entry. */
 export const NAME_LENGTH_AT = 5
+/** The offset of the name within an encoded registry entry. Numbers, args, metadata and groups follow the name. */
 export const NAME_AT = 7
 
 /**
@@ -27,6 +27,7 @@ export const NAME_AT = 7
 export const REMOVED = 1
 /** This flag means that metadata and groups follow the args. */
 export const HAS_METADATA = 2
+/** Shifting an entry's first byte right by this many bits gives the number of padding bytes at its end. */
 export const PADDING_SHIFT = 6
 
 /** A chunk of memory to which encoded registry entries are appended. */

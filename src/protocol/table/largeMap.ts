@@ -7,11 +7,11 @@
 import { type HasName, NameMap } from "./nameMap.ts"
 
 const PART_COUNT = 256
-/**
- * Copying to the parts begins at `SPLIT_THRESHOLD` entries, and each insertion copies `COPIES_PER_INSERT` more. Copying
- * thus ends before 2^16 entries, where a `Map` would grow.
- */
+/** The number of entries at which the map begins to copy its entries to several smaller maps. */
 const SPLIT_THRESHOLD = 3 * 2 ** 14
+/**
+ * The number of entries that each insertion copies. Copying thus ends before 2^16 entries, where a `Map` would grow.
+ */
 const COPIES_PER_INSERT = 8
 
 /** A map of values by their `name` that grows to millions of entries without long pauses. */

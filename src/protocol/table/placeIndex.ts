@@ -4,11 +4,9 @@
  * (Sheehy and Smith, 2010).
  */
 
-/**
- * Two values that are never addresses of records: `EMPTY` marks an unused slot of the hash table, and `REMOVED` a slot
- * whose record was removed.
- */
+/** Marks an unused slot of the hash table. No record has this address. */
 export const EMPTY = 0
+/** Marks a slot of the hash table whose record was removed. No record has this address. */
 const REMOVED = 1
 /** The lowest address (place) that a record can have, since lower values mark unused slots. */
 export const FIRST_PLACE = 2

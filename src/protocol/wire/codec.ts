@@ -3,16 +3,17 @@ import { MessagePacker } from "./packing.ts"
 import { allocate } from "./slabs.ts"
 import { MessageUnpacker } from "./unpacking.ts"
 
-/** Header of MessagePack's "array 32": a type byte, and the length in big-endian order. */
+/** The type byte of MessagePack's "array 32". */
 const ARRAY = 0xdd
-const ARRAY_HEADER = 5
+/** The size of the header of an "array 32": the type byte, and four bytes for the length in big-endian order. */
+const ARRAY_HEADER_BYTES = 5
 
 /** Joins encoded values to one encoded array. */
 const join = (values: ReadonlyArray<Uint8Array>): Uint8Array => {
-  const joined = allocate(values.reduce((sum, { byteLength }) => sum + byteLength, ARRAY_HEADER))
+  const joined = allocate(values.reduce((sum, { byteLength }) => sum + byteLength, ARRAY_HEADER_BYTES))
   joined[0] = ARRAY
-  for (let at = 1; at < ARRAY_HEADER; at++) joined[at] = values.length >>> 8 * (ARRAY_HEADER - 1 - at)
-  let at = ARRAY_HEADER
+  for (let at = 1; at < ARRAY_HEADER_BYTES; at++) joined[at] = values.length >>> 8 * (ARRAY_HEADER_BYTES - 1 - at)
+  let at = ARRAY_HEADER_BYTES
   for (const value of values) {
     joined.set(value, at)
     at += value.byteLength

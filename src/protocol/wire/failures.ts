@@ -7,11 +7,9 @@ import { asLine } from "./text.ts"
 const MAX_TEXT = 2000
 const MAX_STRING = 500
 const MAX_DEPTH = 4
-/**
- * `MAX_ITEMS` limits each array or object, and `MAX_VALUES` the whole failure, which may refer to half of the program's
- * heap.
- */
+/** The maximum number of items that are encoded from each array or object in a failure. */
 const MAX_ITEMS = 20
+/** The maximum number of values that are encoded from a failure, which may refer to half of the program's heap. */
 const MAX_VALUES = 200
 
 export const textOf = (failure: unknown): string => {

@@ -15,7 +15,7 @@ export const firstBytes = (text: string, maxBytes: number): string => {
 
 /** Characters that begin a new line, move a terminal's cursor, or change the direction of text. */
 const CONTROLS = /[\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu
-const MAX_LINE = 4000
+const MAX_LINE_LENGTH = 4000
 /**
  * Matches the path in a schema error's message, which Effect puts on a line of its own. A line break after the path
  * begins the next schema issue.
@@ -24,7 +24,9 @@ const SCHEMA_PATH = /\n +at (\[.*)(\n?)/g
 
 /** Formats a string as one log line: control characters are escaped, and a very long string is truncated. */
 export const asLine = (text: string): string => {
-  const truncated = text.length <= MAX_LINE ? text : `${text.slice(0, MAX_LINE)}… (${text.length} characters)`
+  const truncated = text.length <= MAX_LINE_LENGTH
+    ? text
+    : `${text.slice(0, MAX_LINE_LENGTH)}… (${text.length} characters)`
   const joined = truncated.replace(
     SCHEMA_PATH,
     (_, path: string, next: string) => ` at ${path}${next === "" ? "" : "; "}`

@@ -26,9 +26,13 @@ import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 
 /** Limits concurrent erasures when many processes are deleted together. */
 const CONCURRENCY = 16
+/** The delay before a failed erasure is first retried. The delay doubles with each failure. */
 const RETRY_MIN_MS = 1000
+/** The longest delay before a failed erasure is retried. */
 const RETRY_MAX_MS = 30_000
+/** How long a failing erasure is retried. */
 const GIVE_UP_MS = 60 * 60_000
+/** How long a node that shuts down waits for a last attempt at its pending erasures. */
 const SHUTDOWN_TIMEOUT_MS = 2000
 /** The maximum number of erasures that wait for a retry. */
 const MAX_PENDING_RETRIES = 100_000

@@ -22,8 +22,9 @@ import { isClusterWhole } from "../snapshots/formerHolders.ts"
 
 export const AUDIT_MS = 30_000
 const ROUNDS_PER_FULL_AUDIT = 12
-/** The page size and the pause after each page limit the audit to 10,000 names per second. */
+/** The number of names that the audit checks at a time. */
 const PAGE_SIZE = 500
+/** The pause after each page of names, which limits the audit to 10,000 names per second. */
 const PAUSE_MS = 50
 
 /** Audits the processes of a sworm as long as this node hosts it. */

@@ -1,8 +1,9 @@
 /**
- * Makes cron jobs follow a deploy. A job sets its schedule in `init`, but a new node may have woken it on an old node,
- * where it then falls asleep with the old schedule. Nodes don't know the version of their program. So whenever a host
- * leaves, each node wakes the jobs that its program has requested. After the last old host has left, the jobs can only
- * start on new hosts.
+ * Gives cron jobs their current schedule after a rolling deploy. A job sets its schedule in `init`, so the schedule
+ * comes from the program version of the node on which the job starts. During a deploy, a job may start on a node with
+ * the previous version, and then fall asleep with the previous schedule. Nodes don't know the version of their program,
+ * so they can't detect this. Instead, whenever a host leaves, each node wakes the jobs that its program has requested.
+ * Once the last host with the previous version has left, these jobs run `init` of the deployed version.
  */
 import { Effect } from "effect"
 import type { Core } from "../../node/core.ts"

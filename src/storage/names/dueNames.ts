@@ -8,7 +8,7 @@
  * that fails. Until then the name is pending, and is retried independently of the cursor.
  */
 import { Effect } from "effect"
-import { END_RETENTION_MS, endOf } from "../../protocol/rules/durableNames.ts"
+import { deletionOf, END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import type { WakeOutcome } from "../../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -220,7 +220,7 @@ export class DueNames {
             ? undefined
             : this.#durable.access.decode(stored)
           if (typeof record !== "object" || record.claim !== undefined) yield* this.#addPending(sworm, search, after)
-          else erasures.push(this.#eraseRow(sworm, name, endOf(record)))
+          else erasures.push(this.#eraseRow(sworm, name, deletionOf(record)))
         }
         // Erasures that don't finish in time stay due, so a later pass finds them again.
         if (erasures.length > 0) {

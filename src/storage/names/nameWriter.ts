@@ -346,7 +346,7 @@ export const recordOf = (
   hadRow: boolean
 ): WrittenName => {
   const isErasing = after.claim === undefined && hadRow &&
-    !haveRegistrationsEnded(Rules.endOf(after).registrations.slice(-1), erased ?? NONE)
+    !haveRegistrationsEnded(Rules.deletionOf(after).registrations.slice(-1), erased ?? NONE)
   const aliases = after.claim === undefined ? NONE : extrasOf(after.claim).aliases
   const groups = after.claim?.groups ?? NONE
   return {

@@ -21,7 +21,7 @@
  */
 import { Cause, Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../../protocol/rules/claims.ts"
-import { claimToWake, type DurableName, endOf } from "../../protocol/rules/durableNames.ts"
+import { claimToWake, deletionOf, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
 import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
@@ -167,7 +167,7 @@ export class Waking {
     return rendezvous(hash32(name), this.#durable.storeHostsOf(sworm))
   }
 
-  /** Whether this node is reading the record of a name for a caller, or waking its process. */
+  /** True if this node is reading the record of a name for a caller, or waking its process. */
   isLookingUp(sworm: string, name: string): boolean {
     return this.#runningLookUps.has(keyOf(sworm, name))
   }
@@ -443,7 +443,7 @@ export class Waking {
     const readNow = () => Effect.flatMap(this.#readAndCache(sworm, name, true, true), wakeFound)
     return prefetched === undefined || !isConditional ? readNow() : Effect.matchEffect(prefetched, {
       onFailure: readNow,
-      onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && endOf(record)) : readNow()
+      onSuccess: ({ found, record }) => found === undefined ? Exit.succeed(record && deletionOf(record)) : readNow()
     })
   }
 
@@ -456,7 +456,7 @@ export class Waking {
     if (this.#core.parts.directory.isClaimed(sworm, name)) return Exit.succeed(undefined)
     return Effect.flatMap(read, (record): Effect.Effect<StoredOutcome> => {
       const found = this.#sleepingProcessOf(sworm, name, record)
-      if (found === undefined) return Exit.succeed(record && endOf(record))
+      if (found === undefined) return Exit.succeed(record && deletionOf(record))
       this.restore(sworm, found, successor)
       if (successor !== undefined) return Exit.succeed("woken")
       // The wake waits until a strict backend has accepted the restored registry entry, which must happen before anyone

@@ -1,7 +1,4 @@
-/**
- * Holds snapshots as a replica for processes on other nodes, until no failover or merge can need them any more (failure history
- * H23 in docs/internals/protocol.md).
- */
+/** Holds the snapshots that other nodes have replicated to this node, and drops those that are no longer needed. */
 import { Effect } from "effect"
 import type { Held } from "../../protocol/rules/claims.ts"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"

@@ -348,7 +348,7 @@ export class Recall {
   }
 
   /**
-   * Whether any node may have a snapshot of the process. That is so if its type has the snapshot option, or if a
+   * True if any node may have a snapshot of the process. That is so if its type has the snapshot option, or if a
    * leaving node has handed the state to replicas.
    */
   #mayHaveReplicas(slot: Slot, spec: Spec): boolean {

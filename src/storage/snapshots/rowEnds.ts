@@ -36,8 +36,8 @@ export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolea
 type OwnedItems = { readonly keys: ReadonlyArray<string>; readonly collections: Generations }
 
 /**
- * Returns the separately stored items (responses, logs and collections) of a process's row, including those of the
- * undecodable states that `reset` has saved as copies.
+ * Returns the items that are stored separately from a process's row: responses, logs and collections. If `reset` has
+ * set undecodable states aside, their items are included.
  */
 export const itemsOf = Effect.fnUntraced(
   function* (rows: RowStore, process: NamedProcess, base: RowBase): Effect.fn.Return<OwnedItems, StoreRequestFailure> {

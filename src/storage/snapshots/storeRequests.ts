@@ -19,7 +19,7 @@ export interface StoreRequestFailure {
    * The reason why this cluster must not use the store, if the request failed because another cluster uses the store.
    */
   readonly refused?: string
-  /** Whether the store has returned something other than a snapshot, or has reported that the snapshot is damaged. */
+  /** True if the store has returned something other than a snapshot, or has reported that the snapshot is damaged. */
   readonly isDamaged?: boolean
   /** The process's decoded row, if only its separately stored responses are damaged. */
   readonly row?: ProcessRow

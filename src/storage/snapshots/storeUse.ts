@@ -22,7 +22,7 @@ export class StoreUse {
   readonly #store: SnapshotStore
   readonly #checkLock = Semaphore.makeUnsafe(1)
   #lastCheckMs = -Infinity
-  /** Whether this node has found the store free, or used by its own cluster. */
+  /** True if this node's check has found that no other cluster uses the store. */
   #isUsedByOwnCluster = false
   /**
    * Whether this node has begun to check and renew the store's heartbeat entry periodically, which happens on the first

@@ -171,8 +171,8 @@ const awaitJoined = (nodes: ReadonlyArray<TestNode>, newNode: TestNode): Effect.
       )
     }
     if (nodes.length === 1) return
-    // The new node registers a marker name, and all nodes wait for it. A node's registry writes are replicated in
-    // order, so a node that sees the marker also knows which sworms the new node hosts.
+    // The added node registers a marker name, and all nodes wait for it. A node's registry writes are replicated in
+    // order, so a node that sees the marker also knows which sworms the added node hosts.
     yield* Effect.scoped(Effect.gen(function* () {
       const name = `settled-${newNode.id}`
       yield* newNode.registry.adopt("conformance/settle", name)

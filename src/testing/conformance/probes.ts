@@ -68,7 +68,7 @@ type ProbeState = (typeof Probe)["state"]["Type"]
 type ProbeRpcs = (typeof Probe)["protocol"][number]
 type ProbeSelf = Process.Self<ProbeState, ProbeRpcs>
 
-/** The service tag of all sworms of probes. */
+/** The service tag of every sworm that hosts the test process `Probe`. */
 export interface Probes {
   readonly "~sworm/conformance/Probes": true
 }
