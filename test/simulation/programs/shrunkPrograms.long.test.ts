@@ -2322,3 +2322,30 @@ holds("a lost lease interrupts a handler before its nested call", {
     }
   ]
 })
+
+holds("a correction of the stored state drops the memo", {
+  seed: 509731,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["t", "u"],
+  options: { ensure: true },
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        { kind: "call", target: "t", body: [] },
+        { kind: "call", target: "u", body: [{ kind: "mark" }] }
+      ]
+    },
+    { node: 0, atMs: 30, body: [{ kind: "call", target: "u", body: [{ kind: "mark" }] }] },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [{ kind: "fault", target: "u", fault: { kind: "correction", forMs: 15000, isLocal: true } }]
+    }
+  ]
+})

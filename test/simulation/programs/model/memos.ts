@@ -23,7 +23,8 @@ const OTHER_INSTANCE: Allowance<Step> = {
     const sinceStart = { startMs: startOf(mark, facts)!.startMs, endMs: mark.endMs }
     const expected = expectedIn(mark, facts)
     const isRest = expected.slice(expected.length - mark.memo!.found.length).join() === mark.memo!.found.join()
-    return isRest && facts.faults.isSplit(mark.target, sinceStart)
+    const isCorrected = facts.faults.during(sinceStart, ["correction"]).some(({ name }) => name === mark.target)
+    return isRest && (isCorrected || facts.faults.isSplit(mark.target, sinceStart))
   }
 }
 
