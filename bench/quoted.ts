@@ -29,7 +29,9 @@ const referenceRows: ReadonlyArray<Row> = [
     "bare upserts, 100 to a transaction"
   ]),
   ...rows("stored.postgres.call", "stored calls, one caller", ["entity", ENTITY], ["", "a bare upsert"]),
-  ...rows("stored.postgres.first", "new names with a first call, 20 callers", ["", ENTITY])
+  ...rows("stored.postgres.first", "new names with a first call, 20 callers", ["", ENTITY]),
+  ...rows("distant.first", "latency of a first call to a new name, database 1 ms away"),
+  ...rows("distant.wake", "latency of a call that wakes a process, database 1 ms away")
 ]
 
 /** The README shows the cases in which the peer is ahead beside the one in which Sworm is. */
