@@ -264,7 +264,10 @@ export class StoreQueue {
         this.#meanResponseMs - latencyMs > Math.max(TARGET_WAIT_MS, OVERLOAD_PROOF_FRACTION * limitMs)
       if (waitMs <= limitMs || !isQueued) return undefined
       this.#missedTimeoutMs = timeoutMs
-    } else if (!isLate && (hasBegun || waitMs - latencyMs <= TARGET_WAIT_MS)) return undefined
+    } else if (hasBegun ? waitMs <= limitMs : !isLate && waitMs - latencyMs <= TARGET_WAIT_MS) {
+      // A call that has already begun gets no safety margin, since rejecting it wastes the requests that it has made.
+      return undefined
+    }
     // The overload is prolonged only if this call would have been late, or if rejections keep the queue short. Other
     // rejections help nobody.
     if (isLate || this.#meanResponseMs - latencyMs < 2 * TARGET_WAIT_MS) {
