@@ -24,6 +24,7 @@ export const HIDDEN = "~"
  * has `"Kicked"` it.
  */
 export type CloseReason = "Left" | "Lost" | "Kicked"
+/** The schema of a {@link CloseReason}. */
 export const CloseReason: Schema.Codec<CloseReason> = Schema.Literals(["Left", "Lost", "Kicked"])
 
 /** Selects the connections that receive an event, by their ids. */
