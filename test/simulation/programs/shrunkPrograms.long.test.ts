@@ -2349,3 +2349,419 @@ holds("a correction of the stored state drops the memo", {
     }
   ]
 })
+
+holds("a rollback discards the timer of a stream", {
+  seed: 510295,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["q", "r"],
+  options: { snapshot: { every: "call", groupCommit: true } },
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 0,
+      body: [
+        { kind: "setMetadata", target: "r" },
+        {
+          kind: "stream",
+          target: "q",
+          variant: "pull",
+          count: 2,
+          ms: 20,
+          body: [{ kind: "link", key: 1 }, { kind: "every", key: 1, ms: 30, body: [] }]
+        }
+      ]
+    },
+    {
+      node: 1,
+      atMs: 3,
+      body: [
+        {
+          kind: "stream",
+          target: "r",
+          variant: "push",
+          count: 2,
+          ms: 0,
+          body: [],
+          also: [
+            {
+              kind: "call",
+              target: "q",
+              body: [
+                {
+                  kind: "read",
+                  target: "r",
+                  body: [
+                    {
+                      kind: "stream",
+                      target: "q",
+                      variant: "push",
+                      count: 2,
+                      ms: 0,
+                      body: [],
+                      also: []
+                    }
+                  ]
+                }
+              ]
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a stop on a node that is cut off deletes the instance that has taken over", {
+  seed: 510568,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 0,
+      body: [{ kind: "fault", target: "r", fault: { kind: "offline", forMs: 15000 } }]
+    },
+    {
+      node: 0,
+      atMs: 12000,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [{ kind: "call", target: "s", body: [{ kind: "mark" }] }]
+        }
+      ]
+    },
+    {
+      node: 1,
+      atMs: 0,
+      body: [
+        {
+          kind: "call",
+          target: "s",
+          body: [{ kind: "call", target: "self", body: [{ kind: "stop" }] }]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a stalled node is killed before it can report its state", {
+  seed: 510902,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["s", "t"],
+  options: {},
+  hooks: [{ place: "acquire", times: 4, body: [{ kind: "cast", target: "self", body: [] }] }],
+  clients: [
+    {
+      node: 0,
+      atMs: 1,
+      body: [
+        { kind: "call", target: "s", body: [{ kind: "mark" }] },
+        {
+          kind: "call",
+          target: "t",
+          body: [
+            {
+              kind: "cast",
+              target: "self",
+              body: [
+                { kind: "fault", target: "s", fault: { kind: "stall", forMs: 40000 } },
+                { kind: "fault", target: "t", ms: 20003, fault: { kind: "killAll", forMs: 500 } }
+              ]
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a node is killed before a crash reaches the linked process", {
+  seed: 510951,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["v", "w"],
+  options: { idleTimeout: 8000 },
+  hooks: [
+    { place: "run", times: 2, body: [{ kind: "resource", body: [{ kind: "sleep", ms: 1200 }] }] }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "link", key: 1 }] },
+    {
+      node: 0,
+      atMs: 8000,
+      body: [{ kind: "call", target: "v", body: [{ kind: "die", count: 1 }] }]
+    },
+    {
+      node: 0,
+      atMs: 9200,
+      body: [
+        { kind: "fault", target: "self", fault: { kind: "kill", forMs: 3000 } },
+        { kind: "call", target: "w", body: [] }
+      ]
+    }
+  ]
+})
+
+holds("a rejected write rolls the memo back after a wake", {
+  seed: 511206,
+  backend: "gossip",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["x", "y"],
+  options: { idleTimeout: 30, reentrant: true },
+  hooks: [
+    {
+      place: "run",
+      times: 4,
+      body: [
+        {
+          kind: "ensuring",
+          body: [{ kind: "uninterruptible", body: [{ kind: "sleep", ms: 6000 }] }],
+          also: [
+            {
+              kind: "after",
+              key: 1,
+              ms: 100,
+              body: [{ kind: "call", target: "y", body: [{ kind: "mark" }] }]
+            }
+          ]
+        }
+      ]
+    }
+  ],
+  clients: [
+    { node: 0, atMs: 1500, body: [{ kind: "call", target: "y", body: [{ kind: "mark" }] }] },
+    {
+      node: 1,
+      atMs: 0,
+      body: [{ kind: "fault", target: "self", fault: { kind: "partition", forMs: 15000 } }]
+    },
+    { node: 0, atMs: 1500, body: [{ kind: "putMeta", key: 0 }] }
+  ]
+})
+
+holds("a stalled handler finishes its nested call after a takeover", {
+  seed: 511385,
+  backend: "strict",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["p"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [
+    {
+      node: 1,
+      atMs: 1200,
+      body: [
+        {
+          kind: "call",
+          target: "p",
+          body: [
+            { kind: "fault", target: "self", fault: { kind: "stall", forMs: 40000 } },
+            { kind: "call", target: "p", body: [{ kind: "sleep", ms: 100 }, { kind: "mark" }] }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a paused process doesn't restart after a stall that has outlasted the lease", {
+  seed: 511626,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 2,
+  names: ["p"],
+  options: {},
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [
+    {
+      node: 2,
+      atMs: 0,
+      body: [
+        {
+          kind: "call",
+          target: "p",
+          body: [
+            { kind: "fault", target: "p", fault: { kind: "serviceOutage", forMs: 15000 } },
+            { kind: "fault", target: "self", ms: 13500, fault: { kind: "stall", forMs: 15000 } }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a finalizer's ensure waits for a start during a shutdown", {
+  seed: 512267,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["t", "u"],
+  options: { shutdownTimeout: 15000, idleTimeout: 1000, ensure: true },
+  hooks: [
+    {
+      place: "run",
+      times: 4,
+      body: [
+        {
+          kind: "ensuring",
+          body: [{ kind: "wait" }],
+          also: [{ kind: "call", target: "self", body: [] }]
+        }
+      ]
+    }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "u", body: [] }] },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "t",
+          body: [{ kind: "fault", target: "t", ms: 1503, fault: { kind: "restartAll", forMs: 15000 } }]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a crash restores a periodic snapshot from the middle of a keyed call", {
+  seed: 512890,
+  backend: "gossip",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { idleTimeout: 1000, reentrant: true, snapshot: { every: 500 } },
+  hooks: [],
+  clients: [
+    { node: 2, atMs: 0, body: [{ kind: "call", target: "r", body: [] }, { kind: "link", key: 0 }] },
+    {
+      node: 2,
+      atMs: 9500,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [{ kind: "call", target: "s", body: [{ kind: "die", count: 1 }] }]
+        }
+      ]
+    },
+    {
+      node: 1,
+      atMs: 9500,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [
+            {
+              kind: "keyedCall",
+              target: "self",
+              key: 1,
+              body: [
+                { kind: "after", key: 0, ms: 100, body: [] },
+                { kind: "call", target: "self", body: [{ kind: "renew", target: "s" }] }
+              ]
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("only the first change that outlives its node is logged", {
+  seed: 513702,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["p", "q", "r"],
+  options: { shutdownTimeout: 50 },
+  hooks: [
+    {
+      place: "run",
+      times: 2,
+      body: [
+        {
+          kind: "ensuring",
+          body: [{ kind: "wait" }],
+          also: [
+            { kind: "join", target: "q", key: 0 },
+            { kind: "join", target: "p", key: 1 },
+            { kind: "mark" }
+          ]
+        }
+      ]
+    }
+  ],
+  clients: [
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [
+            { kind: "fault", target: "self", fault: { kind: "databaseOutage", forMs: 15000 } },
+            {
+              kind: "fault",
+              target: "self",
+              fault: { kind: "restartAll", forMs: 15000, isLocal: true }
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a crash discards the timer of acquire", {
+  seed: 514299,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["s"],
+  options: { idleTimeout: 1000, snapshot: { every: "call", groupCommit: true } },
+  hooks: [
+    {
+      place: "acquire",
+      skips: 1,
+      times: 1,
+      body: [{ kind: "every", key: 1, ms: 35010, body: [] }]
+    }
+  ],
+  clients: [
+    {
+      node: 1,
+      atMs: 1200,
+      body: [{ kind: "call", target: "s", body: [{ kind: "die", count: 1 }] }]
+    }
+  ]
+})

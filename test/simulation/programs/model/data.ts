@@ -14,13 +14,16 @@ const LOOSE_WARNING = /outside a turn is not stored|of a stream .* may be lost/
 const HELD_BACK_WARNING: Allowance<Step> = {
   id: "warning held back until the node exits",
   cites: ["supervision", "kind of event every 5 seconds, and counts the events that it has left out."],
-  applies: ({ run, startMs }, { faults, history, program }) => {
+  applies: (change, facts) => {
+    const [{ run, startMs }, { faults, history, program }] = [change, facts]
     const { endMs, isKilled, leavingMs } = faults.uptimeOf(run)
-    // A node logs the held-back lines when it closes. Only a brutal shutdown lets `run` continue beyond that.
-    const outlivesNode = run.place === "run" && T.closeMsOf(program) === 0 && leavingMs <= startMs
+    // A node logs the held-back lines when it closes. Only code that outlasts `shutdownTimeout` continues beyond that.
+    const outlivesNode = run.place === "run" && (T.closeMsOf(program) === 0 || facts.outlivesInstance(change)) &&
+      leavingMs <= startMs
     return (isKilled || outlivesNode) &&
       history.reports.some(({ atMs, node, text }) =>
-        node === run.node && LOOSE_WARNING.test(text) && atMs <= startMs && endMs <= atMs + T.WARN_EVERY_MS
+        node === run.node && LOOSE_WARNING.test(text) && atMs <= startMs &&
+        (outlivesNode ? startMs : endMs) <= atMs + T.WARN_EVERY_MS
       )
   }
 }

@@ -34,6 +34,11 @@ const failuresOf = (facts: Facts): ReadonlyArray<readonly [Run, number]> => {
   return [...crashes.map((run) => [run, run.endMs] as const), ...kills]
 }
 
+/** The fibers and resources of a crashed instance that were still open when it crashed. */
+const closingsOf = (crash: Run, { runs }: Facts): Run["holdings"] =>
+  runs.filter(({ id, name, node }) => name === crash.name && node === crash.node && id < crash.end)
+    .flatMap(({ holdings }) => holdings.filter(({ end, id }) => id < crash.end && crash.end < end && end < Infinity))
+
 const SPLIT_LINK: Allowance<Run> = {
   id: "failure on a node that is cut off",
   cites: ["data-reference", "An instance of the same process on the other side keeps running with its state and links"],
@@ -64,7 +69,9 @@ export const linkRules: ReadonlyArray<Rule> = [{
       // A durable process whose node has died may stay asleep.
       const isInMemory = (name: string): boolean => {
         const start = runs.findLast((run) => run.name === name && run.place === "init" && run.startMs <= atMs)
-        return start !== undefined && facts.faults.uptimeOf(start).endMs > atMs
+        // The link takes effect once the crashed instance has closed.
+        const closedMs = at.place === "init" ? atMs : Math.max(atMs, ...closingsOf(at, facts).map(({ endMs }) => endMs))
+        return start !== undefined && facts.faults.uptimeOf(start).endMs > closedMs
       }
       const missed = dependents.find((name) => name !== at.name && isInMemory(name) && !restarts(name))
       if (missed !== undefined) yield { at, text: `${missed} has not restarted with it` }

@@ -177,6 +177,27 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
   cites: ["other-setups", "On gossip, the network is partitioned or nodes stall for several seconds"],
   applies: (mark, facts) => facts.faults.isSplit(mark.target, lossPeriodOf(mark, facts))
 }, {
+  id: "deleted by a node that was cut off",
+  cites: ["guarantees", "An unregistered process never runs again."],
+  applies: (mark, facts) =>
+    facts.steps("stop").some((stop) =>
+      stop.target === mark.target && stop.id < mark.id && stop.run.node !== mark.run.node &&
+      facts.faults.outagesOf(stop.run.node).some((outage) =>
+        intersect(outage, extended(stop.run, T.promptMs(facts.program))) &&
+        intersect(extended(outage, T.RECOVERY_MS), mark)
+      )
+    )
+}, {
+  id: "taken over during a stall",
+  cites: ["other-setups", "or if a node on a strict backend stalls until another node takes over."],
+  applies: ({ id, run, target }, facts) =>
+    // Only the handlers of the stalled instance have got a response. A client would not get one without a lease.
+    run.cause?.run.name === target && isTurn(run.cause.run) && run.cause.run.cause?.outcome !== "ok" &&
+    facts.faults.onNode(run.node, run, ["stall"]).length > 0 &&
+    facts.runs.some((start) =>
+      start.name === target && isStart(start) && start.node !== run.node && run.id < start.id && start.id < id
+    )
+}, {
   id: "previous node out of reach",
   cites: [
     "other-setups",
@@ -251,6 +272,17 @@ export const stateRules: ReadonlyArray<Rule> = [{
       .map((at) => ({ at, text: "nothing reports its loss" })),
   unless: [
     { ...KILLED_HOLDER, cites: ["other-setups", "The only exception is a killed node"] },
+    {
+      id: "node killed during its stall",
+      cites: ["other-setups", "The only exception is a killed node"],
+      applies: (mark: Step, facts: Facts) =>
+        holdersOf(mark, facts).some(({ endMs, isKilled, node }) =>
+          isKilled &&
+          facts.history.faults.some((fault) =>
+            fault.kind === "stall" && fault.node === node && fault.startMs <= endMs && endMs <= fault.endMs
+          )
+        )
+    },
     WITHOUT_HANDOFF
   ]
 }]

@@ -78,7 +78,13 @@ export const timerRules: ReadonlyArray<Rule> = [{
       (isTurn(set.run) || !facts.faults.mayFreeze(set.target, extended(set.run, T.HANDOFF_MS)))
     const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).some(isStart) ||
       facts.faults.onProcess(set.target, since(set.startMs), [...ROUGH, "restartAll"]).length > 0
-    return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && rivalsOf(set, facts).length === 0 &&
+    // With `"eachCall"`, a timer that no turn has set is discarded like a change of the state, and a warning says so.
+    const isDiscarded = facts.program.options.snapshot?.every === "call" && !isTurn(set.run) &&
+      (set.run.cause?.error === "OutcomeUnknown" ||
+        facts.crashesDuring(set.run, extended(set, T.CHANGE_OUTSIDE_TURN_DELAY_MS))) &&
+      facts.isReported(set.target, set.startMs, /outside a turn is not stored|of a stream .* may be lost/)
+    return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && !isDiscarded &&
+      rivalsOf(set, facts).length === 0 &&
       set.runs.length === 0 && "it has never fired"
   })
 }, {

@@ -176,6 +176,11 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
   applies: (call, facts) => {
     const { end, endMs, operation, target } = call
     const findsNoProcess = facts.isUnborn(target, call) || facts.mayEnd(target, end) ||
+      facts.faults.nodesOf(target, call).some((node) =>
+        facts.history.uptimes.some((uptime) =>
+          uptime.node === node && call.startMs <= uptime.leavingMs && uptime.leavingMs <= endMs
+        )
+      ) ||
       facts.runs.some((run) => run.name === target && run.reason === "Shutdown" && overlap(run, call))
     if (!facts.program.options.ensure || !findsNoProcess) return false
     if (call.error === "StartFailed") return true
