@@ -216,7 +216,12 @@ export class Page {
         return socket?.silence()
       case "slow":
         if (socket !== undefined) socket.writeMs = SLOW_WRITE_MS
-        return afterwards(() => socket && (socket.writeMs = 0))
+        return afterwards(() => {
+          if (socket === undefined) return
+          socket.writeMs = 0
+          // The page stays slow until the writes that have queued up meanwhile have arrived.
+          this.#trouble(socket.backlogMs)
+        })
       case "suspend":
         this.#machine.hold(true)
         return afterwards(() => this.#machine.hold(false))

@@ -52,6 +52,11 @@ export class SimulatedSocket implements WebSocketLike {
     return this.#ends.node?.machine
   }
 
+  /** How long the server's pending writes will still take. */
+  get backlogMs(): number {
+    return Math.max(0, this.#writtenMs - this.#ends.timeline.nowMs)
+  }
+
   send(text: string): void {
     this.#toServer(() => Queue.offerUnsafe(this.#incoming, this.#ends.rewrite(text)))
   }
