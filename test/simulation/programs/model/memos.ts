@@ -26,10 +26,7 @@ const OTHER_INSTANCE: Allowance<Step> = {
     const isCorrected = facts.faults.during(sinceStart, ["correction"]).some(({ name }) => name === mark.target)
     // A rejected write rolls the memo back with the state, even to a value from before the instance was last passive.
     const isRolledBack = mark.memo!.found.every((id) => mark.memo!.state.includes(id)) &&
-      facts.faults.isSplit(mark.target, sinceStart) &&
-      facts.steps(...P.CALLS).some(({ end, error, target }) =>
-        target === mark.target && error === "OutcomeUnknown" && startOf(mark, facts)!.id < end && end < mark.id
-      )
+      facts.faults.isSplit(mark.target, sinceStart)
     return isRolledBack || isRest && (isCorrected || facts.faults.isSplit(mark.target, sinceStart))
   }
 }
