@@ -137,7 +137,8 @@ export class Page {
         return forgePresence(text)
       },
       onDelivery: (text) => {
-        if (WELCOME.test(text)) this.record.absences.at(-1)!.toMs = history.nowMs
+        // A welcome that was under way when its server died gives the page no working socket.
+        if (WELCOME.test(text) && node?.machine.isDead !== true) this.record.absences.at(-1)!.toMs = history.nowMs
       },
       onClose: () => this.#beginAbsence()
     })
