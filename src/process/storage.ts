@@ -65,6 +65,8 @@ export interface StorageOwner<P> {
   readonly logParts: LogParts | undefined
   readonly hasStore: boolean
   commit(process: P, taken: TakenSnapshot): Effect.Effect<CommitOutcome>
+  /** Whether the quorum allows a commit of the process. */
+  mayCommit(process: P): boolean
   schedule(process: P, inMs: number): void
   /** Whether the process's row in the snapshot store also holds its metadata, groups, aliases and lease renewals. */
   storesClaimChangesInRow(process: P): boolean

@@ -21,7 +21,7 @@ import type { Core } from "../node/core.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { Leases } from "./leases.ts"
 import type { Lookups } from "./lookups.ts"
-import { isOrder, type Order } from "../protocol/rules/rows.ts"
+import { includesOrder, isOrder, type Order } from "../protocol/rules/rows.ts"
 import { CurrentProcess } from "../process/currentProcess.ts"
 import { outputGate } from "../process/outputGate.ts"
 import { CLAIM_CHANGE_TIMEOUT_MS } from "../process/processSnapshots.ts"
@@ -182,7 +182,10 @@ export class Changes {
       // The update fails instead of being retried, since a retry would apply it twice if the change has been stored
       // after all.
       if (!(yield* this.#awaitStored(sworm, location.name, change))) {
-        return yield* new Unavailable({ operation, detail: "its process has closed before the change was stored" })
+        return yield* new Unavailable({
+          operation,
+          detail: "its process has closed or lost its quorum before the change was stored"
+        })
       }
       return { section: node.section, version, metadata }
     })
@@ -205,17 +208,21 @@ export class Changes {
 
   /**
    * Waits for a limited time until a change of metadata, groups or aliases is in both the snapshot store and the name
-   * store, which `stored` lists. Returns `false` if the process has closed without storing the change.
+   * store, which `stored` lists. Returns `false` if the process has closed or lost its quorum without storing the
+   * change.
    */
   #awaitStored(sworm: string, name: string, order: Order): Effect.Effect<boolean> {
     const { nowMs, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     const awaitSnapshotStore = process?.snapshots?.commitClaimChange(order) ?? Exit.void
-    // The change is lost if this instance has closed before committing it, since the next instance takes its groups,
-    // aliases and metadata from the snapshot store.
-    const mayBeStored = (): boolean =>
-      process?.status !== "closed" || deletesProcess(process.lifecycle.stopReason) ||
-      process.snapshots?.row.orders.includes(order) !== true
+    // The change is lost unless this instance commits it, since the next instance takes its groups, aliases and
+    // metadata from the snapshot store.
+    const mayBeStored = (): boolean => {
+      if (process?.snapshots === undefined || !includesOrder(process.snapshots.row.orders, order)) return true
+      return process.status === "closed"
+        ? deletesProcess(process.lifecycle.stopReason)
+        : process.snapshots.storage.mayCommit(process)
+    }
     if (!this.#durable.storesNamesOf(sworm)) return Effect.mapEager(awaitSnapshotStore, mayBeStored)
     const untilMs = nowMs() + CLAIM_CHANGE_TIMEOUT_MS
     const awaitNameStore = this.#durable.settled(sworm, name, "store")

@@ -219,6 +219,10 @@ export const withOrder = (orders: ReadonlyArray<Order>, order: Order): ReadonlyA
   order
 ]
 
+/** Whether the list has this change, or a later change that has replaced it. */
+export const includesOrder = (orders: ReadonlyArray<Order>, order: Order): boolean =>
+  orders.some((other) => changeTargetOf(other) === changeTargetOf(order))
+
 export const detailsOf = (claim: Claim, claimVersion: number): ClaimDetails => ({
   metadata: claim.metadata,
   groups: claim.groups,

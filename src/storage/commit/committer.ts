@@ -122,7 +122,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { core, replication, rows } = this.#parts
     // A side of a network partition that has no quorum acknowledges nothing.
     const claim = core.names.claimOf(process)
-    if (claim === undefined || taken.isVoid() || !this.#mayCommit(process)) return failedStep
+    if (claim === undefined || taken.isVoid() || !this.mayCommit(process)) return failedStep
     const snapshot = this.#snapshotOf(process, claim, taken)
     const replicas = replication.replicasOf(process)
     // An instance that can merge conflicts writes its row before its replicas, unless this instance wrote the previous
@@ -182,15 +182,14 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   /**
-   * Whether the quorum allows a commit. If the quorum was lost only because nodes have left gracefully, a closing
-   * process may still store its last changes. Further turns are not committed, since their calls may have been rejected
-   * for lack of a quorum.
+   * Whether the quorum allows a commit. If the quorum was lost only because nodes have left gracefully, a process
+   * may still store its last changes. Further turns are not committed, since their calls may have been rejected for
+   * lack of a quorum.
    */
-  #mayCommit(process: LocalProcess): boolean {
+  mayCommit(process: LocalProcess): boolean {
     const { quorum } = this.#parts.core
     if (quorum.doLiveMembersFormQuorum(process.hosted)) return true
-    return this.hasStore && (!process.isAtomic || process.lifecycle.step === "commit") &&
-      quorum.haveOtherMembersStopped(process.hosted)
+    return this.hasStore && !process.snapshots!.isCommitting && quorum.haveOtherMembersStopped(process.hosted)
   }
 
   /** Builds a snapshot without its state, which is added only where the whole state is sent or stored. */
