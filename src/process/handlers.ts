@@ -257,7 +257,12 @@ export class ProcessHandlers {
     const { owner: { timings }, snapshots } = this.#process
     const { timing } = envelope
     if (timing !== undefined) timing.handledMs = timings.nowMs
-    if (snapshots!.commits === undefined) return void (Exit.hasDies(exit) || snapshots!.handled())
+    if (snapshots!.commits === undefined) {
+      // A periodic snapshot waits for the last of the handlers that run together, so that it has no half-done call.
+      const isLastHandler = this.#concurrent?.nested === undefined || this.running.length === 1
+      if (isLastHandler && !Exit.hasDies(exit)) snapshots!.handled()
+      return undefined
+    }
     const isTurnBeingCommitted = snapshots!.commits.add(
       envelope,
       exit,

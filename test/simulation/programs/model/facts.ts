@@ -266,14 +266,10 @@ export class Facts {
   repeatsHalfDone(request: Step): boolean {
     const meetsStream = (turn: Run): boolean =>
       this.runs.some((run) => run.place === "stream" && run.name === turn.name && overlap(run, turn))
-    // A crash can restore a periodic snapshot that was taken in the middle of the call.
-    const every = this.program.options.snapshot?.every
-    const mayBeRolledBack = (turn: Run): boolean =>
-      typeof every === "number" && this.crashesDuring(turn, extended(turn, every + T.promptMs(this.program)))
     return is(request, "keyedCall") &&
       this.turns.some((turn) =>
         turn.name === request.target && turn.id < request.end && turn.cause!.operation.key === request.operation.key &&
-        (turn.cause!.outcome !== "ok" || mayBeRolledBack(turn)) && (this.mayBeSplit(turn) || meetsStream(turn))
+        turn.cause!.outcome !== "ok" && (this.mayBeSplit(turn) || meetsStream(turn))
       )
   }
 
