@@ -2648,7 +2648,7 @@ holds("a finalizer's ensure waits for a start during a shutdown", {
   ]
 })
 
-holds("a crash restores a periodic snapshot from the middle of a keyed call", {
+holds("no periodic snapshot is taken in the middle of a keyed call", {
   seed: 512890,
   backend: "gossip",
   durable: false,
@@ -2762,6 +2762,122 @@ holds("a crash discards the timer of acquire", {
       node: 1,
       atMs: 1200,
       body: [{ kind: "call", target: "s", body: [{ kind: "die", count: 1 }] }]
+    }
+  ]
+})
+
+holds("a join that a second join replaces is not acknowledged without a quorum", {
+  seed: 503869,
+  backend: "gossip",
+  durable: true,
+  nodes: 3,
+  storeMs: 100,
+  names: ["s", "t", "u"],
+  options: { restart: "permanent", placement: "keepMajority" },
+  hooks: [
+    {
+      place: "run",
+      times: 2,
+      body: [
+        {
+          kind: "ensuring",
+          body: [{ kind: "leave", target: "self", key: 1 }, { kind: "stop" }],
+          also: [{ kind: "call", target: "self", body: [{ kind: "unalias", target: "self", key: 0 }] }]
+        }
+      ]
+    },
+    { place: "stop", times: 4, body: [{ kind: "join", target: "self", key: 0 }] }
+  ],
+  clients: [
+    {
+      node: 2,
+      atMs: 1500,
+      body: [
+        { kind: "fault", target: "s", fault: { kind: "partition", forMs: 3000 } },
+        { kind: "fault", target: "u", ms: 2703, fault: { kind: "restartAll", forMs: 15000 } }
+      ]
+    },
+    { node: 1, atMs: 1500, body: [{ kind: "link", key: 0 }] }
+  ]
+})
+
+holds("a call through ensure fails after the time limit of a registration", {
+  seed: 515067,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["w", "x"],
+  options: { shutdownTimeout: "infinite", idleTimeout: 30, ensure: true },
+  hooks: [
+    {
+      place: "run",
+      times: 4,
+      body: [{ kind: "ensuring", body: [], also: [{ kind: "call", target: "x", body: [] }] }]
+    }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "w", body: [] }] },
+    {
+      node: 1,
+      atMs: 1500,
+      body: [{ kind: "call", target: "x", body: [{ kind: "call", target: "w", body: [] }] }]
+    },
+    {
+      node: 1,
+      atMs: 1500,
+      body: [{ kind: "call", target: "w", body: [{ kind: "unregister", target: "x" }] }]
+    }
+  ]
+})
+
+holds("no periodic snapshot is taken while a keyed call waits for a reentrant call", {
+  seed: 512890,
+  backend: "gossip",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { idleTimeout: 1000, reentrant: true, snapshot: { every: 500 } },
+  hooks: [],
+  clients: [
+    { node: 2, atMs: 0, body: [{ kind: "call", target: "r", body: [] }, { kind: "link", key: 0 }] },
+    {
+      node: 2,
+      atMs: 8000,
+      body: [{ kind: "call", target: "s", body: [{ kind: "sleep", ms: 6000 }] }]
+    },
+    {
+      node: 2,
+      atMs: 9500,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [{ kind: "call", target: "s", body: [{ kind: "die", count: 1 }] }]
+        }
+      ]
+    },
+    {
+      node: 1,
+      atMs: 9500,
+      body: [
+        {
+          kind: "call",
+          target: "r",
+          body: [
+            {
+              kind: "keyedCall",
+              target: "self",
+              key: 1,
+              body: [
+                { kind: "after", key: 0, ms: 100, body: [] },
+                { kind: "call", target: "self", body: [{ kind: "renew", target: "s" }] }
+              ]
+            }
+          ]
+        }
+      ]
     }
   ]
 })

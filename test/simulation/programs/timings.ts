@@ -10,6 +10,7 @@ import { LEAVE_MS } from "../../../src/membership/strict/session.ts"
 import { CHANGE_TIMEOUT_MS, QUICK_REQUEST_TIMEOUT_MS } from "../../../src/node/attempts.ts"
 import { resolveOptions as resolveProcessOptions } from "../../../src/process/options.ts"
 import { CHANGE_OUTSIDE_TURN_DELAY_MS } from "../../../src/process/processSnapshots.ts"
+import { registerTimeoutMillis } from "../../../src/registry/limits.ts"
 import { BACKSTOP_MS, SCAN_INTERVAL_MS as DUE_NAMES_MS } from "../../../src/storage/names/dueNames.ts"
 import { RETRY_MAX_MS as FAILOVER_RETRY_MS } from "../../../src/supervisor/takeover.ts"
 import { FAIR } from "../../../src/testing/simulation/World.ts"
@@ -62,6 +63,8 @@ const defaults = resolveProcessOptions()
 
 export const CLOSE_MS: number = defaults.shutdownTimeoutMs
 export const START_MS: number = defaults.startTimeoutMs
+/** A registration fails after this time. No program has a `startTimeout` above the default. */
+export const REGISTER_MS: number = registerTimeoutMillis(undefined)
 /** The option `atMost` of all followers. */
 export const FOLLOW_EVERY_MS = 50
 

@@ -184,6 +184,9 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
       facts.runs.some((run) => run.name === target && run.reason === "Shutdown" && overlap(run, call))
     if (!facts.program.options.ensure || !findsNoProcess) return false
     if (call.error === "StartFailed") return true
+    if (call.error === "Unavailable" && lengthOf(call) <= (operation.ms ?? T.CALL_TIMEOUT_MS) + T.REGISTER_MS) {
+      return true
+    }
     // Other callers may have started and stopped the process several times before this call's registration has found it.
     const started = facts.runs.findLast((run) =>
       run.name === target && isStart(run) && run.end > call.id && run.id < (call.runs[0]?.id ?? end)
