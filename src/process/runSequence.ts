@@ -6,7 +6,8 @@
  * the `stop` hook may use a connection that `run` has opened. The scope closes before the next execution begins, or
  * after the `stop` hook.
  */
-import { Effect, Exit, Fiber, Scope } from "effect"
+import { Cause, Effect, Exit, Fiber, Scope } from "effect"
+import { describe } from "../util/describe.ts"
 import type { ProcessBasics } from "./basics.ts"
 
 /**
@@ -123,7 +124,7 @@ export class RunSequence {
   #closePreviousScope(): Effect.Effect<void> {
     const scope = this.takeScope()
     if (scope === undefined) return Exit.void
-    this.#fork(this.#trackAsLast(Scope.close(scope, Exit.void)))
+    this.#fork(this.#trackAsLast(closeScopeOf(this.#process, scope, Exit.void)))
     return this.#awaitPrevious()
   }
 
@@ -144,6 +145,19 @@ export class RunSequence {
     return duration === Infinity ? ended : Effect.timeoutOrElse(ended, { duration, orElse: () => abandon })
   }
 }
+
+/** Closes a scope of a process. A finalizer that dies is logged, since no caller receives its defect. */
+export const closeScopeOf = (
+  process: ProcessBasics,
+  scope: Scope.Closeable,
+  exit: Exit.Exit<unknown, unknown>
+): Effect.Effect<void> =>
+  Effect.map(Effect.exit(Scope.close(scope, exit)), (closed) => {
+    if (closed._tag === "Success" || Cause.hasInterruptsOnly(closed.cause)) return
+    const { name, sworm } = process
+    const text = `A finalizer of "${name}" of "${sworm}" has died, so its resource may not be released`
+    process.warn(`${text}: ${describe(closed)}`, `finalizer ${sworm}`)
+  })
 
 /** Logs that Sworm no longer waits for code of a process. A limit of 0 is `"brutal"`, which asks for no wait. */
 export const warnOfOverdue = (process: ProcessBasics, what: string, limitMs: number): void => {

@@ -32,7 +32,11 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "run-scope-stays-open",
     what: "the scope of an execution stays open when the next execution begins",
     rule: "one run at a time",
-    edits: edit("src/process/runSequence.ts", "this.#fork(this.#trackAsLast(Scope.close(scope, Exit.void)))", ""),
+    edits: edit(
+      "src/process/runSequence.ts",
+      "this.#fork(this.#trackAsLast(closeScopeOf(this.#process, scope, Exit.void)))",
+      ""
+    ),
     test: [oneRun, "closes before the execution that follows a merge"]
   },
   {

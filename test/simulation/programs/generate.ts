@@ -176,6 +176,8 @@ class ScriptWriter {
   readonly #timeoutShare: number
   /** The share of sleeps that last about as long as a timeout. */
   readonly #longShare: number
+  /** Makes the finalizer of a hook's first resource die, in some programs. */
+  readonly #releaseVariant: Pick<P.Operation, "variant">
   #budget = 0
 
   constructor(setup: Setup, theme: Theme, dice: Dice) {
@@ -191,6 +193,7 @@ class ScriptWriter {
       ...possible.filter((kind) => dice.chance(shareOf(kind)) || theme.operations.includes(kind))
     ])
     this.#theme = theme
+    this.#releaseVariant = new Dice(`release ${setup.seed}`).chance(0.15) ? { variant: "dies" } : {}
     this.#longShare = dice.pick([0, 0, 0, 0, 0.15, 0.4])
     this.#selfShare = dice.pick([0.1, 0.35, 0.7])
     this.#timeoutShare = dice.pick([0, 0.25, 0.6])
@@ -205,11 +208,15 @@ class ScriptWriter {
     return this.#dice.chance(share) ? this.#dice.pick(LONG_DURATIONS) : this.duration()
   }
 
+  #resource(finalizer: P.Script): P.Operation {
+    return { kind: "resource", ...this.#releaseVariant, body: finalizer }
+  }
+
   /** Writes code that holds a resource, and works until it is interrupted. It may resist that, and may clean up afterwards. */
   writeWorker(place: "run" | "singleton"): P.Script {
     const dice = this.#dice
     const slow = (): P.Script => [{ kind: "sleep", ms: this.#sleepMs(2 * this.#longShare) }]
-    const resource: P.Script = dice.chance(0.6) ? [{ kind: "resource", body: dice.chance(0.5) ? slow() : [] }] : []
+    const resource: P.Script = dice.chance(0.6) ? [this.#resource(dice.chance(0.5) ? slow() : [])] : []
     const batch: P.Script = dice.chance(0.5) ? [{ kind: "uninterruptible", body: slow() }] : []
     const also = dice.chance(0.7) ? this.write(place === "run" ? "stop" : "release", 3) : []
     return [...resource, { kind: "ensuring", body: [...this.write(place, 4), ...batch, { kind: "wait" }], also }]
@@ -218,7 +225,7 @@ class ScriptWriter {
   /** Writes a hook. Each `acquire` opens a resource. */
   writeHook(place: P.Hook["place"]): P.Script {
     if (place === "singleton" || (place === "run" && this.#dice.chance(0.5))) return this.writeWorker(place)
-    const resource: P.Script = place === "acquire" ? [{ kind: "resource", body: this.write("release", 1) }] : []
+    const resource: P.Script = place === "acquire" ? [this.#resource(this.write("release", 1))] : []
     return [...resource, ...this.write(place, place === "beginHandoff" ? 1 : 8)]
   }
 

@@ -78,6 +78,8 @@ export interface Run extends Span {
 export interface Holding extends Span {
   /** When the finalizer of a resource began. */
   closingMs?: number
+  /** Whether the finalizer of a resource has died. */
+  hasDied?: boolean
 }
 
 /** A step is one execution of an operation. */

@@ -182,12 +182,16 @@ export class Interpreter {
       : Effect.flatMap(ambient(Scope.Scope), (scope) => Effect.forkIn(held, scope))
   }
 
-  #resource({ body }: Operation, frame: Frame): Effect.Effect<unknown> {
+  #resource({ body, variant }: Operation, frame: Frame): Effect.Effect<unknown> {
     const close = (holding: Holding) =>
       Effect.suspend(() => {
         holding.closingMs = this.#history.nowMs
         const finalizer = Effect.ignore(this.script(body, { ...frame, isFinalizer: true }))
-        return Effect.ensuring(finalizer, this.#release(holding))
+        const die = Effect.suspend(() => {
+          holding.hasDied = true
+          return Effect.die("as the script says")
+        })
+        return Effect.ensuring(variant === "dies" ? Effect.andThen(finalizer, die) : finalizer, this.#release(holding))
       })
     return Effect.flatMap(
       ambient(Scope.Scope),

@@ -98,8 +98,21 @@ export interface Operation {
   readonly ms?: number | undefined
   /** How often `die` or `interrupt` strikes or a timer repeats, how many elements a reader takes, or how many keys a range has. */
   readonly count?: number | undefined
-  /** How a stream produces, a fiber is forked, a send starts its receiver, an adoption takes its name, or a timer fails. */
-  readonly variant?: "pull" | "push" | "scoped" | "child" | "detached" | "start" | "replace" | "callError" | undefined
+  /**
+   * How a stream produces, a fiber is forked, a send starts its receiver, an adoption takes its name, a timer fails, or
+   * the finalizer of a resource ends.
+   */
+  readonly variant?:
+    | "pull"
+    | "push"
+    | "scoped"
+    | "child"
+    | "detached"
+    | "start"
+    | "replace"
+    | "callError"
+    | "dies"
+    | undefined
   readonly fault?: FaultPlan | undefined
   /** The handler of a message or a timer, or the code within a combinator. */
   readonly body?: Script | undefined

@@ -42,6 +42,20 @@ describe("the scope of an execution", () => {
     expect(log).toEqual(["run's finalizer on a", "init's finalizer on a"])
   })
 
+  it.each([["init", "Success"], ["run", "Success"], ["run", "Failure"]])(
+    "logs a finalizer of %s that dies, in a move that ends with %s",
+    async (hook, outcome) => {
+      const opening = Effect.as(Effect.addFinalizer(() => Effect.die("the disk is full")), 0)
+      const { cluster, move, warnings } = await openWorkers((_, node) => ({
+        ...hook === "init" ? { init: opening } : { run: () => opening },
+        ...outcome === "Failure" && onlyOnA(node)
+      }))
+      expect(await move()).toBe(outcome)
+      await cluster.pass(SECOND_MS)
+      expect(warnings().join()).toMatch(/A finalizer of "worker@a" of "Workers" has died.*the disk is full/)
+    }
+  )
+
   it("is open for the stop hook if the execution after a failed move never begins", async () => {
     const { cluster, log, move } = await openWorkers((note) => ({
       run: () => Effect.andThen(resource(note), batch(note, 15 * SECOND_MS)),

@@ -163,6 +163,15 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
     applies: (start: Run, { faults }: Facts) => faults.isSplit(start.name, start)
   }]
 }, {
+  id: "silent-finalizer",
+  cites: ["supervision", "If that time runs out, the hook fails or a finalizer dies, Sworm logs a warning."],
+  needs: "always",
+  // The rate limit holds back all lines but the first, so only one line is certain.
+  check: ({ faults, history, runs }) =>
+    history.reports.some(({ text }) => /finalizer .* has died/.test(text)) ? [] : runs
+      .filter((run) => run.holdings.some(({ endMs, hasDied }) => hasDied && endMs < faults.uptimeOf(run).endMs))
+      .map((at) => ({ at, text: "a finalizer of its scope has died, and no node has logged that" }))
+}, {
   id: "foreign-services",
   cites: ["guarantees", "Process code gets the services of its layer, and nothing of its caller's"],
   needs: "always",
