@@ -145,6 +145,8 @@ const extensionOf = (
   return {
     messages: Object.values(messages.exposed),
     headers: [CONNECTION_HEADER],
+    // A page that is closing sends `leave`, and then closes its socket without waiting for the response.
+    outlivingClient: [messages.exposed.leave],
     serve: (host) => serveRooms(settings, host),
     client: (client) => extendClient(settings, messages, client)
   }

@@ -3,6 +3,7 @@
  */
 import type { Context, Duration, Effect } from "effect"
 import type { Headers } from "effect/http"
+import type { Rpc } from "effect/rpc"
 
 /** The open stream of a client, to which an extension writes by callback. */
 export interface PushedStream {
@@ -39,5 +40,7 @@ export interface ExtensionHost {
 export interface ServedExtension {
   /** The headers that messages may carry in addition to those of the option `headers`, in lower case. */
   readonly headers: ReadonlyArray<string>
+  /** The messages that run to their end, including `allow`, even if their client disconnects or stops waiting. */
+  readonly outlivingClient: ReadonlyArray<Rpc.AnyWithProps>
   readonly serve: (host: ExtensionHost) => ExtensionHandlers
 }

@@ -22,6 +22,8 @@ export interface CallHandler {
   /** The name of the request's span. */
   readonly method: string
   readonly isStream: boolean
+  /** Whether a request runs to its end even if its client disconnects or stops waiting. */
+  readonly outlivesClient: boolean
   /** Returns the encoded reply, or fails with an encoded error. A stream passes its elements to `request.emit`. */
   readonly run: (payload: unknown, request: RunningRequest) => Effect.Effect<unknown, object>
 }
@@ -137,9 +139,9 @@ export class RunningRequest {
     if (acknowledged !== undefined) Deferred.doneUnsafe(acknowledged, Exit.void)
   }
 
-  /** Interrupts the handler because the client no longer waits. */
+  /** Interrupts the handler because the client no longer waits, unless the handler outlives its client. */
   cancel(): void {
-    this.fiber.interruptUnsafe(undefined, RpcSchema.ClientAbort.annotation)
+    if (!this.handler.outlivesClient) this.fiber.interruptUnsafe(undefined, RpcSchema.ClientAbort.annotation)
   }
 
   /** Interrupts the handler, and responds with an encoded error. */

@@ -131,7 +131,8 @@ export const serveCalls = <Self>(
     const services = yield* Effect.context<never>()
     const messageHeaders = new Set(headers.map((name) => name.toLowerCase()))
     for (const { exposed, options, sworm } of types) {
-      for (const name of (exposed.extension as ServedExtension | undefined)?.headers ?? []) messageHeaders.add(name)
+      const extension = exposed.extension as ServedExtension | undefined
+      for (const name of extension?.headers ?? []) messageHeaders.add(name)
       const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
       const id = Context.isKey(sworm) ? sworm.key : ""
       const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
@@ -144,8 +145,9 @@ export const serveCalls = <Self>(
         const qualifiedTag = withTypePrefix(exposed.type.name, rpc._tag)
         const clientTag = isShared ? qualifiedTag : rpc._tag
         const isStream = streamSchemaOf(rpc) !== undefined
+        const outlivesClient = extension?.outlivingClient.includes(rpc) === true
         for (const tag of [clientTag, qualifiedTag]) {
-          handlers.set(tag, { method: clientTag, isStream, run })
+          handlers.set(tag, { method: clientTag, isStream, outlivesClient, run })
           maxBytesByTag.set(tag, exposed.maxBytes)
           if (isStream) streamTags.add(tag)
         }
