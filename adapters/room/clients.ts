@@ -6,7 +6,7 @@ import type { ExtendedClient } from "../remote/clients.ts"
 import type { ClientErrorOf, ExtensionTypes, RemoteFailure } from "../remote/exposed.ts"
 import { conversionOf, makeSender, type SendMessage } from "../remote/sending.ts"
 import type { ViewStore } from "../remote/viewState.ts"
-import type { Kicked, NotConnected, RoomFull } from "./errors.ts"
+import { Kicked, type NotConnected, type RoomFull } from "./errors.ts"
 import type { RoomSettings } from "./options.ts"
 import type { RoomMessages } from "./protocol.ts"
 import {
@@ -279,7 +279,8 @@ export const extendClient = (settings: RoomSettings, messages: RoomMessages, cli
 
   const retry = (name: string): void => {
     for (const session of parts.open) {
-      if (session.name === name && session.snapshot.connection !== "live") session.retry()
+      const { connection, error } = session.snapshot
+      if (session.name === name && connection !== "live" && !(error instanceof Kicked)) session.retry()
     }
   }
   const { create, methods } = untyped

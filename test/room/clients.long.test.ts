@@ -1,0 +1,42 @@
+// What clients make of a deleted room, of a kick and of a rejected presence.
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+import { itVirtual } from "../support/virtualTime.ts"
+import { protocols, until } from "../web/virtual/wire.ts"
+import { record } from "./chat.ts"
+import { serveChat } from "./served.ts"
+
+for (const protocol of protocols) {
+  itVirtual(
+    `A client connects anew to a room that is deleted and registered again (${protocol})`,
+    () =>
+      Effect.gen(function* () {
+        const { Chat, chats, join, room, wire } = yield* serveChat()
+        const ada = yield* join("ada", wire, protocol)
+        yield* room.Say({ lines: ["old"] })
+        yield* until(() => ada.seen.length === 2)
+        yield* chats.unregister("r")
+        yield* chats.register("r", Chat, {})
+        yield* until(() => ada.seen.length === 3)
+        yield* room.Say({ lines: ["new"] })
+        yield* until(() => ada.seen.length === 4)
+        assert.deepStrictEqual(yield* room.Audit(), { hooks: ["connect ada"], open: ["ada"] })
+        yield* chats.unregister("r")
+        yield* until(() => ada.seen.length === 5)
+        assert.deepStrictEqual(ada.seen, ["snapshot 0", "old", "snapshot 0", "new", "ended CallError"])
+      })
+  )
+}
+
+itVirtual("A kicked client doesn't join again when it calls create", () =>
+  Effect.gen(function* () {
+    const { connect, room } = yield* serveChat()
+    const { client } = yield* connect("ada")
+    const joined = yield* client.join("r")
+    const seen = yield* record(joined.updates)
+    yield* room.Kick({ id: (yield* joined.value).id })
+    yield* until(() => seen.includes("ended Kicked"))
+    assert.isFalse(yield* client.create("r"))
+    yield* Effect.sleep("1 second")
+    assert.deepStrictEqual((yield* room.Audit()).hooks, ["connect ada", "close ada Kicked"])
+  }))
