@@ -1,5 +1,5 @@
 // Rooms on several nodes: moves, crashes and deploys, and what a room stores and sends.
-import { Duration, Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Duration, Effect, Layer, Option, Ref, Schema, Stream } from "effect"
 import { Headers } from "effect/http"
 import { Rpc } from "effect/rpc"
 import { assert, it } from "vitest"
@@ -12,7 +12,8 @@ import { TestCluster } from "../engine/testCluster.ts"
 const Lines = Schema.Array(Schema.String)
 const [V1, V2] = [Schema.Struct({ user: Schema.String }), Schema.Struct({ name: Schema.String })]
 const Say = Rpc.make("Say", { payload: { text: Schema.String } })
-const Audit = Rpc.make("Audit", { success: Schema.Struct({ said: Schema.Int, timers: Lines }) })
+const Audit = Rpc.make("Audit", { success: Schema.Struct({ said: Schema.Int, timers: Lines, sweeps: Schema.Boolean }) })
+const SetTimers = Rpc.make("SetTimers", { payload: { ids: Lines } })
 
 /**
  * Returns a deployment: without rooms, or with the first or second version of `connection`. With `reminds`, a deployment
@@ -20,8 +21,8 @@ const Audit = Rpc.make("Audit", { success: Schema.Struct({ said: Schema.Int, tim
  */
 const deployment = (version: 0 | 1 | 2, closes: Array<string> = [], reminds = false) => {
   const own = reminds ? [Rpc.make("~Remind")] : []
-  const Plain = Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit, ...own as []] })
-  const Talk = Room.from(Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit] }), {
+  const Plain = Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit, SetTimers, ...own as []] })
+  const Talk = Room.from(Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit, SetTimers] }), {
     join: Rpc.make("Join", { payload: V1.fields }),
     event: Schema.String,
     maxReplayBytes: 4 * 1024 * 1024,
@@ -48,8 +49,11 @@ const deployment = (version: 0 | 1 | 2, closes: Array<string> = [], reminds = fa
       Audit: (_, self) =>
         Effect.all({
           said: Ref.get(self.state),
-          timers: Effect.map(Process.timers(self).list, (all) => all.map(({ id }) => id))
-        })
+          timers: Effect.map(Process.timers(self).list, (all) => all.map(({ id }) => id)),
+          sweeps: Effect.map(Process.timers(self).dueAt("~Sweep"), Option.isSome)
+        }),
+      SetTimers: ({ ids }, self) =>
+        Effect.forEach(ids, (id) => self.timers.after("Audit", "1 hour", undefined, { id }), { discard: true })
     }
   })
   return {
@@ -144,7 +148,7 @@ it("closes the connections of a cluster that has died, with their data in the ne
   await cluster.pass(30_000)
   await replace(deployment(2, closes))
   await cluster.until("the hook has run", () => closes.length > 0, 335_000)
-  assert.deepStrictEqual([closes, (await audit("a")).timers], [['{"name":"u1"} Lost'], []])
+  assert.deepStrictEqual([closes, (await audit("a")).sweeps], [['{"name":"u1"} Lost'], false])
 })
 
 it("keeps a stored process when a deploy adds Room.from, and when a deploy removes it", async () => {
@@ -153,12 +157,24 @@ it("keeps a stored process when a deploy adds Room.from, and when a deploy remov
   await replace(deployment(1))
   const [frames] = await join("a")
   await say("a", "in a room")
-  assert.deepStrictEqual([eventsIn(frames!), await audit("a")], [["in a room"], { said: 2, timers: ["~Sweep"] }])
+  assert.deepStrictEqual([eventsIn(frames!), await audit("a")], [["in a room"], { said: 2, timers: [], sweeps: true }])
   await replace(deployment(0))
   await say("a", "without a room")
   await cluster.pass(30_000)
-  assert.deepStrictEqual(await audit("a"), { said: 3, timers: [] })
+  assert.deepStrictEqual(await audit("a"), { said: 3, timers: [], sweeps: false })
 })
+
+it.each(["before", "after"])(
+  "leaves all 64 timers to a program that sets them %s a client has joined",
+  async (when) => {
+    const { audit, clientOf, join, run } = await start(deployment(1), ["a"])
+    const ids = Array.from({ length: 64 }, (_, at) => `seat ${at}`)
+    if (when === "after") await join("a")
+    await run("a", Effect.flatMap(clientOf, (room) => room.SetTimers({ ids })))
+    if (when === "before") await join("a")
+    assert.deepStrictEqual(await audit("a"), { said: 0, timers: ids, sweeps: true })
+  }
+)
 
 it("keeps a program's own timer whose tag begins with ~, while a deploy lacks its message", async () => {
   const { audit, cluster, replace, say } = await start(deployment(0, [], true), ["a"])

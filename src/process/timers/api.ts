@@ -6,6 +6,7 @@ import { describeInvalidPayload } from "../../model/schemas/misfits.ts"
 import type { TimerEntry, TimerOptions, Timers, TimerSchedule } from "../../Process.ts"
 import { SHORTEST_PERIOD_MS } from "../../protocol/rules/claimExtras.ts"
 import type { Timer } from "../../protocol/rules/claims.ts"
+import { ROOM_SWEEP_TAG } from "../../protocol/rules/timers.ts"
 import { firstBytes } from "../../protocol/wire/text.ts"
 import { weigh } from "../../protocol/wire/weigh.ts"
 import { InvalidInput } from "../../SwormError.ts"
@@ -97,7 +98,10 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
   }
 
   get list(): Required<Timers<never>>["list"] {
-    return Effect.map(this.#visibleTimers, (timers) => timers.map((timer) => describeTimer(this.#process, timer)))
+    return Effect.map(
+      this.#visibleTimers,
+      (timers) => timers.filter(isOfProgram).map((timer) => describeTimer(this.#process, timer))
+    )
   }
 
   get #visibleTimers(): Effect.Effect<ReadonlyArray<Timer>> {
@@ -141,11 +145,13 @@ export class ProcessTimers implements Timers<never>, BusyTimers {
       if (!Number.isFinite(schedule.atMs)) throw new InvalidInput({ what: "time", detail: String(schedule.atMs) })
       reportOptions("a timer", Known.timer, options)
       const timer: Timer = { id: checkedId(options?.id ?? tag), ...schedule, tag, payload: encoded.value }
-      checkRoom(process, timer)
+      if (isOfProgram(timer)) checkLimits(process, timer)
       process.timetable.set(writer, timer)
     })
   }
 }
+
+const isOfProgram = ({ tag }: Timer): boolean => tag !== ROOM_SWEEP_TAG
 
 /** The last instant that a `DateTime` can represent. A timer may be set for a later one. */
 const MAX_DATE_MS = 8.64e15
@@ -174,8 +180,8 @@ const payloadOf = (message: Message, input: unknown): unknown => {
   }
 }
 
-const checkRoom = (process: TimerOwner, timer: Timer): void => {
-  const otherTimers = process.timetable.otherTimersThan(timer.id)
+const checkLimits = (process: TimerOwner, timer: Timer): void => {
+  const otherTimers = process.timetable.otherTimersThan(timer.id).filter(isOfProgram)
   if (otherTimers.length >= MAX_TIMERS) {
     throw new InvalidInput({ what: "timer", detail: `"${process.name}" already has ${MAX_TIMERS} timers` })
   }

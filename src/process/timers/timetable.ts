@@ -242,7 +242,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
     const message = process.type.messages.get(tag)
     // A room's cleanup timer (`~Sweep`) remains after a deploy has removed `Room.from`. The timer is cancelled, so that
     // it doesn't keep the process awake.
-    if (message === undefined && tag === "~Sweep") {
+    if (message === undefined && tag === List.ROOM_SWEEP_TAG) {
       Retries.pause(process, timer, process.wallMs())
       this.cancel(undefined, timer.id)
       onEnded?.()

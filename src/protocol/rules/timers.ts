@@ -32,6 +32,12 @@ export const isBusy = (timers: TimerList): boolean => timers.some(({ id }) => id
 
 export const withoutBusy = (timers: TimerList): TimerList => withoutTimer(timers, BUSY_ID)
 
+/**
+ * The tag and id of the timer with which a room closes its lost connections. The timer doesn't belong to the program,
+ * so it is not listed, and doesn't count towards the limits.
+ */
+export const ROOM_SWEEP_TAG = "~Sweep"
+
 /** The id that the process has given to a timer. */
 export const ownId = ({ id }: Pick<Timer, "id">): string =>
   id.endsWith(FIRED_SUFFIX) ? id.slice(0, -FIRED_SUFFIX.length) : id
