@@ -6,7 +6,7 @@
 import { type Cause, type Context, Effect, Function, Metric, Queue, Stream } from "effect"
 import { Process } from "../../mod.ts"
 import { roomCloses, roomEvents } from "./metrics.ts"
-import { audienceBytes, type FeedItem, type RoomEntry } from "./protocol.ts"
+import { audienceBytes, type FeedItem, positionBefore, type RoomEntry } from "./protocol.ts"
 import type { RoomImage, RoomSelf } from "./records.ts"
 
 /**
@@ -100,10 +100,8 @@ export class Feeds {
     if (roomData?.appended !== undefined) roomData.appended.previous = undefined
     // All feeds are ended if the stored log doesn't continue from the last published entry, for example because the
     // room has loaded the data of another instance. The web servers then reopen their feeds.
-    if (
-      roomData === undefined ||
-      (this.#publishedPosition ?? 0) > 0 && roomData.head - entries.length !== this.#publishedPosition
-    ) {
+    const startPosition = entries.length === 0 ? roomData?.head : positionBefore(entries.at(-1)!)
+    if (roomData === undefined || (this.#publishedPosition ?? 0) > 0 && startPosition !== this.#publishedPosition) {
       for (const feed of this.open.values()) feed.end()
       this.#presence.clear()
     }

@@ -251,7 +251,7 @@ class Hub {
     // also have repeated an earlier presence of that connection.
     if (closed !== undefined) this.#setPeer(closed.id, undefined)
     if (seq <= this.#logPosition!) return true
-    if (this.#logPosition !== 0 && seq !== this.#logPosition! + 1) return false
+    if (Protocol.positionBefore(entry) !== this.#logPosition) return false
     this.#logPosition = seq
     if (event !== undefined) this.#appendFrame(Protocol.eventFrame(entry), entry)
     if (closed !== undefined) this.#appendFrame(`{"closed":"${closed.reason}"}`, entry)

@@ -44,15 +44,23 @@ export const isInAudience = ({ except, to }: Audience, id: number): boolean =>
  */
 export interface RoomEntry extends Audience {
   readonly seq: number
+  /**
+   * The position of the preceding entry, or 0 if there is none. The field is absent if that position is `seq - 1`. Only
+   * the first entry that an instance of the room appends skips positions.
+   */
+  readonly previous?: number
   /** The event as JSON text. */
   readonly event?: string
   readonly closed?: { readonly id: number; readonly reason: CloseReason }
 }
 
+export const positionBefore = ({ previous, seq }: RoomEntry): number => previous ?? seq - 1
+
 const Ids = Schema.Array(Schema.Int)
 
 export const RoomEntry: Schema.Codec<RoomEntry> = Schema.Struct({
   seq: Schema.Int,
+  previous: Schema.optionalKey(Schema.Int),
   event: Schema.optionalKey(Schema.String),
   to: Schema.optionalKey(Ids),
   except: Schema.optionalKey(Ids),

@@ -6,7 +6,7 @@
 import { Effect, HashMap, Iterable, Random, Schema } from "effect"
 import { Collection, Process } from "../../mod.ts"
 import type { RoomSettings } from "./options.ts"
-import { audienceBytes, bytesIn, CloseReason, RoomEntry } from "./protocol.ts"
+import { audienceBytes, bytesIn, CloseReason, positionBefore, RoomEntry } from "./protocol.ts"
 
 /** The `self` of a handler, of a hook or of `run`. */
 export type RoomSelf = Collection.CollectionOwner<unknown>
@@ -44,6 +44,13 @@ export interface Appended {
   isPublished: boolean
 }
 
+/** What a room keeps in memory of each entry of its stored log. */
+interface EntrySummary {
+  readonly seq: number
+  readonly previous: number
+  readonly bytes: number
+}
+
 /**
  * A room's in-memory cache of its stored data. Each change creates a new object, so that a rollback can restore the
  * previous object.
@@ -51,14 +58,15 @@ export interface Appended {
 export interface RoomImage {
   /** The position of the last entry in the room's log, or 0 if the log is empty. */
   readonly head: number
-  /** The bytes of each stored entry. Invariant: the log has exactly the positions in `(head - sizes.length, head]`. */
-  readonly sizes: ReadonlyArray<number>
-  /** Invariant: `bytes = sum(sizes)`. */
+  /** The stored entries. Invariant: `log[i].previous = log[i - 1].seq`, and the last `seq` is `head`. */
+  readonly log: ReadonlyArray<EntrySummary>
+  /** Invariant: `bytes = sum(log[i].bytes)`. */
   readonly bytes: number
   /** The open connections, by their keys. */
   readonly open: HashMap.HashMap<string, ConnectionRecord>
   /** The connections that wait for their `close` hook, by their ids. */
   readonly closing: HashMap.HashMap<number, ConnectionRecord>
+  /** The latest entry, if it was appended after this data was loaded from the store. */
   readonly appended?: Appended
 }
 
@@ -89,15 +97,35 @@ const readAll = Effect.fnUntraced(function* <Value>(table: Table<Value>, self: R
   return all
 })
 
-const sizeOf = (entry: RoomEntry): number => bytesIn(entry.event ?? "") + audienceBytes(entry)
+const summaryOf = (entry: RoomEntry): EntrySummary => ({
+  seq: entry.seq,
+  previous: positionBefore(entry),
+  bytes: bytesIn(entry.event ?? "") + audienceBytes(entry)
+})
+
+const MAX_FIRST_POSITION = 2 ** 40
+/** With this limit, positions stay safe integers for about 60 million instances of one room. */
+const MAX_SKIPPED_POSITIONS = 2 ** 28
+
+/**
+ * Returns the position of the next log entry, given a random number in `[0, 1)`. The first entry of each instance skips
+ * a random number of positions, because clients may remember positions that the store no longer has: after the room
+ * was deleted, after a backup was restored, or after a database failover has lost writes. If other events reused those
+ * positions, such a client would resume with a wrong state instead of getting a snapshot.
+ */
+const nextPosition = ({ appended, head }: RoomImage, random: number): Pick<RoomEntry, "seq" | "previous"> => {
+  if (appended !== undefined) return { seq: head + 1 }
+  const skipped = Math.floor(random * (head === 0 ? MAX_FIRST_POSITION : MAX_SKIPPED_POSITIONS))
+  return { seq: head + 1 + skipped, previous: head }
+}
 
 /**
  * Returns the log position of the oldest open connection, up to which no client needs entries for a replay. The search
- * stops at `lastErasedPosition`, because the log has no earlier entries.
+ * stops at a position that precedes all stored entries.
  */
-const oldestPosition = ({ head, open }: RoomImage, lastErasedPosition: number): number => {
+const oldestPosition = ({ head, log, open }: RoomImage): number => {
   let oldest = head
-  for (const { since } of HashMap.values(open)) if ((oldest = Math.min(oldest, since)) <= lastErasedPosition) break
+  for (const { since } of HashMap.values(open)) if ((oldest = Math.min(oldest, since)) <= log[0]!.previous) break
   return oldest
 }
 
@@ -134,18 +162,17 @@ export class RoomRecords {
 
   #load(self: RoomSelf): Effect.Effect<RoomImage> {
     return Effect.gen({ self: this }, function* () {
-      const log = yield* readAll(this.#log, self)
+      const log = (yield* readAll(this.#log, self)).map(({ value }) => summaryOf(value))
       const stored = yield* readAll(this.#connections, self)
       const data = new Map((yield* readAll(this.#data, self)).map(({ key, value }) => [key, value]))
       const all = stored.map(({ key: id, value }): ConnectionRecord => ({ ...value, id, data: data.get(id) }))
-      const sizes = log.map(({ value }) => sizeOf(value))
       const memo = Process.memo<RoomImage>(self)
       // The cached value takes precedence, because another fiber of this turn may have loaded and changed it in the
       // meantime.
       const roomData = memo.get() ?? {
-        head: log.at(-1)?.key ?? 0,
-        sizes,
-        bytes: sizes.reduce((sum, size) => sum + size, 0),
+        head: log.at(-1)?.seq ?? 0,
+        log,
+        bytes: log.reduce((sum, { bytes }) => sum + bytes, 0),
         open: HashMap.fromIterable(all.filter(({ closing }) => !closing).map((record) => [record.key, record])),
         closing: HashMap.fromIterable(all.filter(({ closing }) => closing).map((record) => [record.id, record]))
       }
@@ -183,18 +210,16 @@ export class RoomRecords {
    * entry's position.
    */
   append(self: RoomSelf, content: Omit<RoomEntry, "seq">): Effect.Effect<number> {
-    // A new log begins at a random position, so that a client of a deleted room with the same name can't mistake its
-    // old ids and positions for those of this room.
-    return Effect.flatMap(Random.nextIntBetween(1, 2 ** 40), (firstPosition) =>
+    return Effect.flatMap(Random.next, (random) =>
       this.#change(self, (roomData) => {
-        const entry = { seq: roomData.head === 0 ? firstPosition : roomData.head + 1, ...content }
-        const size = sizeOf(entry)
+        const entry = { ...nextPosition(roomData, random), ...content }
+        const summary = summaryOf(entry)
         const appended = { entry, previous: roomData.appended, isPublished: false }
         const extendedData = {
           ...roomData,
           head: entry.seq,
-          sizes: roomData.sizes.concat(size),
-          bytes: roomData.bytes + size,
+          log: roomData.log.concat(summary),
+          bytes: roomData.bytes + summary.bytes,
           appended
         }
         const [trimmedData, erasedPositions] = this.#trim(
@@ -213,27 +238,27 @@ export class RoomRecords {
    */
   #trim(roomData: RoomImage, mayHaveLostConnection: boolean): readonly [RoomImage, ReadonlyArray<number>] {
     const { maxReplayBytes, maxReplayEvents } = this.#settings
-    const { head, sizes } = roomData
-    const lastErasedPosition = head - sizes.length
-    const unneededCount = mayHaveLostConnection ? oldestPosition(roomData, lastErasedPosition) - lastErasedPosition : 0
+    const { log } = roomData
+    const lastUnneededPosition = mayHaveLostConnection ? oldestPosition(roomData) : 0
     const erasedPositions: Array<number> = []
     let { bytes } = roomData
-    for (let at = 0; at < sizes.length - 1; at++) {
-      if (at >= unneededCount && sizes.length - at <= maxReplayEvents && bytes <= maxReplayBytes) break
-      bytes -= sizes[at]!
-      erasedPositions.push(lastErasedPosition + 1 + at)
+    for (let at = 0; at < log.length - 1; at++) {
+      const summary = log[at]!
+      if (summary.seq > lastUnneededPosition && log.length - at <= maxReplayEvents && bytes <= maxReplayBytes) break
+      bytes -= summary.bytes
+      erasedPositions.push(summary.seq)
     }
     return [
-      erasedPositions.length === 0 ? roomData : { ...roomData, bytes, sizes: sizes.slice(erasedPositions.length) },
+      erasedPositions.length === 0 ? roomData : { ...roomData, bytes, log: log.slice(erasedPositions.length) },
       erasedPositions
     ]
   }
 
-  /** Returns all log entries after a position, or `undefined` if the log lacks some of them. */
+  /** Returns all log entries after a position, or `undefined` if the log doesn't continue from that position. */
   entriesAfter(self: RoomSelf, after: number): Effect.Effect<ReadonlyArray<RoomEntry> | undefined> {
-    return Effect.flatMap(this.read(self), ({ head, sizes }) => {
-      if (after > head || after < head - sizes.length) return Effect.undefined
+    return Effect.flatMap(this.read(self), ({ head, log }) => {
       if (after === head) return Effect.succeed([])
+      if (!log.some(({ previous }) => previous === after)) return Effect.undefined
       return Effect.map(readAll(this.#log, self, after), (entries) => entries.map(({ value }) => value))
     })
   }
