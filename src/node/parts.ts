@@ -89,8 +89,8 @@ export interface CoreParts {
   readonly random: () => number
   /** Whether a tracer is installed. */
   readonly isTraced: boolean
-  /** Writes a log line. Unlike `fork`, it still works after the node has closed, since user code can outlive its node. */
-  readonly logNow: (line: Effect.Effect<void>) => void
+  /** Runs an effect that logs. Unlike `fork`, it still works after the node has closed, since user code can outlive its node. */
+  readonly forkLog: (effect: Effect.Effect<void>) => void
   /** Runs an effect in the background, in the backend's scope. */
   readonly fork: (effect: Effect.Effect<unknown>) => void
 }

@@ -60,7 +60,7 @@ export class Reports {
   constructor(parts: CoreParts) {
     this.#parts = parts
     this.log = new EventLog(parts.wallMs)
-    this.#warn = rareWarnings(parts.nowMs, parts.fork, WARN_EVERY_MS, parts.logNow)
+    this.#warn = rareWarnings(parts.nowMs, parts.forkLog, WARN_EVERY_MS)
     this.storeFailures = new StoreFailures(parts.nowMs, parts.workload.store, (text, kind) => this.warn(text, kind))
   }
 

@@ -5,6 +5,7 @@
 import { Cause, Effect, type Scope } from "effect"
 import { asLine } from "../protocol/wire/text.ts"
 import { variable } from "./environment.ts"
+import { forkInScope } from "./forkInScope.ts"
 import { RateLimit } from "./rateLimit.ts"
 
 export interface Warning {
@@ -138,13 +139,12 @@ export const withSuppressedCount = (text: string, count: number): string =>
 /**
  * Creates a rate-limited `warn`, which logs at most one warning of each kind in `everyMs`. When that time is over, the
  * last suppressed line is logged with the number of the others. `fork` runs the effect that waits for that time, and
- * interrupting the effect logs the line early. `logNow` writes the lines that are not suppressed.
+ * interrupting the effect logs the line early.
  */
 export const rareWarnings = (
   nowMs: () => number,
   fork: (effect: Effect.Effect<void>) => void,
-  everyMs: number = WARN_EVERY_MS,
-  logNow: (line: Effect.Effect<void>) => void = fork
+  everyMs: number = WARN_EVERY_MS
 ): (kind: string, text: string, cause?: Cause.Cause<unknown>, subject?: LogSubject) => void => {
   const limit = new RateLimit(everyMs, nowMs)
   const suppressedByKind = new Map<string, SuppressedLines>()
@@ -158,10 +158,32 @@ export const rareWarnings = (
     fork(Effect.ensuring(Effect.sleep(inMs), log))
   }
   return (kind, text, cause, subject) => {
-    if (!suppressedByKind.has(kind) && limit.take(kind)) return logNow(about(subject, warn(text, cause)))
+    if (!suppressedByKind.has(kind) && limit.take(kind)) return fork(about(subject, warn(text, cause)))
     const countedKind = suppressedByKind.has(kind) || suppressedByKind.size < MAX_SUPPRESSED_KINDS ? kind : ""
     const lines = suppressedByKind.get(countedKind)
     if (lines === undefined) logLater(countedKind, { count: 1, text, cause, subject }, limit.dueInMs(kind))
     else Object.assign(lines, { count: lines.count + 1, text, cause, subject })
   }
 }
+
+/** The number of lines that are logged without a delay after their scope has closed. */
+const MAX_PROMPT_LATE_LINES = 100
+/** How long further lines are held back. The wait is short, because it delays the exit of the program. */
+const LATE_LINE_MS = 1000
+
+/**
+ * Returns a `fork` for `rareWarnings` that still logs after the scope has closed. The program may exit at any moment
+ * then, so a line is held back only until the next turn of the event loop, unless the lines keep coming.
+ */
+export const forkLogInScope: Effect.Effect<(effect: Effect.Effect<void>) => void, never, Scope.Scope> = Effect.gen(
+  function* () {
+    const scope = yield* Effect.scope
+    const fork = yield* forkInScope
+    const run = Effect.runForkWith(yield* Effect.context<never>())
+    let lateLines = 0
+    return (effect) => {
+      if (scope.state._tag !== "Closed") return fork(effect)
+      run(Effect.timeoutOption(effect, lateLines++ < MAX_PROMPT_LATE_LINES ? 0 : LATE_LINE_MS))
+    }
+  }
+)

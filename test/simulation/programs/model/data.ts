@@ -4,26 +4,19 @@ import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { CHANGES, type Verdict } from "./fates.ts"
-import { KILLED_NODE, LOOSE_LOSSES, TURN_LOSSES } from "./losses.ts"
+import { KILLED_NODE, LOOSE_LOSSES, LOOSE_WARNING, TURN_LOSSES } from "./losses.ts"
 import type { Allowance, Rule } from "./rule.ts"
 import { lostMarks } from "./states.ts"
 import { is, isComplete, lifeOf, overlap, ROUGH } from "./terms.ts"
 
-const LOOSE_WARNING = /outside a turn is not stored|of a stream .* may be lost/
-
 const HELD_BACK_WARNING: Allowance<Step> = {
-  id: "warning held back until the node exits",
+  id: "warning held back until a kill",
   cites: ["supervision", "kind of event every 5 seconds, and counts the events that it has left out."],
-  applies: (change, facts) => {
-    const [{ run, startMs }, { faults, history, program }] = [change, facts]
-    const { endMs, isKilled, leavingMs } = faults.uptimeOf(run)
-    // A node logs the held-back lines when it closes. Only code that outlasts `shutdownTimeout` continues beyond that.
-    const outlivesNode = run.place === "run" && (T.closeMsOf(program) === 0 || facts.outlivesInstance(change)) &&
-      leavingMs <= startMs
-    return (isKilled || outlivesNode) &&
+  applies: ({ run, startMs }, { faults, history }) => {
+    const { endMs, isKilled } = faults.uptimeOf(run)
+    return isKilled &&
       history.reports.some(({ atMs, node, text }) =>
-        node === run.node && LOOSE_WARNING.test(text) && atMs <= startMs &&
-        (outlivesNode ? startMs : endMs) <= atMs + T.WARN_EVERY_MS
+        node === run.node && LOOSE_WARNING.test(text) && atMs <= startMs && endMs <= atMs + T.WARN_EVERY_MS
       )
   }
 }

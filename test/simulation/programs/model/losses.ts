@@ -30,6 +30,9 @@ const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
   return { startMs, endMs: storableMs > dueMs + writeMs ? storableMs + writeMs : storableMs }
 }
 
+/** The log lines that report the loss of a change which no turn has made. */
+export const LOOSE_WARNING = /outside a turn is not stored|of a stream .* may be lost/
+
 export const KILLED_NODE: Allowance<Step> = {
   id: "node killed",
   cites: ["guarantees", "the change can be lost if the node is killed."],

@@ -1,0 +1,34 @@
+// Code that outlives its node still gets its warnings, and can't flood the log.
+import { assert } from "@effect/vitest"
+import { Clock, Effect, Logger } from "effect"
+import { forkLogInScope, rareWarnings } from "../../../src/util/log.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
+
+/** Creates rate-limited warnings whose scope has closed. */
+const afterClose = Effect.gen(function* () {
+  const lines: Array<string> = []
+  const logger = Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))])
+  const clock = yield* Clock.Clock
+  const fork = yield* Effect.provide(Effect.scoped(forkLogInScope), logger)
+  return { lines, warn: rareWarnings(() => clock.currentTimeMillisUnsafe(), fork) }
+})
+
+itVirtual("a burst of warnings after the close is counted without a delay", () =>
+  Effect.gen(function* () {
+    const { lines, warn } = yield* afterClose
+    for (let count = 1; count <= 1000; count++) warn("loss", `loss ${count}`)
+    yield* Effect.sleep(1)
+    assert.deepStrictEqual(lines, ["loss 1", "loss 1000 (and 998 more like this, not logged)"])
+  }))
+
+itVirtual(
+  "warnings that keep coming after the close are rate-limited, and all are counted",
+  () =>
+    Effect.gen(function* () {
+      const { lines, warn } = yield* afterClose
+      for (let count = 0; count < 1000; count++) yield* Effect.delay(Effect.sync(() => warn("loss", "loss")), 5)
+      yield* Effect.sleep("1 second")
+      assert.isBelow(lines.length, 110)
+      assert.strictEqual(lines.reduce((sum, line) => sum + 1 + Number(line.match(/\d+/)?.[0] ?? 0), 0), 1000)
+    })
+)
