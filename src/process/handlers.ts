@@ -401,7 +401,8 @@ export class ProcessHandlers {
     // The reentrant call is rejected if the process is about to restart, since the restart would drop the call's
     // changes. It is also rejected if an outer turn has failed, since the call's commit would include that turn's
     // changes.
-    const isRestartPending = process.status === "restarting" && !process.isFree
+    const isRestartPending = this.#concurrent.pendingCrash !== undefined ||
+      (process.status === "restarting" && !process.isFree)
     if (isRestartPending || process.image.history.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(
         rejectedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")

@@ -1930,7 +1930,7 @@ holds("a handler that has outlasted its caller's timeout may call that caller", 
   ]
 })
 
-holds("a brutal shutdown logs the first change that outlives its node", {
+holds("a brutal shutdown logs the changes that outlive their node", {
   seed: 300463,
   backend: "alone",
   durable: true,
@@ -2694,7 +2694,7 @@ holds("no periodic snapshot is taken in the middle of a keyed call", {
   ]
 })
 
-holds("only the first change that outlives its node is logged", {
+holds("the changes that outlive their node are logged", {
   seed: 513702,
   backend: "alone",
   durable: true,
@@ -2880,4 +2880,30 @@ holds("no periodic snapshot is taken while a keyed call waits for a reentrant ca
       ]
     }
   ]
+})
+
+holds("a circular call after a nested handler has died is rejected without running", {
+  seed: 206432,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["w"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{ kind: "keyedCall", target: "w", key: 0, body: [] }, {
+      kind: "call",
+      target: "w",
+      body: [{
+        kind: "uninterruptible",
+        body: [
+          { kind: "call", target: "self", body: [{ kind: "die", count: 1 }] },
+          { kind: "keyedCall", target: "self", key: 0, body: [] }
+        ]
+      }]
+    }]
+  }]
 })

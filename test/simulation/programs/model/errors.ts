@@ -132,10 +132,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
     "handler has died",
     ["Crashed"],
     ["calls", "The handler died."],
-    (request, facts) =>
-      request.runs.some((run) => !isComplete(run)) ||
-      // An uninterruptible handler can make another circular call after a nested handler has died.
-      (request.target === request.run.name && isTurn(request.run) && facts.crashesDuring(request.run, request))
+    ({ runs }) => runs.some((run) => !isComplete(run))
   ),
   cause(
     "process pauses",
