@@ -77,7 +77,8 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
   explains: (run, earlier, facts) => {
     const { leavingMs } = facts.faults.uptimeOf(earlier)
     // A move that was waiting already when its node began to leave counts from the start of the close.
-    const sinceMs = Math.min(leavingMs, closingMsOf(earlier, facts))
+    const isMoving = (facts.closingOf(earlier)?.reason ?? "Moved") === "Moved"
+    const sinceMs = isMoving ? Math.min(leavingMs, closingMsOf(earlier, facts)) : leavingMs
     return run.node !== earlier.node && run.startMs >= leavingMs &&
       run.startMs >= sinceMs + Math.min(T.STANDSTILL_MS, T.HANDOFF_MS)
   }

@@ -34,10 +34,12 @@ const failuresOf = (facts: Facts): ReadonlyArray<readonly [Run, number]> => {
   return [...crashes.map((run) => [run, run.endMs] as const), ...kills]
 }
 
-/** The fibers and resources of a crashed instance that were still open when it crashed. */
-const closingsOf = (crash: Run, { runs }: Facts): Run["holdings"] =>
-  runs.filter(({ id, name, node }) => name === crash.name && node === crash.node && id < crash.end)
+/** The time at which a crashed instance has released its fibers and resources, or has used up its `shutdownTimeout`. */
+const closedMsOf = (crash: Run, { program, runs }: Facts): number => {
+  const open = runs.filter(({ id, name, node }) => name === crash.name && node === crash.node && id < crash.end)
     .flatMap(({ holdings }) => holdings.filter(({ end, id }) => id < crash.end && crash.end < end && end < Infinity))
+  return Math.min(crash.endMs + T.closeMsOf(program), Math.max(crash.endMs, ...open.map(({ endMs }) => endMs)))
+}
 
 const SPLIT_LINK: Allowance<Run> = {
   id: "failure on a node that is cut off",
@@ -66,11 +68,11 @@ export const linkRules: ReadonlyArray<Rule> = [{
       const restarts = (name: string): boolean =>
         facts.events(name, "Followed").some((event) => event.atMs >= atMs) ||
         runs.some((run) => run.name === name && isStart(run) && run.endMs >= atMs && run.startMs < calmMs)
+      // The link takes effect once the crashed instance has closed.
+      const closedMs = at.place === "init" ? atMs : closedMsOf(at, facts)
       // A durable process whose node has died may stay asleep.
       const isInMemory = (name: string): boolean => {
         const start = runs.findLast((run) => run.name === name && run.place === "init" && run.startMs <= atMs)
-        // The link takes effect once the crashed instance has closed.
-        const closedMs = at.place === "init" ? atMs : Math.max(atMs, ...closingsOf(at, facts).map(({ endMs }) => endMs))
         return start !== undefined && facts.faults.uptimeOf(start).endMs > closedMs
       }
       const missed = dependents.find((name) => name !== at.name && isInMemory(name) && !restarts(name))

@@ -1,8 +1,9 @@
 /** The rules for `Process.memo`. Each `mark` in a stored turn also appends its id to the memo. */
 import type { Run, Step } from "../history.ts"
+import * as P from "../program.ts"
 import type { Facts } from "./facts.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
-import * as P from "../program.ts"
+import type { Period } from "./terms.ts"
 
 const startOf = ({ run }: Step, { runs }: Facts): Run | undefined =>
   runs.findLast(({ id, name, node, place }) =>
@@ -16,26 +17,46 @@ const expectedIn = (mark: Step, facts: Facts): ReadonlyArray<number> =>
     return earlier.memo !== undefined && startOf(earlier, facts) === startOf(mark, facts)
   })
 
+const endsWith = (ids: ReadonlyArray<number>, end: ReadonlyArray<number>): boolean =>
+  end.length <= ids.length && ids.slice(ids.length - end.length).join() === end.join()
+
+const sinceStartOf = (mark: Step, facts: Facts): Period => ({
+  startMs: startOf(mark, facts)!.startMs,
+  endMs: mark.endMs
+})
+
 const OTHER_INSTANCE: Allowance<Step> = {
   id: "data of another instance",
   cites: ["internals/storage", "or continues with the data of another instance"],
   applies: (mark, facts) => {
-    const sinceStart = { startMs: startOf(mark, facts)!.startMs, endMs: mark.endMs }
-    const expected = expectedIn(mark, facts)
-    const isRest = expected.slice(expected.length - mark.memo!.found.length).join() === mark.memo!.found.join()
+    const sinceStart = sinceStartOf(mark, facts)
     const isCorrected = facts.faults.during(sinceStart, ["correction"]).some(({ name }) => name === mark.target)
-    // A rejected write rolls the memo back with the state, even to a value from before the instance was last passive.
-    const isRolledBack = mark.memo!.found.every((id) => mark.memo!.state.includes(id)) &&
-      facts.faults.isSplit(mark.target, sinceStart)
-    return isRolledBack || isRest && (isCorrected || facts.faults.isSplit(mark.target, sinceStart))
+    return endsWith(expectedIn(mark, facts), mark.memo!.found) &&
+      (isCorrected || facts.faults.isSplit(mark.target, sinceStart))
   }
 }
 
-/** Whether a later instance has started before the response, and may have taken that response from the store. */
-const isAnsweredByNextInstance = (mark: Step, { fates, runs }: Facts): boolean =>
-  runs.some(({ id, name, place }) =>
-    place === "init" && name === mark.target && mark.id < id && id < fates.acknowledgedAt(mark)
-  )
+const REJECTED_AFTER_WAKE: Allowance<Step> = {
+  id: "write rejected after a wake",
+  cites: ["internals/storage", "If the store rejects that commit, the earlier value returns together with its state."],
+  applies: (mark, facts) => {
+    const { found, state } = mark.memo!
+    const written = state.map((id) => facts.history.steps.get(id)!).filter(({ memo }) => memo !== undefined)
+    // The memo still has to agree with the state, and can't have come from another node.
+    return endsWith(written.map(({ id }) => id), found) &&
+      found.every((id) => facts.history.steps.get(id)!.run.node === mark.run.node) &&
+      facts.faults.isSplit(mark.target, sinceStartOf(mark, facts))
+  }
+}
+
+/** Whether a fault or a crash has ended an instance before its response, and the next one may have taken that response from the store. */
+const isAnsweredByNextInstance = (mark: Step, facts: Facts): boolean =>
+  facts.runs.some((start) => {
+    if (start.place !== "init" || start.name !== mark.target) return false
+    if (start.id < mark.id || start.id > facts.fates.acknowledgedAt(mark)) return false
+    const untilStart = { startMs: mark.startMs, endMs: start.startMs }
+    return facts.faults.onNode(mark.run.node, untilStart).length > 0 || facts.crashesDuring(mark.run, untilStart)
+  })
 
 export const memoRules: ReadonlyArray<Rule> = [{
   id: "memo-differs",
@@ -47,7 +68,7 @@ export const memoRules: ReadonlyArray<Rule> = [{
       mark.memo !== undefined && mark.memo.found.join() !== expectedIn(mark, facts).join() &&
       `the memo has [${mark.memo.found}] in place of [${expectedIn(mark, facts)}]`
   ),
-  unless: [OTHER_INSTANCE]
+  unless: [OTHER_INSTANCE, REJECTED_AFTER_WAKE]
 }, {
   id: "memo-unreported",
   cites: ["internals/storage", "Its listener gets the stored value after each commit, before the response leaves"],

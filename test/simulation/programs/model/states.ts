@@ -8,6 +8,7 @@ import {
   extended,
   intersect,
   is,
+  isComplete,
   ISOLATING,
   isStart,
   lifeOf,
@@ -106,6 +107,21 @@ const KILLED_HOLDER: Allowance<Step> = {
     )
 }
 
+/** A stalled node reports its states when it continues, so a kill during the stall prevents the report. */
+const KILLED_IN_STALL: Allowance<Step> = {
+  id: "node killed during its stall",
+  cites: ["other-setups", "The only exception is a killed node"],
+  applies: (mark, facts) =>
+    holdersOf(mark, facts).some((holder) =>
+      holder.isKilled &&
+      facts.history.faults.some((fault) =>
+        fault.kind === "stall" && fault.node === holder.node && fault.startMs <= holder.endMs &&
+        holder.endMs <= fault.endMs && intersect(fault, lossPeriodOf(mark, facts)) &&
+        isOnlyCopy(holder, fault.startMs, mark, facts)
+      )
+    )
+}
+
 const WITHOUT_HANDOFF: Allowance<Step> = {
   id: "handoff: false",
   cites: ["data-reference", "With handoff: false, every move discards the state"],
@@ -178,25 +194,30 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
   applies: (mark, facts) => facts.faults.isSplit(mark.target, lossPeriodOf(mark, facts))
 }, {
   id: "deleted by a node that was cut off",
-  cites: ["guarantees", "An unregistered process never runs again."],
+  cites: ["other-setups", "If a node is cut off before it has stored a self.stop"],
   applies: (mark, facts) =>
+    !facts.program.durable && facts.program.backend === "strict" &&
     facts.steps("stop").some((stop) =>
-      stop.target === mark.target && stop.id < mark.id && stop.run.node !== mark.run.node &&
-      facts.faults.outagesOf(stop.run.node).some((outage) =>
-        intersect(outage, extended(stop.run, T.promptMs(facts.program))) &&
-        intersect(extended(outage, T.RECOVERY_MS), mark)
-      )
+      stop.target === mark.target && stop.outcome === "ok" && stop.id < mark.id && stop.run.node !== mark.run.node &&
+      facts.faults.outagesOf(stop.run.node).some((outage) => {
+        const recovery = extended(outage, T.RECOVERY_MS)
+        return intersect(outage, extended(stop.run, T.promptMs(facts.program))) && intersect(recovery, mark) &&
+          facts.events(mark.target, "StateDropped").some(({ atMs }) => mark.startMs <= atMs && atMs <= recovery.endMs)
+      })
     )
 }, {
   id: "taken over during a stall",
   cites: ["other-setups", "or if a node on a strict backend stalls until another node takes over."],
-  applies: ({ id, run, target }, facts) =>
+  applies: ({ id, run, target }, facts) => {
     // Only the handlers of the stalled instance have got a response. A client would not get one without a lease.
-    run.cause?.run.name === target && isTurn(run.cause.run) && run.cause.run.cause?.outcome !== "ok" &&
-    facts.faults.onNode(run.node, run, ["stall"]).length > 0 &&
-    facts.runs.some((start) =>
-      start.name === target && isStart(start) && start.node !== run.node && run.id < start.id && start.id < id
-    )
+    const outer = run.cause?.run
+    return facts.program.backend === "strict" && outer?.name === target && outer.node === run.node && isTurn(outer) &&
+      !(outer.place === "call" && isComplete(outer.cause!)) &&
+      facts.faults.onNode(run.node, run, ["stall"]).length > 0 &&
+      facts.runs.some((start) =>
+        start.name === target && isStart(start) && start.node !== run.node && run.id < start.id && start.id < id
+      )
+  }
 }, {
   id: "previous node out of reach",
   cites: [
@@ -272,17 +293,7 @@ export const stateRules: ReadonlyArray<Rule> = [{
       .map((at) => ({ at, text: "nothing reports its loss" })),
   unless: [
     { ...KILLED_HOLDER, cites: ["other-setups", "The only exception is a killed node"] },
-    {
-      id: "node killed during its stall",
-      cites: ["other-setups", "The only exception is a killed node"],
-      applies: (mark: Step, facts: Facts) =>
-        holdersOf(mark, facts).some(({ endMs, isKilled, node }) =>
-          isKilled &&
-          facts.history.faults.some((fault) =>
-            fault.kind === "stall" && fault.node === node && fault.startMs <= endMs && endMs <= fault.endMs
-          )
-        )
-    },
+    KILLED_IN_STALL,
     WITHOUT_HANDOFF
   ]
 }]

@@ -4,9 +4,10 @@ import { type Fault, isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
+import { LOOSE_WARNING } from "./losses.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
 import { extended, is, isComplete, isStart, lifeOf, overlap, type Period, ROUGH, since } from "./terms.ts"
-import { isBackingOff, longestIdleMs } from "./waits.ts"
+import { holdsMailbox, isBackingOff, longestIdleMs } from "./waits.ts"
 
 const clockErrorMs = ({ program }: Facts): number => T.ROUNDING_MS + Math.max(0, ...program.clocksAheadMs ?? [])
 
@@ -52,6 +53,27 @@ const keepsOverdue = (again: Step, set: Step): boolean =>
   again.isLoose && !is(again, "cancel") &&
   !(again.run.place === "init" && is(again, "cron") && is(set, "cron") && again.operation.ms !== set.operation.ms)
 
+/** With `"eachCall"`, a timer that no turn has set is discarded like a change of the state, and a warning has to say so. */
+const isDiscarded = (set: Step, facts: Facts): boolean =>
+  facts.program.options.snapshot?.every === "call" && !isTurn(set.run) &&
+  facts.isReported(set.target, set.startMs, LOOSE_WARNING)
+
+const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
+  id: "crash before the timer is stored",
+  cites: ["guarantees", "The process crashes before the change is stored."],
+  applies: (set, facts) =>
+    isDiscarded(set, facts) && facts.crashesDuring(set.run, extended(set, T.CHANGE_OUTSIDE_TURN_DELAY_MS))
+}, {
+  id: "stream fails with its timer",
+  cites: ["guarantees", "Otherwise, the stream fails."],
+  applies: (set, facts) => {
+    const { cause: reader, name, place } = set.run
+    return isDiscarded(set, facts) && place === "stream" && reader!.error === "OutcomeUnknown" &&
+      (facts.crashesDuring(set.run, reader!) ||
+        facts.runs.some((run) => run.name === name && holdsMailbox(run) && !isComplete(run) && overlap(run, reader!)))
+  }
+}]
+
 export const timerRules: ReadonlyArray<Rule> = [{
   id: "timer-lost",
   cites: ["guarantees", "A timer fires at least once, and its turn commits once."],
@@ -78,15 +100,10 @@ export const timerRules: ReadonlyArray<Rule> = [{
       (isTurn(set.run) || !facts.faults.mayFreeze(set.target, extended(set.run, T.HANDOFF_MS)))
     const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).some(isStart) ||
       facts.faults.onProcess(set.target, since(set.startMs), [...ROUGH, "restartAll"]).length > 0
-    // With `"eachCall"`, a timer that no turn has set is discarded like a change of the state, and a warning says so.
-    const isDiscarded = facts.program.options.snapshot?.every === "call" && !isTurn(set.run) &&
-      (set.run.cause?.error === "OutcomeUnknown" ||
-        facts.crashesDuring(set.run, extended(set, T.CHANGE_OUTSIDE_TURN_DELAY_MS))) &&
-      facts.isReported(set.target, set.startMs, /outside a turn is not stored|of a stream .* may be lost/)
-    return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && !isDiscarded &&
-      rivalsOf(set, facts).length === 0 &&
+    return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && rivalsOf(set, facts).length === 0 &&
       set.runs.length === 0 && "it has never fired"
-  })
+  }),
+  unless: DISCARDED_TIMERS
 }, {
   id: "timer-half-done",
   cites: [

@@ -127,7 +127,9 @@ export const UNDETECTED_CYCLE: Allowance<Step> = {
       is(outer, "timeout", "race", "both", "fork") && outer.id < step.id && (is(outer, "fork") || step.end < outer.end)
     )
     const closesCycle = unregistersOwnSender(step, facts) || holdsUpSendOfTarget(step, facts)
-    return closesCycle && (step.run.place === "stream" || (holdsMailbox(step.run) && isForked))
+    // The cycle ends with the handler, so the deletion has to continue then.
+    const endsWithHandler = step.endMs <= step.run.endMs + T.END_CLOSE_MS + T.promptMs(facts.program)
+    return closesCycle && (step.run.place === "stream" || (holdsMailbox(step.run) && isForked && endsWithHandler))
   }
 }
 
@@ -161,6 +163,13 @@ const limitMsOf = (step: Step, { program }: Facts): number =>
 
 const isAnnouncement = (step: Step): boolean => is(step, "cast", "publish") && isHook(step.run)
 
+/** Whether the node of a process has begun to leave while a call was waiting, and has not handled that call. */
+const losesNodeBeforeHandler = (call: Step, { faults, history }: Facts): boolean =>
+  history.uptimes.some(({ leavingMs, node }) =>
+    call.startMs <= leavingMs && leavingMs <= call.endMs && faults.nodesOf(call.target, call).includes(node) &&
+    !call.runs.some((run) => run.node === node)
+  )
+
 const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
   id: "reentrant call",
   cites: ["process-reference", "The outer handler keeps waiting for the nested call even after a timeout."],
@@ -176,11 +185,7 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
   applies: (call, facts) => {
     const { end, endMs, operation, target } = call
     const findsNoProcess = facts.isUnborn(target, call) || facts.mayEnd(target, end) ||
-      facts.faults.nodesOf(target, call).some((node) =>
-        facts.history.uptimes.some((uptime) =>
-          uptime.node === node && call.startMs <= uptime.leavingMs && uptime.leavingMs <= endMs
-        )
-      ) ||
+      losesNodeBeforeHandler(call, facts) ||
       facts.runs.some((run) => run.name === target && run.reason === "Shutdown" && overlap(run, call))
     if (!facts.program.options.ensure || !findsNoProcess) return false
     if (call.error === "StartFailed") return true
