@@ -1,4 +1,4 @@
-// Runs the tests that take too long for every run: `npm run soak` runs all of them (about seven hours), `npm run soak -- sim
+// Runs the tests that take too long for every run: `npm run soak` runs all of them (about eight hours), `npm run soak -- sim
 // quiet` some. Each prints a summary. docs/internals/testing.md says what each checks.
 import { join } from "node:path"
 import process from "node:process"

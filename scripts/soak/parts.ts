@@ -25,5 +25,6 @@ export const parts: Readonly<Record<string, Part>> = {
   postgres: { script: "test/cluster/soak.ts", args: ["postgres", "--minutes", "10"] },
   "bank-sqlite": { script: BANK, args: ["sqlite", "--minutes", "10"] },
   "bank-gossip-postgres": { script: BANK, args: ["gossip-postgres", "--minutes", "10"] },
-  "bank-postgres": { script: BANK, args: ["postgres", "--minutes", "10"] }
+  "bank-postgres": { script: BANK, args: ["postgres", "--minutes", "10"] },
+  endurance: { script: "test/cluster/endurance/soak.ts", args: ["--minutes", "60"] }
 }

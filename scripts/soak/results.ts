@@ -5,7 +5,19 @@ type Report = Readonly<Record<string, unknown>>
 /** The counts of a report that the summary shows, in this order. */
 const counts = [
   ...["worlds", "runs", "walks", "checks", "operations", "restarts", "calls", "acknowledged", "handled"],
-  ...["deposits", "timers", "transfers", "returns", "retried", "suspect", "dead", "failed"]
+  ...[
+    "deposits",
+    "timers",
+    "transfers",
+    "sends",
+    "workflows",
+    "lines",
+    "returns",
+    "retried",
+    "suspect",
+    "dead",
+    "failed"
+  ]
 ]
 
 const grouped = (text: string): string => text.replace(/\d{4,}/g, (digits) => Number(digits).toLocaleString("en-US"))

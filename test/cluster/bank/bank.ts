@@ -32,7 +32,7 @@ export const runBank = (
   { forMs, pace, seed, setup }: BankOptions
 ): Effect.Effect<Run & { readonly journal: string }, NeverCame> =>
   Effect.scoped(Effect.gen(function* () {
-    const journal = openJournal(`${setup}-${seed}`)
+    const journal = openJournal("bank", `${setup}-${seed}`)
     const database = yield* startDatabase(setup)
     const nodes = yield* startNodes(setup, database.address, journal)
     const dice = diceOf(seed * 10)

@@ -9,9 +9,9 @@ export interface Journal {
   readonly read: () => string
 }
 
-/** Replaces the journal of an earlier run with this name. */
-export const openJournal = (name: string): Journal => {
-  const folder = join(root, ".reports/bank")
+/** Opens a journal in the test's folder of `.reports`. It replaces the journal of an earlier run with this name. */
+export const openJournal = (test: string, name: string): Journal => {
+  const folder = join(root, ".reports", test)
   const file = join(folder, `${name}.log`)
   mkdirSync(folder, { recursive: true })
   writeFileSync(file, "")

@@ -1,0 +1,78 @@
+/** A node of the endurance run. It speaks the JSON lines of `../protocol.ts`, and serves its rooms on a free port. */
+import { Effect, Layer } from "effect"
+import { HttpRouter, HttpServer } from "effect/http"
+import { DurableDeferred, type WorkflowEngine } from "effect/workflow"
+import { appendFileSync, readdirSync } from "node:fs"
+import process from "node:process"
+import { createInterface } from "node:readline"
+import { format, parseArgs } from "node:util"
+import * as Setup from "@sworm/sworm/setup"
+import * as Web from "@sworm/sworm/web"
+import { usedBytes } from "../../support/heap.ts"
+import type { Said } from "../protocol.ts"
+import type { ShopCommands } from "./commands.ts"
+import { Approval, Cart, Chat, ChatApi, Ledger, ledgerOf, Order, Shop, ShopLayer } from "./shop.ts"
+
+const text = { type: "string", default: "" } as const
+const { database, id, log } = parseArgs({ options: { id: text, database: text, log: text } }).values
+
+const say = (line: Said): void => void process.stdout.write(JSON.stringify(line) + "\n")
+
+// The default logger writes to the console, whose stdout is needed for the responses.
+console.log = (...words) => appendFileSync(log, `${Date.now()} ${id} ${format(...words)}\n`)
+
+const Routes = Web.layer(Shop, ChatApi, { path: "/chats", allow: () => Effect.succeed(true) })
+const App = HttpRouter.serve(Routes, { disableLogger: true }).pipe(
+  Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0" })),
+  Layer.provideMerge(ShopLayer)
+)
+const node = await Setup.start(App, { id, database: `${database}?application_name=${id}`, signals: true })
+const shop = await node.run(Shop.use(Effect.succeed))
+
+type Handlers = {
+  readonly [C in keyof ShopCommands]: (
+    takes: ShopCommands[C]["takes"]
+  ) => Effect.Effect<ShopCommands[C]["answers"], unknown, WorkflowEngine.WorkflowEngine>
+}
+
+/** A retry finds no process if an earlier attempt has led to its deletion. Any other cause shows in the recount. */
+const unlessDeleted = <E extends { readonly _tag: string }>(effect: Effect.Effect<unknown, E>) =>
+  Effect.catchIf(
+    effect,
+    (error) => ("reason" in error ? error.reason : error._tag) === "NotRegistered",
+    () => Effect.void
+  )
+
+const handlers: Handlers = {
+  openLedger: ({ name }) => Effect.asVoid(shop.whereisOrRegister(name, Ledger, {})),
+  deposit: ({ number }) => shop.client(Ledger, ledgerOf(number)).Deposit({ number }),
+  transfer: ({ number }) => shop.client(Ledger, ledgerOf(number)).Transfer({ number }),
+  readLedger: ({ name }) => shop.client(Ledger, name).Read(),
+  addToCart: ({ name, number }) => shop.ensure(Cart, name, {}).Add({ number }),
+  armCart: ({ afterMs, name, number }) => unlessDeleted(shop.client(Cart, name).Arm({ number, afterMs })),
+  startOrder: (order) => Order.execute(order, { discard: true }),
+  finishOrder: Effect.fnUntraced(function* (order) {
+    const executionId = yield* Order.executionId(order)
+    const token = DurableDeferred.tokenFromExecutionId(Approval, { workflow: Order, executionId })
+    yield* DurableDeferred.succeed(Approval, { token, value: order.number })
+    return yield* Order.execute(order)
+  }),
+  openRoom: ({ name }) => Effect.asVoid(shop.whereisOrRegister(name, Chat, {})),
+  readRoom: ({ name }) => shop.client(Chat, name).Read(),
+  deleteRoom: ({ name }) => unlessDeleted(shop.unregister(name)),
+  usage: () =>
+    Effect.sync(() => ({
+      heapBytes: usedBytes(),
+      residentBytes: process.memoryUsage().rss,
+      descriptors: readdirSync("/dev/fd").length
+    }))
+}
+
+createInterface({ input: process.stdin }).on("line", (line) => {
+  const command = JSON.parse(line) as { readonly id: number; readonly do: keyof Handlers; readonly takes: never }
+  node.run<unknown, unknown>(handlers[command.do](command.takes)).then(
+    (ok) => say({ id: command.id, ok: ok ?? null }),
+    (error) => say({ id: command.id, error: { tag: "Failure", reason: null, message: String(error) } })
+  )
+}).on("close", () => process.kill(process.pid, "SIGTERM"))
+say({ ready: true, id, address: await node.run(HttpServer.addressFormattedWith(Effect.succeed)) })

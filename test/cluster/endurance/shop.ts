@@ -1,0 +1,137 @@
+/**
+ * The program of the endurance run. Ledgers live for the whole run, and count the work of carts and workflows, which
+ * are deleted. Rooms count their own lines.
+ */
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Activity, DurableClock, DurableDeferred, Workflow } from "effect/workflow"
+import { Process, Sends, Sworm } from "@sworm/sworm"
+import * as Remote from "@sworm/sworm/remote"
+import * as Room from "@sworm/sworm/room"
+import * as Workflows from "@sworm/sworm/workflow"
+import { NO_TALLIES, NONE, one, plus, Tallies, Tally, withAdded } from "./tally.ts"
+
+/** How long idempotency keys and finished executions are retained. Clients stop retrying before this time. */
+export const RETENTION_MS = 240_000
+
+export const LEDGERS: ReadonlyArray<string> = Array.from({ length: 12 }, (_, at) => `ledger-${at}`)
+
+export const ledgerOf = (number: number): string => LEDGERS[number % LEDGERS.length]!
+
+/** Declares a message whose idempotency key is the operation's number. */
+const numbered = <const Tag extends string>(tag: Tag) =>
+  Rpc.make(tag, { payload: { number: Schema.Int }, primaryKey: ({ number }) => `${number}` })
+
+export const Ledger = Process.make("Ledger", {
+  state: Tallies,
+  rememberKeys: RETENTION_MS,
+  protocol: [
+    numbered("Deposit"),
+    numbered("Transfer"),
+    numbered("Ship"),
+    Rpc.make("Book", { payload: { tallies: Tallies } }),
+    Rpc.make("Read", { success: Tallies })
+  ]
+})
+
+export const Cart = Process.make("Cart", {
+  state: Tally,
+  rememberKeys: RETENTION_MS,
+  idleTimeout: "3 seconds",
+  protocol: [
+    numbered("Add"),
+    Rpc.make("Arm", { payload: { number: Schema.Int, afterMs: Schema.Int }, primaryKey: ({ number }) => `${number}` }),
+    Rpc.make("Expire", { payload: { number: Schema.Int } })
+  ]
+})
+
+const Minutes = Schema.Struct({ lines: Tally, connects: Schema.Int, closes: Schema.Int })
+export type Minutes = typeof Minutes.Type
+
+export const Chat = Room.from(
+  Process.make("Chat", {
+    state: Minutes,
+    rememberKeys: RETENTION_MS,
+    protocol: [numbered("Say").middleware(Room.Connected), Rpc.make("Read", { success: Minutes })]
+  }),
+  {
+    join: Rpc.make("Join", { success: Tally }),
+    event: Schema.Int,
+    reduce: (lines, number) => plus(lines, one(number)),
+    presence: Schema.Struct({ isTyping: Schema.optionalKey(Schema.Boolean) })
+  }
+)
+export const ChatApi = Remote.expose(Chat, ["Say"], { room: true })
+
+export class Shop extends Sworm.Service<Shop>()("Shop", { processes: [Ledger, Cart, Chat], durable: true }) {}
+
+export const Order = Workflow.make("Order", {
+  payload: { number: Schema.Int },
+  success: Schema.Int,
+  idempotencyKey: ({ number }) => `${number}`
+})
+export const Approval = DurableDeferred.make("Approval", { success: Schema.Int })
+
+const book = (state: Ref.Ref<Tallies>, more: Partial<Tallies>): Effect.Effect<void> =>
+  Ref.update(state, (tallies) => withAdded(tallies, more))
+
+const LedgerLayer = Shop.toLayer(Sends.from(Ledger, [Ledger]), {
+  init: () => Effect.succeed(NO_TALLIES),
+  handlers: {
+    Deposit: ({ number }, { state }) => book(state, { calls: one(number) }),
+    Transfer: ({ number }, self) =>
+      self.send(Ledger, ledgerOf(number + 1), "Book", { tallies: { ...NO_TALLIES, sends: one(number) } }),
+    Ship: ({ number }, { state }) => book(state, { workflows: one(number) }),
+    Book: ({ tallies }, { state }) => book(state, tallies),
+    Read: (_, { state }) => Ref.get(state)
+  },
+  returned: (_, { state }) => book(state, { returns: one(0) })
+})
+
+const CartLayer = Shop.toLayer(Sends.from(Cart, [Ledger]), {
+  init: () => Effect.succeed(NONE),
+  handlers: {
+    Add: ({ number }, { state }) => Ref.update(state, (calls) => plus(calls, one(number))),
+    Arm: ({ afterMs, number }, { timers }) => timers.after("Expire", afterMs, { number }),
+    Expire: Effect.fnUntraced(function* ({ number }, self) {
+      const tallies = { ...NO_TALLIES, calls: yield* Ref.get(self.state), timers: one(number), sends: one(number) }
+      yield* self.send(Ledger, ledgerOf(number), "Book", { tallies })
+      yield* self.stop
+    })
+  },
+  // The recount misses the cart's operations in this case.
+  returned: ({ detail }) => Effect.logError(`The send of a cart was returned: ${detail}`)
+})
+
+const ChatLayer = Shop.toLayer(Chat, {
+  init: () => Effect.succeed({ lines: NONE, connects: 0, closes: 0 }),
+  handlers: {
+    ...Room.handlers(Chat, {
+      connect: (_, { state }) =>
+        Effect.as(Ref.update(state, (minutes) => ({ ...minutes, connects: minutes.connects + 1 })), {}),
+      snapshot: (_, { state }) => Effect.map(Ref.get(state), ({ lines }) => lines),
+      close: (_, { state }) => Ref.update(state, (minutes) => ({ ...minutes, closes: minutes.closes + 1 }))
+    }),
+    Say: Effect.fnUntraced(function* ({ number }, self) {
+      yield* Ref.update(self.state, (minutes) => ({ ...minutes, lines: plus(minutes.lines, one(number)) }))
+      yield* Chat.emit(self, number)
+    }),
+    Read: (_, { state }) => Ref.get(state)
+  }
+}).pipe(Layer.provide(Room.layer))
+
+/** An order sleeps for long enough to leave memory, and ships the number with which it is approved. */
+const OrderLayer = Order.toLayer(Effect.fnUntraced(function* () {
+  const shop = yield* Shop
+  yield* DurableClock.sleep({ name: "Pack", duration: "10 seconds", inMemoryThreshold: 0 })
+  const number = yield* DurableDeferred.await(Approval)
+  const ship = shop.client(Ledger, ledgerOf(number)).Ship({ number })
+  yield* Activity.make({ name: "Ship", execute: Effect.eventually(Effect.tapError(ship, () => Effect.sleep(500))) })
+  return number
+}))
+
+export const ShopLayer = OrderLayer.pipe(
+  Layer.provideMerge(Workflows.layer({ keepFor: RETENTION_MS })),
+  Layer.provideMerge(Shop.layer),
+  Layer.provide([LedgerLayer, CartLayer, ChatLayer])
+)
