@@ -25,6 +25,9 @@ import { type Agenda, type Attachments, type GivenState, type Image, NO_AGENDA }
 import { bytesOf, haveSameState, type PackedState } from "./image/packedState.ts"
 import type { LifecycleFacts, ProcessStatus } from "./status.ts"
 
+const STALE_REF_DETAIL =
+  "the turn has changed the Ref of an earlier start, and is rolled back. Read self.state inside the turn"
+
 /** The members of a process that `ProcessImage` needs. */
 export interface ImageOwner {
   readonly sworm: string
@@ -335,7 +338,10 @@ export abstract class ProcessImage {
     }
     if (!isReplaced || writer?.kind === "stream") return this.write(writer, STATE, change)
     change()
-    if (isAtomic && writer?.isVoid !== true) this.warnOfLoss("its process starts again from an earlier state")
+    if (!isAtomic || writer?.isVoid === true) return
+    this.warnOfLoss("its process starts again from an earlier state")
+    // A turn fails, because it would otherwise report as stored a change that the state doesn't have.
+    this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, reason: "Encoding", detail: STALE_REF_DETAIL }))
   }
 
   /**

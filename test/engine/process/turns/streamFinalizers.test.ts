@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch, Stream } from "effect"
 import { Process } from "@sworm/sworm"
-import { add, NAME, openLists, OTHER, sleep, type Step } from "./lists.ts"
+import { add, die, NAME, openLists, OTHER, sleep, type Step } from "./lists.ts"
 
 const same = assert.deepStrictEqual
 const atEnd = (...steps: ReadonlyArray<Step>): Step => (self, sworm) =>
@@ -77,6 +77,34 @@ describe("a finalizer whose reader leaves during a turn that is rolled back", ()
 
   it("keeps a change that it makes with Process.commit", async () => {
     same(await leaveDuringTurn(committed(add("left"))), ["joined left", []])
+  })
+})
+
+describe("a finalizer that commits after a crash", () => {
+  const crashWith = async (changeOf: (...args: Parameters<Step>) => Effect.Effect<unknown, unknown>) => {
+    const { burst, cluster, jobOf, List, turn } = await open()
+    let outcome: string | undefined
+    const commitAtEnd: Step = (self, sworm) => {
+      const commit = Effect.match(Process.commit(self, Effect.orDie(changeOf(self, sworm))), {
+        onSuccess: () => "stored",
+        onFailure: ({ reason }) => reason
+      })
+      return Effect.addFinalizer(() => Effect.map(commit, (text) => void (outcome = text))) as Effect.Effect<void>
+    }
+    const job = jobOf(add("joined"), commitAtEnd, () => Effect.never)
+    cluster.begin("b", (sworm) => Stream.runDrain(sworm.client(List, NAME).Flow(job)))
+    await cluster.pass(500)
+    await burst("a", turn(die))
+    await cluster.until("the commit has ended", () => outcome !== undefined)
+    return [outcome, ...await burst("a", turn())]
+  }
+
+  it("changes the state of the new start", async () => {
+    same(await crashWith((self, sworm) => Effect.suspend(() => add("left")(self, sworm))), ["stored", "joined left"])
+  })
+
+  it("fails if it changes the Ref of the previous start", async () => {
+    same(await crashWith(add("left")), ["Encoding", "joined"])
   })
 })
 
