@@ -38,6 +38,11 @@ const IDLE_SWEEP_MS = 300_000
  */
 const CLOSE_RETRY_MS = 1000
 /**
+ * A `close` hook that is interrupted after running this long is treated like one that has died. A hook that has only
+ * just begun may have waited for most of its turn's timeout.
+ */
+const HANGING_HOOK_MS = 5000
+/**
  * The maximum number of `close` hooks that wait in the mailbox at a time, so that other messages are handled in
  * between.
  */
@@ -185,8 +190,14 @@ export class Closer {
       yield* this.#records.remove(self, record.id)
       const { closing, open } = yield* this.#records.read(self)
       if (HashMap.isEmpty(open) && HashMap.isEmpty(closing)) yield* self.timers.cancel(SWEEP_TAG)
+      const beganMs = yield* Clock.currentTimeMillis
+      const reportIfHanging = Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
+        if (nowMs - beganMs < HANGING_HOOK_MS) return Effect.void
+        const detail = `it had not ended after ${Math.round((nowMs - beganMs) / 1000)} s, and was interrupted`
+        return Effect.asVoid(Effect.exit(this.#retryHookLater(self, record, reason, Cause.fail(detail))))
+      })
       yield* Effect.catchCause(
-        Effect.suspend(() => hook(record, reason)),
+        Effect.onInterrupt(Effect.suspend(() => hook(record, reason)), () => reportIfHanging),
         (cause) => Cause.hasInterruptsOnly(cause) ? Effect.interrupt : this.#retryHookLater(self, record, reason, cause)
       )
       this.#failedHooks.delete(record.id)

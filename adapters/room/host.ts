@@ -2,7 +2,7 @@
  * The side of a room that runs in its process: the operations that the user's code calls, and the handlers of the
  * room's internal messages.
  */
-import { Cause, Effect, Function, HashMap, Option, Schedule, Stream } from "effect"
+import { Cause, Context, Effect, Function, HashMap, Option, Schedule, Stream } from "effect"
 import { Process, SwormError } from "../../mod.ts"
 import { conversionOf } from "../remote/sending.ts"
 import { type CloseHook, Closer, type ClosingSelf, scheduleSweepWithinMs } from "./closer.ts"
@@ -34,6 +34,16 @@ export interface AnyHooks {
 }
 
 type Encoder = (self: RoomSelf, value: unknown) => Effect.Effect<string>
+
+/** A join that is in progress. `id` is the joining connection for as long as `connect` or `snapshot` runs. */
+interface JoinInProgress {
+  id?: number | undefined
+  isKicked?: boolean
+}
+
+const CurrentJoin = /* @__PURE__ */ Context.Reference<JoinInProgress | undefined>("sworm/room/CurrentJoin", {
+  defaultValue: () => undefined
+})
 
 /**
  * The retries for storing the timer that closes lost connections, after a web server has disconnected. If all attempts
@@ -127,6 +137,8 @@ export class RoomHost {
 
   kick(self: RoomSelf, id: number): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
+      const join = yield* CurrentJoin
+      if (join !== undefined && join.id === id) return void (join.isKicked = true)
       const foundEntry = HashMap.findFirst((yield* this.#records.read(self)).open, (record) => record.id === id)
       if (Option.isNone(foundEntry)) return
       yield* Feeds.of(self)
@@ -160,7 +172,7 @@ export class RoomHost {
     const closeHook = (self: RoomSelf): CloseHook => (record, reason) =>
       hooks.close?.({ ...connectionOf(record), reason }, self) ?? Effect.void
     return {
-      "~Join": (request: Protocol.JoinRequest, self: ClosingSelf) => this.#join(self, request, hooks),
+      "~Join": (request: Protocol.JoinRequest, self: ClosingSelf) => this.#joinThenKick(self, request, hooks),
       "~Owner": () => this.#owner,
       "~Presence": (request: Protocol.PresenceRequest, self: RoomSelf) => this.#setPresence(self, request),
       "~Leave": ({ token }: { readonly token: string }, self: ClosingSelf) =>
@@ -173,6 +185,27 @@ export class RoomHost {
       "~Sweep": (_: unknown, self: ClosingSelf) =>
         Effect.flatMap(this.#closer(self), (closer) => closer.sweep(self, closeHook(self)))
     }
+  }
+
+  /**
+   * Handles a join. If a hook kicks the joining connection, the kick is postponed until the end of the turn: during
+   * `connect` the connection isn't open yet, and a web server ignores all log entries that precede a client's snapshot.
+   */
+  #joinThenKick(
+    self: ClosingSelf,
+    request: Protocol.JoinRequest,
+    { connect, snapshot }: AnyHooks
+  ): Effect.Effect<Protocol.Welcome, unknown> {
+    const join: JoinInProgress = {}
+    const inJoin = <A, E>(id: number, hook: Effect.Effect<A, E>): Effect.Effect<A, E> => {
+      join.id = id
+      return Effect.ensuring(Effect.provideService(hook, CurrentJoin, join), Effect.sync(() => join.id = undefined))
+    }
+    const hooks: AnyHooks = {
+      ...connect && { connect: (joining) => inJoin(joining.id, connect(joining, self)) },
+      snapshot: (connection) => inJoin(connection.id, snapshot(connection, self))
+    }
+    return Effect.tap(this.#join(self, request, hooks), ({ id }) => join.isKicked ? this.kick(self, id) : Effect.void)
   }
 
   /** Opens or resumes a connection, and returns the frames that bring its client up to date. */

@@ -414,9 +414,11 @@ interface JoinedClient {
 
 /**
  * Whether an error from the periodic check of a client's rights is unrelated to that client, for example a timeout.
- * `Crashed` is not such an error, because a middleware that dies has not admitted the client.
+ * `Crashed` is such an error only if a paused room has rejected the check, because a middleware that dies has not
+ * admitted the client.
  */
-const isTransient = (error: unknown): boolean => error instanceof SwormError.CallError && error.reason !== "Crashed"
+const isTransient = (error: unknown): boolean =>
+  error instanceof SwormError.CallError && (error.reason !== "Crashed" || !error.mayHaveRun)
 
 /** Returns the handlers of the messages that clients send to a web server, for all rooms of one type. */
 export const serveRooms = (settings: RoomSettings, host: ExtensionHost): ExtensionHandlers => {

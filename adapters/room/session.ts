@@ -70,8 +70,10 @@ const NOT_REGISTERED_RETRIES = 4
  */
 const FINAL_REASONS: ReadonlyArray<SwormError.CallFailure> = ["NotRegistered", "Encoding", "Crashed"]
 
+/** A room that pauses after too many crashes rejects a request with `Crashed` too, but that error is retryable. */
 const isTransient = (error: unknown): boolean =>
-  error instanceof Unreachable || (error instanceof SwormError.CallError && !FINAL_REASONS.includes(error.reason))
+  error instanceof Unreachable ||
+  (error instanceof SwormError.CallError && (!FINAL_REASONS.includes(error.reason) || SwormError.isRetryable(error)))
 
 const newToken = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("")

@@ -17,7 +17,8 @@ const role = Schema.optionalKey(Schema.String)
 
 /**
  * A login is `user` or `user:anything`. The user "banned" can't connect. The hook `close` dies for the users in `buggy`,
- * or emits an oversized event if that user is "verbose".
+ * or emits an oversized event if that user is "verbose", or hangs if that user is "stuck". The hooks `connect` and
+ * `snapshot` kick the users "kicked by connect" and "kicked by snapshot".
  */
 export const makeChat = (limits: Room.RoomLimits = {}) => {
   const Chat = Room.from(
@@ -49,16 +50,21 @@ export const makeChat = (limits: Room.RoomLimits = {}) => {
     init: () => Effect.succeed({ said: 0, hooks: [] }),
     handlers: {
       ...Room.handlers(Chat, {
-        connect: Effect.fnUntraced(function* (_, self) {
+        connect: Effect.fnUntraced(function* ({ id }, self) {
           const user = yield* User
           if (user === "banned") return yield* new Denied()
           yield* note(self, `connect ${user}`)
+          if (user === "kicked by connect") yield* Chat.kick(self, id)
           return { user }
         }),
-        snapshot: (_, self) => Effect.map(Ref.get(self.state), ({ said }) => said),
+        snapshot: Effect.fnUntraced(function* ({ data, id }, self) {
+          if (data.user === "kicked by snapshot") yield* Chat.kick(self, id)
+          return (yield* Ref.get(self.state)).said
+        }),
         close: Effect.fnUntraced(function* ({ data: { user }, reason }, self) {
           yield* note(self, `close ${user} ${reason}`)
           if (!buggy.has(user)) return
+          if (user === "stuck") return yield* Effect.never
           yield* user === "verbose" ? Chat.emit(self, "x".repeat(200_000)) : Effect.die("a bug")
         })
       }),
