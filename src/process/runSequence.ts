@@ -85,7 +85,7 @@ export class RunSequence {
       return Effect.flatMapEager(Effect.flatMapEager(this.#awaitPrevious(), () => this.#closePreviousScope()), begin)
     }))
     fiber.addObserver((exit) => {
-      if (this.#activeFiber !== fiber) return
+      if (this.#activeFiber !== fiber) return warnOfDeadFinalizer(this.#process, exit)
       this.#activeFiber = undefined
       if (exit._tag === "Failure") onFailure(exit)
     })
@@ -146,18 +146,21 @@ export class RunSequence {
   }
 }
 
-/** Closes a scope of a process. A finalizer that dies is logged, since no caller receives its defect. */
+/** Logs the defect with which a scope has closed or an interrupted `run` has ended, since no caller receives it. */
+const warnOfDeadFinalizer = (process: ProcessBasics, exit: Exit.Exit<unknown, unknown>): void => {
+  if (exit._tag === "Success" || !Cause.hasDies(exit.cause)) return
+  const { name, sworm } = process
+  const text = `A finalizer of "${name}" of "${sworm}" has died, so its resource may not be released`
+  process.warn(`${text}: ${describe(exit)}`, `finalizer ${sworm}`)
+}
+
+/** Closes a scope of a process, and logs a finalizer that dies. */
 export const closeScopeOf = (
   process: ProcessBasics,
   scope: Scope.Closeable,
   exit: Exit.Exit<unknown, unknown>
 ): Effect.Effect<void> =>
-  Effect.map(Effect.exit(Scope.close(scope, exit)), (closed) => {
-    if (closed._tag === "Success" || Cause.hasInterruptsOnly(closed.cause)) return
-    const { name, sworm } = process
-    const text = `A finalizer of "${name}" of "${sworm}" has died, so its resource may not be released`
-    process.warn(`${text}: ${describe(closed)}`, `finalizer ${sworm}`)
-  })
+  Effect.map(Effect.exit(Scope.close(scope, exit)), (closed) => warnOfDeadFinalizer(process, closed))
 
 /** Logs that Sworm no longer waits for code of a process. A limit of 0 is `"brutal"`, which asks for no wait. */
 export const warnOfOverdue = (process: ProcessBasics, what: string, limitMs: number): void => {

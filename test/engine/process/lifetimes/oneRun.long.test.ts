@@ -56,6 +56,14 @@ describe("the scope of an execution", () => {
     }
   )
 
+  it("logs a finalizer that dies when run is interrupted", async () => {
+    const { move, warnings } = await openWorkers(() => ({
+      run: () => Effect.ensuring(Effect.never, Effect.die("the disk is full"))
+    }))
+    expect(await move()).toBe("Success")
+    expect(warnings().join()).toMatch(/A finalizer of "worker@a" of "Workers" has died.*the disk is full/s)
+  })
+
   it("is open for the stop hook if the execution after a failed move never begins", async () => {
     const { cluster, log, move } = await openWorkers((note) => ({
       run: () => Effect.andThen(resource(note), batch(note, 15 * SECOND_MS)),
