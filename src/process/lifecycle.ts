@@ -31,6 +31,7 @@ import { OwnTurn, RECALLED } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
 import type { Checkpoint } from "./processImage.ts"
 import { RestartBudget } from "./restartBudget.ts"
+import { warnOfOverdue } from "./runSequence.ts"
 import * as Status from "./status.ts"
 import { FAILED, RETRY_MS, STORED } from "./storage.ts"
 import type { Timetable } from "./timers/timetable.ts"
@@ -306,6 +307,14 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   /** Whether `close` would have nothing to wait for. */
   get closesImmediately(): boolean {
     return this.#process.code.endsImmediately && (this.#process.options.shutdownTimeoutMs === 0 || !this.#isAcquiring)
+  }
+
+  /**
+   * Whether a `stop` hook or finalizers have yet to run or to end. An interrupted `init` that has not ended counts too,
+   * since it may be acquiring a resource whose finalizer doesn't exist yet.
+   */
+  get hasCleanup(): boolean {
+    return this.#process.code.hasCleanup || this.#isAcquiring
   }
 
   /** Restarts the process from its last snapshot. `envelope` is the message whose handler has died. */
@@ -644,8 +653,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   /** Interrupts a restart or wake-up, and waits for an uninterruptible `acquire`, so that its result is released. */
   #interruptStart(): Effect.Effect<unknown> {
     this.#startFiber?.interruptUnsafe()
-    const { shutdownTimeoutMs } = this.#process.options
-    return this.#isAcquiring ? Effect.timeoutOption(Fiber.await(this.#startFiber!), shutdownTimeoutMs) : Exit.void
+    if (!this.#isAcquiring) return Exit.void
+    const duration = this.#process.options.shutdownTimeoutMs
+    const orElse = () => Exit.succeed(warnOfOverdue(this.#process, "The interrupted start", duration))
+    return Effect.timeoutOrElse(Fiber.await(this.#startFiber!), { duration, orElse })
   }
 
   /** Whether a restart or wake-up is in `acquire` or `init`. */

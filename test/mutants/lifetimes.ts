@@ -57,14 +57,21 @@ export const lifetimeMutants: ReadonlyArray<Mutant> = [
     id: "init-before-stop",
     what: "in a move without a state, init runs before the old instance's stop hook",
     rule: "order of a move",
-    edits: edit("src/handoff/targetRequests.ts", "process.code.hasCleanup", "false"),
+    edits: edit("src/handoff/targetRequests.ts", "process.lifecycle.hasCleanup", "false"),
     test: [stopBeforeInit, "lets init load what the stop hook has saved"]
+  },
+  {
+    id: "init-beside-init",
+    what: "a second move calls init while the interrupted init of the first move is acquiring a resource",
+    rule: "order of a move",
+    edits: edit("src/process/lifecycle.ts", "code.hasCleanup || this.#isAcquiring", "code.hasCleanup"),
+    test: [stopBeforeInit, "before a second move calls init"]
   },
   {
     id: "needless-late-init",
     what: "an instance without a hook or a finalizer closes before init has succeeded",
     rule: "order of a move",
-    edits: edit("src/handoff/targetRequests.ts", "process.code.hasCleanup", "true"),
+    edits: edit("src/handoff/targetRequests.ts", "process.lifecycle.hasCleanup", "true"),
     test: [stopBeforeInit, "disturbs nothing if init fails"]
   },
   {

@@ -103,6 +103,22 @@ describe("a process whose deferred init has yet to return", () => {
     expect([await call("Where"), log.filter((line) => line.startsWith("asked"))]).toEqual(["a", ["asked on a"]])
   })
 
+  it.each([[2 * SECOND_MS, 0], [20 * SECOND_MS, 1]])(
+    "releases what it acquires within %i ms before a second move calls init, or logs a warning",
+    async (acquireMs, warningCount) => {
+      const { call, cluster, log, move, overdue } = await openWorkers((note, node) => {
+        const connect = Effect.andThen(note("connecting"), Effect.sleep(node === "b" ? acquireMs : 0))
+        return { init: Effect.as(Effect.acquireRelease(connect, () => note("closed")), 0) }
+      }, { handoff: false })
+      await move()
+      await cluster.leave("b")
+      await call("Where")
+      const closed = warningCount === 0 ? ["closed on b"] : []
+      expect(log).toEqual(["connecting on a", "closed on a", "connecting on b", ...closed, "connecting on a"])
+      expect(overdue()).toHaveLength(warningCount)
+    }
+  )
+
   it("gets no call of its stop hook, which would save a state that it lacks", async () => {
     const { cluster, log, move } = await openWorkers((note, node) => ({
       init: Effect.uninterruptible(Effect.as(Effect.sleep(node === "b" ? 20 * SECOND_MS : 0), 0)),
