@@ -115,8 +115,15 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     id: "only-keeper-wakes",
     what: "only one host wakes due names",
     rule: "timers",
-    edits: edit(dueNames, "this.#waking.wakingHostOfName(sworm, name)?.id !== node.id", "true"),
+    edits: edit(dueNames, "!isHome && this.#waking.wakingHostOfName(sworm, name)?.id !== node.id", "true"),
     test: [overdue, "both sides of a network partition"]
+  },
+  {
+    id: "home-needs-waker",
+    what: "the home of a due name depends on a waker that can't reach the database",
+    rule: "timers",
+    edits: edit(dueNames, "{ isHome: pending.isHome }", "{}"),
+    test: [overdue, "if no other host reaches the database"]
   },
   {
     id: "new-share-passed-over",

@@ -1,14 +1,15 @@
 /**
  * Wakes sleeping processes when a timer is due, or when their lease may have expired. One host of the sworm, its
  * _scanner_, does that for all names. The scanner may be cut off from other hosts, or have a slow clock, so every other
- * host also wakes the overdue names for which it is the waker (`Waking.wakingHostOfName`).
+ * host also wakes the overdue names for which it is the waker (`Waking.wakingHostOfName`) or the home. The two differ
+ * if the sworm has a placement of its own, and a home that can run a process must not depend on another host.
  *
  * A cursor goes through the records of the name store in the order of their due times, as fast as `pacedWaking.ts`
  * admits their names. A name is done once the registry has it: from then on its home starts the process, and retries if
  * that fails. Until then the name is pending, and is retried independently of the cursor.
  */
 import { Effect } from "effect"
-import { deletionOf, END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
+import { deletionOf, type DurableName, END_RETENTION_MS } from "../../protocol/rules/durableNames.ts"
 import type { Core } from "../../node/core.ts"
 import type { WakeOutcome } from "../../Registry.ts"
 import type { DurableNames } from "./durableNames.ts"
@@ -73,6 +74,7 @@ const INITIAL_CURSOR: Cursor = { dueMs: -1, name: "" }
 
 interface PendingName {
   readonly sinceMs: number
+  readonly isHome: boolean
   /** The time of the next attempt, or `Infinity` while an attempt is running. */
   retryAtMs: number
   /** Describes the last failure, once the name has failed for `OVERDUE_MS`. */
@@ -215,12 +217,13 @@ export class DueNames {
         for (const stored of dueRecords) {
           const { dueMs = 0, name } = stored
           after = { dueMs, name }
-          if (!isScanner && this.#waking.wakingHostOfName(sworm, name)?.id !== node.id) continue
-          const record = this.#core.parts.directory.isClaimed(sworm, name)
-            ? undefined
-            : this.#durable.access.decode(stored)
-          if (typeof record !== "object" || record.claim !== undefined) yield* this.#addPending(sworm, search, after)
-          else erasures.push(this.#eraseRow(sworm, name, deletionOf(record)))
+          if (this.#core.parts.directory.isClaimed(sworm, name)) continue
+          const record = this.#durable.access.decode(stored)
+          const isHome = typeof record === "object" && this.#isHome(sworm, name, record)
+          if (!isScanner && !isHome && this.#waking.wakingHostOfName(sworm, name)?.id !== node.id) continue
+          if (typeof record !== "object" || record.claim !== undefined) {
+            yield* this.#addPending(sworm, search, after, isHome)
+          } else erasures.push(this.#eraseRow(sworm, name, deletionOf(record)))
         }
         // Erasures that don't finish in time stay due, so a later pass finds them again.
         if (erasures.length > 0) {
@@ -234,6 +237,12 @@ export class DueNames {
       yield* this.#purgeDeletedRecords(untilMs)
       if (nowMs >= (search.ahead?.resumeMs ?? nowMs)) search.ahead = yield* this.#checkFutureTimers(sworm, search)
     })
+  }
+
+  #isHome(sworm: string, name: string, { claim }: DurableName): boolean {
+    const { parts: { node, processes }, placing } = this.#core
+    const [hosted, type] = [processes.hosted(sworm), claim?.spec?.type]
+    return hosted !== undefined && type !== undefined && placing.home(hosted, name, type)?.id === node.id
   }
 
   #checkFutureTimers(sworm: string, { ahead }: DueSearch): Effect.Effect<DueSearch["ahead"], string> {
@@ -261,10 +270,10 @@ export class DueNames {
     )
   }
 
-  #addPending(sworm: string, search: DueSearch, { dueMs, name }: Cursor): Effect.Effect<void> {
-    const { directory, nowMs, wallMs } = this.#core.parts
-    if (search.pending.has(name) || directory.isClaimed(sworm, name)) return Effect.void
-    const pending = { sinceMs: nowMs(), retryAtMs: Infinity }
+  #addPending(sworm: string, search: DueSearch, { dueMs, name }: Cursor, isHome: boolean): Effect.Effect<void> {
+    const { nowMs, wallMs } = this.#core.parts
+    if (search.pending.has(name)) return Effect.void
+    const pending = { sinceMs: nowMs(), isHome, retryAtMs: Infinity }
     if (search.pending.size < MAX_PENDING) search.pending.set(name, pending)
     else search.overflowMs = Math.min(search.overflowMs, dueMs)
     return Effect.flatMap(search.clocks.lagMs(), (lagMs) => {
@@ -295,6 +304,7 @@ export class DueNames {
       if (nowMs() - pending.sinceMs >= OVERDUE_MS) pending.failure = text
       this.#core.reports.warnAbout({ sworm, name }, text, `due ${sworm}`)
     }
-    return Effect.map(this.#pacedWaking.admit(sworm, name), (attempt) => fork(Effect.map(attempt, onOutcome)))
+    const admitted = this.#pacedWaking.admit(sworm, name, { isHome: pending.isHome })
+    return Effect.map(admitted, (attempt) => fork(Effect.map(attempt, onOutcome)))
   }
 }

@@ -24,6 +24,13 @@ const ABSENT = Exit.succeed<WakeOutcome>({ _tag: "Absent" })
 const failedOutcome = (why: string, isLasting = false): Exit.Exit<WakeOutcome> =>
   Exit.succeed({ _tag: "Failed", why, isLasting })
 
+interface WakeOptions {
+  /** Whether the home node starts this process before others, as it does for a call. */
+  readonly isUrgent?: boolean
+  /** Whether this node is the name's home, and therefore wakes the process itself if the name's waker fails. */
+  readonly isHome?: boolean
+}
+
 /** Wakes sleeping processes, and limits how many wakes run concurrently on this node. */
 export class PacedWaking {
   readonly #core: Core
@@ -40,16 +47,16 @@ export class PacedWaking {
 
   /**
    * Waits for a permit, and returns an effect that tries to wake the process. The caller must run that effect, which
-   * releases the permit. With `isUrgent`, the home node starts this process before others, as it does for a call.
+   * releases the permit.
    */
-  admit(sworm: string, name: string, isUrgent = false): Effect.Effect<Effect.Effect<WakeOutcome>> {
+  admit(sworm: string, name: string, options: WakeOptions): Effect.Effect<Effect.Effect<WakeOutcome>> {
     const { directory } = this.#core.parts
     const failAsLate = () =>
       failedOutcome(directory.whyNot(sworm, name) ?? `it has not started within ${ATTEMPT_TIMEOUT_MS} ms`)
     return Effect.map(
       this.#permits.take,
       (releasePermit) =>
-        Effect.suspend(() => this.#wake(sworm, name, isUrgent)).pipe(
+        Effect.suspend(() => this.#wake(sworm, name, options)).pipe(
           Effect.timeoutOrElse({ duration: ATTEMPT_TIMEOUT_MS, orElse: failAsLate }),
           Effect.ensuring(Effect.sync(releasePermit))
         )
@@ -70,7 +77,7 @@ export class PacedWaking {
       const running = yield* FiberSet.make<void, E>()
       const begin = (name: string) =>
         Effect.flatMap(
-          this.admit(sworm, name, isUrgent),
+          this.admit(sworm, name, { isUrgent }),
           (attempt) => FiberSet.run(running, Effect.flatMap(attempt, (outcome) => use(name, outcome)))
         )
       const wakeAll = Effect.andThen(Effect.forEach(names, begin, { discard: true }), FiberSet.awaitEmpty(running))
@@ -78,10 +85,10 @@ export class PacedWaking {
     }))
   }
 
-  #wake(sworm: string, name: string, isUrgent: boolean): Effect.Effect<WakeOutcome> {
+  #wake(sworm: string, name: string, options: WakeOptions): Effect.Effect<WakeOutcome> {
     const { hosts, parts: { directory }, wanted } = this.#core
     if (directory.find(sworm, name) !== undefined) return RUNNING
-    const retry = Effect.suspend(() => this.#wake(sworm, name, isUrgent))
+    const retry = Effect.suspend(() => this.#wake(sworm, name, options))
     const retryAfterChange = Effect.andThen(
       within(this.#alarms, RECHECK_MS, directory.changed(sworm, name), Effect.void),
       retry
@@ -90,11 +97,12 @@ export class PacedWaking {
       if (directory.find(sworm, name) !== undefined) return RUNNING
       const why = whyNameHasNoHost(hosts, directory, sworm, name)
       if (why !== undefined) return failedOutcome(why, true)
-      if (isUrgent) wanted.note(sworm, name)
+      if (options.isUrgent === true) wanted.note(sworm, name)
       return retryAfterChange
     })
     if (directory.isClaimed(sworm, name)) return awaitRunning
-    return Effect.flatMap(this.#waking.wake(sworm, name), (woken) => {
+    const wake = options.isHome === true ? this.#waking.wakeWithFallback(sworm, name) : this.#waking.wake(sworm, name)
+    return Effect.flatMap(wake, (woken) => {
       if (typeof woken === "object") return failedOutcome(woken.trouble, woken.trouble === UNREADABLE_RECORD)
       return woken === "absent" ? ABSENT : awaitRunning
     })

@@ -193,6 +193,15 @@ export class Waking {
     })
   }
 
+  /** Like `wake`, but this node looks the name up itself if another host is the waker and fails. */
+  wakeWithFallback(sworm: string, name: string): Effect.Effect<Woken> {
+    const isWaker = this.wakingHostOfName(sworm, name)?.id === this.#core.parts.node.id
+    return Effect.flatMap(
+      this.wake(sworm, name),
+      (woken) => typeof woken === "string" || isWaker ? Exit.succeed(woken) : this.#wakeHere(sworm, name)
+    )
+  }
+
   #recordOutcome(sworm: string, name: string, woken: Woken): void {
     if (typeof woken === "object" && woken.isRefused) return
     // An unreadable record says nothing about other names, so this failure is remembered for the name instead of the

@@ -69,6 +69,20 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(rung.toSorted(), names)
   })
 
+  it.each([KEEPER, OTHERS[0]!])("fire on %s if no other host reaches the database", async (home) => {
+    const { cluster, names, passDueBy, rung } = await withSleepers("gossip", 12, Placement.pin(() => home))
+    for (const node of IDS.filter((id) => id !== home)) cluster.world.stores.change({ away: "silent" }, { node })
+    await passDueBy(BACKSTOP_MS + QUICK_REQUEST_TIMEOUT_MS)
+    assert.deepStrictEqual(rung.toSorted(), names)
+  })
+
+  it.each(["strict", "gossip"] as const)("fire on the only host whose clock is correct (%s)", async (backend) => {
+    const { cluster, names, passDueBy, rung } = await withSleepers(backend, 12, Placement.pin(() => OTHERS[0]))
+    for (const id of [KEEPER, OTHERS[1]!]) cluster.world.nodes.get(id)!.machine.jump(-300_000)
+    await passDueBy(BACKSTOP_MS)
+    assert.deepStrictEqual(rung.toSorted(), names)
+  })
+
   it.each(["strict", "gossip"] as const)("wait only on the node whose clock is slow (%s)", async (backend) => {
     const { cluster, names, passDueBy, rung } = await withSleepers(backend, 12)
     cluster.world.nodes.get(KEEPER)!.machine.jump(-300_000)
