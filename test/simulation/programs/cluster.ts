@@ -235,7 +235,7 @@ export class Cluster implements Environment {
 
   /** A fault strikes once. */
   inflict({ operation, run, target }: Step): void {
-    const { forMs, isLocal, isSecond, kind } = operation.fault!
+    const { forMs, isLocal, isSecond, kind, sparesNode } = operation.fault!
     const { faults, isCalm, runs } = this.history
     if (isCalm || (isSecond && faults.length === 0) || this.count(operation, "") > 1) return
     const lastStart = () => runs.findLast(({ name, place }) => name === target && isOneOf(place, ["init", "singleton"]))
@@ -244,7 +244,7 @@ export class Cluster implements Environment {
       if (isOneOf(kind, DEPLOYS) && [...this.#active].some((one) => isOneOf(one.kind, DEPLOYS))) return
       const holder = lastStart()?.node ?? "a"
       const node = isLocal ? run.node : kind === "failingInit" ? this.#otherThan(holder) : holder
-      const fault: Fault = { kind, node, name: target, startMs: this.nowMs, endMs: Infinity }
+      const fault: Fault = { kind, node, name: target, sparesNode, startMs: this.nowMs, endMs: Infinity }
       this.history.faults.push(fault)
       this.#active.add(fault)
       this.#applyConditions()
@@ -271,8 +271,9 @@ export class Cluster implements Environment {
     const active = [...this.#active]
     network.heal()
     stores.heal()
-    stores.change({ delay: { minMs: storeMs / 10, maxMs: storeMs } })
-    for (const { kind, node } of active) {
+    const delay = { minMs: storeMs / 10, maxMs: storeMs }
+    stores.change({ delay })
+    for (const { kind, node, sparesNode } of active) {
       if (kind === "partition" || kind === "offline") {
         network.partition(
           [node],
@@ -281,6 +282,7 @@ export class Cluster implements Environment {
       }
       if (kind === "offline") stores.change({ away: "silent" }, { node })
       if (kind === "databaseOutage") stores.change({ away: "refusing" })
+      if (sparesNode) stores.change({ delay }, { node })
     }
     for (const { id, machine } of nodes.values()) {
       const isStalled = active.some(({ kind, node }) => kind === "stall" && node === id)

@@ -45,7 +45,8 @@ const PLACEMENTS = {
   keepMajority: Placement.keepMajority(),
   keepOldest: Placement.keepOldest(),
   downAll: Placement.downAll(),
-  leastLoaded: Placement.leastLoaded
+  leastLoaded: Placement.leastLoaded,
+  firstNode: Placement.allow(["a"])
 }
 
 export const declare = (program: Program, release: Release) => {

@@ -122,6 +122,7 @@ export interface Fault {
   readonly node: string
   /** The name that a move or a correction concerns. */
   readonly name: string
+  readonly sparesNode?: true | undefined
   readonly startMs: number
   endMs: number
 }

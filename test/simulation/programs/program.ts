@@ -86,6 +86,8 @@ export interface FaultPlan {
   readonly isLocal?: true | undefined
   /** The operation does nothing until another fault has begun. */
   readonly isSecond?: true | undefined
+  /** The node of a database outage is the only one that still reaches the database. */
+  readonly sparesNode?: true | undefined
 }
 
 export interface Operation {
@@ -155,7 +157,7 @@ export interface Options {
   readonly reentrant?: true
   readonly rememberKeys?: number
   readonly snapshot?: { readonly every: "call" | number; readonly replicas?: number; readonly groupCommit?: true }
-  readonly placement?: "quorum" | "keepMajority" | "keepOldest" | "downAll" | "leastLoaded"
+  readonly placement?: "quorum" | "keepMajority" | "keepOldest" | "downAll" | "leastLoaded" | "firstNode"
   readonly redistribution?: "passive"
   readonly maxChildren?: number
   readonly maxResident?: number

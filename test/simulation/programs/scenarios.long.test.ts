@@ -32,7 +32,10 @@ it.each([
   ["a first turn changes a group, and its successor reverts that", 1],
   ["a first turn changes a group, and its successor reverts that", 10],
   ["a timer passes on the error of a call", 214],
-  ["a node is killed just before the first turn of a timer", 280]
+  ["a node is killed just before the first turn of a timer", 280],
+  ["a process without a state moves again while it starts", 1],
+  ["a process without a state moves again while it starts", 2],
+  ["only the node of a sleeping process reaches the database when a timer is due", 1]
 ])("the rules hold when %s (seed %i)", async (title, seed) => {
   expect(await violationsOf(scenarioOf(SCENARIOS[title]!, seed))).toEqual([])
 })

@@ -256,6 +256,33 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
     options: { idleTimeout: P.NEVER_MS },
     hooks: [{ place: "init", times: 1, body: [{ kind: "every", key: 0, ms: LONG_MS, body: [MARK] }] }],
     clients: oneClient(sleep(LONG_MS - dice.pick([1500, 3000])), fault("kill", 0))
+  }),
+  "a process without a state moves again while it starts": (dice) => {
+    const connect: P.Operation = { kind: "uninterruptible", body: [sleep(dice.pick([2000, 8000]))] }
+    return {
+      backend: dice.pick(["strict", "gossip"]),
+      durable: false,
+      nodes: 2,
+      names: ["x"],
+      options: { handoff: false },
+      hooks: [{
+        place: dice.pick(["init", "init", "acquire"]),
+        skips: 1,
+        times: 1,
+        body: [fault("move", 500), connect]
+      }],
+      clients: oneClient(call("x"), { ...fault("move", 0), target: "x" })
+    }
+  },
+  "only the node of a sleeping process reaches the database when a timer is due": (dice) => ({
+    backend: dice.pick(["strict", "gossip"]),
+    nodes: dice.pick([2, 3]),
+    options: { idleTimeout: 1000, placement: "firstNode" },
+    clients: oneClient(
+      ...["x", "y", "z"].map((target) => call(target, { kind: "after", key: 0, ms: LONG_MS, body: [MARK] })),
+      sleep(LONG_MS - dice.pick([1000, 20_000])),
+      { kind: "fault", target: "x", fault: { kind: "databaseOutage", forMs: LONG_MS, sparesNode: true } }
+    )
   })
 }
 

@@ -12,6 +12,13 @@ const endOf = ({ end, holdings }: Run): number => Math.max(end, ...holdings.map(
 const predecessorsOf = (run: Run, { runs }: Facts): ReadonlyArray<Run> =>
   runs.filter((one) => one.place === run.place && one.name === run.name && one.id < run.id && run.id < endOf(one))
 
+/** When an operator began to move a process whose start was still in progress. Without such a move, `Infinity`. */
+const movingMsOf = (run: Run, { history }: Facts): number =>
+  history.faults.find(({ kind, name, node, startMs }) =>
+    isStart(run) && kind === "move" && name === run.name && node === run.node && run.startMs <= startMs &&
+    startMs < run.endMs
+  )?.startMs ?? Infinity
+
 /** The first sign that the instance of a run has been asked to close. Without such a sign, `Infinity`. */
 const closingMsOf = (run: Run, facts: Facts): number => {
   const onNode = facts.runs.filter(({ name, node }) => name === run.name && node === run.node)
@@ -28,6 +35,7 @@ const closingMsOf = (run: Run, facts: Facts): number => {
   return Math.min(
     hasFailed && run.place !== "stop" ? run.endMs : Infinity,
     closing?.startMs ?? Infinity,
+    movingMsOf(run, facts),
     ...[run, awaited ?? run].flatMap(({ holdings, interruptedMs = Infinity }) => [
       interruptedMs,
       ...holdings.map(({ closingMs = Infinity }) => closingMs)
@@ -172,6 +180,19 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
     history.reports.some(({ text }) => /finalizer .* has died/.test(text)) ? [] : runs
       .filter((run) => run.holdings.some(({ endMs, hasDied }) => hasDied && endMs < faults.uptimeOf(run).endMs))
       .map((at) => ({ at, text: "a finalizer of its scope has died, and no node has logged that" }))
+}, {
+  id: "init-beside-init",
+  cites: [
+    "guarantees",
+    "If a move carries no state, the old instance's stop hook and finalizers end before the next init begins."
+  ],
+  needs: "intact database",
+  check: (facts) =>
+    facts.runs.filter(({ id, place, state }) => place === "init" && id === state.life).flatMap((at) =>
+      predecessorsOf(at, facts).filter((one) => one.node !== at.node && movingMsOf(one, facts) <= at.startMs)
+        .map(({ id, node }) => ({ at, text: `it has begun beside #${id} on ${node}` }))
+    ),
+  unless: OVERLAP_ALLOWANCES
 }, {
   id: "foreign-services",
   cites: ["guarantees", "Process code gets the services of its layer, and nothing of its caller's"],

@@ -17,17 +17,20 @@ const delayOf = (firing: Run): Period => {
   return { startMs: (runs[runs.indexOf(firing) - 1]?.endMs ?? endMs) + operation.ms!, endMs: firing.startMs }
 }
 
-/** Whether each node can still run a process, and commit its turns, during a fault. Gossip first has to declare the others dead. */
-const onlyDelaysWaking = ({ kind }: Fault, { program }: Facts): boolean =>
-  kind === "partition" && program.backend === "strict" && P.storesEachTurn(program) && !P.hasQuorum(program) &&
-  program.options.snapshot?.replicas === undefined
+/**
+ * Whether the node of a process can still run it, and commit its turns, during a fault. In a partition, gossip first has to declare
+ * the other nodes dead.
+ */
+const onlyDelaysWaking = ({ kind, node, sparesNode }: Fault, { node: holder }: Run, { program }: Facts): boolean =>
+  (sparesNode ? node === holder : kind === "partition" && program.backend === "strict") &&
+  P.storesEachTurn(program) && !P.hasQuorum(program) && program.options.snapshot?.replicas === undefined
 
 const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
   id: "no node runs the process",
   cites: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],
   applies: (firing, facts) => {
     const period = { ...delayOf(firing), startMs: delayOf(firing).startMs - T.promptMs(facts.program) }
-    return facts.faults.onWork(firing.name, period).some((fault) => !onlyDelaysWaking(fault, facts)) ||
+    return facts.faults.onWork(firing.name, period).some((fault) => !onlyDelaysWaking(fault, firing, facts)) ||
       isBackingOff(firing.name, period, facts)
   }
 }, {
