@@ -52,7 +52,9 @@ const wouldDeletionWaitForCaller = (caller: CallingProcess | undefined, ref: Pro
 const isDeletedOrAboutToBe = (process: LocalProcess): boolean => {
   const { existing, image: { isStopping }, snapshots, spec: { restart }, status } = process
   if (status === "closed" || existing.ending?.isCommitting === true || snapshots?.row.mayHaveEnded === true) return true
-  return restart !== "permanent" && (isStopping || (restart === "temporary" && status === "restarting"))
+  // A temporary process pauses only after a move in which it has failed to start, and that deletes nothing.
+  const hasCrashed = status === "restarting" && !process.isPaused
+  return restart !== "permanent" && (isStopping || (restart === "temporary" && hasCrashed))
 }
 
 /** Confirms that registered processes are alive, and not in the middle of being deleted. */

@@ -171,6 +171,11 @@ describe.each(["init", "acquire"] as const)("a process whose %s fails on every n
     expect([await call("Where"), await call("Add")]).toEqual(["b", nextCount])
   })
 
+  it("is found by whereisOrRegister during a pause, even if it is temporary", async () => {
+    const { cluster, Worker } = await breakEverywhere({ restart: "temporary" })
+    expect((await cluster.get("b", (workers) => workers.whereisOrRegister(NAME, Worker, {}))).name).toBe(NAME)
+  })
+
   it("is listed by givenUp, started by reset, and then subject to its restart policy again", async () => {
     const { call, cluster, outage } = await breakEverywhere({ restart: "temporary" })
     expect((await cluster.get("b", (workers) => workers.givenUp)).map(({ name }) => name)).toEqual([NAME])
