@@ -10,9 +10,9 @@ import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
 
 describe("due names", { timeout: TIMEOUT_MS }, () => {
-  it.each(["a", "b"])("are tried again if a node can't reach the store for a minute: %s", async (id) => {
+  it.each(["a", "b"])("are tried again if their node can't reach the store for a minute: %s", async (id) => {
     const stores = new Stores()
-    const names = namesOf(10)
+    const names = namesOf(10, `@${id}`)
     await leaveBehind(stores, names, 60_000)
     const cluster = clusterOn(stores, { seed: 2 })
     await cluster.form("a", "b")
