@@ -77,7 +77,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["States", "States", { "stream entries check": WITHOUT_CLUSTER }],
   ["View", "View"],
   ["Placement", "Placement", {
-    "rendezvous weighted ring boundedLoads random preferLocal where labels label allow deny spread pin make": PURE
+    "rendezvous weighted ring boundedLoads random preferLocal where labels label deny spread pin make": PURE
   }]
 ]
 
