@@ -121,9 +121,13 @@ export class RoomHost {
       // An event that no connection can receive is not stored.
       if (HashMap.isEmpty((yield* this.#records.read(self)).open) || to?.length === 0) return
       yield* Feeds.of(self)
-      // The lists of receivers are copied, because the event is published after the turn, and the caller could change
-      // the lists before then.
-      yield* this.#records.append(self, { event: json, ...to && { to: [...to] }, ...except && { except: [...except] } })
+      // The entry needs its own lists of receivers, because the event is published after the turn, and the caller could
+      // change the lists before then.
+      yield* this.#records.append(self, {
+        event: json,
+        ...to && { to: Protocol.sortedIds(to) },
+        ...except && { except: Protocol.sortedIds(except) }
+      })
     })
   }
 

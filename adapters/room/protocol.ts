@@ -35,12 +35,26 @@ export interface Audience {
   readonly except?: ReadonlyArray<number> | undefined
 }
 
-export const isInAudience = ({ except, to }: Audience, id: number): boolean =>
-  to?.includes(id) !== false && except?.includes(id) !== true
+/** Returns a sorted copy of a list of connection ids. */
+export const sortedIds = (ids: ReadonlyArray<number>): ReadonlyArray<number> => [...ids].sort((a, b) => a - b)
+
+/** Finds an id by binary search, because a web server searches the same list for each of its clients. */
+const includesId = (sorted: ReadonlyArray<number>, id: number): boolean => {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (sorted[middle]! < id) low = middle + 1
+    else high = middle
+  }
+  return sorted[low] === id
+}
+
+export const isInAudience = ({ except, to }: RoomEntry, id: number): boolean =>
+  (to === undefined || includesId(to, id)) && (except === undefined || !includesId(except, id))
 
 /**
  * An entry of a room's log. An entry without `event` or `closed` only reserves a position in the log, for example to
- * serve as the id of a new connection.
+ * serve as the id of a new connection. Invariant: `to` and `except` are in ascending order.
  */
 export interface RoomEntry extends Audience {
   readonly seq: number

@@ -40,3 +40,15 @@ itVirtual("A kicked client doesn't join again when it calls create", () =>
     yield* Effect.sleep("1 second")
     assert.deepStrictEqual((yield* room.Audit()).hooks, ["connect ada", "close ada Kicked"])
   }))
+
+itVirtual("An event reaches the connections that its unsorted lists select", () =>
+  Effect.gen(function* () {
+    const { join, room } = yield* serveChat()
+    const all = [yield* join("ada"), yield* join("bob"), yield* join("eve")] as const
+    const [ada, , eve] = all
+    yield* room.Say({ lines: ["to"], to: [eve.id, ada.id] })
+    yield* room.Say({ lines: ["except"], except: [eve.id, ada.id] })
+    yield* room.Say({ lines: ["last"] })
+    yield* until(() => all.every(({ seen }) => seen.includes("last")))
+    assert.deepStrictEqual(all.map(({ seen }) => seen.slice(1, -1)), [["to"], ["except"], ["to"]])
+  }))
