@@ -47,6 +47,25 @@ const HANGING_HOOK_MS = 5000
  * between.
  */
 const CONCURRENT_CLOSES = 16
+/** A room that notices the end of a grace period later than this was blocked or down, and may have missed a claim. */
+const LATE_CHECK_MS = 100
+/** The time that a web server needs to reopen its feed and to repeat its claim. */
+const RECLAIM_MS = 2000
+
+interface GracePeriod {
+  readonly endsAtMs: number
+  readonly isExtended?: true
+}
+
+/**
+ * Extends a grace period that has ended while the room was blocked or down. A claim that waited behind a long turn may
+ * have timed out, or may have lost its feed in a crash. A period is extended only once, so that a room that is always
+ * busy still closes its connections.
+ */
+const extendIfOverdue = (period: GracePeriod, nowMs: number): GracePeriod =>
+  period.isExtended || nowMs - period.endsAtMs <= LATE_CHECK_MS
+    ? period
+    : { endsAtMs: nowMs + RECLAIM_MS, isExtended: true }
 
 const setSweep = (self: ClosingSelf, inMs: number): Effect.Effect<void> =>
   (self.timers.after as (tag: string, inMs: number) => Effect.Effect<void>)(SWEEP_TAG, inMs)
@@ -65,8 +84,8 @@ export class Closer {
   readonly #records: RoomRecords
   readonly #feeds: Feeds
   readonly #graceMs: number
-  /** For each connection for which no web server reports a socket, the time at which its grace period ends. */
-  readonly #graceEndsAtMs = new Map<number, number>()
+  /** The grace period of each connection for which no web server reports a socket. */
+  readonly #gracePeriods = new Map<number, GracePeriod>()
   /** The connections whose `close` hook has died, each with the number of failures and the time of the next attempt. */
   readonly #failedHooks = new Map<number, { readonly count: number; readonly retryAtMs: number }>()
   #isClosing = false
@@ -83,7 +102,7 @@ export class Closer {
    */
   joined(self: ClosingSelf, id: number): Effect.Effect<void> {
     return Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
-      this.#graceEndsAtMs.set(id, nowMs + this.#graceMs)
+      this.#gracePeriods.set(id, { endsAtMs: nowMs + this.#graceMs })
       return scheduleSweepWithinMs(self, Math.min(this.#graceMs, MAX_SWEEP_DELAY_IN_GRACE_MS))
     })
   }
@@ -108,15 +127,18 @@ export class Closer {
   ): Effect.Effect<{ readonly due: ReadonlyArray<ConnectionRecord>; readonly nextMs?: number }> {
     return Effect.zipWith(this.#records.read(self), Clock.currentTimeMillis, (roomData, nowMs) => {
       const claimedIds = new Set([...this.#feeds.open.values()].flatMap(({ claimed: claimedIds }) => claimedIds))
-      const previousGraceEnds = new Map(this.#graceEndsAtMs)
+      const previousPeriods = new Map(this.#gracePeriods)
+      const newPeriod: GracePeriod = { endsAtMs: nowMs + this.#graceMs }
       const due: Array<ConnectionRecord> = []
       let nextMs: number | undefined
-      this.#graceEndsAtMs.clear()
+      this.#gracePeriods.clear()
       for (const record of allConnectionRecords(roomData)) {
         const { closing, id } = record
         nextMs ??= IDLE_SWEEP_MS
         if (closing === undefined && claimedIds.has(id)) continue
-        if (closing === undefined) this.#graceEndsAtMs.set(id, previousGraceEnds.get(id) ?? nowMs + this.#graceMs)
+        if (closing === undefined) {
+          this.#gracePeriods.set(id, extendIfOverdue(previousPeriods.get(id) ?? newPeriod, nowMs))
+        }
         const remainingMs = this.#dueAtMs(record, nowMs) - nowMs
         if (remainingMs <= 0) due.push(record)
         else nextMs = Math.min(nextMs, remainingMs, closing === undefined ? MAX_SWEEP_DELAY_IN_GRACE_MS : Infinity)
@@ -131,7 +153,7 @@ export class Closer {
    */
   #dueAtMs({ closing, id }: ConnectionRecord, nowMs: number): number {
     const earliestMs = [...this.#feeds.open.values()].some(({ version }) => version === 0) ? nowMs + CLOSE_RETRY_MS : 0
-    const lostAtMs = closing === undefined ? Math.max(earliestMs, this.#graceEndsAtMs.get(id) ?? Infinity) : 0
+    const lostAtMs = closing === undefined ? Math.max(earliestMs, this.#gracePeriods.get(id)?.endsAtMs ?? Infinity) : 0
     return Math.max(lostAtMs, this.#failedHooks.get(id)?.retryAtMs ?? 0)
   }
 
@@ -174,12 +196,20 @@ export class Closer {
     return Effect.flatten(Effect.zipWith(this.#records.read(self), Clock.currentTimeMillis, (roomData, nowMs) => {
       const record = currentRecord(roomData, plannedRecord)
       if (record === undefined || this.#dueAtMs(record, nowMs) > nowMs) return Effect.void
-      return this.close(self, record, record.closing ?? "Lost", hook)
+      return this.#close(self, record, record.closing ?? "Lost", hook)
     }))
   }
 
+  /**
+   * Closes the connection of a client that has left. If the turn is interrupted, for example by an invalid event or by
+   * the call's timeout, the next sweep runs the hook again with the same reason.
+   */
+  leave(self: ClosingSelf, record: ConnectionRecord, hook: CloseHook): Effect.Effect<void, never, Scope.Scope> {
+    return Effect.onInterrupt(this.#close(self, record, "Left", hook), () => this.#closeLater(self, record, "Left", 0))
+  }
+
   /** Removes a connection, and runs the `close` hook in the same turn. If the hook dies, the turn is rolled back. */
-  close(
+  #close(
     self: ClosingSelf,
     record: ConnectionRecord,
     reason: CloseReason,
@@ -204,10 +234,7 @@ export class Closer {
     })
   }
 
-  /**
-   * Logs that a `close` hook has died, schedules a retry, and interrupts the hook's turn to roll it back. A separate
-   * turn then marks the connection as closing, so that its client is notified without waiting for the retry.
-   */
+  /** Logs that a `close` hook has died, schedules a retry, and interrupts the hook's turn to roll it back. */
   #retryHookLater(
     self: ClosingSelf,
     record: ConnectionRecord,
@@ -225,17 +252,30 @@ export class Closer {
             Cause.pretty(cause)
           }`
       )
-      const markAsClosing = Effect.flatMap(this.#records.read(self), (roomData) => {
-        const current = currentRecord(roomData, record)
-        const isOpen = current !== undefined && current.closing === undefined
-        return Effect.andThen(
-          isOpen ? this.#records.beginClose(self, current, reason) : Effect.void,
-          scheduleSweepWithinMs(self, delayMs)
-        )
-      })
-      yield* Effect.forkScoped(Effect.exit(Process.commit(self, markAsClosing)))
+      yield* this.#closeLater(self, record, reason, delayMs)
       return yield* Effect.interrupt
     })
+  }
+
+  /**
+   * Marks a connection as closing in a turn that follows the current one, so that its client is notified without
+   * waiting for the `close` hook. A sweep runs the hook after `delayMs`.
+   */
+  #closeLater(
+    self: ClosingSelf,
+    record: ConnectionRecord,
+    reason: CloseReason,
+    delayMs: number
+  ): Effect.Effect<void, never, Scope.Scope> {
+    const markAsClosing = Effect.flatMap(this.#records.read(self), (roomData) => {
+      const current = currentRecord(roomData, record)
+      const isOpen = current !== undefined && current.closing === undefined
+      return Effect.andThen(
+        isOpen ? this.#records.beginClose(self, current, reason) : Effect.void,
+        scheduleSweepWithinMs(self, delayMs)
+      )
+    })
+    return Effect.asVoid(Effect.forkScoped(Effect.exit(Process.commit(self, markAsClosing))))
   }
 }
 

@@ -182,7 +182,7 @@ export class RoomHost {
       "~Leave": ({ token }: { readonly token: string }, self: ClosingSelf) =>
         Effect.flatMap(
           Effect.all([this.#closer(self), this.#findOpen(self, token)]),
-          ([closer, record]) => record === undefined ? Effect.void : closer.close(self, record, "Left", closeHook(self))
+          ([closer, record]) => record === undefined ? Effect.void : closer.leave(self, record, closeHook(self))
         ),
       "~Feed": (request: Protocol.FeedRequest, self: ClosingSelf) => this.#openFeed(self, request),
       "~Claim": (request: Protocol.ClaimRequest, self: ClosingSelf) => this.#recordClaimedConnections(self, request),

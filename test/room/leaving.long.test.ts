@@ -35,3 +35,44 @@ for (const delay of ["allow", "a running turn"]) {
       })
   )
 }
+
+itVirtual("A client has left even if its close hook emits an invalid event", () =>
+  Effect.gen(function* () {
+    const { buggy, join, logs, room, untilHooks } = yield* serveChat()
+    buggy.add("verbose")
+    yield* Effect.scoped(join("verbose"))
+    yield* Effect.sleep(500)
+    assert.deepStrictEqual(yield* room.Audit(), { hooks: ["connect verbose"], open: [] })
+    assert.match(logs.at(-1)!, /^The close hook of the room "r" .* maxEventBytes allows/s)
+    buggy.clear()
+    assert.deepStrictEqual(yield* untilHooks(2), ["connect verbose", "close verbose Left"])
+  }))
+
+for (const [fate, turnMs] of [["loses its feed in a crash", 4000], ["times out", 5300]] as const) {
+  itVirtual(`A client is not lost if its claim waits behind a long turn, and ${fate}`, () =>
+    Effect.gen(function* () {
+      const { Chat, chats, raw, room, untilHooks } = yield* serveChat({ grace: "3 seconds" })
+      const patient = chats.client(Chat, "r", { timeout: "1 minute" })
+      // The second client joins during the pause that follows the claim of the first.
+      const [ada, bob] = [raw("ada"), raw("bob")]
+      for (const page of [ada, bob]) yield* page.send("join", { token: TOKEN })
+      const longTurn = Effect.timeoutOption(patient.Say({ lines: [], hangs: true }), turnMs)
+      yield* Effect.all([longTurn, fate === "times out" ? Effect.void : Effect.flip(patient.Crash())], {
+        concurrency: 2
+      })
+      yield* Effect.sleep("10 seconds")
+      assert.deepStrictEqual((yield* room.Audit()).open, ["ada", "bob"])
+      bob.close()
+      assert.strictEqual((yield* untilHooks(3)).at(-1), "close bob Lost")
+    }))
+}
+
+itVirtual("A room that is always busy still closes a lost connection", () =>
+  Effect.gen(function* () {
+    const { raw, room, untilHooks } = yield* serveChat({ grace: "3 seconds" })
+    const page = raw("ada")
+    yield* page.send("join", { token: TOKEN })
+    page.close()
+    yield* Effect.forkChild(Effect.forever(Effect.timeoutOption(room.Say({ lines: [], hangs: true }), 1700)))
+    assert.deepStrictEqual(yield* Effect.timeout(untilHooks(2), "20 seconds"), ["connect ada", "close ada Lost"])
+  }))
