@@ -38,7 +38,8 @@ export interface RoomStore<State, Event, Presence, OwnPresence, Calls, E>
   readonly listen: (listener: RoomListener<State, Event>) => () => void
   /**
    * Replaces this client's presence. Only the latest value is sent, at most every 50 ms. Throws `InvalidInput` if the
-   * value doesn't fit its schema, or exceeds `maxPresenceBytes`.
+   * value has a field that doesn't fit its schema, or exceeds `maxPresenceBytes`. The room runs the checks of the whole
+   * struct, and the client logs a warning if such a check fails.
    */
   readonly setPresence: (presence: OwnPresence) => void
 }

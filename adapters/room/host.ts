@@ -259,6 +259,8 @@ export class RoomHost {
       if (HashMap.size((yield* this.#records.read(self)).open) >= maxConnections) {
         return yield* new RoomFull({ name: self.name, maxConnections })
       }
+      // The id stays reserved even if `connect` rejects the client. The hook's changes commit in that case too, and may
+      // refer to the id, which must then never belong to another client.
       const id = yield* this.#records.append(self, {})
       const data = hooks.connect === undefined ? {} : yield* hooks.connect({ id, payload }, self)
       const record = { id, key, data, since: (yield* this.#records.read(self)).head }
@@ -289,10 +291,8 @@ export class RoomHost {
         ...declaredFields(connection, record.data)
       })
       if (encoded._tag === "Success") return feeds.setPresence(record.id, version, JSON.stringify(encoded.value))
-      yield* Effect.logWarning(
-        `A presence in the room "${self.name}" is not shown, since the connection's data doesn't fit the schema of presence: ` +
-          Cause.squash(encoded.cause)
-      )
+      const { detail } = Cause.squash(encoded.cause) as SwormError.CallError
+      return yield* new SwormError.InvalidInput({ what: "presence", detail })
     })
   }
 

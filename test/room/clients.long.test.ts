@@ -1,6 +1,6 @@
 // What clients make of a deleted room, of a kick and of a rejected presence.
 import { assert } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Logger, Schema } from "effect"
 import { itVirtual } from "../support/virtualTime.ts"
 import { protocols, until } from "../web/virtual/wire.ts"
 import { record } from "./chat.ts"
@@ -51,4 +51,18 @@ itVirtual("An event reaches the connections that its unsorted lists select", () 
     yield* room.Say({ lines: ["last"] })
     yield* until(() => all.every(({ seen }) => seen.includes("last")))
     assert.deepStrictEqual(all.map(({ seen }) => seen.slice(1, -1)), [["to"], ["except"], ["to"]])
+  }))
+
+itVirtual("A client logs a presence that fails a check of the whole struct", () =>
+  Effect.gen(function* () {
+    const presence = Schema.Struct({ user: Schema.String, mood: Schema.optionalKey(Schema.String) })
+      .check(Schema.makeFilter(({ mood, user }) => mood !== user || "a name is no mood"))
+    const { join, logs } = yield* serveChat({ presence } as object)
+    const warnings: Array<string> = []
+    const loggers = new Set([Logger.make(({ message }) => void warnings.push(String(message)))])
+    const ada = yield* Effect.provideService(join("ada"), Logger.CurrentLoggers, loggers)
+    yield* ada.setPresence({ mood: "ada" })
+    yield* Effect.sleep("1 second")
+    assert.match(warnings.join(), /^The room "r" has rejected this client's presence: .*a name is no mood/)
+    assert.deepStrictEqual([Object.values((yield* ada.value).peers), logs], [[{ user: "ada" }], []])
   }))
