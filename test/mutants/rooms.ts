@@ -57,7 +57,13 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     what: "after a long turn, a room closes the connections whose claim still waits",
     rule: "rooms: 3",
     edits: edit("adapters/room/closer.ts", "version === 0", "version < 0"),
-    rooms: true,
-    seeds: [926]
+    test: ["test/room/leaving.long.test.ts", "has yet to send its first claim"]
+  },
+  {
+    id: "grace-ends-in-long-turn",
+    what: "a room closes a connection whose claim has timed out or has lost its feed during a long turn",
+    rule: "rooms: 3",
+    edits: edit("adapters/room/closer.ts", "endsAtMs: nowMs + RECLAIM_MS", "endsAtMs: nowMs"),
+    test: ["test/room/leaving.long.test.ts", "its claim waits behind a long turn"]
   }
 ]

@@ -1,6 +1,6 @@
 // How a client leaves its room, and that a client that has stayed is not lost.
 import { assert } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Stream } from "effect"
 import { itVirtual } from "../support/virtualTime.ts"
 import { serveChat } from "./served.ts"
 
@@ -75,4 +75,18 @@ itVirtual("A room that is always busy still closes a lost connection", () =>
     page.close()
     yield* Effect.forkChild(Effect.forever(Effect.timeoutOption(room.Say({ lines: [], hangs: true }), 1700)))
     assert.deepStrictEqual(yield* Effect.timeout(untilHooks(2), "20 seconds"), ["connect ada", "close ada Lost"])
+  }))
+
+itVirtual("No connection is lost while a web server has yet to send its first claim", () =>
+  Effect.gen(function* () {
+    const { raw, room, untilHooks } = yield* serveChat({ grace: "3 seconds" })
+    const page = raw("ada")
+    yield* page.send("join", { token: TOKEN })
+    const hidden = room as unknown as Record<"~Feed", (request: object) => Stream.Stream<unknown>>
+    const feed = yield* Effect.forkChild(Stream.runDrain(hidden["~Feed"]({ feed: "without a claim" })))
+    page.close()
+    yield* Effect.sleep("10 seconds")
+    assert.deepStrictEqual((yield* room.Audit()).open, ["ada"])
+    yield* Fiber.interrupt(feed)
+    assert.deepStrictEqual(yield* untilHooks(2), ["connect ada", "close ada Lost"])
   }))
