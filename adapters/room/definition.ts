@@ -83,7 +83,8 @@ export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices
   ) => Effect.Effect<RoomConnection<Data>, NotConnected, ConnectionSecret | OwnerServices>
   /**
    * Closes a connection, if it is open. Its client gets `Kicked` after the earlier events, and the `close` hook runs in
-   * a later turn. A kick is no ban: to keep a user out, reject the user in `connect`.
+   * a later turn. A kick is no ban, and a client whose socket is broken at that time connects again by itself. To keep
+   * a user out, reject the user in `connect`.
    */
   readonly kick: (self: RoomOwner, id: number) => Effect.Effect<void>
 }
