@@ -60,6 +60,15 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     test: ["test/room/leaving.long.test.ts", "has yet to send its first claim"]
   },
   {
+    id: "early-cancel-leaks-stream",
+    what: "a stream whose reader has left at its first chunk stays open, so a room waits forever for that feed's claim",
+    rule: "rooms: 3",
+    edits: edit("src/messaging/calls/streams.ts", "return outbound.fiber.interruptUnsafe()", "return"),
+    rooms: true,
+    seeds: [5179],
+    test: ["test/engine/messaging/unreadStreams.test.ts", "leaves while the first chunk is delivered"]
+  },
+  {
     id: "grace-ends-in-long-turn",
     what: "a room closes a connection whose claim has timed out or has lost its feed during a long turn",
     rule: "rooms: 3",

@@ -104,6 +104,8 @@ export class OutboundStreams {
     this.#streams.set(`${caller}:${seq}`, outbound)
     const run = Stream.runForEachArray(stream, (items) => this.#sendAll(outbound, message, items))
     outbound.fiber = this.#fork(run)
+    // A reader on this node receives chunks synchronously, so it may have cancelled the stream before `fiber` was set.
+    if (outbound.isCancelled) return outbound.fiber.interruptUnsafe()
     outbound.fiber.addObserver((exit) => {
       if (outbound.isCancelled) return
       const interrupted = exit._tag === "Failure" && Cause.hasInterruptsOnly(exit.cause)

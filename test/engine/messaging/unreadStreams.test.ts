@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Schema, Stream } from "effect"
 import { Caller } from "../../../src/messaging/calls/caller.ts"
+import { OutboundStreams } from "../../../src/messaging/calls/streams.ts"
 import { CALL_ERROR } from "../../../src/protocol/wire/callFrames.ts"
 import type { Message } from "../../../src/model/hosted/hosted.ts"
 import { plainCodec } from "../../../src/model/schemas/plainCodec.ts"
@@ -58,4 +59,17 @@ it("a stream fails and leaves nothing behind if its process has moved away and r
   caller.onReply("b", seq!, { _tag: "Answer", kind: CALL_ERROR, value: ["MailboxFull", ""] })
   assert.isTrue(Exit.isFailure(await answered))
   assert.strictEqual(caller.streams.size, 0)
+})
+
+it("a stream ends if its reader on the same node leaves while the first chunk is delivered", () => {
+  let hasEnded = false
+  const endless = Stream.ensuring(Stream.concat(Stream.make(1), Stream.never), Effect.sync(() => hasEnded = true))
+  const streams: OutboundStreams = new OutboundStreams(
+    () => streams.cancel(section, 1),
+    () => 0,
+    1 << 20,
+    Effect.runFork
+  )
+  streams.start(section, 1, message, endless, () => assert.fail("a cancelled stream sends no end"))
+  assert.deepStrictEqual([hasEnded, streams.size], [true, 0])
 })
