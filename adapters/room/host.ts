@@ -184,6 +184,7 @@ export class RoomHost {
           Effect.all([this.#closer(self), this.#findOpen(self, token)]),
           ([closer, record]) => record === undefined ? Effect.void : closer.leave(self, record, closeHook(self))
         ),
+      "~Name": (_: unknown, self: RoomSelf) => Effect.succeed(self.name),
       "~Feed": (request: Protocol.FeedRequest, self: ClosingSelf) => this.#openFeed(self, request),
       "~Claim": (request: Protocol.ClaimRequest, self: ClosingSelf) => this.#recordClaimedConnections(self, request),
       "~Sweep": (_: unknown, self: ClosingSelf) =>
@@ -240,6 +241,7 @@ export class RoomHost {
         entry.event !== undefined && Protocol.isInAudience(entry, id)
       )
       return {
+        room: self.name,
         id,
         seq,
         owner,
@@ -331,7 +333,7 @@ export class RoomHost {
       after === undefined ? Effect.succeed([]) : this.#records.entriesAfter(self, after),
       this.#records.read(self),
       (entries, { head }): ReadonlyArray<Protocol.FeedItem> =>
-        entries === undefined ? [{ gap: true }] : [...entries, { head }]
+        entries === undefined ? [{ gap: true }] : [...entries, { head, room: self.name }]
     )
   }
 

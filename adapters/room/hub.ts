@@ -19,6 +19,8 @@ const SOCKET_REPORT_INTERVAL_MS = 250
 /** Clients are told that the room is unreachable after this time, so that they don't notice an ordinary move. */
 const UNREACHABLE_NOTICE_DELAY_MS = 1000
 const MAX_REOPEN_MS = 1000
+/** The time between two checks that the alias by which clients have joined still belongs to their room. */
+const ALIAS_CHECK_INTERVAL_MS = 1000
 /**
  * No further frame is added to a write once the write has this many characters. The web server would split a larger
  * message into parts, which is slower.
@@ -37,6 +39,7 @@ interface RoomClient {
   "~Owner"(): Effect.Effect<string, unknown>
   "~Presence"(request: unknown): Effect.Effect<void, unknown>
   "~Leave"(request: unknown): Effect.Effect<void, unknown>
+  "~Name"(): Effect.Effect<string, unknown>
   "~Feed"(request: Protocol.FeedRequest): Stream.Stream<Protocol.FeedItem, unknown>
   "~Claim"(request: Protocol.ClaimRequest): Effect.Effect<void, unknown>
 }
@@ -147,6 +150,11 @@ class Hub {
   readonly #presenceChangeLatch = Latch.makeUnsafe()
   readonly #socketReportLatch = Latch.makeUnsafe()
   readonly #feedBreakLatch = Latch.makeUnsafe()
+  /**
+   * The registered name of the room whose events this hub reads. It differs from `#name` if that name is an alias, and
+   * is `undefined` until the first feed is open.
+   */
+  #roomName: string | undefined
   #lastFrame: Frame = { ...NO_FRAME }
   /** The position of the last entry in the room's log. It is `undefined` until the first feed is open. */
   #logPosition: number | undefined
@@ -172,6 +180,7 @@ class Hub {
   #run(recheckEvery: Duration.Duration): Effect.Effect<unknown> {
     const tasks = Effect.raceAllFirst([
       this.#followFeed(),
+      this.#watchAlias(),
       runOnSignal(
         this.#presenceChangeLatch,
         PRESENCE_INTERVAL_MS,
@@ -220,8 +229,9 @@ class Hub {
         }))
         if (hasGap) return yield* this.#resumeError("this server has missed more events than the room keeps")
         const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
-        const isDeleted = error instanceof SwormError.CallError && error.reason === "NotRegistered"
-        if (isDeleted || (error !== undefined && this.#logPosition === undefined)) return yield* Effect.fail(error)
+        if (isNotRegistered(error) || (error !== undefined && this.#logPosition === undefined)) {
+          return yield* Effect.fail(error)
+        }
         this.#feedId = undefined
         this.#feedBreakLatch.openUnsafe()
         yield* Effect.sleep(Math.min(MAX_REOPEN_MS, 10 * 2 ** failures))
@@ -235,6 +245,7 @@ class Hub {
     if ("gap" in item) return false
     if ("peer" in item) this.#setPeer(item.peer, item.presence)
     else {
+      if (item.room !== (this.#roomName ??= item.room)) return false
       if (this.#logPosition !== undefined) this.#appendFrame(REACHABLE_FRAME)
       this.#logPosition = item.head
       this.#feedId = feed
@@ -282,6 +293,27 @@ class Hub {
     this.#isUnreachable = true
     this.#appendFrame(UNREACHABLE_FRAME)
     this.#deliver()
+  }
+
+  // ---- aliases
+
+  /**
+   * Fails when this hub's name is an alias that has been removed or given to another room. The feed doesn't notice
+   * either change, because an open stream stays with its process.
+   */
+  #watchAlias(): Effect.Effect<never, unknown> {
+    const check = Effect.matchEffect(Effect.suspend(() => this.#room["~Name"]()), {
+      onSuccess: (roomName) => roomName === this.#roomName ? Effect.void : this.#otherRoomError(),
+      onFailure: (error) => isNotRegistered(error) ? Effect.fail(error) : Effect.void
+    })
+    return Effect.flatMap(
+      Deferred.await(this.#firstFeedOpened),
+      () => this.#roomName === this.#name ? Effect.never : Effect.forever(Effect.delay(check, ALIAS_CHECK_INTERVAL_MS))
+    )
+  }
+
+  #otherRoomError(): Effect.Effect<never, SwormError.CallError> {
+    return this.#resumeError("the name now belongs to another room")
   }
 
   // ---- presence
@@ -350,7 +382,8 @@ class Hub {
     // already open, so every event after the join comes after this position.
     const [position, head] = [this.#lastFrame, this.#logPosition!]
     return Effect.flatMap(this.#requestJoin(request), (welcome) => {
-      if (welcome.seq < head) return this.#resumeError("an outdated instance of the room has responded")
+      if (welcome.room !== this.#roomName) this.#fail(this.#otherRoomError())
+      else if (welcome.seq < head) return this.#resumeError("an outdated instance of the room has responded")
       return this.#failure ?? this.#admit({ welcome, position, stream })
     })
   }
@@ -419,6 +452,9 @@ interface JoinedClient {
  */
 const isTransient = (error: unknown): boolean =>
   error instanceof SwormError.CallError && (error.reason !== "Crashed" || !error.mayHaveRun)
+
+const isNotRegistered = (error: unknown): boolean =>
+  error instanceof SwormError.CallError && error.reason === "NotRegistered"
 
 /** Returns the handlers of the messages that clients send to a web server, for all rooms of one type. */
 export const serveRooms = (settings: RoomSettings, host: ExtensionHost): ExtensionHandlers => {

@@ -83,18 +83,19 @@ export const RoomEntry: Schema.Codec<RoomEntry> = Schema.Struct({
 
 /**
  * An item of the stream (_feed_) from a room to a web server. The stream begins with the log entries that the server
- * has missed, followed by `head`. If the log no longer has those entries, the stream begins with `gap` instead.
+ * has missed, followed by `head` with the room's registered name. If the log no longer has those entries, the stream
+ * begins with `gap` instead.
  */
 export type FeedItem =
   | RoomEntry
   | { readonly peer: number; readonly presence: string }
-  | { readonly head: number }
+  | { readonly head: number; readonly room: string }
   | { readonly gap: true }
 
 const FeedItem: Schema.Codec<FeedItem> = Schema.Union([
   RoomEntry,
   Schema.Struct({ peer: Schema.Int, presence: Schema.String }),
-  Schema.Struct({ head: Schema.Int }),
+  Schema.Struct({ head: Schema.Int, room: Schema.String }),
   Schema.Struct({ gap: Schema.Literal(true) })
 ])
 
@@ -137,6 +138,8 @@ export interface JoinRequest {
 }
 
 export interface Welcome {
+  /** The registered name of the room, which differs from the requested name if that name is an alias. */
+  readonly room: string
   readonly id: number
   readonly seq: number
   readonly owner: string
@@ -191,7 +194,13 @@ export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMe
     payload: { token, version: Schema.Int, value: ownPresence },
     error: Schema.Union([NotConnected, SwormError.InvalidInput])
   }
-  const welcome = Schema.Struct({ id: Schema.Int, seq: Schema.Int, owner: Schema.String, frames: Schema.String })
+  const welcome = Schema.Struct({
+    room: Schema.String,
+    id: Schema.Int,
+    seq: Schema.Int,
+    owner: Schema.String,
+    frames: Schema.String
+  })
   return {
     ownPresence,
     exposed: {
@@ -204,6 +213,7 @@ export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMe
       withJoinMiddleware(Rpc.make("~Owner", { success: Schema.String }).annotate(Process.Reads, true)),
       withJoinMiddleware(Rpc.make("~Presence", presenceSchemas).annotate(Process.Reads, true)),
       withJoinMiddleware(Rpc.make("~Leave", { payload: { token } })),
+      Rpc.make("~Name", { success: Schema.String }).annotate(Process.Reads, true),
       Rpc.make("~Feed", { payload: { feed: Schema.String, after }, success: FeedItem, stream: true }),
       Rpc.make("~Claim", { payload: { feed: Schema.String, version: Schema.Int, ids: Ids } }),
       Rpc.make("~Sweep")
