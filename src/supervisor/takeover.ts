@@ -127,10 +127,13 @@ export class Takeovers {
     this.#parts = reconcilerParts
     this.#undecodableNames = new UndecodableNames(core)
     this.#unreachableStates = new UnreachableStates(core)
-    const { requests } = core.parts
+    const { memory, requests } = core.parts
     requests.answer(
       Method.takeOver,
-      ({ name, sworm }) => Effect.map(this.#onTakeOver(sworm, name, false), (result) => result === true)
+      ({ name, sworm }) =>
+        memory.isFull()
+          ? Exit.succeed(false)
+          : Effect.map(this.#onTakeOver(sworm, name, false), (result) => result === true)
     )
     requests.answer(Method.resume, ({ isAnew, name, sworm }) => this.#onTakeOver(sworm, name, isAnew))
   }
@@ -184,12 +187,17 @@ export class Takeovers {
    */
   takeOver(slot: Slot, decision: TakeOver): Effect.Effect<void> {
     const { name, sworm } = slot
-    const { isTraced, node, processes, requests } = this.#core.parts
+    const { isTraced, memory, node, processes, requests } = this.#core.parts
     const hosted = processes.hosted(sworm)
     if (hosted === undefined) return Effect.asVoid(this.#takeOverHere(slot, decision))
     const { type } = decision.from.spec!
+    const select = (excludedNodes: ReadonlyArray<string>): string | undefined =>
+      this.#core.placing.target(hosted, name, type, node.id, excludedNodes)?.id
     const attempt = (excludedNodes: ReadonlyArray<string>): Effect.Effect<void> => {
-      const target = this.#core.placing.target(hosted, name, type, node.id, excludedNodes)?.id
+      // Placement doesn't know the nodes' memory. A node that is out of memory tries itself last, and the failure of that
+      // start reports why the process waits.
+      const choice = select(excludedNodes)
+      const target = choice === node.id && memory.isFull() ? select([...excludedNodes, node.id]) ?? choice : choice
       if (target === node.id) {
         return Effect.flatMapEager(
           this.#takeOverHere(slot, decision),
@@ -332,16 +340,16 @@ export class Takeovers {
   }
 
   /**
-   * Starts a sleeping process whose name this node has locked and acquired. If the start fails, the name is released
-   * for a failover.
+   * Starts a sleeping process whose name this node has locked and acquired. If the start fails, or this node is out of
+   * memory, the name is released for a failover.
    */
   startWoken(sworm: string, name: string): Effect.Effect<unknown> {
-    const { names, parts: { directory, isTraced, node, processes } } = this.#core
+    const { names, parts: { directory, isTraced, memory, node, processes } } = this.#core
     // With a sticky placement, the check for the home is skipped, because that placement may select a node other than
     // the home.
     const options = processes.hosted(sworm)?.placement.isSticky === true ? { isHome: this.#parts.mayStart } : {}
     const slot = directory.slot(sworm, name)
-    const decision = slot && this.#parts.decide(slot, options.isHome)
+    const decision = slot === undefined || memory.isFull() ? undefined : this.#parts.decide(slot, options.isHome)
     const start = () => decision?._tag === "TakeOver" ? this.#startHere(slot!, decision, options) : Effect.undefined
     return Effect.flatMap(inOperationSpan(isTraced, "takeOver", { sworm, name }, start), () => {
       const from = names.entry(sworm, name)?.claim
