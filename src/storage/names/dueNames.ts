@@ -46,6 +46,11 @@ const RESCAN_INTERVAL_MS = 60_000
  */
 const MAX_PENDING = 10_000
 /**
+ * The maximum number of woken processes that wait for their start while this node's memory is full. Each of them takes
+ * memory on every node, so further due processes stay in the store.
+ */
+const MAX_UNSTARTED = 256
+/**
  * The pause before a failed wake is retried, as a fraction of the time for which waking that process has been failing.
  */
 const PAUSE_FRACTION = 0.1
@@ -93,7 +98,9 @@ interface DueSearch {
   cursor: Cursor
   readonly clocks: HostClocks
   readonly pending: Map<string, PendingName>
-  /** The earliest due time of a name for which `pending` had no room. */
+  /** The names that the search has woken while this node's memory was full, and whose processes may not run yet. */
+  readonly unstarted: Set<string>
+  /** The earliest due time of a name for which `pending` or `unstarted` had no room. */
   overflowMs: number
   /** When the cursor was last at the start. */
   rewoundMs: number
@@ -155,7 +162,9 @@ export class DueNames {
    * that a month on a test clock passes quickly.
    */
   #pause(sworm: string): Effect.Effect<void> {
-    if (!this.#durable.isPrivate || this.#searches.get(sworm)?.pending.size !== 0) return Effect.sleep(SCAN_INTERVAL_MS)
+    const search = this.#searches.get(sworm)
+    const isIdle = search?.pending.size === 0 && search.unstarted.size === 0
+    if (!this.#durable.isPrivate || !isIdle) return Effect.sleep(SCAN_INTERVAL_MS)
     const { wallMs } = this.#core.parts
     const query = { after: { dueMs: wallMs() - OVERLAP_MS, name: "" }, untilMs: Number.MAX_SAFE_INTEGER, limit: 1 }
     const due = Effect.flatMap(
@@ -189,6 +198,7 @@ export class DueNames {
       clocks: new HostClocks(this.#core, () => this.#durable.storeHostsOf(sworm)),
       cursor: INITIAL_CURSOR,
       pending: new Map(),
+      unstarted: new Set(),
       overflowMs: Infinity,
       rewoundMs: nowMs()
     }
@@ -204,6 +214,7 @@ export class DueNames {
     const isScanner = search.wakers === undefined
     if (!isScanner && nowMs - search.lastScanMs < BACKSTOP_MS) return Effect.void
     search.lastScanMs = nowMs
+    if (!this.#core.parts.memory.isFull()) search.unstarted.clear()
     const untilMs = this.#core.parts.wallMs() - (isScanner ? 0 : BACKSTOP_MS)
     // If the cursor is in the future, the clock has been set back, so the search for timers that are too far ahead
     // starts over.
@@ -214,6 +225,7 @@ export class DueNames {
         const query = { after, untilMs, limit: PAGE_SIZE }
         const dueRecords = yield* this.#durable.access.due(sworm, query)
         const erasures: Array<Effect.Effect<void>> = []
+        hasMore = dueRecords.length === PAGE_SIZE
         for (const stored of dueRecords) {
           const { dueMs = 0, name } = stored
           after = { dueMs, name }
@@ -221,15 +233,19 @@ export class DueNames {
           const record = this.#durable.access.decode(stored)
           const isHome = typeof record === "object" && this.#isHome(sworm, name, record)
           if (!isScanner && !isHome && this.#waking.wakingHostOfName(sworm, name)?.id !== node.id) continue
-          if (typeof record !== "object" || record.claim !== undefined) {
-            yield* this.#addPending(sworm, search, after, isHome)
-          } else erasures.push(this.#eraseRow(sworm, name, deletionOf(record)))
+          if (typeof record === "object" && record.claim === undefined) {
+            erasures.push(this.#eraseRow(sworm, name, deletionOf(record)))
+          } else if (this.#reserveMemory(sworm, search, name)) yield* this.#addPending(sworm, search, after, isHome)
+          else {
+            search.overflowMs = Math.min(search.overflowMs, dueMs)
+            hasMore = false
+            break
+          }
         }
         // Erasures that don't finish in time stay due, so a later pass finds them again.
         if (erasures.length > 0) {
           yield* Effect.timeoutOption(Effect.all(erasures, { concurrency: "unbounded" }), ERASURE_TIMEOUT_MS)
         }
-        hasMore = dueRecords.length === PAGE_SIZE
       }
       search.cursor = { dueMs: Math.min(untilMs - OVERLAP_MS, search.overflowMs), name: "" }
       search.overflowMs = Infinity
@@ -237,6 +253,23 @@ export class DueNames {
       yield* this.#purgeDeletedRecords(untilMs)
       if (nowMs >= (search.ahead?.resumeMs ?? nowMs)) search.ahead = yield* this.#checkFutureTimers(sworm, search)
     })
+  }
+
+  /**
+   * Returns whether a due process may be woken. A node whose memory is full keeps waking processes as long as they start,
+   * because other nodes may have room for them.
+   */
+  #reserveMemory(sworm: string, { pending, unstarted }: DueSearch, name: string): boolean {
+    const { directory, memory } = this.#core.parts
+    if (pending.has(name) || !memory.isFull()) return true
+    const isWaiting = (woken: string): boolean =>
+      pending.has(woken) || (directory.isClaimed(sworm, woken) && directory.find(sworm, woken) === undefined)
+    if (unstarted.size >= MAX_UNSTARTED) {
+      for (const woken of unstarted) if (!isWaiting(woken)) unstarted.delete(woken)
+    }
+    if (unstarted.size >= MAX_UNSTARTED) return false
+    unstarted.add(name)
+    return true
   }
 
   #isHome(sworm: string, name: string, { claim }: DurableName): boolean {

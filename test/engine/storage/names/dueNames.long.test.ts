@@ -3,8 +3,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { NameStore } from "@sworm/sworm"
 import { Method } from "../../../../src/messaging/requests/table.ts"
+import { hash32, rendezvous } from "../../../../src/protocol/rules/hash.ts"
 import { msgpack } from "../../../../src/protocol/wire/codec.ts"
 import { Channel } from "../../../../src/protocol/wire/wire.ts"
+import { BACKSTOP_MS } from "../../../../src/storage/names/dueNames.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
@@ -38,6 +40,46 @@ describe("due names", { timeout: TIMEOUT_MS }, () => {
     isReadable = true
     await cluster.pass(5000)
     assert.deepStrictEqual(withLine(stores, names, "rang"), names)
+  })
+
+  it("stay asleep while the nodes are out of memory, except for a bounded number", async () => {
+    const stores = new Stores()
+    const names = namesOf(400)
+    await leaveBehind(stores, names, 60_000)
+    let usedBytes = 90
+    const read = new Set<string>()
+    const cluster = clusterOn(stores, {
+      seed: 2,
+      memory: () => () => [{ of: "heap", usedBytes, limitBytes: 100 }],
+      names: {
+        ...stores.names,
+        read: (sworm, wanted) => {
+          for (const name of wanted) read.add(name)
+          return stores.names.read(sworm, wanted)
+        }
+      }
+    })
+    await startLater(cluster, 3_600_000, "a")
+    await cluster.pass(12_000)
+    assert.strictEqual(read.size, 256)
+    assert.include(warningsOf(cluster), "little memory left")
+    usedBytes = 10
+    await cluster.until("all have rung", () => withLine(stores, names, "rang").length === names.length, 15_000)
+  })
+
+  it("are all woken without a delay if only the node that searches for them is out of memory", async () => {
+    const stores = new Stores()
+    const scanner = rendezvous(hash32("Rooms"), ["a", "b", "c"].map((id) => ({ id, hash: hash32(id) })))!.id
+    const names = namesOf(300, `@${scanner}`)
+    await leaveBehind(stores, names, 20_000)
+    const cluster = clusterOn(stores, {
+      seed: 2,
+      memory: (id) => () => [{ of: "heap", usedBytes: id === scanner ? 90 : 10, limitBytes: 100 }]
+    })
+    await cluster.form("a", "b", "c")
+    await cluster.until("one has rung", () => withLine(stores, names.slice(0, 1), "rang").length === 1)
+    await cluster.pass(BACKSTOP_MS - 1000)
+    assert.lengthOf(withLine(stores, names, "rang"), names.length)
   })
 
   it("cause no more clock requests when there are ten times as many names", async () => {
