@@ -30,8 +30,11 @@ export class StoreFailures {
     this.#warn = warn
   }
 
-  /** Reports a failure; its log line is rate-limited by `kind`. */
-  report(store: StoreName, text: string, kind = ""): void {
+  /**
+   * Reports a failure. Its log line is rate-limited by `kind`, which no other warnings share, because an outage would
+   * crowd them out of the log.
+   */
+  report(store: StoreName, text: string, kind: string = store): void {
     if (this.#queue.isLong && TIMEOUT_PATTERN.test(text)) {
       this.#queue.overloadedMs = this.#nowMs()
       return this.#warn(

@@ -1,7 +1,9 @@
 // Code that outlives its node still gets its warnings, and can't flood the log.
 import { assert } from "@effect/vitest"
 import { Clock, Effect, Logger } from "effect"
+import { StoreFailures } from "../../../src/node/storeFailures.ts"
 import { forkLogInScope, rareWarnings } from "../../../src/util/log.ts"
+import { StoreQueue } from "../../../src/util/storeQueue.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
 /** Creates rate-limited warnings whose scope has closed. */
@@ -32,3 +34,15 @@ itVirtual(
       assert.strictEqual(lines.reduce((sum, line) => sum + 1 + Number(line.match(/\d+/)?.[0] ?? 0), 0), 1000)
     })
 )
+
+itVirtual("the failures of a store crowd no other warning out of the log", () =>
+  Effect.gen(function* () {
+    const { lines, warn } = yield* afterClose
+    const queue = new StoreQueue(() => 0, () => {})
+    const failures = new StoreFailures(() => 0, queue, (text, kind) => warn(kind, text))
+    failures.report("snapshots", "the store has failed")
+    warn("", "a row is damaged")
+    failures.report("snapshots", "the store has failed")
+    yield* Effect.sleep(1)
+    assert.include(lines, "a row is damaged")
+  }))
