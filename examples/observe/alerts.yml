@@ -51,6 +51,11 @@ groups:
         annotations:
           summary: "Stored sends of {{ $labels.sworm }} were dropped, or their outcome is unknown"
           action: "the page's events name the senders: compare their states with those of their receivers"
+      - alert: SwormRoomCloseFails
+        expr: sum by (job) (increase(sworm_room_close_failures_total[10m])) > 0
+        annotations:
+          summary: "The close hook of a room dies, so its work for departed clients is not done"
+          action: "the nodes' logs name the room and the error: deploy a hook that doesn't die"
       - alert: SwormOverloaded
         expr: sum by (instance) (rate(sworm_calls_refused_total[5m])) > 0
         for: 5m

@@ -78,6 +78,7 @@ const badSeries: Readonly<Record<string, Series>> = {
     CONDITIONS.map((name) => [`Sworm${name}`, { [`sworm_condition{condition="${name}"}`]: "0x3 1x40 0x60" }])
   ),
   SwormNodeNotReady: { 'sworm_ready{instance="b"}': "1x3 0x40 1x60" },
+  SwormRoomCloseFails: { sworm_room_close_failures_total: "0x3 1+1x40 41x60" },
   SwormOverloaded: { sworm_calls_refused_total: "0x3 1+1x40 41x60" },
   SwormHeldUp: { sworm_event_loop_lag_seconds: "0x3 2x40 0x60" },
   SwormCertificateEnds: { sworm_certificate_seconds_left: "700000x3 600000x40 7000000x60" },
