@@ -39,6 +39,13 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/storage/names/dueNames.long.test.ts", "are tried again after the search has passed them"]
   },
   {
+    id: "full-node-wakes-all",
+    what: "a node that is out of memory wakes all due processes",
+    rule: "pacing",
+    edits: edit("src/storage/names/dueNames.ts", "if (unstarted.size >= MAX_UNSTARTED) return false", ""),
+    test: ["test/engine/storage/names/dueNames.long.test.ts", "stay asleep while the nodes are out of memory"]
+  },
+  {
     id: "hanging-wake-holds-up",
     what: "names whose waking hangs keep their places",
     rule: "pacing",
