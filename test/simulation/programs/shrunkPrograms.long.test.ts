@@ -2907,3 +2907,43 @@ holds("a circular call after a nested handler has died is rejected without runni
     }]
   }]
 })
+
+holds("a stream whose changes are discarded doesn't list its timer", {
+  seed: 7029,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 20,
+  names: ["t", "u"],
+  options: { ensure: true },
+  hooks: [],
+  clients: [
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "stream",
+          target: "t",
+          variant: "push",
+          count: 2,
+          ms: 0,
+          body: [{ kind: "send", target: "self", variant: "start", body: [], also: [] }],
+          also: [{ kind: "sleep", ms: 300 }, { kind: "every", key: 1, ms: 310, body: [] }]
+        }
+      ]
+    },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "timeout",
+          ms: 50,
+          body: [{ kind: "call", target: "t", body: [{ kind: "call", target: "u", body: [] }] }]
+        }
+      ]
+    },
+    { node: 0, atMs: 150, body: [{ kind: "call", target: "t", body: [] }] }
+  ]
+})

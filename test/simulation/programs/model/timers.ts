@@ -61,6 +61,14 @@ const isDiscarded = (set: Step, facts: Facts): boolean =>
   facts.program.options.snapshot?.every === "call" && !isTurn(set.run) &&
   facts.isReported(set.target, set.startMs, LOOSE_WARNING)
 
+/** Whether a stream has failed because a crash or the rollback of a concurrent turn has discarded its changes. */
+const isRolledBackStream = (stream: Run, facts: Facts): boolean => {
+  const { cause: reader, name, place } = stream
+  return place === "stream" && reader!.error === "OutcomeUnknown" &&
+    (facts.crashesDuring(stream, reader!) ||
+      facts.runs.some((run) => run.name === name && holdsMailbox(run) && !isComplete(run) && overlap(run, reader!)))
+}
+
 const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
   id: "crash before the timer is stored",
   cites: ["guarantees", "The process crashes before the change is stored."],
@@ -69,12 +77,7 @@ const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
 }, {
   id: "stream fails with its timer",
   cites: ["guarantees", "Otherwise, the stream fails."],
-  applies: (set, facts) => {
-    const { cause: reader, name, place } = set.run
-    return isDiscarded(set, facts) && place === "stream" && reader!.error === "OutcomeUnknown" &&
-      (facts.crashesDuring(set.run, reader!) ||
-        facts.runs.some((run) => run.name === name && holdsMailbox(run) && !isComplete(run) && overlap(run, reader!)))
-  }
+  applies: (set, facts) => isDiscarded(set, facts) && isRolledBackStream(set.run, facts)
 }]
 
 export const timerRules: ReadonlyArray<Rule> = [{
@@ -156,7 +159,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
     // Another fiber can change the timer before the list is read.
     const isAlone = !rivalsOf(change, facts).some((other) => overlap(other, change))
     const isDropped = facts.outlivesInstance(change) || facts.crashesDuring(run, change) ||
-      facts.mayEndDuring(run.name, change)
+      facts.mayEndDuring(run.name, change) || isRolledBackStream(run, facts)
     return listed !== undefined && !isLoose && isAlone && run.outcome === "ok" && !isDropped &&
       listed.includes(`timer${operation.key}`) === is(change, "cancel") && `the list has [${listed.join()}]`
   })
