@@ -3,34 +3,23 @@ import { assert, beforeAll, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"
 import { root, run } from "../../scripts/run.ts"
-import { currentRuntimeName, findRuntime, type RuntimeName } from "../../scripts/runtimes.ts"
+import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
 import { newFile } from "../setup/support.ts"
+import { interpreted, INTERPRETED_ENV } from "./interpreted.ts"
 import { workloads } from "./workloads.ts"
 
 /** The limit of a round's growth. A round has up to 250 calls, or lasts half a minute on two nodes. */
 const GROWTH_BYTES_MAX = 20_000
 const TIMEOUT_MS = 300_000
 
-/** The compilers are turned off, since new machine code looks like a leak, and discarded code hides one. */
-const V8_FLAGS = ["--no-opt", "--no-maglev", "--no-sparkplug", "--no-flush-bytecode"]
-const flags: Record<RuntimeName, ReadonlyArray<string>> = {
-  node: V8_FLAGS,
-  deno: [`--v8-flags=${V8_FLAGS.join()}`],
-  bun: []
-}
-const env = { BUN_JSC_useJIT: "0" }
-
 let growths: Record<string, ReadonlyArray<number>>
 
 beforeAll(() =>
   Effect.runPromise(Effect.scoped(Effect.gen(function* () {
-    const { argsFor, command } = findRuntime(currentRuntimeName)!
-    const program = join(root, "test/heap/program.ts")
-    const args = argsFor(program, [yield* newFile]).flatMap((arg) =>
-      arg === program ? [...flags[currentRuntimeName], arg] : arg
-    )
+    const { argsFor, command } = interpreted(findRuntime(currentRuntimeName)!)
+    const args = argsFor(join(root, "test/heap/program.ts"), [yield* newFile])
     const { code, output, stdout } = yield* Effect.promise(() =>
-      run(command, args, { capture: true, env, timeout: TIMEOUT_MS })
+      run(command, args, { capture: true, env: INTERPRETED_ENV, timeout: TIMEOUT_MS })
     )
     assert.strictEqual(code, 0, output)
     growths = JSON.parse(stdout!) as typeof growths

@@ -9,10 +9,11 @@ import type { Journal } from "../bank/journal.ts"
 import { Clients, settled } from "./clients.ts"
 import { faultCount, faultEveryMs, type Run, type Sample, SAMPLE_EVERY_MS } from "./judge.ts"
 import { startNodes } from "./nodes.ts"
+import { PERMANENT } from "./plan.ts"
 import { livingNames, measure } from "./samples.ts"
 import { RETENTION_MS } from "./shop.ts"
 import { kinds } from "./tally.ts"
-import { PERMANENT, Workload } from "./workload.ts"
+import { Workload } from "./workload.ts"
 
 /** A due process that the scanner has missed is found within a minute, and a second minute is for a slow machine. */
 const DELETED_WITHIN_SECONDS = RETENTION_MS / 1000 + 120

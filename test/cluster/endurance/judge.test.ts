@@ -1,9 +1,9 @@
 // The judge passes a healthy hour, and each of its verdicts fails a run with one defect.
 import { describe, expect, it } from "vitest"
 import { judge, type Run, type Sample, SAMPLE_EVERY_MS } from "./judge.ts"
+import { OFFERED, PERMANENT } from "./plan.ts"
 import type { NodeSample, TableSample } from "./samples.ts"
 import { kinds, one, type Tallies } from "./tally.ts"
-import { OFFERED, PERMANENT } from "./workload.ts"
 
 const talliesOf = (minutes: number): Tallies =>
   Object.fromEntries(kinds.map((kind) => [kind, { count: OFFERED[kind] * minutes, sum: 7 * OFFERED[kind] }])) as Tallies

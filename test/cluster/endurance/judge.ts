@@ -3,9 +3,9 @@
  * third exceeds the second third by no more than a margin. Each of those thirds has one deploy and one kill.
  */
 import { runtimeNames } from "../../../scripts/runtimes.ts"
+import { OFFERED, PERMANENT } from "./plan.ts"
 import type { Measurements, NodeSample, TableSample } from "./samples.ts"
 import { isSame, kinds, type Tallies } from "./tally.ts"
-import { OFFERED, PERMANENT } from "./workload.ts"
 
 export interface Sample extends Measurements {
   /** The time since the load began. */
@@ -49,8 +49,8 @@ export const faultEveryMs = (minutes: number): number => Math.min(10, minutes / 
 
 export const faultCount = (minutes: number): number => Math.max(6, Math.floor(minutes / 10))
 
-/** The warm-up must outlast the ten minutes for which a node remembers a caller. Shorter runs are only recounted. */
-export const MIN_MINUTES_FOR_LEVELS = 36
+/** The warm-up must outlast the 17 minutes in which the lobby fills its replay log. Shorter runs are only recounted. */
+export const MIN_MINUTES_FOR_LEVELS = 54
 
 /** A node that keeps one small object for each operation of the cluster needs more than this. */
 const HEAP_BYTES_PER_OPERATION = 64

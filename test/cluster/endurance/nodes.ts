@@ -2,6 +2,7 @@
 import { Effect, type Scope } from "effect"
 import { fileURLToPath } from "node:url"
 import type { Runtime } from "../../../scripts/runtimes.ts"
+import { interpreted, INTERPRETED_ENV } from "../../heap/interpreted.ts"
 import type { Journal } from "../bank/journal.ts"
 import { launch, type NeverCame, type TestNode, three, waitUntil } from "../harness.ts"
 import type { ShopCommands } from "./commands.ts"
@@ -9,9 +10,10 @@ import type { ShopCommands } from "./commands.ts"
 export type ShopNode = TestNode<ShopCommands>
 
 const program = fileURLToPath(new URL("program.ts", import.meta.url))
+const WITH_INTERPRETED_ENV = ["env", ...Object.entries(INTERPRETED_ENV).map((variable) => variable.join("="))]
 
 export interface Nodes {
-  /** The nodes that are never restarted. */
+  /** The nodes that are never restarted. They run without compilers, since their heaps are measured. */
   readonly steady: ReadonlyArray<ShopNode>
   /** Returns the nodes that take commands and clients. */
   readonly ready: () => ReadonlyArray<ShopNode>
@@ -32,9 +34,14 @@ export const startNodes = Effect.fnUntraced(function* (
   const crashes: Array<string> = []
   let [starts, kills] = [0, 0]
 
-  const start = Effect.fnUntraced(function* (runtime: Runtime, id = `${runtime.name}-${++starts}`) {
+  const start = Effect.fnUntraced(function* (runtime: Runtime, isSteady: boolean = false) {
+    const id = `${runtime.name}-${isSteady ? "steady" : ++starts}`
     const args = ["--database", database, "--log", journal.file]
-    const node = yield* Effect.orDie(launch<ShopCommands>(runtime, { id }, { program, args }))
+    const node = yield* Effect.orDie(
+      isSteady
+        ? launch<ShopCommands>(interpreted(runtime), { id }, { program, args, via: WITH_INTERPRETED_ENV })
+        : launch<ShopCommands>(runtime, { id }, { program, args })
+    )
     yield* Effect.forkScoped(Effect.map(node.ended, ({ code, signal }) => {
       const end = `${id} has ended (${code ?? signal}) ${node.stderr()}`.trim()
       journal.note(end)
@@ -46,7 +53,7 @@ export const startNodes = Effect.fnUntraced(function* (
     return node
   }, Effect.provideContext(scope))
 
-  const steady = yield* Effect.forEach(three, (runtime) => start(runtime, `${runtime.name}-steady`))
+  const steady = yield* Effect.forEach(three, (runtime) => start(runtime, true))
   const replaceable = yield* Effect.forEach(three, (runtime) => start(runtime))
 
   const replace = Effect.fnUntraced(function* (at: number, how: "terminate" | "kill") {

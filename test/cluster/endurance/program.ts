@@ -6,6 +6,7 @@ import { appendFileSync, readdirSync } from "node:fs"
 import process from "node:process"
 import { createInterface } from "node:readline"
 import { format, parseArgs } from "node:util"
+import { writeHeapSnapshot } from "node:v8"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
 import { usedBytes } from "../../support/heap.ts"
@@ -20,6 +21,9 @@ const say = (line: Said): void => void process.stdout.write(JSON.stringify(line)
 
 // The default logger writes to the console, whose stdout is needed for the responses.
 console.log = (...words) => appendFileSync(log, `${Date.now()} ${id} ${format(...words)}\n`)
+
+// Two snapshots of a node show what a growing heap contains.
+process.on("SIGUSR2", () => writeHeapSnapshot(`${log}.${id}.${Date.now()}.heapsnapshot`))
 
 const Routes = Web.layer(Shop, ChatApi, { path: "/chats", allow: () => Effect.succeed(true) })
 const App = HttpRouter.serve(Routes, { disableLogger: true }).pipe(

@@ -9,12 +9,11 @@ import { Process, Sends, Sworm } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import * as Room from "@sworm/sworm/room"
 import * as Workflows from "@sworm/sworm/workflow"
+import { LEDGERS } from "./plan.ts"
 import { NO_TALLIES, NONE, one, plus, Tallies, Tally, withAdded } from "./tally.ts"
 
 /** How long idempotency keys and finished executions are retained. Clients stop retrying before this time. */
 export const RETENTION_MS = 240_000
-
-export const LEDGERS: ReadonlyArray<string> = Array.from({ length: 12 }, (_, at) => `ledger-${at}`)
 
 export const ledgerOf = (number: number): string => LEDGERS[number % LEDGERS.length]!
 

@@ -4,40 +4,17 @@
  */
 import { Cause, Effect, FiberSet, type Scope, Semaphore } from "effect"
 import { type Clients, type Guest, settled } from "./clients.ts"
-import { LEDGERS } from "./shop.ts"
+import { CALLS_PER_CART, EVERY_MS, GUESTS_PER_MEETING, LEDGERS, LINES_PER_GUEST, LOBBY } from "./plan.ts"
 import { isSame, type Kind, NO_TALLIES, NONE, one, plus, type Tallies, type Tally, withAdded } from "./tally.ts"
 
-/** The room that is never deleted. One guest stays in it for the whole run. */
-const LOBBY = "lobby"
-
-/** The processes that exist for the whole run. */
-export const PERMANENT: ReadonlyArray<string> = [...LEDGERS, LOBBY]
-
-/** The time between the beginnings of two visits of each kind. */
-const EVERY_MS = { deposit: 500, transfer: 2000, cart: 2000, order: 4000, lobby: 5000, meeting: 10_000 } as const
 /**
  * A visit is skipped while as many of its kind are in progress as begin in this time, so that a slow machine gets less
  * load instead of a growing backlog. The longest visit takes 20 seconds.
  */
 const MAX_BACKLOG_MS = 30_000
-const CALLS_PER_CART = 2
-const LINES_PER_GUEST = 3
-const GUESTS_PER_MEETING = 2
 
 /** A process stays in memory if its timer is due within 30 seconds, so only the longer delay lets a cart sleep. */
 const TIMER_DELAYS_MS = [1000, 45_000, 45_000]
-
-const perMinute = (visit: keyof typeof EVERY_MS): number => 60_000 / EVERY_MS[visit]
-
-/** The operations that the clients offer in a minute. */
-export const OFFERED: Readonly<Record<Kind, number>> = {
-  calls: perMinute("deposit") + CALLS_PER_CART * perMinute("cart"),
-  timers: perMinute("cart"),
-  sends: perMinute("transfer") + perMinute("cart"),
-  workflows: perMinute("order"),
-  lines: LINES_PER_GUEST * (perMinute("lobby") + GUESTS_PER_MEETING * perMinute("meeting")),
-  returns: 0
-}
 
 export class Workload {
   /** The operations that the clients have begun. Each must take effect exactly once. */
