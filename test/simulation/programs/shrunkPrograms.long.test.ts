@@ -2947,3 +2947,124 @@ holds("a stream whose changes are discarded doesn't list its timer", {
     { node: 0, atMs: 150, body: [{ kind: "call", target: "t", body: [] }] }
   ]
 })
+
+holds("a read that was interrupted in an earlier life waits for the first start", {
+  seed: 600556,
+  backend: "gossip",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["w"],
+  options: { idleTimeout: 30, reentrant: true, snapshot: { every: "call", replicas: 1 }, ensure: true },
+  hooks: [],
+  clients: [
+    {
+      node: 2,
+      atMs: 1500,
+      body: [
+        {
+          kind: "read",
+          target: "w",
+          body: [
+            {
+              kind: "call",
+              target: "w",
+              body: [{ kind: "fork", variant: "scoped", body: [{ kind: "stop" }] }, { kind: "mark" }]
+            }
+          ]
+        }
+      ]
+    },
+    { node: 0, atMs: 300, body: [{ kind: "call", target: "w", body: [] }] },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "w",
+          body: [
+            {
+              kind: "fork",
+              variant: "child",
+              body: [
+                {
+                  kind: "fork",
+                  variant: "scoped",
+                  body: [
+                    { kind: "uninterruptible", body: [{ kind: "call", target: "self", body: [] }] }
+                  ]
+                }
+              ]
+            },
+            {
+              kind: "relay",
+              body: [
+                {
+                  kind: "call",
+                  target: "w",
+                  body: [
+                    {
+                      kind: "fork",
+                      variant: "scoped",
+                      body: [{ kind: "unregister", target: "self" }]
+                    }
+                  ]
+                }
+              ]
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a shutdown ends run after an outage that has used up its time", {
+  seed: 600615,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["t"],
+  options: {},
+  hooks: [
+    {
+      place: "run",
+      times: 4,
+      body: [
+        {
+          kind: "ensuring",
+          body: [
+            {
+              kind: "publish",
+              key: 0,
+              body: [
+                {
+                  kind: "fault",
+                  target: "t",
+                  fault: { kind: "databaseOutage", forMs: 40000, isLocal: true }
+                },
+                {
+                  kind: "fault",
+                  target: "self",
+                  ms: 36000,
+                  fault: { kind: "restartAll", forMs: 500 }
+                }
+              ]
+            },
+            { kind: "wait" }
+          ],
+          also: [{ kind: "mark" }]
+        }
+      ]
+    }
+  ],
+  clients: [
+    {
+      node: 0,
+      atMs: 0,
+      body: [{ kind: "call", target: "t", body: [] }, { kind: "join", target: "t", key: 0 }]
+    }
+  ]
+})

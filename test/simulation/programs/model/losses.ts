@@ -97,8 +97,9 @@ const LATE_LAST_COMMIT: Allowance<Step> = {
       turn.name === name && turn.node === node && turn.end > change.id && turn.startMs < limitMs &&
       lastMsOf(turn) > limitMs
     )
+    // The outage may end before the change is made, since a shutdown ends `run` only after it has waited for the turns.
     const lacksStore = facts.faults.outagesOf(node).some((outage) =>
-      outage.endMs > limitMs && intersect(outage, unstoredPeriodOf(change, facts))
+      outage.endMs > limitMs && outage.startMs <= unstoredPeriodOf(change, facts).endMs
     )
     return isHeldByTurn || lacksStore
   }

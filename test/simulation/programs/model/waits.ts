@@ -193,8 +193,10 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
       return true
     }
     // Other callers may have started and stopped the process several times before this call's registration has found it.
+    // A read can also have been interrupted in an earlier life, before it has registered the name.
+    const handled = call.runs.find(({ state }) => state.life > call.id) ?? call.runs[0]
     const started = facts.runs.findLast((run) =>
-      run.name === target && isStart(run) && run.end > call.id && run.id < (call.runs[0]?.id ?? end)
+      run.name === target && isStart(run) && run.end > call.id && run.id < (handled?.id ?? end)
     )
     const startedMs = Math.max(call.startMs, started?.endMs ?? Infinity) + T.promptMs(facts.program)
     return endMs < startedMs + (operation.ms ?? T.CALL_TIMEOUT_MS) + T.ENSURE_PAUSE_MS ||
