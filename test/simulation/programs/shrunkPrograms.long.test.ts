@@ -3068,3 +3068,32 @@ holds("a shutdown ends run after an outage that has used up its time", {
     }
   ]
 })
+
+holds("a deletion waits for a sender that pauses after too many crashes", {
+  seed: 602483,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["w"],
+  options: {},
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [
+    { node: 1, atMs: 0, body: [{ kind: "join", target: "w", key: 0 }] },
+    {
+      node: 2,
+      atMs: 0,
+      body: [
+        {
+          kind: "multicall",
+          key: 0,
+          body: [
+            { kind: "fault", target: "self", fault: { kind: "serviceOutage", forMs: 40000 } },
+            { kind: "send", target: "w", body: [], also: [] }
+          ]
+        }
+      ]
+    },
+    { node: 2, atMs: 1500, body: [{ kind: "unregister", target: "w" }] }
+  ]
+})

@@ -2,11 +2,12 @@
 import type { Run, Step } from "../history.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
-import { each, type Rule } from "./rule.ts"
+import { type Allowance, each, type Rule } from "./rule.ts"
 import { is, isComplete } from "./terms.ts"
 import {
   DISTURBED_REQUEST,
   holdsMailbox,
+  isBackingOff,
   longestIdleMs,
   OWN_NAME_IN_HOOK,
   receiversOf,
@@ -33,6 +34,19 @@ const mayFailToStart = ({ runs }: Facts, send: Step, returned: Run): boolean =>
   )
 
 const saysItStays = (step: Step): boolean => step.detail?.includes("stays registered") === true
+
+const AWAITED_RESTART: Allowance<Step> = {
+  id: "sender or receiver waits for its restart",
+  cites: [
+    "sends",
+    "A process that waits for its restart settles no sends, so the deletion also waits for that restart."
+  ],
+  applies: (step, facts) =>
+    facts.steps("send").some(({ id, run, target }) => {
+      const parties = [run.name, target]
+      return id < step.end && parties.includes(step.target) && parties.some((name) => isBackingOff(name, step, facts))
+    })
+}
 
 export const deletionRules: ReadonlyArray<Rule> = [{
   id: "start-returned",
@@ -73,5 +87,5 @@ export const deletionRules: ReadonlyArray<Rule> = [{
     return step.outcome !== "killed" && idleMs > T.END_CLOSE_MS + T.promptMs(facts.program) &&
       `it has waited for ${idleMs.toFixed()} ms in which neither the process nor its receivers were busy`
   }),
-  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK, RETRIED_SEND, UNDETECTED_CYCLE]
+  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK, RETRIED_SEND, UNDETECTED_CYCLE, AWAITED_RESTART]
 }]
