@@ -1,7 +1,7 @@
 // A process executes `run` once at a time, each execution has its own scope, and a wait that reaches its limit is logged.
 import { describe, expect, it } from "@effect/vitest"
-import { Effect, Ref } from "effect"
-import { Process } from "@sworm/sworm"
+import { Effect, Latch, Ref } from "effect"
+import { Handoff, Process } from "@sworm/sworm"
 import {
   batch,
   type Hooks,
@@ -95,6 +95,27 @@ describe("the scope of an execution", () => {
     expect(await move()).toBe("Failure")
     await cluster.pass(SECOND_MS)
     expect(await call("Add")).toBe(11)
+  })
+})
+
+describe("an execution that fails while its process is frozen", () => {
+  it.each(["Success", "Failure"])("is logged, and keeps the state in a move that ends with %s", async (outcome) => {
+    const frozen = Latch.makeUnsafe()
+    const { call, cluster, events, log, move, warnings } = await openWorkers((note, node) => ({
+      ...outcome === "Failure" && onlyOnA(node),
+      run: () =>
+        Effect.andThen(
+          note("run"),
+          frozen.isOpen() ? Effect.never : Effect.andThen(frozen.await, Effect.fail("the feed has closed"))
+        ),
+      beginHandoff: ({ state }) =>
+        frozen.open.pipe(Effect.andThen(Effect.sleep(100)), Effect.andThen(Ref.get(state)), Effect.map(Handoff.resume))
+    }))
+    await call("Add")
+    expect(await move()).toBe(outcome)
+    await cluster.until("run has started again", () => log.length === 2)
+    expect([await call("Add"), events.includes("Crashed")]).toEqual([2, false])
+    expect(warnings().join()).toMatch(/The run of "worker@a" of "Workers" has failed.*the feed has closed/)
   })
 })
 
