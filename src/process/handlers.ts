@@ -257,12 +257,7 @@ export class ProcessHandlers {
     const { owner: { timings }, snapshots } = this.#process
     const { timing } = envelope
     if (timing !== undefined) timing.handledMs = timings.nowMs
-    if (snapshots!.commits === undefined) {
-      // A periodic snapshot waits for the last of the handlers that run together, so that it has no half-done call.
-      const isLastHandler = this.#concurrent?.nested === undefined || this.running.length === 1
-      if (isLastHandler && !Exit.hasDies(exit)) snapshots!.handled()
-      return undefined
-    }
+    if (snapshots!.commits === undefined) return void this.#requestPeriodicSnapshot(exit)
     const isTurnBeingCommitted = snapshots!.commits.add(
       envelope,
       exit,
@@ -272,6 +267,19 @@ export class ProcessHandlers {
     // The next turn must wait for the process's first commit, since read-only messages have no stored state to read
     // until then.
     return isTurnBeingCommitted && snapshots!.isStored ? "shareable" : "alone"
+  }
+
+  /**
+   * Requests a periodic snapshot once the last of the handlers that run together has ended, so that the snapshot has no
+   * half-done call.
+   */
+  #requestPeriodicSnapshot(exit: HandlerOutcome): void {
+    const concurrent = this.#concurrent
+    const isLastHandler = concurrent?.nested === undefined || this.running.length === 1
+    // A crash must not restore the partial changes of the handlers that it has cut short.
+    const isCrashing = Exit.hasDies(exit) || concurrent?.pendingCrash !== undefined ||
+      this.#process.status === "restarting"
+    if (isLastHandler && !isCrashing) this.#process.snapshots!.handled()
   }
 
   // ---- the current message
@@ -434,7 +442,11 @@ export class ProcessHandlers {
     const { snapshots } = this.#process
     const replyWithoutCommit = this.#endTurn(envelope, exit) ??
       (crashOf(exit) ?? (isInterrupted(exit) && envelope.turn === undefined ? exit : undefined))
-    if (replyWithoutCommit !== undefined) return this.#finishNested(envelope, replyWithoutCommit)
+    if (replyWithoutCommit !== undefined) {
+      // A reentrant call can outlive the outer handler, which has then left the periodic snapshot to this call.
+      if (snapshots?.isAtomic === false) this.#requestPeriodicSnapshot(replyWithoutCommit)
+      return this.#finishNested(envelope, replyWithoutCommit)
+    }
     this.commitPartially(envelope.turn)
     const commitMode = snapshots && this.#commit(envelope, exit, this.#finishNested)
     if (commitMode === undefined) this.#finishNested(envelope, exit)
