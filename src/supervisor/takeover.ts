@@ -193,11 +193,13 @@ export class Takeovers {
     const { type } = decision.from.spec!
     const select = (excludedNodes: ReadonlyArray<string>): string | undefined =>
       this.#core.placing.target(hosted, name, type, node.id, excludedNodes)?.id
+    const isFull = (id: string): boolean => this.#core.hosts.at(sworm, id)?.isFull === true
     const attempt = (excludedNodes: ReadonlyArray<string>): Effect.Effect<void> => {
       // Placement doesn't know the nodes' memory. A node that is out of memory tries itself last, and the failure of that
       // start reports why the process waits.
       const choice = select(excludedNodes)
-      const target = choice === node.id && memory.isFull() ? select([...excludedNodes, node.id]) ?? choice : choice
+      const other = choice === node.id && memory.isFull() ? select([...excludedNodes, node.id]) : undefined
+      const target = other === undefined || isFull(other) ? choice : other
       if (target === node.id) {
         return Effect.flatMapEager(
           this.#takeOverHere(slot, decision),
@@ -206,8 +208,7 @@ export class Takeovers {
       }
       // If no node is left or the selected node is full, the failover is retried later, including the nodes that have
       // rejected the request.
-      const isFull = target !== undefined && this.#core.hosts.at(sworm, target)?.isFull === true
-      if (target === undefined || isFull) return this.#retryLater(slot)
+      if (target === undefined || isFull(target)) return this.#retryLater(slot)
       return requests.ask(target, Method.takeOver, { sworm, name }, startTimeoutMillis(decision.from.spec)).pipe(
         Effect.orElseSucceed(() => false),
         Effect.flatMap((isTaken) => isTaken ? this.#awaitNewClaim(slot) : attempt([...excludedNodes, target]))

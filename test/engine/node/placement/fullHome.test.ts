@@ -11,7 +11,11 @@ const Lamp = Process.make("Lamp", {
   idleTimeout: "3 seconds",
   protocol: [Rpc.make("Add", { success: Schema.Int })]
 })
-class Lamps extends Sworm.Service<Lamps>()("Lamps", { processes: [Lamp], placement: steer, durable: true }) {}
+/** A process that stays awake, and so fills its node. */
+const Post = Process.make("Post", { protocol: [], idleTimeout: "1 hour" })
+const settings = { processes: [Lamp, Post], placement: steer, durable: true, maxChildren: 1 } as const
+class Lamps extends Sworm.Service<Lamps>()("Lamps", settings) {}
+const postCode = Lamps.toLayer(Post, { init: () => Effect.void, handlers: {} })
 const code = Lamps.toLayer(Lamp, {
   init: () => Effect.succeed(0),
   handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
@@ -21,7 +25,7 @@ describe.each(["gossip", "strict"])("a process whose home is out of memory: %s",
   /** Starts three nodes, and calls the process once. Its home is "b", and after that "a". */
   const open = async () => {
     const fullNodes = new Set<string>()
-    const cluster = new TestCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, code) }, {
+    const cluster = new TestCluster({ service: Lamps, layer: Layer.provide(Lamps.layer, [code, postCode]) }, {
       transactions: true,
       settings: { callTimeout: "30 seconds" },
       strict: () => backend === "strict" ? { sleepingNames: true } : undefined,
@@ -60,5 +64,13 @@ describe.each(["gossip", "strict"])("a process whose home is out of memory: %s",
     await cluster.until("the log says why", () => warnings().includes("no other node has room"))
     fullNodes.delete("c")
     assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(2))
+  })
+
+  it("waits while the other nodes have reached maxChildren, and the log says why", async () => {
+    const { cluster, fullNodes, warnings } = await open()
+    await cluster.get("c", (lamps) => lamps.register("post@c", Post, {}))
+    fullNodes.add("a")
+    cluster.world.crash("b")
+    await cluster.until("the log says why", () => warnings().includes("no other node has room"))
   })
 })
