@@ -31,8 +31,8 @@ export class StoreFailures {
   }
 
   /**
-   * Reports a failure. Its log line is rate-limited by `kind`, which no other warnings share, because an outage would
-   * crowd them out of the log.
+   * Reports a failure. Its log line is rate-limited by `kind`, which no other warning may share: an outage would
+   * otherwise crowd that warning out of the log.
    */
   report(store: StoreName, text: string, kind: string = store): void {
     if (this.#queue.isLong && TIMEOUT_PATTERN.test(text)) {
