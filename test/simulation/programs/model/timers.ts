@@ -61,12 +61,14 @@ const isDiscarded = (set: Step, facts: Facts): boolean =>
   facts.program.options.snapshot?.every === "call" && !isTurn(set.run) &&
   facts.isReported(set.target, set.startMs, LOOSE_WARNING)
 
-/** Whether a stream has failed because a crash or the rollback of a concurrent turn has discarded its changes. */
-const isRolledBackStream = (stream: Run, facts: Facts): boolean => {
+/** Whether a stream has failed because a crash, or the rollback of a concurrent turn before a tick, has discarded its changes. */
+const isRolledBackStream = (stream: Run, facts: Facts, beforeTick = Infinity): boolean => {
   const { cause: reader, name, place } = stream
   return place === "stream" && reader!.error === "OutcomeUnknown" &&
     (facts.crashesDuring(stream, reader!) ||
-      facts.runs.some((run) => run.name === name && holdsMailbox(run) && !isComplete(run) && overlap(run, reader!)))
+      facts.runs.some((run) =>
+        run.name === name && holdsMailbox(run) && !isComplete(run) && overlap(run, reader!) && run.end <= beforeTick
+      ))
 }
 
 const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
@@ -159,7 +161,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
     // Another fiber can change the timer before the list is read.
     const isAlone = !rivalsOf(change, facts).some((other) => overlap(other, change))
     const isDropped = facts.outlivesInstance(change) || facts.crashesDuring(run, change) ||
-      facts.mayEndDuring(run.name, change) || isRolledBackStream(run, facts)
+      facts.mayEndDuring(run.name, change) || isRolledBackStream(run, facts, change.end)
     return listed !== undefined && !isLoose && isAlone && run.outcome === "ok" && !isDropped &&
       listed.includes(`timer${operation.key}`) === is(change, "cancel") && `the list has [${listed.join()}]`
   })
