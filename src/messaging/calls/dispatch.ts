@@ -255,19 +255,17 @@ export const make = Effect.fnUntraced(function* (
         )
   })
   const isHere = (sworm: string, name: string): boolean => processes.getProcessOrAdopted(sworm, name) !== undefined
+  const checks = { isHere, warn, resolve: (sworm: string, name: string) => directory.find(sworm, name)?.name }
   const localMessages = yield* LocalMessages
   const observing = makeObserving()
   const { call, cast } = withLocalMessageChecks(
     localMessages,
     makeDirectDispatch(closing.watching(observing.wrap(begin))),
-    {
-      isHere,
-      warn
-    }
+    checks
   )
   // The individual attempts of `ensure` bypass the call observer (metrics), so that the observer counts `ensure` as a
   // single call.
-  const { call: attempt } = withLocalMessageChecks(localMessages, makeDirectDispatch(begin), { isHere, warn })
+  const { call: attempt } = withLocalMessageChecks(localMessages, makeDirectDispatch(begin), checks)
   const beginEnsured = closing.watching(observing.wrap((callee: EnsuredCallee, message, input) => {
     const callOnce = (to: Callee) => attempt(to, message, input)
     if (!isHere(callee.sworm, callee.name)) return ensured(callee, callOnce, nowMs)

@@ -12,7 +12,7 @@ import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { decodeResponse, encodeExit, encodingError } from "./responses.ts"
 import { notRun, wasCallUndelivered } from "../../process/untaken.ts"
-import { catchAsFailure } from "../../util/done.ts"
+import { catchAsFailure, errorOf } from "../../util/done.ts"
 import { asRepeatable } from "./repeatable.ts"
 
 /**
@@ -32,10 +32,11 @@ export const LocalMessages: Context.Reference<LocalMessages> = Context.Reference
 type Replies = Stream.Stream<unknown, unknown>
 type MessageDispatch = Pick<Dispatch, "call" | "cast">
 
-/**
- * The functions that the `"checked"` mode needs: one tests whether this node runs a process, and one logs a warning.
- */
+/** The functions that the modes `"checked"` and `"encoded"` need. */
 interface CheckFunctions {
+  /** Returns the registered name for a name or an alias, if this node knows the process. */
+  readonly resolve: (sworm: string, name: string) => string | undefined
+  /** Whether this node runs a process. */
   readonly isHere: (sworm: string, name: string) => boolean
   readonly warn: (kind: string, text: string) => void
 }
@@ -46,7 +47,7 @@ export const withLocalMessageChecks = (
   direct: MessageDispatch,
   checks: CheckFunctions
 ): MessageDispatch =>
-  mode === "direct" ? direct : mode === "encoded" ? withEncoding(direct) : withChecks(direct, checks)
+  mode === "direct" ? direct : mode === "encoded" ? withEncoding(direct, checks) : withChecks(direct, checks)
 
 /** Returns the value as it would arrive on another node. */
 const roundTrip = (codec: PlainCodec, value: unknown): Exit.Exit<unknown, unknown> => {
@@ -56,7 +57,7 @@ const roundTrip = (codec: PlainCodec, value: unknown): Exit.Exit<unknown, unknow
 
 // ---- encoded
 
-const withEncoding = (direct: MessageDispatch): MessageDispatch => {
+const withEncoding = (direct: MessageDispatch, { resolve }: CheckFunctions): MessageDispatch => {
   const sendEncoded = <A, E>(
     name: string,
     message: Message,
@@ -72,12 +73,15 @@ const withEncoding = (direct: MessageDispatch): MessageDispatch => {
     })
   return {
     call: (callee, message, input) => {
-      const { name } = callee
-      const call = (payload: unknown) =>
-        Effect.flatMap(
+      const { name, sworm } = callee
+      const call = (payload: unknown) => {
+        // An alias is resolved both before and after the call, because the call may wake or delete its process.
+        const earlierName = resolve(sworm, name)
+        return Effect.flatMap(
           Effect.exit(direct.call(callee, message, payload)),
-          (exit) => roundTripResponse(name, message, exit)
+          (exit) => roundTripResponse([name, earlierName ?? resolve(sworm, name) ?? name], message, exit)
         )
+      }
       return sendEncoded(name, message, input, call)
     },
     cast: (sworm, name, message, input) =>
@@ -85,26 +89,32 @@ const withEncoding = (direct: MessageDispatch): MessageDispatch => {
   }
 }
 
+/** The name that the caller has given, and the registered name of the process. They differ for a call by an alias. */
+type CalleeNames = readonly [given: string, registered: string]
+
 const roundTripResponse = (
-  name: string,
+  names: CalleeNames,
   message: Message,
   exit: Exit.Exit<unknown, unknown>
 ): Exit.Exit<unknown, unknown> => {
   if (exit._tag === "Success" && message.isStream) {
-    return Exit.succeed(roundTripElements(name, message, exit.value as Replies))
+    return Exit.succeed(roundTripElements(names, message, exit.value as Replies))
   }
   if (wasCallUndelivered(exit) || (exit._tag === "Failure" && exit.cause.reasons[0]?._tag !== "Fail")) return exit
+  // An error of the caller's node has the given name, and an error of the process has the registered name.
+  const error = errorOf(exit)
+  const name = error instanceof CallError && error.name === names[1] ? names[1] : names[0]
   const [kind, value] = encodeExit(name, message, exit)
   const arrived = decodeResponse(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
   return message.hasKey === true ? Exit.mapError(arrived, asRepeatable) : arrived
 }
 
-const roundTripElements = (name: string, message: Message, stream: Replies): Replies =>
+const roundTripElements = (names: CalleeNames, message: Message, stream: Replies): Replies =>
   stream.pipe(
-    Stream.catch((error) => Stream.fromEffect(roundTripResponse(name, message, Exit.fail(error)))),
+    Stream.catch((error) => Stream.fromEffect(roundTripResponse(names, message, Exit.fail(error)))),
     Stream.mapEffect((item) => {
       const arrived = roundTrip(message.success, item)
-      return arrived._tag === "Success" ? arrived : Effect.fail(encodingError(name, arrived))
+      return arrived._tag === "Success" ? arrived : Effect.fail(encodingError(names[0], arrived))
     })
   )
 
