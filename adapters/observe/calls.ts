@@ -69,6 +69,9 @@ const EXPECTED_OUTCOMES: ReadonlySet<string> = new Set([
   "Unregistered"
 ])
 
+/** The hidden messages that a web server sends to a room by itself, and not for a request of a client. */
+const ROOM_BACKGROUND_TAGS: ReadonlySet<string> = new Set(["~Claim", "~Feed", "~Name", "~Owner"])
+
 type MessageLabels = Readonly<Record<"sworm" | "type" | "message", string>>
 
 /** The numbers of calls and failures of one message since the node started. */
@@ -135,11 +138,12 @@ export class CallCounter implements CallObserver {
 
   /**
    * The totals of the program's messages, in the order of their first use. The internal calls that deliver sends are
-   * omitted, because Sworm retries those calls and has a separate report for a send that stays pending.
+   * omitted, because Sworm retries those calls and has a separate report for a send that stays pending. The
+   * background calls to rooms are omitted as well, because they are repeated, and fail whenever a room stops.
    */
   get totals(): ReadonlyArray<MessageTotals> {
-    return [...this.#countsByMessage].flatMap(([{ isStoredSendsMessage }, { totals }]) =>
-      isStoredSendsMessage === true ? [] : [totals]
+    return [...this.#countsByMessage].flatMap(([{ isStoredSendsMessage, tag }, { totals }]) =>
+      isStoredSendsMessage === true || ROOM_BACKGROUND_TAGS.has(tag) ? [] : [totals]
     )
   }
 
