@@ -299,12 +299,16 @@ class Hub {
 
   /**
    * Fails when this hub's name is an alias that has been removed or given to another room. The feed doesn't notice
-   * either change, because an open stream stays with its process.
+   * either change, because an open stream stays with its process. A room that serves a feed never rejects the check,
+   * so a rejection comes from another process.
    */
   #watchAlias(): Effect.Effect<never, unknown> {
     const check = Effect.matchEffect(Effect.suspend(() => this.#room["~Name"]()), {
       onSuccess: (roomName) => roomName === this.#roomName ? Effect.void : this.#otherRoomError(),
-      onFailure: (error) => isNotRegistered(error) ? Effect.fail(error) : Effect.void
+      onFailure: (error) => {
+        if (isNotRegistered(error)) return Effect.fail(error)
+        return this.#feedId !== undefined && isRejectedByProcess(error) ? this.#otherRoomError() : Effect.void
+      }
     })
     return Effect.flatMap(
       Deferred.await(this.#firstFeedOpened),
@@ -352,7 +356,7 @@ class Hub {
     const checkOwner = (member: HubMember): Effect.Effect<void> =>
       Effect.match(RpcClient.withHeaders(this.#room["~Owner"](), member.stream.headers), {
         onSuccess: (owner) => void (owner === member.owner || member.end(this.#resumeError("the user has changed"))),
-        onFailure: (error) => void (isTransient(error) || member.end(Effect.fail(error)))
+        onFailure: (error) => void (isUnrelatedToClient(error) || member.end(Effect.fail(error)))
       })
     const check = (member: HubMember): Effect.Effect<void> =>
       this.#settings.owner === undefined
@@ -450,11 +454,15 @@ interface JoinedClient {
  * `Crashed` is such an error only if a paused room has rejected the check, because a middleware that dies has not
  * admitted the client.
  */
-const isTransient = (error: unknown): boolean =>
+const isUnrelatedToClient = (error: unknown): boolean =>
   error instanceof SwormError.CallError && (error.reason !== "Crashed" || !error.mayHaveRun)
 
 const isNotRegistered = (error: unknown): boolean =>
   error instanceof SwormError.CallError && error.reason === "NotRegistered"
+
+/** Whether a call has reached a process that is paused or has another type. */
+const isRejectedByProcess = (error: unknown): boolean =>
+  error instanceof SwormError.CallError && (error.reason === "Crashed" || error.reason === "UnknownMessage")
 
 /** Returns the handlers of the messages that clients send to a web server, for all rooms of one type. */
 export const serveRooms = (settings: RoomSettings, host: ExtensionHost): ExtensionHandlers => {

@@ -22,7 +22,7 @@ const serveAliasedChat = Effect.gen(function* () {
   })
   const sayInBothRooms = Effect.forEach(["r", "other"], (name) => chats.client(Chat, name).Say({ lines: [name] }))
   const moveAlias = Effect.andThen(chats.unregister("link"), chats.alias("link", "other"))
-  return { chats, join, joinLink, moveAlias, sayInBothRooms }
+  return { Chat, chats, join, joinLink, moveAlias, sayInBothRooms }
 })
 
 itVirtual("A client that has joined by an alias stays in its room", () =>
@@ -64,3 +64,21 @@ itVirtual("A client gets no more events a second after its alias was removed", (
     yield* Effect.andThen(sayInBothRooms, Effect.sleep("10 seconds"))
     assert.deepStrictEqual(ada.seen, ["snapshot 0", "ended CallError"])
   }))
+
+itVirtual(
+  "A client gets no more events a second after its alias was given to a paused room",
+  () =>
+    Effect.gen(function* () {
+      const { Chat, chats, joinLink, moveAlias } = yield* serveAliasedChat
+      const ada = yield* joinLink("ada")
+      // The pauses grow, and the crashes continue until the room has just begun a pause of 8 seconds.
+      const other = chats.client(Chat, "other")
+      const crashUntilPause = Effect.repeat(Effect.flip(other.Crash()), { while: ({ mayHaveRun }) => mayHaveRun })
+      for (const pauseMs of [1000, 2000, 4000]) yield* Effect.andThen(crashUntilPause, Effect.sleep(pauseMs + 100))
+      yield* crashUntilPause
+      yield* Effect.andThen(moveAlias, Effect.sleep(1100))
+      yield* Effect.andThen(chats.client(Chat, "r").Say({ lines: ["private"] }), Effect.sleep(100))
+      assert.deepStrictEqual(ada.seen, ["snapshot 0"])
+      assert.include(String(yield* Effect.flip(other.Audit())), "pauses")
+    })
+)
