@@ -86,7 +86,7 @@ export class Closer {
   readonly #graceMs: number
   /** The grace period of each connection for which no web server reports a socket. */
   readonly #gracePeriods = new Map<number, GracePeriod>()
-  /** The connections whose `close` hook has died, each with the number of failures and the time of the next attempt. */
+  /** The connections whose `close` hook has failed, each with the number of failures and the time of the next attempt. */
   readonly #failedHooks = new Map<number, { readonly count: number; readonly retryAtMs: number }>()
   #isClosing = false
 
@@ -167,21 +167,34 @@ export class Closer {
       if (nextMs === undefined) return
       yield* setSweep(self, due.length > 0 ? Math.min(nextMs, CLOSE_RETRY_MS) : nextMs)
       if (due.length === 0 || this.#isClosing) return
-      const closeOne = (record: ConnectionRecord) =>
-        Process.commit(self, this.#closeIfDue(self, record, hook)).pipe(
-          // An `Encoding` error is treated like a `close` hook that has died. An invalid event or write interrupts the
-          // hook instead of making it die, and the turn then fails with that reason.
-          Effect.catchIf(
-            ({ reason }) => reason === "Encoding",
-            (error) => this.#retryHookLater(self, record, record.closing ?? "Lost", Cause.fail(error))
-          ),
-          Effect.exit
-        )
+      const closeOne = (record: ConnectionRecord) => this.#commitClose(self, record, hook)
       const closeDueConnections = Effect.forEach(due, closeOne, { concurrency: CONCURRENT_CLOSES, discard: true })
       const fiber = yield* Effect.forkScoped(closeDueConnections)
       this.#isClosing = true
       fiber.addObserver(() => this.#isClosing = false)
     })
+  }
+
+  /** Closes a connection in a turn of its own, and delays the next attempt if the hook's changes can't be stored. */
+  #commitClose(
+    self: ClosingSelf,
+    record: ConnectionRecord,
+    hook: CloseHook
+  ): Effect.Effect<void, never, Scope.Scope> {
+    let hasHookEnded = false
+    const watchedHook: CloseHook = (...args) => Effect.map(hook(...args), () => void (hasHookEnded = true))
+    return Process.commit(self, this.#closeIfDue(self, record, watchedHook)).pipe(
+      Effect.map(() => hasHookEnded && this.#failedHooks.delete(record.id)),
+      // An invalid event or write interrupts the hook instead of making it die, and the turn then fails with `Encoding`.
+      Effect.catchIf(
+        ({ reason }) => reason === "Encoding",
+        (error) => this.#retryHookLater(self, record, record.closing ?? "Lost", Cause.fail(error))
+      ),
+      // A hook that leaves an invalid state crashes the room, which logs the cause and interrupts this fiber.
+      Effect.onInterrupt(() => hasHookEnded ? this.#delayNextAttempt(record) : Effect.void),
+      Effect.exit,
+      Effect.asVoid
+    )
   }
 
   /**
@@ -224,27 +237,38 @@ export class Closer {
       const reportIfHanging = Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
         if (nowMs - beganMs < HANGING_HOOK_MS) return Effect.void
         const detail = `it had not ended after ${Math.round((nowMs - beganMs) / 1000)} s, and was interrupted`
-        return Effect.asVoid(Effect.exit(this.#retryHookLater(self, record, reason, Cause.fail(detail))))
+        return this.#retryHookLater(self, record, reason, Cause.fail(detail))
       })
+      // The turn is interrupted after a defect, because a defect would restart the room.
       yield* Effect.catchCause(
         Effect.onInterrupt(Effect.suspend(() => hook(record, reason)), () => reportIfHanging),
-        (cause) => Cause.hasInterruptsOnly(cause) ? Effect.interrupt : this.#retryHookLater(self, record, reason, cause)
+        (cause) =>
+          Cause.hasInterruptsOnly(cause)
+            ? Effect.interrupt
+            : Effect.andThen(this.#retryHookLater(self, record, reason, cause), Effect.interrupt)
       )
-      this.#failedHooks.delete(record.id)
     })
   }
 
-  /** Logs that a `close` hook has died, schedules a retry, and interrupts the hook's turn to roll it back. */
+  /** Counts a failure of a connection's `close` hook, and returns the delay before the next attempt. */
+  #delayNextAttempt({ id }: ConnectionRecord): Effect.Effect<number> {
+    return Effect.map(Clock.currentTimeMillis, (nowMs) => {
+      const count = (this.#failedHooks.get(id)?.count ?? 0) + 1
+      const delayMs = Math.min(IDLE_SWEEP_MS, CLOSE_RETRY_MS * 2 ** (count - 1))
+      this.#failedHooks.set(id, { count, retryAtMs: nowMs + delayMs })
+      return delayMs
+    })
+  }
+
+  /** Logs that a `close` hook has failed, and schedules a retry. */
   #retryHookLater(
     self: ClosingSelf,
     record: ConnectionRecord,
     reason: CloseReason,
     cause: Cause.Cause<unknown>
-  ): Effect.Effect<never, never, Scope.Scope> {
+  ): Effect.Effect<void, never, Scope.Scope> {
     return Effect.gen({ self: this }, function* () {
-      const count = (this.#failedHooks.get(record.id)?.count ?? 0) + 1
-      const delayMs = Math.min(IDLE_SWEEP_MS, CLOSE_RETRY_MS * 2 ** (count - 1))
-      this.#failedHooks.set(record.id, { count, retryAtMs: (yield* Clock.currentTimeMillis) + delayMs })
+      const delayMs = yield* this.#delayNextAttempt(record)
       yield* Metric.update(closeFailures, 1)
       yield* Effect.logError(
         `The close hook of the room "${self.name}" of "${self.sworm}" died for connection ${record.id}. Its changes are ` +
@@ -253,7 +277,6 @@ export class Closer {
           }`
       )
       yield* this.#closeLater(self, record, reason, delayMs)
-      return yield* Effect.interrupt
     })
   }
 

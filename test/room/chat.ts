@@ -17,8 +17,9 @@ const role = Schema.optionalKey(Schema.String)
 
 /**
  * A login is `user` or `user:anything`. The user "banned" can't connect. The hook `close` dies for the users in `buggy`,
- * or emits an oversized event if that user is "verbose", or hangs if that user is "stuck". The hooks `connect` and
- * `snapshot` kick the users "kicked by connect" and "kicked by snapshot".
+ * or emits an oversized event if that user is "verbose", or hangs if that user is "stuck", or leaves a state that can't
+ * be encoded if that user is "sloppy". The hooks `connect` and `snapshot` kick the users "kicked by connect" and
+ * "kicked by snapshot".
  */
 export const makeChat = (limits: Room.RoomLimits = {}) => {
   const Chat = Room.from(
@@ -65,6 +66,7 @@ export const makeChat = (limits: Room.RoomLimits = {}) => {
           yield* note(self, `close ${user} ${reason}`)
           if (!buggy.has(user)) return
           if (user === "stuck") return yield* Effect.never
+          if (user === "sloppy") return yield* Ref.update(self.state, (state) => ({ ...state, said: 0.5 }))
           yield* user === "verbose" ? Chat.emit(self, "x".repeat(200_000)) : Effect.die("a bug")
         })
       }),

@@ -63,3 +63,21 @@ itVirtual("A close hook that hangs is reported, and delays no other close foreve
     assert.deepStrictEqual((yield* untilHooks(4)).slice(2), ["close bob Lost", "close stuck Lost"])
     assert.deepStrictEqual((yield* room.Audit()).open, [])
   }))
+
+itVirtual(
+  "A close hook that leaves an invalid state delays no other close, and lets its room recover",
+  () =>
+    Effect.gen(function* () {
+      const { buggy, logs, raw, room, untilHooks } = yield* serveChat({ grace: "2 seconds" })
+      buggy.add("sloppy")
+      const sockets = [raw("sloppy"), raw("bob")]
+      for (const socket of sockets) yield* socket.send("join", { token: "a-secret-of-twenty-characters" })
+      yield* Effect.sleep("1 second")
+      for (const socket of sockets) socket.close()
+      yield* Effect.sleep("1 minute")
+      assert.deepStrictEqual((yield* room.Audit()).hooks.slice(2), ["close bob Lost"])
+      assert.include(logs.join(), '"r" of "Chats" crashed')
+      buggy.clear()
+      assert.strictEqual((yield* untilHooks(4))[3], "close sloppy Lost")
+    })
+)
