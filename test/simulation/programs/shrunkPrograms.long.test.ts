@@ -3097,3 +3097,36 @@ holds("a deletion waits for a sender that pauses after too many crashes", {
     { node: 2, atMs: 1500, body: [{ kind: "unregister", target: "w" }] }
   ]
 })
+
+holds("a move has ended although the stop hook of its source is still running", {
+  seed: 603874,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["v", "w"],
+  options: {},
+  hooks: [
+    {
+      place: "init",
+      times: 4,
+      body: [{ kind: "fault", target: "self", fault: { kind: "kill", forMs: 3000, isSecond: true } }]
+    },
+    { place: "acquire", times: 1, body: [] },
+    { place: "stop", times: 4, body: [{ kind: "call", target: "self", body: [] }] }
+  ],
+  clients: [
+    { node: 1, atMs: 0, body: [{ kind: "call", target: "w", body: [{ kind: "mark" }] }] },
+    {
+      node: 1,
+      atMs: 1500,
+      body: [
+        {
+          kind: "call",
+          target: "v",
+          body: [{ kind: "fault", target: "w", fault: { kind: "restartNode", forMs: 40000 } }]
+        }
+      ]
+    }
+  ]
+})

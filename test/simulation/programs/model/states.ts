@@ -88,9 +88,15 @@ const lacksReplicas = (holder: Uptime, atMs: number, { faults, program }: Facts)
 const isOnlyCopy = (holder: Uptime, atMs: number, mark: Step, facts: Facts): boolean =>
   isUnsavedAt(atMs, mark, facts) || lacksReplicas(holder, atMs, facts)
 
-/** Whether a move has given the state to the target and to a strict backend, and its source is still closing. */
+/**
+ * Whether a move has given the state to the target and to a strict backend, and the target is waiting for the source to close.
+ * A `stop` hook that exceeds its time limit runs beyond the end of the move.
+ */
 const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
-  witnessesOf(mark, facts).some((run) => run.reason === "Moved" && run.startMs <= atMs && atMs <= run.endMs)
+  witnessesOf(mark, facts).some(({ endMs, id, name, reason, startMs }) =>
+    reason === "Moved" && startMs <= atMs && atMs <= endMs &&
+    !facts.runs.some((next) => next.name === name && isStart(next) && next.id > id && next.startMs <= atMs)
+  )
 
 // ---- the allowances
 
