@@ -410,7 +410,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       case "streams":
         return this.#endsStreams(plan) ? code.finishStreams(reason) : undefined
       case "run":
-        if (plan.run === "end in time") return code.finishRun()
+        if (plan.run === "end in time") return this.#finishRun()
         if (plan.run === "end briefly") return code.stopRunBriefly()
         if (this.#mustAwaitPassivation(plan)) return code.awaitClosed()
         return plan.run === "end" ? code.stopRun() : undefined
@@ -482,6 +482,14 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       if (process.isStopDue) process.image.markStopping()
       process.image.setStopDue(false)
     })
+  }
+
+  /** Ends `run` before a shutdown. If that takes time, the changes made so far don't wait for the last commit. */
+  #finishRun(): Effect.Effect<void> {
+    const { code, image, snapshots } = this.#process
+    const ended = code.finishRun()
+    if (!isDone(ended) && image.history.hasUnstoredChange) snapshots?.scheduleChangeOutsideTurn()
+    return ended
   }
 
   /**

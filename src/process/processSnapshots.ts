@@ -598,8 +598,14 @@ export class ProcessSnapshots {
     this.storage.schedule(this.#process, inMs)
   }
 
+  /** Whether scheduled snapshots are taken. They continue while a shutdown waits for `run`, which can take seconds. */
+  get #takesScheduled(): boolean {
+    const { isServing, lifecycle } = this.#process
+    return isServing || (lifecycle.step === "run" && lifecycle.stopReason === "Shutdown")
+  }
+
   scheduleChangeOutsideTurn(): void {
-    if (this.#process.isServing) this.schedule(this.isAtomic ? CHANGE_OUTSIDE_TURN_DELAY_MS : this.plan.everyMs)
+    if (this.#takesScheduled) this.schedule(this.isAtomic ? CHANGE_OUTSIDE_TURN_DELAY_MS : this.plan.everyMs)
   }
 
   /**
@@ -636,9 +642,8 @@ export class ProcessSnapshots {
 
   /** Takes the snapshot that `schedule` has requested, when its time has come. */
   takeScheduled(): Effect.Effect<void> {
-    const { isFree, isServing } = this.#process
-    if (!isServing) return Effect.void
-    this.#isSnapshotOverdue = !isFree
+    if (!this.#takesScheduled) return Effect.void
+    this.#isSnapshotOverdue = !this.#process.isFree
     return this.#commitAndScheduleNext(this.commit)
   }
 

@@ -9,7 +9,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "loose-change-waits",
     what: "a change of a forked fiber waits for the next turn",
     rule,
-    edits: edit("src/process/processSnapshots.ts", "if (this.#process.isServing)", "if (false)"),
+    edits: edit("src/process/processSnapshots.ts", "if (this.#takesScheduled)", "if (false)"),
     test: [tests, "is stored within a second"]
   },
   {
