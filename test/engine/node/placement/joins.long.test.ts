@@ -36,10 +36,11 @@ const CASES = [
 it.each(CASES.flatMap((one) => [{ ...one, backend: "gossip" }, { ...one, backend: "strict" }]))(
   "$strategy on $backend keeps a state when $joining join $running",
   async ({ backend, joining, running, strategy }) => {
-    const { cluster, increment } = await open(Placement[strategy](), backend === "strict", running)
+    const { cluster, increment, stops } = await open(Placement[strategy](), backend === "strict", running)
     await cluster.form(...joining)
     await cluster.pass(5000)
     expect(await increment()).toBe(2)
+    expect(stops).not.toContain("Shutdown")
   }
 )
 
