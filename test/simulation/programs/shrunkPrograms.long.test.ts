@@ -3130,3 +3130,115 @@ holds("a move has ended although the stop hook of its source is still running", 
     }
   ]
 })
+
+holds("a shutdown that waits for a finalizer stores the earlier changes meanwhile", {
+  seed: 604758,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["q", "s"],
+  options: { idleTimeout: 8000 },
+  hooks: [
+    {
+      place: "stop",
+      times: 4,
+      body: [
+        {
+          kind: "fault",
+          target: "self",
+          fault: { kind: "databaseOutage", forMs: 40000, isSecond: true }
+        }
+      ]
+    },
+    {
+      place: "run",
+      times: 4,
+      body: [
+        { kind: "resource", variant: "dies", body: [{ kind: "sleep", ms: 11000 }] },
+        {
+          kind: "ensuring",
+          body: [{ kind: "wait" }],
+          also: [
+            { kind: "mark" },
+            { kind: "fault", target: "q", fault: { kind: "restartAll", forMs: 500 } }
+          ]
+        }
+      ]
+    }
+  ],
+  clients: [
+    {
+      node: 0,
+      atMs: 0,
+      body: [
+        {
+          kind: "call",
+          target: "q",
+          body: [
+            {
+              kind: "send",
+              target: "q",
+              variant: "start",
+              body: [{ kind: "link", key: 0 }],
+              also: []
+            }
+          ]
+        }
+      ]
+    }
+  ]
+})
+
+holds("a registration that times out waits for the cleanup of its start", {
+  seed: 604946,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["u"],
+  options: { ensure: true },
+  hooks: [
+    {
+      place: "acquire",
+      skips: 1,
+      times: 2,
+      body: [{ kind: "resource", variant: "dies", body: [{ kind: "sleep", ms: 22000 }] }]
+    },
+    { place: "init", times: 2, body: [{ kind: "sleep", ms: 33000 }] }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "u", body: [] }] },
+    { node: 0, atMs: 1500, body: [{ kind: "call", target: "u", ms: 301, body: [] }] }
+  ]
+})
+
+holds("a call through ensure doesn't wait for the cleanup of a later start", {
+  seed: 605035,
+  backend: "gossip",
+  durable: false,
+  nodes: 3,
+  storeMs: 2,
+  names: ["q", "r"],
+  options: { restart: "temporary", ensure: true },
+  hooks: [
+    {
+      place: "acquire",
+      skips: 1,
+      times: 4,
+      body: [{ kind: "resource", body: [{ kind: "sleep", ms: 11000 }] }]
+    },
+    { place: "init", times: 4, body: [{ kind: "sleep", ms: 50 }] },
+    { place: "run", times: 1000, body: [{ kind: "poll" }] }
+  ],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "q", ms: 6, body: [] }] },
+    {
+      node: 1,
+      atMs: 0,
+      body: [
+        { kind: "fault", target: "r", fault: { kind: "serviceOutage", forMs: 40000, isLocal: true } }
+      ]
+    }
+  ]
+})

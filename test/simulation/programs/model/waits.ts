@@ -189,9 +189,9 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
       facts.runs.some((run) => run.name === target && run.reason === "Shutdown" && overlap(run, call))
     if (!facts.program.options.ensure || !findsNoProcess) return false
     if (call.error === "StartFailed") return true
-    if (call.error === "Unavailable" && lengthOf(call) <= (operation.ms ?? T.CALL_TIMEOUT_MS) + T.REGISTER_MS) {
-      return true
-    }
+    // Like `register`, a registration that has timed out waits until the start that it has abandoned is closed.
+    const registerMs = T.REGISTER_MS + T.closeMsOf(facts.program)
+    if (call.error === "Unavailable" && lengthOf(call) <= (operation.ms ?? T.CALL_TIMEOUT_MS) + registerMs) return true
     // Other callers may have started and stopped the process several times before this call's registration has found it.
     // A read can also have been interrupted in an earlier life, before it has registered the name.
     const handled = call.runs.find(({ state }) => state.life > call.id) ?? call.runs[0]
