@@ -398,7 +398,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   #takeStep(stop: Stop): Effect.Effect<unknown> | undefined {
-    const { code } = this.#process
+    const { code, image, snapshots } = this.#process
     const { plan, reason } = stop
     switch (stop.step) {
       case "rollback":
@@ -409,11 +409,14 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
         return plan.handlers === "interrupt" ? code.interruptHandlers() : undefined
       case "streams":
         return this.#endsStreams(plan) ? code.finishStreams(reason) : undefined
-      case "run":
-        if (plan.run === "end in time") return this.#finishRun()
-        if (plan.run === "end briefly") return code.stopRunBriefly()
-        if (this.#mustAwaitPassivation(plan)) return code.awaitClosed()
-        return plan.run === "end" ? code.stopRun() : undefined
+      case "run": {
+        const ended = this.#endRun(plan)
+        // If `run` takes time to end, the changes made so far are stored meanwhile.
+        if (ended !== undefined && !isDone(ended) && image.history.hasUnstoredChange) {
+          snapshots?.scheduleChangeOutsideTurn()
+        }
+        return ended
+      }
       case "commit":
         return this.#needsCommit(plan) ? this.#commit(stop) : this.#awaitPendingWrite(plan)
       case "hooks":
@@ -484,12 +487,12 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     })
   }
 
-  /** Ends `run` before a shutdown. If that takes time, the changes made so far don't wait for the last commit. */
-  #finishRun(): Effect.Effect<void> {
-    const { code, image, snapshots } = this.#process
-    const ended = code.finishRun()
-    if (!isDone(ended) && image.history.hasUnstoredChange) snapshots?.scheduleChangeOutsideTurn()
-    return ended
+  #endRun(plan: Status.StopPlan): Effect.Effect<unknown> | undefined {
+    const { code } = this.#process
+    if (plan.run === "end in time") return code.finishRun()
+    if (plan.run === "end briefly") return code.stopRunBriefly()
+    if (this.#mustAwaitPassivation(plan)) return code.awaitClosed()
+    return plan.run === "end" ? code.stopRun() : undefined
   }
 
   /**

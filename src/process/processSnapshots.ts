@@ -598,10 +598,9 @@ export class ProcessSnapshots {
     this.storage.schedule(this.#process, inMs)
   }
 
-  /** Whether scheduled snapshots are taken. They continue while a shutdown waits for `run`, which can take seconds. */
+  /** Whether scheduled snapshots are taken. They continue while a frozen process waits for `run`, which can take seconds. */
   get #takesScheduled(): boolean {
-    const { isServing, lifecycle } = this.#process
-    return isServing || (lifecycle.step === "run" && lifecycle.stopReason === "Shutdown")
+    return this.#process.isServing || this.#process.lifecycle.step === "run"
   }
 
   scheduleChangeOutsideTurn(): void {

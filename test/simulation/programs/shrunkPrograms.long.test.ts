@@ -3242,3 +3242,52 @@ holds("a call through ensure doesn't wait for the cleanup of a later start", {
     }
   ]
 })
+
+holds("a move that waits for run stores the earlier changes meanwhile", {
+  seed: 607436,
+  backend: "gossip",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["v", "w"],
+  options: {},
+  hooks: [
+    {
+      place: "run",
+      times: 1,
+      body: [
+        {
+          kind: "ensuring",
+          body: [
+            {
+              kind: "call",
+              target: "v",
+              body: [
+                {
+                  kind: "after",
+                  key: 1,
+                  ms: 5,
+                  body: [{ kind: "fault", target: "self", fault: { kind: "deployIndex", forMs: 3000 } }]
+                }
+              ]
+            },
+            { kind: "wait" }
+          ],
+          also: [
+            { kind: "mark" },
+            { kind: "call", target: "w", body: [{ kind: "leave", target: "v", key: 1 }] }
+          ]
+        }
+      ]
+    }
+  ],
+  clients: [
+    { node: 1, atMs: 0, body: [{ kind: "call", target: "w", body: [] }] },
+    { node: 1, atMs: 15, body: [{ kind: "link", key: 1 }] },
+    {
+      node: 0,
+      atMs: 1500,
+      body: [{ kind: "call", target: "v", body: [{ kind: "die", count: 2 }] }]
+    }
+  ]
+})
