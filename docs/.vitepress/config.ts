@@ -52,6 +52,7 @@ const working: Array<Item> = [
       page("The code", "/internals/code"),
       page("Protocol", "/internals/protocol"),
       page("Protocol of storage", "/internals/storage"),
+      page("Requests between nodes", "/internals/requests"),
       page("Stored formats", "/internals/formats"),
       page("Decisions", "/internals/decisions"),
       page("How Sworm is tested", "/internals/testing"),

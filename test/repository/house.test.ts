@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { describe, expect, it } from "vitest"
 import { rooms, wings } from "../../scripts/architecture.ts"
-import { PROTOCOL_PAGE, withRequestTable } from "../../scripts/requests.ts"
+import { REQUESTS_PAGE, withRequestTable } from "../../scripts/requests.ts"
 
 const path = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url))
 const read = (file: string): string => readFileSync(path(file), "utf8")
@@ -22,7 +22,7 @@ const pathsIn = (text: string): ReadonlyArray<string> =>
 const contributing = read("CONTRIBUTING.md")
 const development = read("docs/internals/development.md")
 const code = read("docs/internals/code.md")
-const protocol = read(PROTOCOL_PAGE)
+const requests = read(REQUESTS_PAGE)
 
 describe("the page about development", () => {
   it("draws the layers, the lowest at the bottom", () => {
@@ -58,12 +58,12 @@ describe("the page about the code", () => {
 
 describe("the page about the protocol", () => {
   it("names files that are there", () => {
-    const found = pathsIn(protocol).map((file) => /^(adapters|test|scripts)\//.test(file) ? file : `src/${file}`)
+    const found = pathsIn(requests).map((file) => /^(adapters|test|scripts)\//.test(file) ? file : `src/${file}`)
     expect(found.length).toBeGreaterThan(50)
     expect(found.filter((file) => !existsSync(path(file)))).toEqual([])
   })
 
   it("has the present table of requests: `node scripts/requests.ts` writes it", () => {
-    expect(protocol).toBe(withRequestTable(protocol))
+    expect(requests).toBe(withRequestTable(requests))
   })
 })

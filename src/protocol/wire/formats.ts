@@ -18,7 +18,7 @@ import {
 } from "./reading.ts"
 
 export interface WireFormat<A> {
-  /** A description of the encoded form, for the table of requests in protocol.md. */
+  /** A description of the encoded form, for the table of requests in requests.md. */
   readonly shape: string
   readonly encode: (value: A) => unknown
   /** Decodes data from a peer. Throws `BadFrame` if the data doesn't have this format. */
