@@ -22,6 +22,7 @@ const pathsIn = (text: string): ReadonlyArray<string> =>
 const contributing = read("CONTRIBUTING.md")
 const development = read("docs/internals/development.md")
 const code = read("docs/internals/code.md")
+const protocol = read("docs/internals/protocol.md")
 const requests = read(REQUESTS_PAGE)
 
 describe("the page about development", () => {
@@ -56,14 +57,16 @@ describe("the page about the code", () => {
   })
 })
 
-describe("the page about the protocol", () => {
-  it("names files that are there", () => {
-    const found = pathsIn(requests).map((file) => /^(adapters|test|scripts)\//.test(file) ? file : `src/${file}`)
+describe("the pages about the protocol", () => {
+  it("name files that are there", () => {
+    const found = pathsIn(protocol + requests).map((file) =>
+      /^(adapters|test|scripts)\//.test(file) ? file : `src/${file}`
+    )
     expect(found.length).toBeGreaterThan(50)
     expect(found.filter((file) => !existsSync(path(file)))).toEqual([])
   })
 
-  it("has the present table of requests: `node scripts/requests.ts` writes it", () => {
+  it("have the present table of requests: `node scripts/requests.ts` writes it", () => {
     expect(requests).toBe(withRequestTable(requests))
   })
 })
