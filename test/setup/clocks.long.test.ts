@@ -1,6 +1,6 @@
 /** Users' tests, on the TestClock and in the simulation. */
 import { expect, it } from "@effect/vitest"
-import { Clock, Effect, Fiber, Layer, Schema } from "effect"
+import { Clock, Effect, Fiber, Layer, Metric, Schema } from "effect"
 import { TestClock } from "effect/testing"
 import { DurableClock, Workflow } from "effect/workflow"
 import { vi } from "vitest"
@@ -27,7 +27,8 @@ const withMonth = <E, R>(test: (month: Effect.Effect<void>) => Effect.Effect<voi
       }
       expect(sleep).toHaveBeenCalled()
     }))
-  })
+    // A node isn't idle while a room has connections, and the killed nodes of other tests leave theirs in the shared gauge.
+  }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()))
 
 for (
   const [on, node] of [["the setup", InMemory], [
