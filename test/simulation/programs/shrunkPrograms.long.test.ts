@@ -3291,3 +3291,30 @@ holds("a move that waits for run stores the earlier changes meanwhile", {
     }
   ]
 })
+
+holds("the stop hook of a reset that is never stored changes nothing", {
+  seed: 609716,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["q", "r"],
+  options: { index: true },
+  hooks: [
+    {
+      place: "stop",
+      times: 2,
+      body: [{ kind: "mark" }, { kind: "call", target: "self", body: [] }]
+    }
+  ],
+  clients: [
+    {
+      node: 0,
+      atMs: 1500,
+      body: [
+        { kind: "fault", target: "q", ms: 1800, fault: { kind: "restartAll", forMs: 3000 } },
+        { kind: "reset", target: "r" }
+      ]
+    }
+  ]
+})

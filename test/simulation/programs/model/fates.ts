@@ -96,7 +96,7 @@ export class Fates {
     if (run.place !== "stop") return true
     if (P.isOneOf(run.reason, ["Moved", "Shutdown", "Superseded"])) return false
     if (change.startMs >= run.startMs + closeMsOf(this.#facts.program)) return undefined
-    return !(isMark && P.isOneOf(run.reason, ["Crashed", "Followed"]))
+    return !(isMark && P.isOneOf(run.reason, ["Crashed", "Followed", "Ended"]))
   }
 
   /** What the manual promises for a change, given what has gone wrong around it. */
