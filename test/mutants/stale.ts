@@ -9,7 +9,7 @@ import { copyOf, whyNot } from "./copy.ts"
 import type { Mutant } from "./mutant.ts"
 
 /** These errors come from code that doesn't fit its surroundings, rather than from a wrong decision. */
-const STALE_ERROR = /\b(ReferenceError|SyntaxError)\b.*|.* is not (defined|a function|a constructor)\b/
+const STALE_ERROR = /\b(ReferenceError|SyntaxError)\b.*|^.* is not (defined|a function|a constructor)\b/m
 
 /** Returns the part of a failure's text that shows an error of stale code, if there is one. */
 export const staleErrorIn = (text: string): string | undefined => STALE_ERROR.exec(text)?.[0].trim()
