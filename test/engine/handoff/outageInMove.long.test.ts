@@ -10,26 +10,30 @@ interface Setup {
   readonly snapshot?: { readonly every: number }
   readonly placement?: Placement.Placement
   readonly durable?: boolean
+  /** Runs in each `init` on the node with this id. */
+  readonly onInit?: (id: string) => Effect.Effect<void>
 }
 
 /** The moments of a move, in ms. */
 const MOMENTS = Array.from({ length: 16 }, (_, at) => at * 40)
 
 /** Begins to move a process whose count is 3. A periodic snapshot has a lower count, or is not due yet. */
-const beginMove = async ({ durable = false, placement = Placement.rendezvous, seed = 1, snapshot }: Setup) => {
+const beginMove = async (setup: Setup) => {
+  const { durable = false, onInit = () => Effect.void, placement = Placement.rendezvous, seed = 1, snapshot } = setup
   const Job = Process.make("Job", {
     state: Schema.Int,
     protocol: [Rpc.make("Increment", { success: Schema.Int })],
     snapshot
   })
   class Jobs extends Sworm.Service<Jobs>()("Jobs", { processes: [Job], durable, placement }) {}
-  const JobLive = Jobs.toLayer(Job, {
-    init: () => Effect.succeed(0),
-    // The sum shows if a state is merged with its own past.
-    resolveConflict: (mine, theirs) => mine + theirs,
-    handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
-  })
-  const cluster = new TestCluster({ service: Jobs, layer: Layer.provide(Jobs.layer, JobLive) }, {
+  const jobLiveOn = (id: string) =>
+    Jobs.toLayer(Job, {
+      init: () => Effect.as(onInit(id), 0),
+      // The sum shows if a state is merged with its own past.
+      resolveConflict: (mine, theirs) => mine + theirs,
+      handlers: { Increment: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+    })
+  const cluster = new TestCluster((id) => ({ service: Jobs, layer: Layer.provide(Jobs.layer, jobLiveOn(id)) }), {
     seed,
     transactions: durable,
     strict: () => ({ sleepingNames: durable })
@@ -98,6 +102,34 @@ describe.each([
       expect.soft(await increment(), `after ${afterMs} ms`).toEqual(Exit.succeed(count + 1))
     }
   })
+})
+
+it("the changes of a target survive if it returns during a failover whose node then dies", async () => {
+  let interruptedFailovers = 0
+  for (const afterMs of MOMENTS) {
+    let isInitHanging = false
+    let failoverNode: string | undefined
+    const onInit = (id: string) => isInitHanging ? (failoverNode = id, Effect.never) : Effect.void
+    const { cluster, increment, target } = await beginMove({ onInit })
+    const { stores } = cluster.world
+    await cluster.pass(afterMs)
+    // The source must lose its lease, too. Otherwise its claim still names the target, which responds with a new claim.
+    stores.change({ away: "refusing" })
+    if (Exit.isFailure(await increment()) || cluster.whereis(target, "x") !== target) continue
+    await cluster.pass(20_000)
+    isInitHanging = true
+    stores.heal()
+    stores.change({ away: "refusing" }, { node: target })
+    await cluster.until("another node has acquired the name", () => failoverNode !== undefined)
+    isInitHanging = false
+    stores.heal()
+    await cluster.pass(5000)
+    cluster.world.crash(failoverNode!)
+    interruptedFailovers++
+    await cluster.pass(30_000)
+    expect.soft(await increment(), `after ${afterMs} ms`).toEqual(Exit.succeed(5))
+  }
+  expect(interruptedFailovers).toBeGreaterThan(0)
 })
 
 it("the state of a move whose source was killed does not come back after all nodes have left", async () => {

@@ -54,3 +54,42 @@ it("the end of the name deletes the state and the answers", async () => {
   await cluster.get("c", (jobs) => jobs.unregister(NAME))
   expect(await storedKeys()).toBe(0)
 })
+
+it("the next instance doesn't merge a snapshot from before an earlier move", async () => {
+  const snapshot = { every: 500, replicas: 4 }
+  const Replicated = Process.make("Replicated", { state: Schema.Int, protocol: [Add], snapshot })
+  class Counters extends Sworm.Service<Counters>()("Counters", {
+    processes: [Replicated],
+    placement: steer,
+    redistribution: "passive"
+  }) {}
+  let stops = 0
+  const ReplicatedLive = Counters.toLayer(Replicated, {
+    init: () => Effect.succeed(0),
+    stop: () => (stops++, Effect.sleep(1000)),
+    // The sum shows if a state is merged with its own past.
+    resolveConflict: (mine, theirs) => mine + theirs,
+    handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (count) => count + 1) }
+  })
+  const app = { service: Counters, layer: Layer.provide(Counters.layer, ReplicatedLive) }
+  const cluster = new TestCluster(app, { strict: () => ({}) })
+  await cluster.form("a", "b", "c", "d", "e")
+  const add = (id: string) => cluster.get("e", (counters) => counters.client(Replicated, NAME).Add({ id }))
+  await cluster.get("a", (counters) => counters.register(NAME, Replicated, {}))
+  await add("first")
+  await cluster.pass(1000)
+  // Node "d" misses both moves, so it still has the snapshot of "a" when it returns.
+  cluster.world.stores.change({ away: "refusing" }, { node: "d" })
+  await cluster.until("the replica has lost its lease", () => cluster.status("e", "d") === "dead")
+  await cluster.ended(cluster.moving(NAME, "b", "a"))
+  await add("second")
+  await cluster.pass(1000)
+  cluster.moving(NAME, "c", "b")
+  await cluster.until("the second source closes its instance", () => stops === 2)
+  for (const id of ["a", "b", "c"]) cluster.world.crash(id)
+  await cluster.pass(20_000)
+  expect(await add("third")).toBe(3)
+  cluster.world.stores.heal()
+  await cluster.pass(15_000)
+  expect(await add("fourth")).toBe(4)
+})
