@@ -397,7 +397,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a target that has served erases its prepared claim when it returns",
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", " && !this.#namesServingEarly.has(key)", ""),
-    test: ["test/simulation/programs/scenarios.long.test.ts", "survives an outage during a move"]
+    test: ["test/engine/handoff/outageInMove.long.test.ts", "returns during a failover"]
   },
   {
     id: "snapshot-before-move-wins",
@@ -415,10 +415,10 @@ export const moveMutants: ReadonlyArray<Mutant> = [
   },
   {
     id: "moved-state-merged-again",
-    what: "a process that continues an unfinished move merges the state that the source has kept",
+    what: "a process that continues an unfinished move merges a snapshot from before an earlier move",
     rule: "R6",
     edits: edit("src/storage/snapshots/finalSnapshots.ts", "withMergedStates(ancestors, ", "withMergedStates([], "),
-    test: ["test/engine/handoff/outageInMove.long.test.ts", "its own successor"]
+    test: ["test/engine/handoff/storedMoves.test.ts", "from before an earlier move"]
   },
   {
     id: "silent-target-asked-again",
@@ -447,13 +447,6 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/handoff/refusals.ts", "?.hasRoom !== false", " !== undefined"),
     test: ["test/engine/handoff/faultyTarget.long.test.ts", "the other node is full"]
-  },
-  {
-    id: "moved-state-deleted-singly",
-    what: "the source deletes the states of finished moves one by one",
-    rule: "R6",
-    edits: edit("src/membership/strict/movingStates.ts", ', is: "<"', ""),
-    test: ["test/engine/handoff/outageInMove.long.test.ts", "ten times as many moves"]
   },
   {
     id: "served-before-first-claim",
