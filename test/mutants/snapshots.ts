@@ -163,7 +163,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
     rule: "H23",
     edits: edit("src/process/lifecycle.ts", "snapshots.isFirstWriteDue", "false"),
-    test: [catchUp, "however quickly it moves on"]
+    test: [catchUp, "after its first write has failed"]
   },
   {
     id: "failover-ignores-store",

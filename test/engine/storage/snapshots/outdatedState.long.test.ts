@@ -3,7 +3,7 @@
 import process from "node:process"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { SnapshotStore } from "@sworm/sworm"
+import { SnapshotStore, SwormError } from "@sworm/sworm"
 import { seededRandom } from "../../../../src/protocol/rules/random.ts"
 import { Stores } from "../names/rooms.ts"
 import { add, clusterOf, get, isSafe, keepCalling, keptBy, type LedgerCluster, Once, register } from "../../ledgers.ts"
@@ -77,6 +77,29 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
       assert.deepStrictEqual(await cluster.get("a", get(Once, "one")), load.acknowledged)
     }
   )
+
+  it("and one that moves on after its first write has failed is not merged with its own past", async () => {
+    const store = SnapshotStore.makeMemory()
+    let failsNextWrite = false
+    const put: typeof store.put = (...args) =>
+      Effect.suspend(() => {
+        if (!failsNextWrite) return Effect.delay(store.put(...args), 5)
+        failsNextWrite = false
+        return Effect.fail(new SwormError.SnapshotStoreError({ detail: "unavailable" }))
+      })
+    let merges = 0
+    const cluster = await clusterOf(IDS, { store: { ...store, put, fenced: undefined } }, { resolved: () => merges++ })
+    const { node } = await cluster.get("a", register(Once, "one"))
+    await cluster.get("a", add(Once, "one", "before"))
+    await cluster.pass(1000)
+    const [second, third] = IDS.filter((id) => id !== node) as [string, string]
+    failsNextWrite = true
+    await cluster.ended(cluster.moving("one", second, node))
+    await cluster.ended(cluster.moving("one", third, second))
+    await cluster.get("a", add(Once, "one", "after"))
+    await cluster.pass(5000)
+    assert.deepStrictEqual([cluster.whereis("a", "one"), failsNextWrite, merges], [third, false, 0])
+  })
 
   it("and the snapshot before a move has nothing of a handler that crashes while the move waits for it", async () => {
     // slow writes keep the first snapshot after a move due until the next move begins
