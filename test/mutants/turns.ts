@@ -61,7 +61,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the pause after a refused message delays the next run",
     rule: "rule 4",
     edits: edit("src/process/timers/retries.ts", "pauseMs, nextRunMs(timer, wallMs)", "pauseMs"),
-    test: ["test/engine/process/turns/cron.long.test.ts", "a schedule of seconds"]
+    test: ["test/engine/process/turns/cron.long.test.ts", "not past its next run"]
   },
   {
     id: "cron-pauses-past-run",

@@ -4,6 +4,7 @@ import { Clock, Cron, DateTime, Effect, Layer, Option, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sworm } from "@sworm/sworm"
 import { encodeSchedule, nextInSchedule, nextRunMs } from "../../../../src/process/timers/cron.ts"
+import * as Retries from "../../../../src/process/timers/retries.ts"
 import { consumeTimer, mergedTimers, withEndedTimers, withTimerOfInit } from "../../../../src/protocol/rules/timers.ts"
 import { steer } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
@@ -149,6 +150,16 @@ describe("a cron timer", () => {
     return { id: "Run", tag: "Run", payload: null, atMs, everyMs: undefined, cron: { schedule, sinceMs } }
   }
   const first = timerOf(EACH_MINUTE, 0)
+
+  it("waits longer after each rejected message, but not past its next run", () => {
+    const process = {}
+    const nowMs = 2 * MINUTE_MS - 1000
+    const pausesMs = Array.from({ length: 6 }, () => {
+      Retries.pause(process, first, nowMs)
+      return Retries.dueMs(process, first) - nowMs
+    })
+    same(pausesMs, [100, 200, 400, 800, 1000, 1000])
+  })
 
   it("fires an overdue run once if init changes its schedule", () => {
     const hourly = timerOf(Cron.parseUnsafe("0 * * * *"), 90_000)
