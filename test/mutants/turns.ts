@@ -152,7 +152,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     id: "wait-outlives-handler",
     what: "a late call enters a turn that doesn't wait for it",
     rule: "rule 2",
-    edits: edit("src/process/handlers.ts", "this.#process.existing.waits?.waitFor(undefined)", ""),
+    edits: [
+      ...edit("src/process/handlers.ts", "this.#process.existing.waits?.waitFor(undefined)", ""),
+      ...edit(
+        "src/process/waitGraph.ts",
+        "if (--this.#outgoingCalls === 0) this.#waitingFor = undefined",
+        "this.#outgoingCalls--"
+      )
+    ],
     test: [undone, "nothing of a later message"]
   },
   {
