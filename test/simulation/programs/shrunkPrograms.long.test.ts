@@ -3318,3 +3318,68 @@ holds("the stop hook of a reset that is never stored changes nothing", {
     }
   ]
 })
+
+holds("a shutdown closes a linked process before it can follow a crash", {
+  seed: 610162,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["u", "v"],
+  options: {},
+  hooks: [],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "link", key: 0 }] },
+    {
+      node: 0,
+      atMs: 8000,
+      body: [
+        { kind: "call", target: "u", body: [{ kind: "die", count: 1 }] },
+        { kind: "call", target: "u", body: [{ kind: "die", count: 2 }] }
+      ]
+    },
+    {
+      node: 0,
+      atMs: 9500,
+      body: [
+        {
+          kind: "call",
+          target: "u",
+          body: [
+            { kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 15000 } },
+            { kind: "die", count: 2 }
+          ]
+        }
+      ]
+    },
+    {
+      node: 0,
+      atMs: 8005,
+      body: [{ kind: "call", target: "u", body: [{ kind: "die", count: 1 }] }]
+    }
+  ]
+})
+
+holds("an interrupted call waits for the cleanup of its first start", {
+  seed: 610757,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["x", "z"],
+  options: { ensure: true },
+  hooks: [
+    {
+      place: "acquire",
+      times: 1,
+      body: [{ kind: "resource", body: [{ kind: "sleep", ms: 5500 }] }, { kind: "sleep", ms: 27000 }]
+    }
+  ],
+  clients: [
+    {
+      node: 1,
+      atMs: 20,
+      body: [{ kind: "call", target: "z", body: [{ kind: "call", target: "x", ms: 2, body: [] }] }]
+    }
+  ]
+})

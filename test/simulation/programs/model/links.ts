@@ -70,10 +70,14 @@ export const linkRules: ReadonlyArray<Rule> = [{
         runs.some((run) => run.name === name && isStart(run) && run.endMs >= atMs && run.startMs < calmMs)
       // The link takes effect once the crashed instance has closed.
       const closedMs = at.place === "init" ? atMs : closedMsOf(at, facts)
-      // A durable process whose node has died may stay asleep.
+      // A durable process whose node has died or shut down may stay asleep.
       const isInMemory = (name: string): boolean => {
         const start = runs.findLast((run) => run.name === name && run.place === "init" && run.startMs <= atMs)
-        return start !== undefined && facts.faults.uptimeOf(start).endMs > closedMs
+        const isShutDown = runs.some((run) =>
+          run.name === name && run.reason === "Shutdown" && run.id > at.id &&
+          facts.faults.uptimeOf(run).leavingMs <= closedMs
+        )
+        return start !== undefined && facts.faults.uptimeOf(start).endMs > closedMs && !isShutDown
       }
       const missed = dependents.find((name) => name !== at.name && isInMemory(name) && !restarts(name))
       if (missed !== undefined) yield { at, text: `${missed} has not restarted with it` }
