@@ -157,7 +157,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a refused send counts as handled when it is repeated",
     rule: "sends: return",
     edits: edit(receiving, "refusal: obstacle?.refusal }", "refusal: undefined }"),
-    test: [sends, "is kept while returned dies"]
+    test: [repeated, "refused before the loss of all nodes"]
   },
   {
     id: "send-returns-again",

@@ -40,6 +40,15 @@ describe("a send whose receipt is not stored", () => {
     assert.deepStrictEqual([bank.count("+credit"), await bank.lines("c", BO)], [1, ["credit"]])
   })
 
+  it("comes back if it was refused before the loss of all nodes", async () => {
+    const bank = await openAlone()
+    holdWrites(bank, (name) => name === ADA && bank.count("fail") > 0 && !bank.cluster.ids.has("c"))
+    await delivered(bank, `>${BO} fail`)
+    await bank.restart("c")
+    await bank.settled()
+    assert.deepStrictEqual([bank.count("fail"), await bank.lines("c", ADA)], [1, ["Failed: fail"]])
+  })
+
   it("stays on record for as long as its sender can't store the receipt", async () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
