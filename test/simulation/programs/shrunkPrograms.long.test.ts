@@ -3383,3 +3383,25 @@ holds("an interrupted call waits for the cleanup of its first start", {
     }
   ]
 })
+
+holds("a read before the commit doesn't date the loss of a change", {
+  seed: 611271,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["x"],
+  options: { snapshot: { every: "call", groupCommit: true } },
+  hooks: [],
+  clients: [
+    { node: 0, atMs: 9500, body: [{ kind: "call", target: "x", body: [{ kind: "mark" }] }] },
+    {
+      node: 1,
+      atMs: 9500,
+      body: [
+        { kind: "read", target: "x", body: [] },
+        { kind: "fault", target: "self", fault: { kind: "restartAll", forMs: 40000 } }
+      ]
+    }
+  ]
+})

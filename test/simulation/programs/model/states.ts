@@ -36,9 +36,10 @@ const witnessesOf = (mark: Step, { runs }: Facts): ReadonlyArray<Run> =>
 /** The time in which a mark has disappeared: after the last start with the mark, and before the next start without it. */
 const lossPeriodOf = (mark: Step, facts: Facts): Period => {
   const last = witnessesOf(mark, facts).findLast((run) => isTurn(run) || run === mark.run)!
-  // A read doesn't see the changes of a turn that is in progress, which include those of its nested calls.
+  // A read doesn't see the changes of a turn that is in progress or not yet stored, which include those of its nested calls.
   const isLaterRead = ({ id, place }: Run): boolean =>
-    place === "read" && !facts.turns.some((turn) => turn.name === mark.target && turn.id < mark.id && id < turn.end)
+    place === "read" && id > facts.fates.acknowledgedAt(mark) &&
+    !facts.turns.some((turn) => turn.name === mark.target && turn.id < mark.id && id < turn.end)
   const without = facts.runs.find((run) =>
     run.name === mark.target && run.id > Math.max(last.id, mark.end) && (isTurn(run) || isLaterRead(run)) &&
     !run.state.marks.includes(mark.id)
