@@ -99,6 +99,19 @@ describe("an index", () => {
     same(await run("a", listed), ["x oslo"])
   })
 
+  it("lacks a change in place that is refused while a change outside turns is being written", async () => {
+    const { pass, run, world } = await open("strict", "a")
+    await run("a", create("x", "oslo"))
+    const twin = await run("a", client("x"))
+    await run("a", twin.MoveLater({ site: "rome" }))
+    world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
+    // The write of the later move is halfway to the store after this time.
+    await pass(1350)
+    await run("a", Effect.flip(twin.MoveInPlace({ site: "nowhere" })))
+    await pass(3000)
+    same([(await run("a", twin.Report())).site, await run("a", listed)], ["rome", ["x rome"]])
+  })
+
   it("has a name that is taken over without a stored state", async () => {
     const { join, pass, run, world } = await open("strict", "old")
     const args = { site: "oslo", firmware: 1 }
