@@ -23,7 +23,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "shutdown-stores-cleanup",
     what: "a clean stop stores a state that the stop hook has emptied",
     rule,
-    edits: edit("src/process/lifecycle.ts", "code.finishRun()", "code.closeNow(reason)"),
+    edits: edit("src/process/lifecycle.ts", "code.finishRun()", 'code.closeNow("Shutdown")'),
     test: [tests, "empties the state"]
   },
   {
