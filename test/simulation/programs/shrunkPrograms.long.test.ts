@@ -3405,3 +3405,49 @@ holds("a read before the commit doesn't date the loss of a change", {
     }
   ]
 })
+
+holds("a late write of the previous instance rejects the first turn of the next one", {
+  seed: 611768,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 20,
+  names: ["p"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [
+    { node: 1, atMs: 0, body: [{ kind: "call", target: "p", body: [] }] },
+    { node: 1, atMs: 1500, body: [{ kind: "call", target: "p", ms: 1201, body: [] }] },
+    {
+      node: 1,
+      atMs: 0,
+      body: [
+        {
+          kind: "call",
+          target: "p",
+          body: [
+            { kind: "sleep", ms: 1200 },
+            {
+              kind: "keyedCall",
+              target: "p",
+              key: 1,
+              body: [
+                {
+                  kind: "fault",
+                  target: "self",
+                  fault: { kind: "offline", forMs: 3000, isLocal: true }
+                },
+                { kind: "fault", target: "p", ms: 2703, fault: { kind: "deployIndex", forMs: 500 } },
+                { kind: "call", target: "p", body: [{ kind: "interrupt", count: 2 }] }
+              ]
+            }
+          ]
+        },
+        { kind: "call", target: "p", body: [{ kind: "mark" }] }
+      ]
+    },
+    { node: 1, atMs: 1200, body: [{ kind: "call", target: "p", body: [] }] },
+    { node: 0, atMs: 1500, body: [] },
+    { node: 0, atMs: 5000, body: [{ kind: "call", target: "p", ms: 101, body: [] }] }
+  ]
+})
