@@ -175,15 +175,16 @@ const LATE_LINE_MS = 1000
  * Returns a `fork` for `rareWarnings` that still logs after the scope has closed. The program may exit at any moment
  * then, so a line is held back only until the next turn of the event loop, unless the lines keep coming.
  */
-export const forkLogInScope: Effect.Effect<(effect: Effect.Effect<void>) => void, never, Scope.Scope> = Effect.gen(
-  function* () {
-    const scope = yield* Effect.scope
-    const fork = yield* forkInScope
-    const run = Effect.runForkWith(yield* Effect.context<never>())
-    let lateLines = 0
-    return (effect) => {
-      if (scope.state._tag !== "Closed") return fork(effect)
-      run(Effect.timeoutOption(effect, lateLines++ < MAX_PROMPT_LATE_LINES ? 0 : LATE_LINE_MS))
+export const forkLogInScope: Effect.Effect<(effect: Effect.Effect<void>) => void, never, Scope.Scope> =
+  /* @__PURE__ */ Effect.gen(
+    function* () {
+      const scope = yield* Effect.scope
+      const fork = yield* forkInScope
+      const run = Effect.runForkWith(yield* Effect.context<never>())
+      let lateLines = 0
+      return (effect) => {
+        if (scope.state._tag !== "Closed") return fork(effect)
+        run(Effect.timeoutOption(effect, lateLines++ < MAX_PROMPT_LATE_LINES ? 0 : LATE_LINE_MS))
+      }
     }
-  }
-)
+  )
