@@ -26,7 +26,10 @@ const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
   const { run, startMs } = change
   const dueMs = change.isLoose || run.place === "stream" ? dueMsOf(change, facts) : lastMsOf(run)
   const writeMs = T.promptMs(facts.program)
-  const storableMs = facts.faults.storableMs(run.node, { startMs, endMs: dueMs + writeMs })
+  const write = { startMs, endMs: dueMs + writeMs }
+  const hasReplicas = (facts.program.options.snapshot?.replicas ?? 0) > 0
+  const partitions = hasReplicas ? facts.faults.during(write, ["partition"]) : []
+  const storableMs = Math.max(facts.faults.storableMs(run.node, write), ...partitions.map(({ endMs }) => endMs))
   return { startMs, endMs: storableMs > dueMs + writeMs ? storableMs + writeMs : storableMs }
 }
 
