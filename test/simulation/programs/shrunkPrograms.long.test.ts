@@ -3451,3 +3451,29 @@ holds("a late write of the previous instance rejects the first turn of the next 
     { node: 0, atMs: 5000, body: [{ kind: "call", target: "p", ms: 101, body: [] }] }
   ]
 })
+
+holds("the node of a stop is killed before its hook, and the next life falls asleep", {
+  seed: 613663,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["q"],
+  options: { idleTimeout: 1000, ensure: true },
+  hooks: [
+    {
+      place: "run",
+      times: 4,
+      body: [{ kind: "uninterruptible", body: [{ kind: "sleep", ms: 4500 }] }]
+    }
+  ],
+  clients: [
+    { node: 1, atMs: 50, body: [{ kind: "call", target: "q", body: [{ kind: "stop" }] }] },
+    { node: 1, atMs: 12000, body: [{ kind: "call", target: "q", body: [] }] },
+    {
+      node: 1,
+      atMs: 1500,
+      body: [{ kind: "fault", target: "self", fault: { kind: "kill", forMs: 40000 } }]
+    }
+  ]
+})
