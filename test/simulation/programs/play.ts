@@ -97,7 +97,9 @@ const isQuiet = ({ history: { activeMs, faults, program, runs, steps }, nowMs }:
   const delays = all.flatMap(({ operation: { kind, ms = 0 } }) => isOneOf(kind, [...TIMER_SETS, "fault"]) ? ms : [])
   const longestMs = Math.max(T.CHANGE_TIMEOUT_MS, mayPause || mayWait ? T.MAX_PAUSE_MS : 0, ...delays)
   const sinceMs = Math.max(activeMs, ...faults.map(({ endMs }) => endMs + T.RECOVERY_MS))
-  return nowMs > sinceMs + longestMs + T.promptMs(program)
+  // The host that looks for due timers may have a slower clock than the node that has set them.
+  const clockLagMs = Math.max(0, ...program.clocksAheadMs ?? [])
+  return nowMs > sinceMs + longestMs + clockLagMs + T.promptMs(program)
 }
 
 // ---- the conditions of a settled cluster
