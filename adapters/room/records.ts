@@ -44,7 +44,7 @@ export interface Appended {
   isPublished: boolean
 }
 
-/** What a room keeps in memory of each entry of its stored log. */
+/** The part of a stored log entry that a room keeps in memory. */
 interface EntrySummary {
   readonly seq: number
   readonly previous: number

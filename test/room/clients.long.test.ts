@@ -1,4 +1,4 @@
-// What clients make of a deleted room, of a kick and of a rejected presence.
+// Tests how clients react to a deleted room, a kick and a rejected presence.
 import { assert } from "@effect/vitest"
 import { Effect, Logger, Schema } from "effect"
 import { itVirtual } from "../support/virtualTime.ts"

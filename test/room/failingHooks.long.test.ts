@@ -1,11 +1,11 @@
-// What clients see if the code of a room crashes too often, hangs, or kicks the client that is joining.
+// Tests what clients see if the code of a room crashes too often, hangs, or kicks the client that is joining.
 import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 import { itVirtual } from "../support/virtualTime.ts"
 import { until } from "../web/virtual/wire.ts"
 import { serveChat } from "./served.ts"
 
-/** One crash more than the default restart limit allows, after which the room pauses for a second. */
+/** The number of crashes that exceeds the default restart limit, so that the room pauses for a second. */
 const CRASHES = 4
 const RECHECK_MS = 15_000
 

@@ -62,7 +62,7 @@ const SPARE_CONNECTIONS = 3
  * rows between two runs of autovacuum.
  */
 const [LIVE_SHARE, DISK_SHARE] = [1 / 4, 1 / 2]
-/** These margins are for tables that are almost empty. A page has 8 KiB, and a table has several files. */
+/** Tables that are almost empty get fixed margins. A page has 8 KiB, and a table has several files. */
 const [SPARE_ROWS, SPARE_BYTES, SPARE_DISK_BYTES] = [10, 8192, 8 * 8192]
 /** A retained row has a name, a few ids and no state. With its index entries and free space, it may need twice as much. */
 const RETAINED_ROW_BYTES = 512

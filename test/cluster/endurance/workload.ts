@@ -83,7 +83,7 @@ export class Workload {
     return number
   }
 
-  /** Nobody calls a cart after its timer is set, so only the timer can wake the cart, book its calls and delete it. */
+  /** A cart gets no call after its timer is set, so only the timer can wake the cart, book its calls and delete it. */
   #fillCart(): Effect.Effect<void, Error> {
     return Effect.gen({ self: this }, function* () {
       const name = `cart-${++this.created}`
