@@ -8,8 +8,14 @@ const flags: Record<RuntimeName, ReadonlyArray<string>> = {
   bun: []
 }
 
-/** Bun has no flag for its compilers, so a program also needs these environment variables. */
-export const INTERPRETED_ENV: Readonly<Record<string, string>> = { BUN_JSC_useJIT: "0" }
+/**
+ * Bun has no such flags, so a program also needs these environment variables. The second variable keeps the bytecode of
+ * functions that have not run recently, as `--no-flush-bytecode` does.
+ */
+export const INTERPRETED_ENV: Readonly<Record<string, string>> = {
+  BUN_JSC_useJIT: "0",
+  BUN_JSC_forceCodeBlockLiveness: "1"
+}
 
 export const interpreted = (runtime: Runtime): Runtime => ({
   ...runtime,

@@ -6,6 +6,7 @@ import { interpreted, INTERPRETED_ENV } from "../../heap/interpreted.ts"
 import type { Journal } from "../bank/journal.ts"
 import { launch, type NeverCame, type TestNode, three, waitUntil } from "../harness.ts"
 import type { ShopCommands } from "./commands.ts"
+import { withSmallBuffers } from "./smallBuffers.ts"
 
 export type ShopNode = TestNode<ShopCommands>
 
@@ -13,7 +14,7 @@ const program = fileURLToPath(new URL("program.ts", import.meta.url))
 const WITH_INTERPRETED_ENV = ["env", ...Object.entries(INTERPRETED_ENV).map((variable) => variable.join("="))]
 
 export interface Nodes {
-  /** The nodes that are never restarted. They run without compilers, since their heaps are measured. */
+  /** The nodes that are never restarted. Their heaps are measured, so they have small buffers and no compilers. */
   readonly steady: ReadonlyArray<ShopNode>
   /** Returns the nodes that take commands and clients. */
   readonly ready: () => ReadonlyArray<ShopNode>
@@ -30,6 +31,7 @@ export const startNodes = Effect.fnUntraced(function* (
   journal: Journal
 ): Effect.fn.Return<Nodes, NeverCame, Scope.Scope> {
   const scope = yield* Effect.context<Scope.Scope>()
+  const measured = { program: yield* withSmallBuffers(program), via: WITH_INTERPRETED_ENV }
   const ready = new Set<ShopNode>()
   const crashes: Array<string> = []
   let [starts, kills] = [0, 0]
@@ -39,7 +41,7 @@ export const startNodes = Effect.fnUntraced(function* (
     const args = ["--database", database, "--log", journal.file]
     const node = yield* Effect.orDie(
       isSteady
-        ? launch<ShopCommands>(interpreted(runtime), { id }, { program, args, via: WITH_INTERPRETED_ENV })
+        ? launch<ShopCommands>(interpreted(runtime), { id }, { ...measured, args })
         : launch<ShopCommands>(runtime, { id }, { program, args })
     )
     yield* Effect.forkScoped(Effect.map(node.ended, ({ code, signal }) => {

@@ -1,0 +1,9 @@
+// CI doesn't run the endurance test, so this test reports a constant that was renamed or changed.
+import { expect, it } from "vitest"
+import { root } from "../../../scripts/run.ts"
+import { whyNot } from "../../mutants/copy.ts"
+import { SMALL_BUFFERS } from "./smallBuffers.ts"
+
+it("the source has each capacity that the endurance run reduces", () => {
+  expect(whyNot(root, SMALL_BUFFERS)).toBeUndefined()
+})
