@@ -2,7 +2,6 @@
 import { cluster, nowMs } from "./commands.ts"
 import { allKnown, gather } from "./gathering.ts"
 import { type Figures, printLine, repeated, runAlone } from "./lines.ts"
-import { pause } from "./nodes.ts"
 
 const LIMIT_MS = 30_000
 
@@ -24,8 +23,8 @@ export const failOver = async (names: number): Promise<FailedOver> => {
   // every code path has been walked once: a cluster in use is not a cold one
   for (const node of [a!, b!]) await node.ask("check", { names })
   const polled = b!.ask("answering", { names, notOn: "c", limitMs: LIMIT_MS })
-  // gives the polling node time to note which names the other one has
-  await pause(100)
+  // The polling node must first list the names of the victim, since it would miss those that have failed over.
+  await b!.heard("polling")
   const atMs = nowMs()
   c!.kill()
   const { firstAtMs, lastAtMs, names: lost } = await polled

@@ -14,7 +14,7 @@ import {
   type Registering
 } from "./commands.ts"
 import { Counter, Counters } from "./counters.ts"
-import type { Performances } from "./nodes.ts"
+import { type Performances, tell } from "./nodes.ts"
 
 export type Services = Counters | Membership.Membership | Supervisor.Supervisor | Transport.Transport
 
@@ -147,12 +147,13 @@ const homes = ({ names }: NodeCommands["homes"]["takes"]): Action<Record<string,
     return counts
   })
 
-/** The names of a node that has just been lost. */
+/** Lists the names of a node that is about to be killed, and polls them until they respond from other nodes. */
 const answering = ({ limitMs, names, notOn }: Answering): Action<Answered> =>
   Effect.gen(function* () {
     const counters = yield* Counters
     const nodes = yield* where(names)
     const lost = numbers(names).filter((i) => nodes[i] === notOn)
+    tell("polling", null)
     const times: Array<number> = []
     const call = (i: number) =>
       Effect.map(Effect.exit(counters.client(Counter, nameOf(i)).Get()), (exit) => {
