@@ -398,7 +398,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
   }
 
   #takeStep(stop: Stop): Effect.Effect<unknown> | undefined {
-    const { code, image, snapshots } = this.#process
+    const { code } = this.#process
     const { plan, reason } = stop
     switch (stop.step) {
       case "rollback":
@@ -409,14 +409,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
         return plan.handlers === "interrupt" ? code.interruptHandlers() : undefined
       case "streams":
         return this.#endsStreams(plan) ? code.finishStreams(reason) : undefined
-      case "run": {
-        const ended = this.#endRun(plan)
-        // If `run` takes time to end, the changes made so far are stored meanwhile.
-        if (ended !== undefined && !isDone(ended) && image.history.hasUnstoredChange) {
-          snapshots?.scheduleChangeOutsideTurn()
-        }
-        return ended
-      }
+      case "run":
+        return this.#endRun(plan)
       case "commit":
         return this.#needsCommit(plan) ? this.#commit(stop) : this.#awaitPendingWrite(plan)
       case "hooks":

@@ -598,13 +598,13 @@ export class ProcessSnapshots {
     this.storage.schedule(this.#process, inMs)
   }
 
-  /** Whether scheduled snapshots are taken. They continue while a frozen process waits for `run`, which can take seconds. */
-  get #takesScheduled(): boolean {
-    return this.#process.isServing || this.#process.lifecycle.step === "run"
+  /** Whether snapshots are scheduled. A freeze keeps the schedule, since it can last for seconds. */
+  get #hasSchedule(): boolean {
+    return this.#process.isServing || this.#process.status === "frozen"
   }
 
   scheduleChangeOutsideTurn(): void {
-    if (this.#takesScheduled) this.schedule(this.isAtomic ? CHANGE_OUTSIDE_TURN_DELAY_MS : this.plan.everyMs)
+    if (this.#hasSchedule) this.schedule(this.isAtomic ? CHANGE_OUTSIDE_TURN_DELAY_MS : this.plan.everyMs)
   }
 
   /**
@@ -641,7 +641,11 @@ export class ProcessSnapshots {
 
   /** Takes the snapshot that `schedule` has requested, when its time has come. */
   takeScheduled(): Effect.Effect<void> {
-    if (!this.#takesScheduled) return Effect.void
+    if (!this.#hasSchedule) return Effect.void
+    // A frozen process takes the snapshot only while it waits for its streams or `run`. Before that, a handler may be
+    // half done, and afterwards a move or a merge owns the state.
+    const { step } = this.#process.lifecycle
+    if (step !== undefined && step !== "streams" && step !== "run") return Effect.sync(() => this.schedule(RETRY_MS))
     this.#isSnapshotOverdue = !this.#process.isFree
     return this.#commitAndScheduleNext(this.commit)
   }

@@ -9,8 +9,15 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     id: "loose-change-waits",
     what: "a change of a forked fiber waits for the next turn",
     rule,
-    edits: edit("src/process/processSnapshots.ts", "if (this.#takesScheduled)", "if (false)"),
+    edits: edit("src/process/processSnapshots.ts", "if (this.#hasSchedule)", "if (false)"),
     test: [tests, "is stored within a second"]
+  },
+  {
+    id: "freeze-cancels-snapshot",
+    what: "a freeze cancels the scheduled snapshot of an earlier change",
+    rule,
+    edits: edit("src/supervisor/processOwner.ts", "if (!process.isFrozen) snapshotQueue", "snapshotQueue"),
+    test: [tests, "keeps its deadline"]
   },
   {
     id: "no-last-commit",

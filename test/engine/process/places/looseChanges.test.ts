@@ -13,6 +13,7 @@ const Tally = Process.make("Tally", {
     Rpc.make("Act"),
     Rpc.make("Hang"),
     Rpc.make("Peek", { stream: true }).annotate(Process.Reads, true),
+    Rpc.make("Follow", { stream: true }),
     Rpc.make("Get", { success: Schema.Int })
   ]
 })
@@ -26,17 +27,19 @@ const forked = (code: Code): Code<Scope.Scope> => (self) => Effect.forkScoped(Ef
 const call = (tag: "Act" | "Hang" | "Get") =>
   Effect.flatMap(Tallies, (all): Effect.Effect<unknown, unknown> => all.client(Tally, "ada")[tag]())
 
-/** Starts "ada" on the node "a", and calls `act` in a handler. The other keys are the reasons of `stop`. */
+/** Starts "ada" on the node "a", and calls `act` in a handler. The capitalized keys are the reasons of `stop`. */
 const started = async (
-  code: { act?: Code<Scope.Scope> } & Partial<Record<Process.StopReason, Code>>,
+  code: { act?: Code<Scope.Scope>; run?: Code; stream?: Code } & Partial<Record<Process.StopReason, Code>>,
   backend?: "strict" | "gossip"
 ) => {
   const layer = Tallies.toLayer(Tally, {
     init: () => Effect.succeed(0),
+    run: code.run,
     handlers: {
       Act: (_, self) => Effect.asVoid(code.act?.(self) ?? Effect.void),
       Hang: (_, { state }) => Effect.andThen(Ref.set(state, 100), Effect.never),
       Peek: (_, self) => Stream.fromEffectDrain(add(self)),
+      Follow: (_, self) => Stream.fromEffectDrain(code.stream?.(self) ?? Effect.void),
       Get: (_, { state }) => Ref.get(state)
     },
     stop: (reason, self) => Effect.asVoid(code[reason]?.(self) ?? Effect.void)
@@ -66,6 +69,16 @@ describe("a change outside a turn", () => {
     await pass(1200)
     assert.strictEqual(writes, 1)
     assert.strictEqual(await stored(), times)
+  })
+
+  it.each(["run", "stream"])("keeps its deadline while a shutdown waits for a finalizer (%s)", async (place) => {
+    const endsSlowly: Code = () => Effect.ensuring(Effect.never, Effect.sleep(4000))
+    const { pass, stored, world } = await started({ act: forked(add), [place]: endsSlowly })
+    world.run("a", Effect.flatMap(Tallies, (all) => Stream.runDrain(all.client(Tally, "ada").Follow())))
+    await pass(700)
+    world.leave("a")
+    await pass(500)
+    assert.strictEqual(await stored(), 1)
   })
 
   it("is stored after a slow commit that lacks it", async () => {
