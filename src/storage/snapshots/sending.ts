@@ -15,7 +15,7 @@ import { KeyedSemaphore } from "../../util/keyedSemaphore.ts"
 
 const MIB = 1024 * 1024
 /** How long to wait for a replica's response. */
-const TIMEOUT_MS = 2000
+export const REPLICA_TIMEOUT_MS = 2000
 /**
  * How long to wait for a replica's response to a large state, which may have to wait for other states on a slow link.
  */
@@ -70,7 +70,7 @@ export class SnapshotSender {
   }
 
   #sendWhole(node: string, { bytes, whole }: SnapshotSending): Effect.Effect<ReplicaReply, NoAnswer> {
-    if (bytes < MIB) return this.#requests.ask(node, Method.keep, whole(), TIMEOUT_MS)
+    if (bytes < MIB) return this.#requests.ask(node, Method.keep, whole(), REPLICA_TIMEOUT_MS)
     const send = Effect.suspend(() => this.#requests.ask(node, Method.keep, whole(), LARGE_TIMEOUT_MS))
     return this.#inFlightPermits.withPermits(node, Math.min(MAX_IN_FLIGHT_MIB, Math.ceil(bytes / MIB)), send)
   }
@@ -81,7 +81,7 @@ export class SnapshotSender {
     const sendWhole = Effect.suspend(() => this.#sendWhole(node, sending))
     if (changes === undefined) return sendWhole
     const { patch } = changes
-    const timeoutMs = sending.bytes < MIB ? TIMEOUT_MS : LARGE_TIMEOUT_MS
+    const timeoutMs = sending.bytes < MIB ? REPLICA_TIMEOUT_MS : LARGE_TIMEOUT_MS
     const sendPatch = "at" in patch
       ? this.#requests.ask(node, Method.patchParts, { ...changes, patch }, timeoutMs)
       : this.#requests.ask(node, Method.patch, { ...changes, patch }, timeoutMs)

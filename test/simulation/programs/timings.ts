@@ -31,6 +31,7 @@ export { CLOSE_MS as END_CLOSE_MS } from "../../../src/registry/ends.ts"
 export { INDEX_CHECK_MS } from "../../../src/storage/indexes/hostedIndex.ts"
 export { AUDIT_MS } from "../../../src/storage/names/audit.ts"
 export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/post.ts"
+export { REPLICA_TIMEOUT_MS } from "../../../src/storage/snapshots/sending.ts"
 export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreLinks.ts"
 export { CHANGE_OUTSIDE_TURN_DELAY_MS, CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS }
 

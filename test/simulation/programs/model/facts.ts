@@ -75,7 +75,7 @@ export class Facts {
       this.runs.some((earlier) => earlier.id < run.id && earlier.self === self)
     return this.runs.find((hook) =>
       hook.place === "stop" && hook.name === run.name && hook.node === run.node && hook.id >= run.id &&
-      !isOfEarlierInstance(hook)
+      this.faults.uptimeOf(hook) === this.faults.uptimeOf(run) && !isOfEarlierInstance(hook)
     )
   }
 

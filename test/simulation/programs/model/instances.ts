@@ -53,7 +53,6 @@ export const instanceRules: ReadonlyArray<Rule> = [{
       facts.isUndisturbed(run.name, extended(run, T.promptMs(facts.program))) && !isLoose && isTurn(run) &&
       run.outcome === "ok" && !facts.survives(run) && !facts.mayFailWithNested(run) &&
       facts.closingOf(run)?.reason === "Idle" &&
-      facts.faults.uptimeOf(facts.closingOf(run)!) === facts.faults.uptimeOf(run) &&
       "the stop hook has got the reason Idle"
   )
 }, {

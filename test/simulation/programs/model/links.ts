@@ -73,11 +73,13 @@ export const linkRules: ReadonlyArray<Rule> = [{
       // A durable process whose node has died or shut down may stay asleep.
       const isInMemory = (name: string): boolean => {
         const start = runs.findLast((run) => run.name === name && run.place === "init" && run.startMs <= atMs)
-        const isShutDown = runs.some((run) =>
-          run.name === name && run.reason === "Shutdown" && run.id > at.id &&
-          facts.faults.uptimeOf(run).leavingMs <= closedMs
-        )
-        return start !== undefined && facts.faults.uptimeOf(start).endMs > closedMs && !isShutDown
+        if (start === undefined) return false
+        const uptime = facts.faults.uptimeOf(start)
+        const isShutDown = uptime.leavingMs <= closedMs &&
+          runs.some((run) =>
+            run.name === name && run.reason === "Shutdown" && run.id > at.id && facts.faults.uptimeOf(run) === uptime
+          )
+        return uptime.endMs > closedMs && !isShutDown
       }
       const missed = dependents.find((name) => name !== at.name && isInMemory(name) && !restarts(name))
       if (missed !== undefined) yield { at, text: `${missed} has not restarted with it` }

@@ -21,15 +21,26 @@ const dueMsOf = (change: Step, { runs }: Facts): number => {
   )
 }
 
+/** The time from which a node reaches enough replicas, if a partition prevents that during a write. Otherwise the write's end. */
+const replicableMs = (node: string, write: Period, { faults, program }: Facts): number => {
+  const replicas = program.options.snapshot?.replicas ?? 0
+  const partitions = replicas > 0 ? faults.during(write, ["partition"]) : []
+  const ends = partitions.map((partition) => {
+    // A node replaces a replica that doesn't respond, if it reaches another node.
+    const absent = new Set([node, ...faults.during(partition).map((fault) => fault.node)])
+    const hasSpare = partition.node !== node && program.nodes - absent.size >= replicas
+    return Math.min(partition.endMs, hasSpare ? write.endMs + T.REPLICA_TIMEOUT_MS : Infinity)
+  })
+  return Math.max(write.endMs, ...ends)
+}
+
 /** The time from a change until the store has it. Replicas, and the nodes of a quorum, take part in the commit. */
 const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
   const { run, startMs } = change
   const dueMs = change.isLoose || run.place === "stream" ? dueMsOf(change, facts) : lastMsOf(run)
   const writeMs = T.promptMs(facts.program)
   const write = { startMs, endMs: dueMs + writeMs }
-  const hasReplicas = (facts.program.options.snapshot?.replicas ?? 0) > 0
-  const partitions = hasReplicas ? facts.faults.during(write, ["partition"]) : []
-  const storableMs = Math.max(facts.faults.storableMs(run.node, write), ...partitions.map(({ endMs }) => endMs))
+  const storableMs = Math.max(facts.faults.storableMs(run.node, write), replicableMs(run.node, write, facts))
   return { startMs, endMs: storableMs > dueMs + writeMs ? storableMs + writeMs : storableMs }
 }
 

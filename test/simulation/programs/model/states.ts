@@ -91,12 +91,15 @@ const isOnlyCopy = (holder: Uptime, atMs: number, mark: Step, facts: Facts): boo
 
 /**
  * Whether a move has given the state to the target and to a strict backend, and the target is waiting for the source to close.
- * A `stop` hook that exceeds its time limit runs beyond the end of the move.
+ * A `stop` hook that exceeds its time limit runs beyond the end of the move, and a kill of the target then loses the state.
  */
 const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
   witnessesOf(mark, facts).some(({ endMs, id, name, reason, startMs }) =>
     reason === "Moved" && startMs <= atMs && atMs <= endMs &&
-    !facts.runs.some((next) => next.name === name && isStart(next) && next.id > id && next.startMs <= atMs)
+    !facts.runs.some((next) =>
+      next.name === name && isStart(next) && next.id > id && next.startMs <= atMs &&
+      facts.faults.uptimeOf(next).isKilled
+    )
   )
 
 // ---- the allowances
