@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Placement, Process, Sworm } from "@sworm/sworm"
+import { type NameStore, Placement, Process, Sworm } from "@sworm/sworm"
 import { QUICK_REQUEST_TIMEOUT_MS } from "../../../../src/node/attempts.ts"
 import { hash32, rendezvous } from "../../../../src/protocol/rules/hash.ts"
 import { TIMEOUT_MS } from "../../support.ts"
@@ -119,5 +119,28 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
       assert.strictEqual(rung.length, count)
       assert.deepStrictEqual(cost, { queries: 6, records: 0 })
     }
+  })
+
+  it("cost each host at most one read of each record in a backlog", async () => {
+    const bytesPerName: Array<number> = []
+    for (const count of [150, 1500]) {
+      const { cluster, passDueBy, rung } = await withSleepers("gossip", count)
+      const { stores } = cluster.world
+      await passDueBy(-1000)
+      stores.change({ away: "refusing" })
+      await passDueBy(30_000)
+      const read: Array<NameStore.StoredName> = []
+      stores.observe(({ method, result }) => {
+        if (method === "due") read.push(...result as ReadonlyArray<NameStore.StoredName>)
+      })
+      stores.heal()
+      // The store is slow, so that the larger backlog outlasts the interval between two searches.
+      stores.change({ delay: { minMs: 500, maxMs: 500 } })
+      await cluster.until("all timers have fired", () => rung.length >= count)
+      const bytes = read.reduce((sum, { data }) => sum + data.byteLength, 0)
+      assert.isAtMost(read.length, IDS.length * count)
+      bytesPerName.push(bytes / count)
+    }
+    assert.isBelow(bytesPerName[1]!, 1.1 * bytesPerName[0]!)
   })
 })
