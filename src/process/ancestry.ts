@@ -27,6 +27,17 @@ export class Ancestry {
     return this.#mergedClaims
   }
 
+  /**
+   * Returns the part of `after` that this instance's claim doesn't list, or `undefined` if the claim lists everything.
+   * Only a successful commit updates that list, so a state that leaves for another node takes the rest along. Otherwise
+   * that node would merge the snapshots of the state's own ancestors.
+   */
+  unlistedIn({ extras }: InstanceHistory): ReadonlyArray<ClaimId> | undefined {
+    const listed = extras?.replicas?.after ?? []
+    const unlisted = this.#mergedClaims.filter((id) => !listed.includes(id))
+    return unlisted.length === 0 ? undefined : unlisted
+  }
+
   /** Whether the state of this instance descends from a snapshot of another instance. */
   descendsFrom(snapshot: HolderState): boolean {
     return includesState(this.#ancestorClaims, snapshot)
@@ -49,9 +60,15 @@ export class Ancestry {
   /**
    * Records the merge of a running instance. Only that instance's last snapshot counts as an ancestor, since the
    * instance may have dropped the states that it has merged, and its node may have stored other states later.
+   * `unlisted` is the result of that instance's `unlistedIn`.
    */
-  recordMergeOfInstance(holder: SectionId, claim: InstanceHistory, isAncestor: boolean): void {
-    this.recordMerge(withMergedInstance([], holder, claim), false)
+  recordMergeOfInstance(
+    holder: SectionId,
+    claim: InstanceHistory,
+    isAncestor: boolean,
+    unlisted: ReadonlyArray<ClaimId> = NONE
+  ): void {
+    this.recordMerge(withMergedInstance([], holder, { ...claim, merged: [...claim.merged, ...unlisted] }), false)
     const epoch = claim.extras?.replicas?.epoch ?? 0
     if (isAncestor) this.recordMerge(withMergedInstance([], holder, { ...claim, epoch, merged: [] }), true)
   }

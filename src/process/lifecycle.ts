@@ -511,7 +511,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     }
     if (image !== "commit if needed") return image === "commit"
     // A move first commits if this instance has not stored a snapshot yet. Until then, its registry entry doesn't list
-    // the earlier instances, so the target node would mistake their stored snapshot for that of a conflicting instance.
+    // the earlier instances, so replicas keep their snapshots. The target would take such a snapshot for that of a
+    // conflicting instance if it runs 0.3.0, or if further moves displace the snapshot from the bounded ancestry.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstWriteDue && snapshots.storage.hasStore)) return true
     // A move also commits the changes of turns and streams, since their writes to collections don't move with the
     // state. Changes made outside a turn do move with the state, and need no commit.

@@ -337,6 +337,7 @@ export class ConflictResolver {
       handled,
       snapshot: process?.snapshots?.current,
       orders: process?.snapshots?.row.orders.length === 0 ? undefined : process?.snapshots?.row.orders,
+      unlistedAncestry: process?.snapshots?.ancestry.unlistedIn(claim),
       attachments: hasResponses ? encodeAttachments(process.image.capture()) : undefined
     }
   }

@@ -155,7 +155,12 @@ export class ConflictMerger {
         if (process !== undefined && !areTimersMerged) reportClaimedTimers(core, process, claim, theirs)
         const isRecalled = process !== undefined && !withState && this.#hasSnapshotOf(process, theirs)
         if (isRecalled) this.#snapshotSearches.get(process)?.set(id, true)
-        process?.snapshots?.ancestry.recordMergeOfInstance(theirs.section, theirs.claim, merged !== "mine")
+        process?.snapshots?.ancestry.recordMergeOfInstance(
+          theirs.section,
+          theirs.claim,
+          merged !== "mine",
+          request.unlistedAncestry
+        )
         // If the other instance's state is discarded, retries of the calls that it handled run again. Casts never run
         // again.
         applyHandled(core.parts, sworm, name, process, handled, {

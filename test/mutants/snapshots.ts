@@ -6,6 +6,7 @@ const when = "src/process/processSnapshots.ts"
 const where = "src/storage/snapshots/replication.ts"
 const recall = "src/storage/snapshots/recall.ts"
 const catchUp = "test/engine/storage/snapshots/outdatedState.long.test.ts"
+const ancestry = "test/engine/storage/snapshots/ancestry.long.test.ts"
 const tests = "test/engine/storage/snapshots/snapshots.long.test.ts"
 
 export const snapshotMutants: ReadonlyArray<Mutant> = [
@@ -163,7 +164,21 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a copy moves on before its first snapshot, and its target takes an earlier state for a later one",
     rule: "H23",
     edits: edit("src/process/lifecycle.ts", "snapshots.isFirstWriteDue", "false"),
-    test: [catchUp, "after its first write has failed"]
+    test: [ancestry, "more moves than a snapshot lists"]
+  },
+  {
+    id: "move-drops-ancestry",
+    what: "the target of a move learns only of the ancestors that the claim lists",
+    rule: "H23",
+    edits: edit("src/handoff/target.ts", ", offered.unlistedAncestry", ""),
+    test: [ancestry, "random moves and failing writes"]
+  },
+  {
+    id: "conflict-drops-ancestry",
+    what: "the survivor of a conflict learns only of the ancestors that the loser's claim lists",
+    rule: "H23",
+    edits: edit("src/supervisor/merging.ts", "request.unlistedAncestry", "undefined"),
+    test: [ancestry, "loses a conflict"]
   },
   {
     id: "failover-ignores-store",

@@ -1,0 +1,141 @@
+// `resolveConflict` never merges a state with its own ancestor, however often the process moves while its writes fail.
+import process from "node:process"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { SnapshotStore, SwormError } from "@sworm/sworm"
+import { Simulation } from "@sworm/sworm/testing"
+import { mix32 } from "../../../../src/protocol/rules/hash.ts"
+import { seededRandom } from "../../../../src/protocol/rules/random.ts"
+import { decodeRow } from "../../../../src/protocol/wire/rows.ts"
+import { add, clusterOf, get, isSafe, keepCalling, Often, Once, register, Twice, type Type } from "../../ledgers.ts"
+import { TIMEOUT_MS } from "../../support.ts"
+import type { TestClusterOptions } from "../../testCluster.ts"
+
+const IDS = ["a", "b", "c", "d", "e"]
+/** This time suffices for the replicas to report each snapshot that they consider unmerged. */
+const SETTLE_MS = 5000
+
+type WriteOutcome = "stored" | "failed" | "response lost"
+
+/** Starts the process "one" with one operation, on a store whose writes end as `writes.next` says. */
+const openLedger = async (type: Type, isFenced: boolean, options: TestClusterOptions = {}, ids = IDS) => {
+  const memory = SnapshotStore.makeMemory()
+  const writes = { next: (_row: Uint8Array): WriteOutcome => "stored" }
+  const failure = Effect.fail(new SwormError.SnapshotStoreError({ detail: "unavailable" }))
+  const unreliable = <A>(row: Uint8Array, write: Effect.Effect<A, SwormError.SnapshotStoreError>) =>
+    Effect.suspend(() => {
+      const outcome = writes.next(row)
+      if (outcome === "failed") return failure
+      return Effect.delay(outcome === "stored" ? write : Effect.andThen(write, failure), 5)
+    })
+  const store: SnapshotStore.SnapshotStore = {
+    ...memory,
+    put: (...args) => unreliable(args[2], memory.put(...args)),
+    fenced: isFenced
+      ? { ...memory.fenced!, put: (...args) => unreliable(args[2], memory.fenced!.put(...args)) }
+      : undefined
+  }
+  const merges: Array<string> = []
+  const cluster = await clusterOf(ids, { ...options, store }, {
+    resolved: (mine, theirs) => merges.push(`[${mine}] with [${theirs}]`)
+  })
+  const { node: first } = await cluster.get("a", register(type, "one"))
+  await cluster.get("a", add(type, "one", "before"))
+  await cluster.pass(1000)
+  const moveAlong = async (from: string, targets: ReadonlyArray<string>): Promise<void> => {
+    for (const [at, target] of targets.entries()) {
+      assert.strictEqual((await cluster.ended(cluster.moving("one", target, targets[at - 1] ?? from)))._tag, "Success")
+    }
+  }
+  return { cluster, first, merges, moveAlong, others: ids.filter((id) => id !== first), writes }
+}
+
+describe("[H23] a state is not merged with its own ancestor", { timeout: TIMEOUT_MS }, () => {
+  const cases = [Once, Often].flatMap((type) =>
+    [true, false].flatMap((isFenced) => [2, 4].map((moves) => [moves, type.name, isFenced, type] as const))
+  )
+
+  it.each(cases)("after %i moves without a write (%s, conditional writes: %s)", async (moves, _, isFenced, type) => {
+    const { cluster, first, merges, moveAlong, others, writes } = await openLedger(type, isFenced)
+    writes.next = () => "failed"
+    await moveAlong(first, others.slice(0, moves))
+    writes.next = () => "stored"
+    await cluster.get("a", add(type, "one", "after"))
+    await cluster.pass(SETTLE_MS)
+    assert.deepStrictEqual([merges, await cluster.get("a", get(type, "one"))], [[], ["before", "after"]])
+  })
+
+  it("after more moves than a snapshot lists, if the first write on each node fails", async () => {
+    const ids = [..."abcdefghijklmnopqrst"]
+    const { cluster, first, merges, moveAlong, others, writes } = await openLedger(Once, false, {}, ids)
+    const writers = new Set<string>()
+    writes.next = (row) => {
+      const { holder } = decodeRow(row)
+      if (writers.has(holder)) return "stored"
+      writers.add(holder)
+      return "failed"
+    }
+    await moveAlong(first, others)
+    await cluster.pass(SETTLE_MS)
+    assert.deepStrictEqual(merges, [])
+  })
+
+  it("after an instance that has moved without a write loses a conflict", async () => {
+    const merges: Array<string> = []
+    // Only "b" has room for snapshots, so all writes of an instance on "b" fail.
+    const settings = (id: string) => id === "b" ? {} : { snapshotBytes: 1 }
+    const cluster = await clusterOf(["a", "b", "c"], { settings }, {
+      resolved: (mine, theirs) => merges.push(`[${mine}] with [${theirs}]`)
+    })
+    await cluster.get("a", register(Often, "one"))
+    await cluster.ended(cluster.moving("one", "a", "a"))
+    await cluster.part(["a", "b"], ["c"])
+    await cluster.until("both sides run it", () => cluster.running().length === 2)
+    await cluster.get("a", add(Often, "one", "here"))
+    await cluster.pass(1000)
+    await cluster.ended(cluster.moving("one", "b", "a"))
+    await cluster.get("b", add(Often, "one", "moved"))
+    while (cluster.epoch("c", "one")! <= cluster.epoch("b", "one")!) {
+      await cluster.ask("c", (ledgers) => ledgers.call(Often, "one", "Crash", undefined))
+      await cluster.pass(1000)
+    }
+    await cluster.get("c", add(Often, "one", "there"))
+    await cluster.heal()
+    await cluster.pass(SETTLE_MS)
+    assert.deepStrictEqual(merges, ["[there] with [here,moved]"])
+  })
+})
+
+const SEEDS = Number(process.env["SWORM_SEEDS"] ?? 30)
+const FROM = Number(process.env["SWORM_FROM"] ?? 1)
+
+/** Moves a process at random while writes fail. The process never has two instances, so any merge is with an ancestor. */
+const checkHistory = async (seed: number): Promise<void> => {
+  const dice = new Simulation.Dice(seededRandom(mix32(seed)))
+  const type = dice.pick([Once, Twice, Often])
+  const strict = dice.chance(0.3) ? () => ({}) : () => undefined
+  const { cluster, merges, writes } = await openLedger(type, dice.chance(0.5), { seed, strict })
+  const load = keepCalling(cluster, "a", type, "one", dice.pick([20, 300, 5000]))
+  const failureShare = dice.pick([0, 0.3, 0.7, 0.9])
+  writes.next = () => dice.chance(failureShare) ? dice.pick(["failed", "failed", "response lost"] as const) : "stored"
+  for (let steps = 2 + dice.below(20); steps > 0; steps--) {
+    const id = dice.pick(IDS)
+    if (id !== "a" && dice.chance(0.1)) {
+      await cluster.leave(id)
+      await cluster.form(id)
+    } else await cluster.ended(cluster.moving("one", id, "a"))
+    await cluster.pass(dice.pick([0, 0, 0, 10, 100, 1000]))
+  }
+  writes.next = () => "stored"
+  await cluster.ended(load.stop())
+  await cluster.pass(SETTLE_MS)
+  await cluster.until("it is safe", () => isSafe(cluster, "one", type === Twice ? 2 : 1))
+  const ops = await cluster.get("a", get(type, "one"))
+  assert.deepStrictEqual(merges, [])
+  assert.includeMembers([...ops], ["before", ...load.acknowledged])
+  assert.strictEqual(new Set(ops).size, ops.length)
+}
+
+describe("[H23] random moves and failing writes cause no merge", { timeout: TIMEOUT_MS }, () => {
+  it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))("seed %i", checkHistory)
+})
