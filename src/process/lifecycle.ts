@@ -84,6 +84,8 @@ interface Stop {
    * limit may delete it.
    */
   mustNotEnd?: boolean
+  /** Whether the restart is waiting for its backoff or its pause. */
+  awaitsRestart?: boolean
   /** The state and other data that a move or a shutdown has captured for the next instance. */
   finalImage?: Checkpoint | undefined
   /**
@@ -180,6 +182,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
    */
   get acceptsOwnChanges(): boolean {
     return this.step === "handlers" || this.step === "streams" || this.step === "run"
+  }
+
+  get awaitsRestart(): boolean {
+    return this.#currentStop?.awaitsRestart === true
   }
 
   get refusal(): Exit.Exit<never, CallError> | undefined {
@@ -557,10 +563,12 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       }
       for (let isFollowing = stop.reason === "Followed";; countsTowardsLimit = true, isFollowing = false) {
         const budget = this.#restartBudget ??= new RestartBudget()
+        stop.awaitsRestart = true
         if (countsTowardsLimit && !(yield* budget.allow(process.options, process.nowMs()))) {
           if (mayDelete && process.hosted.names !== "durable") return owner.ended(process, "GivenUp", crashDetail)
           yield* this.#pause(stop, budget, crashDetail)
         }
+        stop.awaitsRestart = false
         const epoch = this.#currentStop === stop ? owner.renew(process, isFollowing) : undefined
         if (epoch === undefined) return
         process.raiseEpoch(epoch)

@@ -82,10 +82,16 @@ export interface SnapshottedProcess extends ImageOwner {
 
 /**
  * Whether `commitLedger` may store a change to the process's data about sends. That is also allowed while a freeze
- * waits for the handlers, since the state is captured only after they have finished.
+ * waits for the handlers, since the state is captured only after they have finished, and while a restart waits.
  */
 export const mayCommitLedger = ({ lifecycle, status }: ImageOwner): boolean =>
-  status === "running" || lifecycle.step === "handlers"
+  status === "running" || lifecycle.step === "handlers" || lifecycle.awaitsRestart
+
+/** Returns a stored image with other data about sends. */
+const replaceLedger = (base: StoredImage, ledger: Ledger | undefined): StoredImage =>
+  ledger === undefined || ledger === base.image.ledger
+    ? base
+    : { ...base, image: { ...base.image, ledger }, packed: withLedger(base.packed, ledger) }
 
 /** A snapshot whose write has begun, with the values to record once that write has succeeded. */
 class PendingSnapshot implements TakenSnapshot {
@@ -452,9 +458,19 @@ export class ProcessSnapshots {
     return this.lock.write(() => this.#write({ image, packed: packSavepoint(sealed), version, takenMs }, answered))
   }
 
+  /**
+   * Whether the process waits for its restart, and has stored data about sends. Its commits then store the changes of
+   * that data with the previous snapshot, so that no deletion has to wait for the restart.
+   */
+  get commitsOnlyLedger(): boolean {
+    const { image, lifecycle } = this.#process
+    return lifecycle.awaitsRestart && image.stored?.image.ledger !== undefined
+  }
+
   #recommitStoredImage(): Effect.Effect<CommitOutcome> {
     return this.lock.write(() => {
-      const { history: { first }, stored } = this.#process.image
+      const { history: { first }, parts, stored } = this.#process.image
+      if (this.commitsOnlyLedger) return this.#write(replaceLedger(stored!, parts.ledger), [])
       // The process has no stored snapshot yet, and a turn is running, so `first` has the state from before that turn.
       // Pending changes of metadata, groups, aliases or the lease are committed now, together with that state. If they
       // waited for the end of the turn, they could override a later change by another instance.
@@ -498,10 +514,7 @@ export class ProcessSnapshots {
       // this write.
       if (base === undefined || !mayCommitLedger(process) || image.history.isSealedSince(base.version)) return Exit.void
       image.changeLedger(change)
-      const ledger = base.image.ledger && change(base.image.ledger)
-      const next = ledger === undefined || ledger === base.image.ledger
-        ? base
-        : { ...base, image: { ...base.image, ledger }, packed: withLedger(base.packed, ledger) }
+      const next = replaceLedger(base, base.image.ledger && change(base.image.ledger))
       return Effect.map(this.#write(next, []), (outcome) => outcome === STORED || this.commitAgain())
     }
     return awaitEarlierTurns.pipe(
@@ -600,7 +613,7 @@ export class ProcessSnapshots {
 
   /** Whether snapshots are scheduled. A freeze keeps the schedule, since it can last for seconds. */
   get #hasSchedule(): boolean {
-    return this.#process.isServing || this.#process.status === "frozen"
+    return this.#process.isServing || this.#process.status === "frozen" || this.commitsOnlyLedger
   }
 
   scheduleChangeOutsideTurn(): void {

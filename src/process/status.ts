@@ -149,6 +149,8 @@ export interface LifecycleFacts {
   readonly isChangedSinceFinalImage: boolean
   /** While `isChangedSinceFinalImage` is true, waits until the status changes or the state is captured again. */
   holdStream(): Effect.Effect<void>
+  /** Whether the process is in its backoff or its pause, where it has been rolled back and runs no code. */
+  readonly awaitsRestart: boolean
   /** The reply to all messages while the process pauses after too many crashes. */
   readonly refusal: Exit.Exit<never, unknown> | undefined
   /** Called when the last running handler has been answered. */

@@ -38,6 +38,10 @@ type UnnumberedSend = Omit<Rules.StoredSend, keyof Rules.SendId>
 const CONFIRM_DELAY_MS_PER_SEND = 0.1
 const MIN_SENDS_FOR_SHARED_WRITE = 16
 
+/** Whether a process delivers its sends, stores their receipts, and forgets its senders. That work runs no user code. */
+export const settlesSends = ({ isServing, snapshots }: LocalProcess): boolean =>
+  isServing || snapshots?.commitsOnlyLedger === true
+
 /** The pending sends of one instance of a process, with their receipts and rejections. */
 export class Outbox {
   /** The delayed conditional write that callers of `confirm` share, until that write begins. */
@@ -115,15 +119,17 @@ export class Outbox {
   }
 
   /**
-   * The pending sends that may be delivered now. The list is empty unless the process is serving, and has stored its
-   * sends in its current epoch.
+   * The pending sends that may be delivered now. The list is empty unless the process settles its sends, and has stored
+   * them in its current epoch.
    */
   get deliverable(): ReadonlyArray<Rules.StoredSend> {
-    return this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
+    return settlesSends(this.process) && this.process.snapshots?.isStoredInEpoch === true ? this.pending : []
   }
 
   sendsDeliverableToAddress(to: Rules.SendAddress): ReadonlyArray<Rules.StoredSend> {
-    const stored = this.process.isServing && this.process.snapshots?.isStoredInEpoch === true ? this.#storedSends : []
+    const stored = settlesSends(this.process) && this.process.snapshots?.isStoredInEpoch === true
+      ? this.#storedSends
+      : []
     return stored.filter((send) => Rules.isAddressedTo(send, to) && !this.#confirmedIds.has(this.#idOf(send)))
   }
 
@@ -132,9 +138,8 @@ export class Outbox {
    * instance is the latest one.
    */
   readonly confirm: Effect.Effect<boolean> = Effect.suspend(() => {
-    const { isServing, snapshots, type } = this.process
-    // A restarting process must not write, since it still has the state that its crashed handler has left.
-    if (!isServing) return Exit.succeed(false)
+    const { snapshots, type } = this.process
+    if (!settlesSends(this.process)) return Exit.succeed(false)
     const pending = this.#storedSends.length
     if (pending < MIN_SENDS_FOR_SHARED_WRITE) return snapshots!.confirm
     // A test clock may stand still, so the pause is replaced by a yield.
@@ -143,7 +148,7 @@ export class Outbox {
     )
     const sharedConfirm = Effect.flatMap(pause, () => {
       this.#scheduledConfirmWrite = undefined
-      return this.process.isServing ? snapshots!.confirm : Exit.succeed(false)
+      return settlesSends(this.process) ? snapshots!.confirm : Exit.succeed(false)
     })
     return Fiber.join(this.#scheduledConfirmWrite ??= Effect.runForkWith(type.context)(sharedConfirm))
   })

@@ -23,6 +23,7 @@ import type { Envelope } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import type { SendArguments, SendsOwner } from "../../process/owner.ts"
 import { mayCommitLedger } from "../../process/processSnapshots.ts"
+import { RETRY_MS } from "../../process/storage.ts"
 import { encodeSpan } from "../../process/tracing.ts"
 import { CurrentWriter } from "../../process/processImage.ts"
 import * as Rules from "../../protocol/rules/sends.ts"
@@ -31,7 +32,7 @@ import { keyOf } from "../../util/keyOf.ts"
 import { SendDeaths } from "./deaths.ts"
 import { SendLane } from "./lane.ts"
 import { Marks } from "./marks.ts"
-import { Outbox } from "./outbox.ts"
+import { Outbox, settlesSends } from "./outbox.ts"
 import { encodeSend, invalidSend } from "./payloads.ts"
 import { Post, type PostParts } from "./post.ts"
 import { receive } from "./receiving.ts"
@@ -177,7 +178,7 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const { lanes, outbox } = this.#sendStateOf(process)
     const why = (send: Rules.StoredSend): string | undefined =>
       whyCannotUseSends(process, this.#parts.isFenced) ??
-        (process.isServing
+        (settlesSends(process)
           ? lanes.get(keyOf(send.sworm, send.name))?.whyPending(send)
           : "its sender is moving, restarting or paused")
     return { process, pending: outbox.pending, why }
@@ -317,10 +318,15 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     const isEnding = process.image.isStopping || (this.#sendStates.get(process)?.unregisterAttemptCount ?? 0) > 0
     if (process.isDraining && !isEnding && !process.isEnding) process.ending.drain(false)
     if (this.#hasSendsOrSenders(process)) this.#beginPeriodicChecks(process)
-    if (process.waiting < 2) return
-    // `IsDone` queries that arrived during the start would now wait for a handler, so they are taken out of the
-    // mailbox.
-    for (const envelope of process.queued.slice(1)) {
+    if (process.waiting > 1) this.#respondToQueries(process, process.queued.slice(1))
+  }
+
+  /**
+   * Takes the `IsDone` queries that have arrived during a start or a crash out of the mailbox, where they would wait
+   * for a handler or a backoff.
+   */
+  #respondToQueries(process: LocalProcess, queued: ReadonlyArray<Envelope>): void {
+    for (const envelope of queued) {
       if (this.#needsNoTurn(process, envelope) && process.cancel(envelope)) this.respondWithoutTurn(process, envelope)
     }
   }
@@ -430,7 +436,8 @@ export class StoredSends implements SendsOwner<LocalProcess> {
 
   #checkSends(process: LocalProcess): void {
     if (process.status === "closed") this.#nextCheckMs.delete(process)
-    if (!this.#nextCheckMs.has(process) || !process.isServing) return
+    if (!this.#nextCheckMs.has(process) || !settlesSends(process)) return
+    if (!process.isServing) this.#respondToQueries(process, [...process.queued])
     const { core, isFenced } = this.#parts
     const sendState = this.#sendStateOf(process)
     const { outbox, senders } = sendState
@@ -446,8 +453,12 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     if (!process.isFree) return
     const { snapshots } = process
     // A snapshot is scheduled if the process hasn't been stored in its current epoch. Sends are delivered, and the
-    // `hasSends` flag is removed, only after such a write.
-    if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) return snapshots.schedule(STORE_AFTER_MS)
+    // `hasSends` flag is removed, only after such a write. Before a restart, no turn can make that write.
+    if (snapshots?.packed !== undefined && !snapshots.isStoredInEpoch) {
+      if (process.isServing) snapshots.schedule(STORE_AFTER_MS)
+      else if (!snapshots.lock.isBusy) snapshots.schedule(RETRY_MS)
+      return
+    }
     const msSinceLastStore = process.isDraining ? Infinity : process.nowMs() - sendState.storedMs
     if (msSinceLastStore + STEADY_CHECK_INTERVAL_MS < WRITE_AFTER_MS && senders.hasFewSenders) {
       this.#nextCheckMs.set(process, process.nowMs() + STEADY_CHECK_INTERVAL_MS)
@@ -476,9 +487,9 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     sendState.isUnmarking = true
     this.#parts.core.parts.fork(Effect.map(this.#marks.remove(process), (isRemoved) => {
       sendState.isUnmarking = false
-      if (!isRemoved || this.#marks.has(process) || !process.isFree || !process.isServing) return
+      if (!isRemoved || this.#marks.has(process) || !process.isFree || !settlesSends(process)) return
       this.#nextCheckMs.delete(process)
-      if (process.isDraining && process.image.isStopping) process.ending.stop()
+      if (process.isServing && process.isDraining && process.image.isStopping) process.ending.stop()
     }))
   }
 }

@@ -3069,7 +3069,7 @@ holds("a shutdown ends run after an outage that has used up its time", {
   ]
 })
 
-holds("a deletion waits for a sender that pauses after too many crashes", {
+holds("a deletion doesn't wait for a sender that pauses after too many crashes", {
   seed: 602483,
   backend: "alone",
   durable: true,

@@ -36,15 +36,24 @@ const mayFailToStart = ({ runs }: Facts, send: Step, returned: Run): boolean =>
 const saysItStays = (step: Step): boolean => step.detail?.includes("stays registered") === true
 
 const AWAITED_RESTART: Allowance<Step> = {
-  id: "sender or receiver waits for its restart",
+  id: "send needs the code of a process that waits for its restart",
   cites: [
     "sends",
-    "A process that waits for its restart settles no sends, so the deletion also waits for that restart."
+    "The deletion waits for that restart only if the process has to handle a send or a returned send, or restarts from its args."
   ],
   applies: (step, facts) =>
-    facts.steps("send").some(({ id, run, target }) => {
+    facts.steps("send").some(({ id, run, runs, target }) => {
       const parties = [run.name, target]
-      return id < step.end && parties.includes(step.target) && parties.some((name) => isBackingOff(name, step, facts))
+      if (id > step.end || !parties.includes(step.target)) return false
+      const isFinished = runs.some((turn) =>
+        turn.end < step.id && turn.outcome === "ok" && facts.fates.ofTurn(turn) !== false
+      )
+      const isReturned = runs.some((turn) => turn.place === "returned" || turn.outcome !== "ok")
+      const needsHandler = (name: string): boolean =>
+        run.name === step.target && !isFinished && (name === target || isReturned)
+      const startsOver = (name: string): boolean =>
+        facts.runs.some((hook) => hook.name === name && hook.reason === "Ended" && id < hook.id && hook.id < step.end)
+      return parties.some((name) => isBackingOff(name, step, facts) && (needsHandler(name) || startsOver(name)))
     })
 }
 
