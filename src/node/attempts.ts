@@ -10,7 +10,7 @@ import { NoAnswer } from "../messaging/requests/requests.ts"
 import type { RequestKind } from "../messaging/requests/table.ts"
 import { attempted, isDone } from "../util/done.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
-import { within } from "../util/timeLimit.ts"
+import { abandonAfter } from "../util/timeLimit.ts"
 import type { Core } from "./core.ts"
 
 /** An attempt returns this value to be retried, because the nodes disagree for the moment or a node was unreachable. */
@@ -99,6 +99,9 @@ export const untilAwake = (
  * Retries an operation with backoff and jitter until it succeeds, fails permanently or times out. The first attempt
  * begins synchronously, and usually suffices. If `hasOwnTimeout` returns true, the first attempt has its own time
  * limit, and `timeoutMs` interrupts only later attempts. `why` supplies the reason for the error after a timeout.
+ *
+ * The caller doesn't wait for the cleanup of an interrupted attempt, such as the finalizers of an `init`, just as it
+ * wouldn't if the attempt ran on another node. The attempt keeps its name locked until that cleanup has ended.
  */
 export const retrying = <A, E>(
   core: Core,
@@ -125,9 +128,8 @@ export const retrying = <A, E>(
     const limitMs = Math.max(0, timeoutMs - spentMs)
     // A strict backend uses its shared deadlines instead of a new timer. Every operation there waits for the store, so
     // a timer for each operation would be a notable part of its cost.
-    return authority?.deadlines === undefined || limitMs === 0
-      ? Effect.timeoutOrElse(repeat(startedAttempt, 10), { duration: limitMs, orElse: failWithTimeout })
-      : within(authority.deadlines, limitMs, repeat(startedAttempt, 10), Effect.suspend(failWithTimeout))
+    const alarms = limitMs === 0 ? undefined : authority?.deadlines
+    return abandonAfter(alarms, limitMs, repeat(startedAttempt, 10), Effect.suspend(failWithTimeout))
   }
   if (!hasOwnTimeout()) return retryAfter(firstResult, 0)
   const sinceMs = nowMs()

@@ -1,5 +1,5 @@
 /** Time limits for effects. */
-import { Effect, Fiber } from "effect"
+import { type Context, Effect, Fiber } from "effect"
 import { type Alarms, later } from "./alarms.ts"
 
 /**
@@ -44,6 +44,54 @@ export const within = <A, E, L>(
     const alarm = alarms.in(limitMs, () => abort(onTimeout))
     return () => alarms.cancel(alarm)
   })
+
+/**
+ * Works like `within`, except that neither a timeout nor an interruption waits for the effect's finalizers, which
+ * continue in the background. Without `alarms`, the limit gets its own timer.
+ */
+export const abandonAfter = <A, E, L>(
+  alarms: Alarms | undefined,
+  limitMs: number,
+  effect: Effect.Effect<A, E>,
+  onTimeout: Effect.Effect<A, L>
+): Effect.Effect<A, E | L> =>
+  Effect.withFiber(({ context }) =>
+    Effect.callback<A, E | L>((resume) => {
+      const fiber = Effect.runForkWith(context)(effect)
+      if (fiber.pollUnsafe() !== undefined) return resume(fiber.pollUnsafe()!)
+      const stopObserving = fiber.addObserver((exit) => {
+        cancelLimit()
+        resume(exit)
+      })
+      const abandon = (): void => {
+        stopObserving()
+        fiber.interruptUnsafe()
+      }
+      const cancelLimit = setTimer(alarms, context, limitMs, () => {
+        abandon()
+        resume(onTimeout)
+      })
+      return Effect.sync(() => {
+        cancelLimit()
+        abandon()
+      })
+    })
+  )
+
+/** Calls `ring` after a delay. Returns a function that cancels the call. */
+const setTimer = (
+  alarms: Alarms | undefined,
+  context: Context.Context<never>,
+  inMs: number,
+  ring: () => void
+): () => void => {
+  if (alarms === undefined) {
+    const timer = Effect.runForkWith(context)(Effect.map(Effect.sleep(inMs), ring))
+    return () => timer.interruptUnsafe()
+  }
+  const alarm = alarms.in(inMs, ring)
+  return () => alarms.cancel(alarm)
+}
 
 /** Keeps timeouts (`Alarms`) firing after the scope that ran their timer has closed. */
 export const keepAlarmsRunning = (alarms: Alarms): Effect.Effect<void> =>

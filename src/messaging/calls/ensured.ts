@@ -2,7 +2,7 @@
  * Implements calls through `ensure`. Such a call registers its name if necessary, and is retried if the process stops
  * or is deleted before a handler has begun.
  */
-import { Context, Effect, Exit, Fiber, Random } from "effect"
+import { Context, Effect, Exit, Random } from "effect"
 import type { Callee, EnsuredCallee } from "../../Dispatch.ts"
 import type { CallError } from "../../SwormError.ts"
 import { isUndeliveredCallError, notRun } from "../../process/untaken.ts"
@@ -18,14 +18,6 @@ export const PAUSE_MAX_MS = 500
 export const IsAdmitted: Context.Reference<boolean> = Context.Reference("sworm/IsAdmitted", {
   defaultValue: () => false
 })
-
-/** Runs a start whose interruption returns at once. The finalizers of an abandoned `init` would delay the call's error. */
-const withoutAwaitingCleanup = <A, E>(start: Effect.Effect<A, E>): Effect.Effect<A, E> =>
-  Effect.acquireUseRelease(
-    Effect.forkDetach(start, { startImmediately: true, uninterruptible: false }),
-    Fiber.join,
-    (fiber) => Effect.sync(() => fiber.interruptUnsafe())
-  )
 
 /**
  * Retries the call until a handler has begun or the timeout has passed. As with `register`, the first start doesn't
@@ -74,7 +66,7 @@ export const ensured = (
         yield* Effect.sleep(yield* Random.nextIntBetween(1, pauseMs))
       }
       if (isStarted) {
-        yield* Effect.timeoutOrElse(withoutAwaitingCleanup(start), {
+        yield* Effect.timeoutOrElse(start, {
           duration: Math.max(0, deadlineMs - nowMs()),
           orElse: () => failOutOfTime(tries + 1, rejection)
         })

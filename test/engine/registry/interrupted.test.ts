@@ -1,6 +1,6 @@
 // A caller that is interrupted between any two steps leaves no name locked.
 import { assert, describe } from "@effect/vitest"
-import { Effect, Fiber, Layer, References } from "effect"
+import { Clock, Effect, Fiber, Layer, References } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../support/virtualTime.ts"
@@ -48,4 +48,35 @@ describe("after a caller was interrupted between two steps", () => {
         yield* guests.register(name, Guest, {}).pipe(Effect.timeout("5 seconds"))
       }
     }).pipe(Effect.provide(App)))
+})
+
+describe("the cleanup of an abandoned start", () => {
+  const slowToRelease = (log: Array<string>) => {
+    const note = (line: string) => Effect.sync(() => log.push(line))
+    const resource = Effect.acquireRelease(note("acquired"), () => Effect.delay(note("released"), 3000))
+    const guests = Guests.toLayer(Guest, {
+      init: () => Effect.andThen(resource, Effect.sleep(1000)),
+      handlers: { Go: () => Effect.void }
+    })
+    return Guests.layer.pipe(Layer.provide(guests), Layer.provide(Memory.layer))
+  }
+  const register = Effect.flatMap(Guests, (guests) => guests.register("guest", Guest, {}))
+
+  itVirtual("delays the next start, but not the caller", () => {
+    const log: Array<string> = []
+    return Effect.gen(function* () {
+      const sinceMs = yield* Clock.currentTimeMillis
+      yield* Effect.timeoutOption(register, 500)
+      assert.closeTo((yield* Clock.currentTimeMillis) - sinceMs, 500, 1)
+      yield* register
+      assert.deepStrictEqual(log, ["acquired", "released", "acquired"])
+    }).pipe(Effect.provide(slowToRelease(log)))
+  })
+
+  itVirtual("ends before its node has shut down", () =>
+    Effect.gen(function* () {
+      const log: Array<string> = []
+      yield* Effect.provide(Effect.timeoutOption(register, 500), slowToRelease(log))
+      assert.deepStrictEqual(log, ["acquired", "released"])
+    }))
 })

@@ -3190,7 +3190,7 @@ holds("a shutdown that waits for a finalizer stores the earlier changes meanwhil
   ]
 })
 
-holds("a registration that times out waits for the cleanup of its start", {
+holds("a registration that times out doesn't wait for the cleanup of its start", {
   seed: 604946,
   backend: "alone",
   durable: true,
@@ -3360,7 +3360,7 @@ holds("a shutdown closes a linked process before it can follow a crash", {
   ]
 })
 
-holds("an interrupted call waits for the cleanup of its first start", {
+holds("an interrupted call doesn't wait for the cleanup of its first start", {
   seed: 610757,
   backend: "gossip",
   durable: false,

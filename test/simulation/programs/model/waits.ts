@@ -189,19 +189,16 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
       facts.runs.some((run) => run.name === target && run.reason === "Shutdown" && overlap(run, call))
     if (!facts.program.options.ensure || !findsNoProcess) return false
     if (call.error === "StartFailed") return true
-    // Like `register`, a registration that times out or is interrupted waits until the start that it has abandoned is closed.
-    const registerMs = T.REGISTER_MS + T.closeMsOf(facts.program)
-    if (call.error === "Unavailable" && lengthOf(call) <= (operation.ms ?? T.CALL_TIMEOUT_MS) + registerMs) return true
+    if (call.error === "Unavailable" && lengthOf(call) <= (operation.ms ?? T.CALL_TIMEOUT_MS) + T.REGISTER_MS) {
+      return true
+    }
     // Other callers may have started and stopped the process several times before this call's registration has found it.
     // A read can also have been interrupted in an earlier life, before it has registered the name.
     const handled = call.runs.find(({ state }) => state.life > call.id) ?? call.runs[0]
     const started = facts.runs.findLast((run) =>
       run.name === target && isStart(run) && run.end > call.id && run.id < (handled?.id ?? end)
     )
-    const cleanupMs = call.outcome === "interrupted" && started?.outcome === "interrupted"
-      ? T.closeMsOf(facts.program)
-      : 0
-    const startedMs = Math.max(call.startMs, started?.endMs ?? Infinity) + cleanupMs + T.promptMs(facts.program)
+    const startedMs = Math.max(call.startMs, started?.endMs ?? Infinity) + T.promptMs(facts.program)
     return endMs < startedMs + (operation.ms ?? T.CALL_TIMEOUT_MS) + T.ENSURE_PAUSE_MS ||
       DISTURBED_REQUEST.applies(call, facts)
   }
