@@ -144,6 +144,11 @@ export class ProcessSnapshots {
   readonly commits: TurnCommits | undefined
   /** The lock that prevents a later snapshot from overtaking an earlier snapshot. */
   readonly lock: CommitLock = new CommitLock()
+  /**
+   * Whether a write of a lost instance may still reach the store, which would then reject this instance's first commit.
+   * The mailbox makes that commit before it begins a handler, since a rejected handler can't run again.
+   */
+  expectsLateWrite = false
   readonly #process: SnapshottedProcess
   #seq = 0
   /**
@@ -597,7 +602,7 @@ export class ProcessSnapshots {
     this.#earliestPossibleDueMs = Infinity
     this.#confirmedRewriteCount = rewriteRequestCount
     if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId
-    this.#isChangeDue = this.#mayStoreBeAhead = false
+    this.#isChangeDue = this.#mayStoreBeAhead = this.expectsLateWrite = false
     if (this.#isRejectedByStore) this.schedule(0)
     this.#process.stored()
     this.notifyFirstWrite(true)

@@ -498,6 +498,14 @@ export class Takeovers {
     // If the state came from a replica and is ahead of the store, this instance counts as having changes of its own,
     // because the previous instance may have rolled that last turn back.
     if (recalled?.isAheadOfStore === true) process.snapshots?.countAsChanged()
+    // A wake, whose claim is released to this node, can't afford a round trip to rule out a late write. On gossip, the
+    // previous instance may still be running, so one commit rules nothing out.
+    if (
+      core.parts.authority !== undefined && from.successor !== node.section &&
+      process.snapshots?.storage.isCached(process)
+    ) {
+      process.snapshots.expectsLateWrite = true
+    }
     // Without a snapshot, the state history continues only for an `"eachCall"` process that never stored one, because
     // that process has acknowledged nothing. A reset begins a new history.
     const continuesLineage = recalled?.isComplete ??

@@ -3406,7 +3406,7 @@ holds("a read before the commit doesn't date the loss of a change", {
   ]
 })
 
-holds("a late write of the previous instance rejects the first turn of the next one", {
+holds("a late write of the previous instance doesn't reject the first turn of the next one", {
   seed: 611768,
   backend: "strict",
   durable: true,

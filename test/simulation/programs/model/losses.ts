@@ -119,20 +119,8 @@ const LATE_LAST_COMMIT: Allowance<Step> = {
   }
 }
 
-/** The write of a node that was offline can reach the store after the next instance has read the state, but not after its first commit. */
-const LATE_WRITE: Allowance<Step> = {
-  id: "late write of the previous instance",
-  cites: ["guarantees", "the store accepts a change only if it builds on the latest stored one."],
-  applies: ({ run }, { faults, turns }) => {
-    const previous = turns.findLast(({ id, name }) => name === run.name && id < run.id)
-    return run.cause?.error === "OutcomeUnknown" && previous !== undefined && previous.node !== run.node &&
-      faults.outagesOf(previous.node).some((outage) => outage.kind === "offline" && intersect(outage, run))
-  }
-}
-
 /** The exceptions for the changes of a turn or a stream that has reached its end. */
 export const TURN_LOSSES: ReadonlyArray<Allowance<Step>> = [
-  LATE_WRITE,
   KILLED_NODE,
   LOST_LEASE,
   CRASH,
