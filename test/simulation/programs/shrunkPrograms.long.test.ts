@@ -2611,7 +2611,7 @@ holds("a paused process doesn't restart after a stall that has outlasted the lea
   ]
 })
 
-holds("a finalizer's ensure waits for a start during a shutdown", {
+holds("a finalizer's ensure doesn't wait for a start during the last node's shutdown", {
   seed: 512267,
   backend: "alone",
   durable: true,

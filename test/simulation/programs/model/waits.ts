@@ -163,13 +163,6 @@ const limitMsOf = (step: Step, { program }: Facts): number =>
 
 const isAnnouncement = (step: Step): boolean => is(step, "cast", "publish") && isHook(step.run)
 
-/** Whether the node of a process has begun to leave while a call was waiting, and has not handled that call. */
-const losesNodeBeforeHandler = (call: Step, { faults, history }: Facts): boolean =>
-  history.uptimes.some(({ leavingMs, node }) =>
-    call.startMs <= leavingMs && leavingMs <= call.endMs && faults.nodesOf(call.target, call).includes(node) &&
-    !call.runs.some((run) => run.node === node)
-  )
-
 const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
   id: "reentrant call",
   cites: ["process-reference", "The outer handler keeps waiting for the nested call even after a timeout."],
@@ -185,7 +178,6 @@ const LATE_CALLS: ReadonlyArray<Allowance<Step>> = [{
   applies: (call, facts) => {
     const { end, endMs, operation, target } = call
     const findsNoProcess = facts.isUnborn(target, call) || facts.mayEnd(target, end) ||
-      losesNodeBeforeHandler(call, facts) ||
       facts.runs.some((run) => run.name === target && run.reason === "Shutdown" && overlap(run, call))
     if (!facts.program.options.ensure || !findsNoProcess) return false
     if (call.error === "StartFailed") return true
