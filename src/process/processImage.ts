@@ -336,11 +336,11 @@ export abstract class ProcessImage {
       if (!isReplaced) this.#history.packed = undefined
       this.process.stateWritten()
     }
-    if (!isReplaced || writer?.kind === "stream") return this.write(writer, STATE, change)
+    if (!isReplaced || (writer?.kind === "stream" && writer.isVoid)) return this.write(writer, STATE, change)
     change()
     if (!isAtomic || writer?.isVoid === true) return
     this.warnOfLoss("its process starts again from an earlier state")
-    // A turn fails, because it would otherwise report as stored a change that the state doesn't have.
+    // A turn or a stream fails, because it would otherwise report as stored a change that the state doesn't have.
     this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, reason: "Encoding", detail: STALE_REF_DETAIL }))
   }
 

@@ -108,6 +108,17 @@ describe("a finalizer that commits after a crash", () => {
   })
 })
 
+describe("a stream that begins after a crash", () => {
+  it("fails if it changes the Ref of the previous start", async () => {
+    const { burst, jobOf, List, turn } = await open()
+    let staleChange: Effect.Effect<unknown, unknown>
+    await burst("a", turn((self, sworm) => Effect.succeed(staleChange = add("stale")(self, sworm)), die))
+    const job = jobOf(add("new"), () => staleChange)
+    same(await burst("a", (sworm) => Stream.runDrain(sworm.client(List, NAME).Flow(job))), ["OutcomeUnknown"])
+    same(await burst("a", turn()), ["new"])
+  })
+})
+
 describe.each([false, true])("a finalizer that commits, with a run %s,", (hasRun) => {
   it.each(["a move", "a move that waits for a turn", "the last node's stop"])("is stored once at %s", async (event) => {
     const { burst, cluster, follow, leaveAfter, losses, move, turn } = await open(
