@@ -33,7 +33,7 @@ export const notReplicated = Metric.counter("sworm_snapshots_not_kept", {
 const NONE: ReadonlyArray<never> = []
 
 /** A node that had no room for a snapshot, or didn't respond, is avoided for this long if other nodes are available. */
-const AVOID_MS = 10_000
+export const AVOID_MS = 10_000
 
 interface AvoidedNode {
   readonly untilMs: number
@@ -85,9 +85,14 @@ export class SnapshotReplication {
   replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
     if (process.snapshots?.plan.hasOwnReplicas !== true && this.#sharing.isCached(process)) return NONE
     const selected = this.#select(process)
-    return selected.length < (process.snapshots?.plan.replicas ?? 0)
+    const replicas = selected.length < (process.snapshots?.plan.replicas ?? 0)
       ? this.#padWithCurrentReplicas(process, selected)
       : selected
+    // A commit writes to the store only after its replicas. No caller waits for a periodic snapshot, so a full replica
+    // would let the acknowledged changes that the store lacks grow without a bound.
+    return this.#avoidedNodes.size > 0 && !process.isAtomic && this.#sharing.isShared(process.sworm)
+      ? replicas.filter((replica) => this.#avoidedNodes.get(nodeOf(replica))?.isFull !== true)
+      : replicas
   }
 
   /** Selects the replicas: the next nodes in placement order. */
