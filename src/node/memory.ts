@@ -22,7 +22,8 @@ const RECOVERED_FULLNESS = 0.95
  * for waking processes.
  */
 const MAX_FULLNESS_FOR_STREAMS = 0.9
-const MEASUREMENT_TTL_MS = 10
+/** A measurement of the memory is reused for this long. */
+export const MEASUREMENT_TTL_MS = 10
 const CHECK_EVERY_MS = 1000
 
 /** The warning for a program that sets `maxMemoryBytes` although nothing measures its memory. */

@@ -3,6 +3,7 @@ import { edit, type Mutant } from "./mutant.ts"
 
 const ofPrograms = { rule: "generated programs", programs: true } as const
 const lifecycle = "src/process/lifecycle.ts"
+const takeover = "src/supervisor/takeover.ts"
 const finalStates = "src/storage/snapshots/finalStates.ts"
 
 export const generatedMutants: ReadonlyArray<Mutant> = [
@@ -111,5 +112,31 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "the listener of the memo is not called after a commit",
     ...ofPrograms,
     edits: edit("src/process/localProcess.ts", "this.image.history.memo?.publish()", "")
+  },
+  {
+    id: "stale-ref-commits",
+    what: "a turn that changes the Ref of an earlier start succeeds without that change",
+    ...ofPrograms,
+    edits: edit(
+      "src/process/processImage.ts",
+      'this.ifOpen(writer)?.abort(new CallError({ name: this.process.name, reason: "Encoding", detail: STALE_REF_DETAIL }))',
+      ""
+    )
+  },
+  {
+    id: "full-home-blocks",
+    what: "a process waits for its full home although another node has room",
+    ...ofPrograms,
+    edits: [
+      ...edit(takeover, "other === undefined || isFull(other) ? choice : other", "choice"),
+      ...edit(takeover, "slot === undefined || memory.isFull() ?", "slot === undefined ?"),
+      ...edit(takeover, "memory.isFull()\n          ? Exit.succeed(false)\n          : ", "")
+    ]
+  },
+  {
+    id: "full-node-wakes-all",
+    what: "a full node wakes all overdue processes",
+    ...ofPrograms,
+    edits: edit("src/storage/names/dueNames.ts", "if (unstarted.size >= MAX_UNSTARTED) return false", "")
   }
 ]

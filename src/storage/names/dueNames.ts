@@ -49,7 +49,7 @@ const MAX_PENDING = 10_000
  * The maximum number of woken processes that wait for their start while this node's memory is full. Each of them takes
  * memory on every node, so further due processes stay in the store.
  */
-const MAX_UNSTARTED = 256
+export const MAX_UNSTARTED = 256
 /**
  * The pause before a failed wake is retried, as a fraction of the time for which waking that process has been failing.
  */

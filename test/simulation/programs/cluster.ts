@@ -5,14 +5,26 @@ import { Engine } from "@sworm/sworm/backend"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import { STOP_PLANS, type StopCause } from "../../../src/process/status.ts"
 import { lookInside } from "../../../src/services/inspection/inside.ts"
+import { ProgramMemory } from "../../../src/util/memory.ts"
 import { layerProgram } from "./actor.ts"
+import { countWaiting, hasCrowd, layerCrowd } from "./crowd.ts"
 import { CallerService, declare, layerCronJobs, type Release } from "./declarations.ts"
 import { type Fault, History, type Step, type Uptime } from "./history.ts"
 import { type Environment, Interpreter } from "./interpreter.ts"
-import { DEPLOYS, type FaultKind, hasFault, isOneOf, type Program, type Script, SINGLETON } from "./program.ts"
+import {
+  DEPLOYS,
+  type FaultKind,
+  FULL_MEMORY,
+  hasFault,
+  isOneOf,
+  type Program,
+  type Script,
+  SINGLETON
+} from "./program.ts"
 import { CALL_TIMEOUT_MS, CHANGE_TIMEOUT_MS, LEASE_MS, NODE_EXIT_MS, PRESET, SILENCE_MS } from "./timings.ts"
 
 const POLL_MS = 20
+const HEAP_BYTES = 2 ** 30
 const COMMANDS: ReadonlyArray<FaultKind> = ["move", "rejectedMove", "correction"]
 
 /** The history of the program that is being played. */
@@ -38,6 +50,10 @@ export class Cluster implements Environment {
   readonly releases = new Map<string, Release>()
   /** The cron jobs that have run by their deployed schedule. */
   readonly jobsRun = new Set<string>()
+  /** The processes of the crowd whose timers have fired. */
+  readonly crowdRung = new Set<string>()
+  /** No timer of the crowd is due before this time. It is `-Infinity` without a crowd. */
+  crowdDueMs = -Infinity
   readonly #program: Program
   readonly #counts = new Map<object, Map<string, number>>()
   readonly #failOver: ((lagMs: number) => void) | undefined
@@ -103,17 +119,26 @@ export class Cluster implements Environment {
         history.report({ node: id, tag: "Warning", text: String(message) })
       }
     })
-    const job = hasFault(program, "deploySchedule")
+    const bystanders = hasFault(program, "deploySchedule")
       ? layerCronJobs(release, (name) => this.jobsRun.add(name))
+      : hasCrowd(program)
+      ? layerCrowd((name) => this.crowdRung.add(name))
       : Layer.empty
-    return Layer.merge(layerProgram(interpreter), job).pipe(
+    return Layer.merge(layerProgram(interpreter), bystanders).pipe(
       Layer.provide(Layer.effectDiscard(Effect.forkDetach(events, { startImmediately: true }))),
       Layer.provideMerge(backend),
       Layer.provide([
         program.durable ? stores.layer : Layer.empty,
-        Layer.succeed(VirtualNetwork.VirtualNetwork)(this.world.network)
+        Layer.succeed(VirtualNetwork.VirtualNetwork)(this.world.network),
+        ...FULL_MEMORY.some((kind) => hasFault(program, kind)) ? [this.#layerMemory(id)] : []
       ]),
       Layer.provideMerge(Logger.layer([logger]))
+    )
+  }
+
+  #layerMemory(id: string): Layer.Layer<never> {
+    return Layer.succeed(ProgramMemory)(
+      () => [{ of: "heap", usedBytes: this.#isFull(id) ? HEAP_BYTES : 0, limitBytes: HEAP_BYTES }]
     )
   }
 
@@ -290,6 +315,10 @@ export class Cluster implements Environment {
     }
   }
 
+  #isFull(id: string): boolean {
+    return [...this.#active].some(({ kind, node }) => kind === "fullAll" || (kind === "fullNode" && node === id))
+  }
+
   #otherThan(node: string): string {
     return [...this.releases.keys()].find((id) => id !== node) ?? node
   }
@@ -301,7 +330,8 @@ export class Cluster implements Environment {
     this.#when(() => running === undefined || running.exit !== undefined || machine.isDead, end)
   }
 
-  #strike({ kind, name, node }: Fault, holder: string, forMs: number, end: () => void): void {
+  #strike(fault: Fault, holder: string, forMs: number, end: () => void): void {
+    const { kind, name, node } = fault
     const ids = [...this.releases.keys()]
     const startLater = (stopped: ReadonlyArray<string>): void =>
       this.after(forMs, () => {
@@ -333,6 +363,10 @@ export class Cluster implements Environment {
       case "killAll":
         for (const id of ids) this.kill(id)
         return startLater(ids)
+      case "fullAll": {
+        const countWoken = Effect.map(countWaiting, (count) => fault.woken = count)
+        return this.after(forMs, () => fault.startMs < this.crowdDueMs ? this.#command(node, countWoken, end) : end())
+      }
       case "lostWrites":
         // A standby that lacks even the id of the store would be another store.
         this.#failOver!(Math.min(forMs / 10, this.nowMs - (this.#storeIdMs ?? 0)))

@@ -4,6 +4,7 @@
  */
 import type { Dice } from "./dice.ts"
 import * as P from "./program.ts"
+import type { Theme } from "./themes.ts"
 
 type Kinds = ReadonlyArray<P.FaultKind>
 
@@ -38,8 +39,9 @@ const faultsOf = (program: P.Program): Readonly<Record<"transitions" | "outages"
   }
 }
 
-/** Each of the `favourites` that the setup allows is more likely than the other faults. */
-export const withFaults = (program: P.Program, favourites: Kinds, scripts: Scripts, dice: Dice): P.Program => {
+/** Each fault of the theme that the setup allows is more likely than the other faults. */
+export const withFaults = (program: P.Program, theme: Theme, scripts: Scripts, dice: Dice): P.Program => {
+  const favourites = theme.faults
   const all = faultsOf(program)
   const favouring = (kinds: Kinds): Kinds => {
     const favoured = favourites.filter((kind) => kinds.includes(kind))
@@ -66,8 +68,31 @@ export const withFaults = (program: P.Program, favourites: Kinds, scripts: Scrip
   })
 
   /** The second fault strikes in the middle of the first one, or shortly before its end. */
-  const insertOverlapping = (first: P.Operation, kinds: Kinds): void =>
-    scripts.insert(first, { ...faultOf(kinds), ms: first.ms! + first.fault!.forMs * dice.pick([0.5, 0.5, 0.9]) })
+  const overlapping = (
+    first: P.Operation,
+    kinds: Kinds
+  ): P.Script => [first, { ...faultOf(kinds), ms: first.ms! + first.fault!.forMs * dice.pick([0.5, 0.5, 0.9]) }]
+  const insertOverlapping = (first: P.Operation, kinds: Kinds): void => scripts.insert(...overlapping(first, kinds))
+
+  if (theme.hasFullMemory) {
+    // A full node matters only if a process has to start meanwhile, so most of these faults are long.
+    const kinds: Kinds = ["fullAll", ...when(program.backend !== "alone", "fullNode", "fullNode")]
+    const first = faultOf(kinds, dice.chance(0.5) ? { forMs: 40_000 } : {})
+    const body = dice.chance(favourites.length > 0 ? 0.8 : 0.3) ? overlapping(first, any()) : [first]
+    // Many scripts never run, so most of these faults have a client of their own, which later calls each process.
+    if (dice.chance(0.7)) {
+      const pause: P.Operation = { kind: "sleep", ms: first.fault!.forMs * dice.pick([0.4, 0.4, 0.7]) }
+      const calls = program.names.map((target): P.Operation => ({ kind: "call", target, body: [{ kind: "mark" }] }))
+      const client = {
+        node: dice.below(program.nodes),
+        atMs: dice.pick([0, 1000, 4000]),
+        body: [...body, pause, ...calls]
+      }
+      return { ...program, clients: [...program.clients, client] }
+    }
+    scripts.insert(...body)
+    return program
+  }
 
   // An outside service matters only if it fails, so that is the first fault.
   if (P.hasOperation(program, "poll")) {

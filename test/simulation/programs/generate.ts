@@ -7,7 +7,7 @@ import { Dice } from "./dice.ts"
 import { withFaults } from "./faultPlans.ts"
 import * as P from "./program.ts"
 import { scenarioOf, SCENARIOS } from "./scenarios.ts"
-import { type OptionShares, type Theme, THEMES } from "./themes.ts"
+import { type OptionShares, RARE_THEMES, type Theme, THEMES } from "./themes.ts"
 import { CALL_TIMEOUT_MS, CLOSE_MS, HANDOFF_MS, START_MS } from "./timings.ts"
 
 type Kinds = ReadonlyArray<P.OperationKind>
@@ -52,7 +52,7 @@ const PLACES = {
     "timeout",
     "both"
   ],
-  turn: IN_TURN,
+  turn: [...IN_TURN, "staleMark"],
   stream: [...IN_TURN, "emit", "emit", "emit", "emit", "commit"],
   read: ["mark", "fail", "die", "stop", ...P.ENTRY_READS, ...P.ENTRY_READS, ...TIMERS, ...FLOW, ...REQUESTS],
   middleware: ["sleep", "die", "call", "cast", "join"],
@@ -70,6 +70,7 @@ type Place = keyof typeof PLACES
 
 const ALWAYS: Kinds = ["call", "mark", "emit"]
 const NEED_STORED_TURNS: Kinds = [...P.ENTRY_WRITES, ...P.ENTRY_READS, "send", "query", "commit", "reset"]
+const NEED_THEME: Kinds = ["staleMark"]
 /** The end of a process erases the evidence of its changes, so fewer seeds have ends. */
 const ENDS: Kinds = ["stop", "unregister", "reset"]
 
@@ -138,6 +139,7 @@ const MAX_DEPTH = 5
 /** The other clients leave this much time to the client that links the processes. */
 const LINKED_MS = 8000
 const THEME_SHARE = 0.6
+const RARE_THEME_SHARE = 0.06
 const SCENARIO_SHARE = 0.08
 
 type Setup = Omit<P.Program, "hooks" | "clients">
@@ -190,7 +192,9 @@ class ScriptWriter {
     this.#names = setup.names
     this.#enabled = new Set([
       ...ALWAYS,
-      ...possible.filter((kind) => dice.chance(shareOf(kind)) || theme.operations.includes(kind))
+      ...possible.filter((kind) =>
+        (!NEED_THEME.includes(kind) && dice.chance(shareOf(kind))) || theme.operations.includes(kind)
+      )
     ])
     this.#theme = theme
     this.#releaseVariant = new Dice(`release ${setup.seed}`).chance(0.15) ? { variant: "dies" } : {}
@@ -369,12 +373,19 @@ class ScriptWriter {
   }
 }
 
+const themeOf = (seed: number, dice: Dice): Theme => {
+  // The choice of a rare theme has its own dice, so that a new one doesn't change the programs of the other seeds.
+  const rareDice = new Dice(`rare ${seed}`)
+  if (rareDice.chance(RARE_THEME_SHARE)) return rareDice.pick(Object.values(RARE_THEMES))
+  return dice.chance(THEME_SHARE) ? dice.pick(Object.values(THEMES)) : { operations: [], faults: [] }
+}
+
 export const generate = (seed: number): P.Program => {
   // The choice of a scenario has its own dice, so that a new scenario doesn't change the programs of the other seeds.
   const scenarioDice = new Dice(`scenario ${seed}`)
   if (scenarioDice.chance(SCENARIO_SHARE)) return scenarioOf(scenarioDice.pick(Object.values(SCENARIOS)), seed)
   const dice = new Dice(seed)
-  const theme: Theme = dice.chance(THEME_SHARE) ? dice.pick(Object.values(THEMES)) : { operations: [], faults: [] }
+  const theme = themeOf(seed, dice)
   const setup = setupOf(seed, theme, dice)
   const writer = new ScriptWriter(setup, theme, dice)
   const hasService = dice.chance(0.12)
@@ -398,5 +409,5 @@ export const generate = (seed: number): P.Program => {
       dice.pick([0, writer.duration(), 3 * writer.duration(), 1500, 1500, dice.pick([5000, 12_000])]),
     body: writer.write("client", dice.pick([8, 15, 30]))
   }))
-  return withFaults({ ...setup, hooks, clients: [...preparing, ...clients] }, theme.faults, writer, dice)
+  return withFaults({ ...setup, hooks, clients: [...preparing, ...clients] }, theme, writer, dice)
 }

@@ -99,6 +99,8 @@ export interface Step extends Span {
   entries?: ReadonlyMap<number, number>
   /** Set if a mark has written the memo: the marks that it found there and in the state, and the tick of its report. */
   memo?: { readonly found: ReadonlyArray<number>; readonly state: ReadonlyArray<number>; reportedAt: number }
+  /** Set if a `staleMark` has found the `Ref` of an earlier start, and has changed it. */
+  isStale?: true
   /** How many entries a `removeRange` has removed. */
   removed?: number
   /** The result of a `count`, or the number of processes to which a cast was sent. */
@@ -125,6 +127,8 @@ export interface Fault {
   readonly sparesNode?: true | undefined
   readonly startMs: number
   endMs: number
+  /** How many processes of the crowd a full node has woken, if their timers were not due before the fault. */
+  woken?: number
 }
 
 /** The time from the start of a node until its program has exited. */
@@ -164,6 +168,7 @@ export type Expectation =
   | "singleton"
   | "expiry"
   | "schedule"
+  | "crowd"
   | "cleanup"
 
 export class History {
@@ -261,6 +266,8 @@ export class History {
 }
 
 export const isTurn = ({ place }: Run): boolean => isOneOf(place, TURNS)
+
+export const hasStaleChange = ({ steps }: Run): boolean => steps.some(({ isStale }) => isStale)
 
 const outcomeOf = (exit: Exit.Exit<unknown, unknown>): Pick<Span, "outcome" | "error" | "detail" | "mayHaveRun"> => {
   if (exit._tag === "Success") return { outcome: "ok" }

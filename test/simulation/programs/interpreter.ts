@@ -9,7 +9,7 @@ import {
   Declined,
   LayerService
 } from "./declarations.ts"
-import { type History, type Holding, isTurn, type Run, type Shown, type Step } from "./history.ts"
+import { hasStaleChange, type History, type Holding, isTurn, type Run, type Shown, type Step } from "./history.ts"
 import { follow, inspect, monitor, watch } from "./observers.ts"
 import {
   CONTROL_FLOW,
@@ -48,7 +48,7 @@ export interface Frame {
 }
 
 /** Finds a service that is there although the type of the running hook doesn't say so. */
-const ambient = <I, S>(key: Context.Key<I, S>): Effect.Effect<S> =>
+export const ambient = <I, S>(key: Context.Key<I, S>): Effect.Effect<S> =>
   Effect.map(Effect.serviceOption(key), Option.getOrThrow)
 
 const noteServices = (run: Run, services: Context.Context<never>): void => {
@@ -69,6 +69,8 @@ export class Interpreter {
   readonly environment: Environment
   readonly client: Effect.Effect<ActorsClient>
   readonly #history: History
+  /** The first `Ref` that each `self` has had. */
+  readonly #firstRefs = new WeakMap<ActorSelf, ActorSelf["state"]>()
 
   constructor(node: string, declarations: Declarations, environment: Environment) {
     this.node = node
@@ -89,6 +91,7 @@ export class Interpreter {
       self,
       ...origin
     })
+    if (!this.#firstRefs.has(self)) this.#firstRefs.set(self, self.state)
     return { run, self, timers: self.timers }
   }
 
@@ -129,6 +132,8 @@ export class Interpreter {
     return Effect.sync(() => {
       if (isTurn(run)) this.#history.finish(this.#history.beginStep({ kind: "return" }, run, false), Exit.void)
       this.#history.finish(run, exit)
+      // Such a turn has to be rolled back, so the model must not take it for complete.
+      if (hasStaleChange(run) && isOneOf(run.outcome, ["ok", "failed"])) run.outcome = "error"
     })
   }
 
@@ -231,6 +236,16 @@ export class Interpreter {
     })
   }
 
+  #markStale(step: Step, self: ActorSelf): Effect.Effect<void> {
+    const { id, isLoose, run } = step
+    const ref = this.#firstRefs.get(self)!
+    if (ref === self.state || isLoose || !isOneOf(run.place, ["call", "cast", "commit"])) return Effect.void
+    return Ref.update(ref, (state) => {
+      step.isStale = true
+      return { ...state, marks: [...state.marks, id] }
+    })
+  }
+
   /** Operations on the state, the collection and the timers. */
   #onOwnData(step: Step, frame: Frame): Effect.Effect<unknown> | undefined {
     const { id, operation: { count = 1, key = 0, kind, ms = 0 } } = step
@@ -250,6 +265,8 @@ export class Interpreter {
         // The manual allows changes in place only within turns, and not to the uncommitted state of a reentrant call.
         if (step.isLoose || !isTurn(step.run) || hasNestedMark(this.#history.runs, step.run)) return mark()
         return Effect.map(Ref.get(self.state), ({ marks }) => (marks as Array<number>).push(id))
+      case "staleMark":
+        return this.#markStale(step, self)
       case "put":
         return entries.set(self, key, id)
       case "remove":

@@ -4,6 +4,7 @@
  */
 import { Cause, Effect, Stream } from "effect"
 import { Cluster } from "./cluster.ts"
+import { CROWD, CROWD_TIMER_MS, hasCrowd, setCrowdTimers } from "./crowd.ts"
 import { type ActorsClient, JOBS } from "./declarations.ts"
 import type { Expectation, History, Step } from "./history.ts"
 import { describeRegistry, findWrongLists, findWrongPages, type QueryCheck } from "./observers.ts"
@@ -72,6 +73,12 @@ const untilReady = async (cluster: Cluster): Promise<void> => {
     await cluster.pass(SHORT_POLL_MS)
   }
   await cluster.pass(T.SYNC_MS)
+}
+
+const startCrowd = async (cluster: Cluster): Promise<void> => {
+  cluster.crowdDueMs = cluster.nowMs + CROWD_TIMER_MS
+  // A fault in a singleton may make the calls fail.
+  await ask(cluster, () => setCrowdTimers).catch(() => cluster.crowdDueMs = -Infinity)
 }
 
 const startClients = async (cluster: Cluster, { clients, names, options }: Program): Promise<void> => {
@@ -237,6 +244,13 @@ const settle = async (cluster: Cluster, program: Program): Promise<void> => {
       Promise.resolve(JOBS.filter((job) => !cluster.jobsRun.has(job)).map((job) => `${job} keeps its old schedule`))
     await eventually(cluster, "schedule", problems, 2 * MINUTE_MS)
   }
+  if (cluster.crowdDueMs > -Infinity) {
+    const problems = () =>
+      Promise.resolve(
+        CROWD.filter((name) => !cluster.crowdRung.has(name)).map((name) => `the timer of ${name} has not fired`)
+      )
+    await eventually(cluster, "crowd", problems, CROWD_TIMER_MS)
+  }
   if (options.lease !== undefined) await eventually(cluster, "expiry", () => findLeased(cluster))
   if ((options.idleTimeout ?? NEVER_MS) < NEVER_MS) await eventually(cluster, "sleep", () => findAwake(cluster))
   const staysPut = options.redistribution === "passive" || options.placement === "leastLoaded" ||
@@ -326,6 +340,7 @@ export const play = async (program: Program): Promise<History> => {
   const cluster = new Cluster(program)
   const { history } = cluster
   await untilReady(cluster)
+  if (hasCrowd(program)) await startCrowd(cluster)
   await startClients(cluster, program)
   while (!isQuiet(cluster) && cluster.nowMs < MAX_BUSY_MS && history.ticks < MAX_TICKS) await cluster.pass(2 * POLL_MS)
   history.expectations.push({

@@ -29,6 +29,8 @@ export type OperationKind =
   | (typeof NAMING | typeof OBSERVERS | typeof CONTROL_FLOW)[number]
   | "send"
   | "commit"
+  /** Changes the `Ref` that `self.state` was in an earlier start, if there is one. Only calls, casts and commits do this. */
+  | "staleMark"
   | "emit"
   | "sleep"
   | "fail"
@@ -53,6 +55,9 @@ export type OperationKind =
 
 export const DEPLOYS = ["deploySchedule", "deployIndex", "deployVersion"] as const
 
+/** The memory of one node is full, or that of all nodes. */
+export const FULL_MEMORY = ["fullNode", "fullAll"] as const
+
 export const FAULTS = [
   "move",
   /** A move to a healthy node that is cordoned. */
@@ -74,6 +79,7 @@ export const FAULTS = [
   "offline",
   "stall",
   "lostWrites",
+  ...FULL_MEMORY,
   ...DEPLOYS
 ] as const
 

@@ -49,6 +49,7 @@ const simplerPrograms = (program: Program): ReadonlyArray<Program> => {
         "correction",
         "databaseOutage",
         "serviceOutage",
+        "fullAll",
         "lostWrites"
       ])
     )

@@ -19,6 +19,8 @@ export interface Theme {
   readonly hasLongTimers?: true
   /** Whether a client links the processes before the faults begin. */
   readonly isLinked?: true
+  /** Whether the first fault fills the memory of one node or of all nodes. */
+  readonly hasFullMemory?: true
 }
 
 const SOON_IDLE: OptionShares = { idleTimeout: [1, 30, 1000] }
@@ -86,5 +88,24 @@ export const THEMES: Readonly<Record<string, Theme>> = {
     faults: ["databaseOutage", "offline", "partition", "stall", "restartNode"],
     options: { snapshot: [0.25, { every: "call" }, { every: 500 }], placement: [0.3, "quorum", "keepMajority"] },
     durable: false
+  }
+}
+
+/** Only these themes have stale `Ref`s and full nodes. */
+export const RARE_THEMES: Readonly<Record<string, Theme>> = {
+  "changes through the Ref of an earlier start": {
+    operations: ["staleMark", "die", "commit"],
+    faults: [],
+    options: EACH_TURN,
+    durable: true
+  },
+  "full nodes": { operations: [], faults: ["kill", "move", "restartNode"], hasFullMemory: true },
+  "sleeping processes on full nodes": {
+    operations: ["after"],
+    faults: [],
+    options: SOON_IDLE,
+    durable: true,
+    hasLongTimers: true,
+    hasFullMemory: true
   }
 }

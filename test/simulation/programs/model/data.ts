@@ -1,5 +1,5 @@
 /** The rules for states, collections, views and the index. */
-import type { Step } from "../history.ts"
+import { hasStaleChange, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
@@ -153,6 +153,13 @@ export const dataRules: ReadonlyArray<Rule> = [{
   cites: ["guarantees", "dropped: the action has no effect, and the log says so."],
   needs: "stored turns",
   check: changesWhere("the change has taken effect", (change, facts) => change.isLoose && isWronglyKept(change, facts))
+}, {
+  id: "stale-ref-acknowledged",
+  cites: ["data-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
+  needs: "stored turns",
+  check: ({ responses, turns }) =>
+    turns.filter((turn) => hasStaleChange(turn) && responses.some(({ received }) => received[0]!.by === turn.id))
+      .map((at) => ({ at, text: "its caller has got a response, although the state lacks its change" }))
 }, {
   id: "late-hook",
   cites: ["guarantees", "A stop hook that outlives shutdownTimeout can't change the next"],

@@ -1,5 +1,5 @@
 /** The rules for errors, interruptions and defects. Each needs a cause, and the allowances list the possible causes. */
-import { isTurn, type Run, type Step } from "../history.ts"
+import { hasStaleChange, isTurn, type Run, type Step } from "../history.ts"
 import { ON_PURPOSE } from "../interpreter.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
@@ -12,6 +12,7 @@ import {
   isBackingOff,
   longestIdleMs,
   needlessWaitMs,
+  NO_ROOM,
   OWN_NAME_IN_HOOK,
   QUICK,
   receiversOf,
@@ -121,6 +122,27 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
       const busyMs = earlier.reduce((sum, run) => sum + lengthOf(run) + T.commitMs(facts.program), 0)
       return busyMs > T.admissionMs(request.operation.ms ?? T.CALL_TIMEOUT_MS)
     }
+  ),
+  cause(
+    "stream on a full node",
+    ["MailboxFull"],
+    ["performance", "a node rejects new streams, followers of views and WebSockets of Web.layer with MailboxFull"],
+    (request, { faults }) =>
+      is(request, "stream") &&
+      [request.run.node, ...faults.nodesOf(request.target, request)].some((node) => faults.isFull(node, request))
+  ),
+  cause(
+    "registration finds no room",
+    ["TooManyProcesses"],
+    ["performance", "If all nodes are full, register fails with a TooManyProcesses error"],
+    (request, { faults }) => faults.lacksRoom(request)
+  ),
+  cause(NO_ROOM.id, TIMEOUTS, NO_ROOM.cites, NO_ROOM.applies),
+  cause(
+    "turn has changed an old Ref",
+    ["Encoding"],
+    ["data-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
+    ({ runs }) => runs.some(hasStaleChange)
   ),
   cause(
     "start has failed",

@@ -18,7 +18,15 @@ import {
 
 type Kinds = ReadonlyArray<P.FaultKind>
 
-const OF_ALL_NODES: Kinds = ["restartAll", "killAll", "databaseOutage", "lostWrites", "serviceOutage", ...P.DEPLOYS]
+const OF_ALL_NODES: Kinds = [
+  "restartAll",
+  "killAll",
+  "databaseOutage",
+  "lostWrites",
+  "serviceOutage",
+  "fullAll",
+  ...P.DEPLOYS
+]
 /** These faults concern only the name that the command has. */
 const OF_ONE_NAME: Kinds = ["move", "correction"]
 /** These faults take a node out of the cluster. */
@@ -108,6 +116,38 @@ export class Faults {
     })
   }
 
+  // ---- memory
+
+  isFull(node: string, period: Period): boolean {
+    return this.during(period, P.FULL_MEMORY).some((fault) =>
+      strikes(fault, node) && intersect(extended(fault, T.MEMORY_READING_MS), period)
+    )
+  }
+
+  /** Whether, at some time in a period, each node except `holder` is full or has another fault that keeps it from starting processes. */
+  lacksRoom(period: Period, holder?: string): boolean {
+    const nodes = this.#history.uptimes.filter(({ node, readyMs }) => node !== holder && readyMs <= period.endMs).map((
+      { node }
+    ) => node)
+    const isUnable = (node: string): boolean => this.onNode(node, period, [...ABSENCES, "failingInit"]).length > 0
+    return nodes.some((node) => this.isFull(node, period)) &&
+      nodes.every((node) => this.isFull(node, period) || isUnable(node))
+  }
+
+  /** Whether the snapshots of a node's processes need a replica, and no other node has room for them. */
+  lacksRoomForReplica(holder: string, { endMs, startMs }: Period): boolean {
+    return this.#hasReplicas && this.lacksRoom({ startMs: startMs - T.FULL_REPLICA_MS, endMs }, holder)
+  }
+
+  /** Whether a process may have to wait for a node with room, or for the next attempt: to commit a turn, or to start. */
+  waitsForRoom(name: string, period: Period): boolean {
+    const waitsForReplica = this.#program.options.snapshot?.every === "call" &&
+      this.nodesOf(name, period).some((node) => this.lacksRoomForReplica(node, period))
+    if (waitsForReplica) return true
+    return !this.#runsThroughout(name, period) &&
+      this.lacksRoom({ startMs: period.startMs - T.FAILOVER_RETRY_MS, endMs: period.endMs })
+  }
+
   // ---- processes
 
   /** The nodes that may have had an instance of a process during a period. A passive instance can close unseen. */
@@ -176,15 +216,22 @@ export class Faults {
         this.#pausesTwice(name, period))
   }
 
-  /** Whether a process depends on nodes other than its own: on its replicas, or on its home and registrar while it doesn't run. */
-  #needsOthers(name: string, period: Period): boolean {
-    const { durable, options: { snapshot } } = this.#program
+  /** Whether a process has started before a period, and neither stops nor starts again during it. */
+  #runsThroughout(name: string, period: Period): boolean {
     const hooks = this.#history.runs.filter((run) => run.name === name && (isStart(run) || run.place === "stop"))
     const last = hooks.findLast(({ startMs }) => startMs < period.startMs)
-    const runsThroughout = last?.place === "init" && last.outcome === "ok" && T.closeMsOf(this.#program) > 0 &&
+    return last?.place === "init" && last.outcome === "ok" && T.closeMsOf(this.#program) > 0 &&
       !hooks.some((run) => intersect(extended(run, T.promptMs(this.#program)), period))
-    return !runsThroughout ||
-      (snapshot !== undefined && (!durable || snapshot.replicas !== undefined || snapshot.every !== "call"))
+  }
+
+  /** Whether a process depends on nodes other than its own: on its replicas, or on its home and registrar while it doesn't run. */
+  #needsOthers(name: string, period: Period): boolean {
+    return !this.#runsThroughout(name, period) || this.#hasReplicas
+  }
+
+  get #hasReplicas(): boolean {
+    const { durable, options: { snapshot } } = this.#program
+    return snapshot !== undefined && (!durable || snapshot.replicas !== undefined || snapshot.every !== "call")
   }
 
   /** The faults that can delay the work of a process. */

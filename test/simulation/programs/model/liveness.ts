@@ -21,6 +21,7 @@ const SENTENCES: Readonly<Record<Expectation, Quotation>> = {
     "timers",
     "these jobs follow the new schedule within a minute after the last old node has left"
   ],
+  crowd: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],
   cleanup: [
     "guarantees",
     "Departed nodes, deleted processes and finished calls leave nothing behind permanently."

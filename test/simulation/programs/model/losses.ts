@@ -40,7 +40,14 @@ const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
   const dueMs = change.isLoose || run.place === "stream" ? dueMsOf(change, facts) : lastMsOf(run)
   const writeMs = T.promptMs(facts.program)
   const write = { startMs, endMs: dueMs + writeMs }
-  const storableMs = Math.max(facts.faults.storableMs(run.node, write), replicableMs(run.node, write, facts))
+  const shortages = facts.faults.lacksRoomForReplica(run.node, write)
+    ? facts.faults.during(write, P.FULL_MEMORY).map((fault) => extended(fault, T.FULL_REPLICA_MS))
+    : []
+  const storableMs = Math.max(
+    facts.faults.storableMs(run.node, write),
+    replicableMs(run.node, write, facts),
+    ...shortages.map(({ endMs }) => endMs)
+  )
   return { startMs, endMs: storableMs > dueMs + writeMs ? storableMs + writeMs : storableMs }
 }
 

@@ -72,7 +72,10 @@ const snapshotMsOf = ({ run, startMs, target }: Step, { program, runs }: Facts):
 const isUnsavedAt = (ms: number, mark: Step, facts: Facts): boolean => {
   const savedMs = snapshotMsOf(mark, facts)
   const obstacles = facts.faults.during({ startMs: mark.startMs, endMs: savedMs }, [...ROUGH, ...STOPPING])
-  return ms < savedMs || (savedMs > -Infinity && obstacles.some(({ endMs }) => ms < endMs + T.RECOVERY_MS))
+  const lacksRoom = !facts.program.durable && savedMs > -Infinity &&
+    [{ startMs: mark.startMs, endMs: savedMs }, { startMs: ms - T.promptMs(facts.program), endMs: ms }]
+      .every((period) => facts.faults.lacksRoomForReplica(mark.run.node, period))
+  return ms < savedMs || lacksRoom || (savedMs > -Infinity && obstacles.some(({ endMs }) => ms < endMs + T.RECOVERY_MS))
 }
 
 /** Whether the replicas may have been out of reach, too, when a holder was lost. Any other node can be the replica. */
@@ -188,6 +191,18 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
         ? facts.faults.onNode(holder.node, since(holder.leavingMs), ROUGH).length > 0 &&
           isUnsavedAt(holder.leavingMs, mark, facts)
         : isOnlyCopy(holder, holder.leavingMs, mark, facts))
+    )
+}, {
+  id: "no node has room",
+  cites: ["performance", "emits StateLost for each state that no node has accepted."],
+  applies: (mark, facts) =>
+    !facts.program.durable &&
+    leavingHoldersOf(mark, facts).some(({ endMs, leavingMs, node }) =>
+      facts.faults.lacksRoom({
+        startMs: Math.min(endMs, leavingMs + T.STANDSTILL_MS) - T.promptMs(facts.program),
+        endMs
+      }, node) &&
+      isUnsavedAt(leavingMs, mark, facts)
     )
 }, {
   id: "shutdown delayed",

@@ -1,5 +1,6 @@
 /** The rules for timers and sends, whose messages are stored with a turn. */
 import { FAST_RETRY_COUNT as TRIES } from "../../../../src/process/timers/retries.ts"
+import { MAX_UNSTARTED } from "../../../../src/storage/names/dueNames.ts"
 import { type Fault, isTurn, type Run, type Step } from "../history.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
@@ -33,6 +34,13 @@ const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
     return facts.faults.onWork(firing.name, period).some((fault) => !onlyDelaysWaking(fault, firing, facts)) ||
       isBackingOff(firing.name, period, facts)
   }
+}, {
+  id: "no node has room",
+  cites: [
+    "performance",
+    "While no node has room, sleeping processes with due timers stay asleep, and their timers fire late."
+  ],
+  applies: (firing, { faults }) => faults.waitsForRoom(firing.name, delayOf(firing))
 }, {
   id: "partition",
   cites: ["guarantees", "delays the timer of a sleeping process by about ten seconds at most"],
@@ -195,6 +203,13 @@ export const timerRules: ReadonlyArray<Rule> = [{
     }
   },
   unless: LATE_TIMERS
+}, {
+  id: "woken-without-room",
+  cites: ["performance", `Each node loads the names of at most ${MAX_UNSTARTED} of them.`],
+  needs: "intact database",
+  check: ({ history }) =>
+    history.faults.filter(({ woken = 0 }) => woken > MAX_UNSTARTED)
+      .map(({ woken }) => ({ text: `the full node has woken ${woken} processes` }))
 }, {
   id: "timer-backoff",
   cites: ["guarantees", "A timer whose handler dies is retried after 1, 2, 4, 8, 16 and 32 seconds."],

@@ -78,6 +78,15 @@ export const DISTURBED_REQUEST: Allowance<Step> = {
   applies: (request, { faults }) => faults.onRequest(request).length > 0
 }
 
+export const NO_ROOM: Allowance<Step> = {
+  id: "no node has room",
+  cites: [
+    "performance",
+    "A full node starts no more processes, accepts none from leaving nodes, and keeps no more snapshots for other nodes."
+  ],
+  applies: (request, facts) => subjectsOf(request, facts).some((name) => facts.faults.waitsForRoom(name, request))
+}
+
 export const RETRIED_START: Allowance<Step> = {
   id: "start is retried",
   cites: ["supervision", "Calls to the process and changes of its name wait until their timeout meanwhile."],
@@ -245,5 +254,5 @@ export const waitRules: ReadonlyArray<Rule> = [{
     const waitMs = needlessWaitMs(step, facts)
     return waitMs > limitMsOf(step, facts) && `it has waited for ${waitMs.toFixed()} ms without a reason`
   }),
-  unless: [DISTURBED_REQUEST, OWN_NAME_IN_HOOK, RETRIED_START]
+  unless: [DISTURBED_REQUEST, NO_ROOM, OWN_NAME_IN_HOOK, RETRIED_START]
 }]
