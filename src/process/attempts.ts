@@ -3,7 +3,7 @@
  * killed the previous node, so a process that was taken over is on _probation_: a monitor decides when each of its
  * attempts may begin.
  */
-import { Effect, Exit, Ref } from "effect"
+import { Deferred, Effect, Exit, Ref } from "effect"
 import type { ErasedImplementation } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import { EMPTY_LEDGER, isRepeated, type Receipt, type SendBatch } from "../protocol/rules/sends.ts"
@@ -118,12 +118,12 @@ const admitRun = (process: RunningProcess, probation: Probation, { quarantine, r
       quarantine !== undefined ? quarantine.attempt(Ref.getUnsafe(process.self.state)) : "its run"
     const label = currentLabel()
     if (label === undefined) return resume(Effect.succeed(userRun))
-    let onBegun: (() => void) | undefined
+    const begun = Deferred.makeUnsafe<void>()
     let isWaiting = true
     const continueWith = (next: Effect.Effect<unknown, unknown>): void => {
       isWaiting = false
       resume(Effect.succeed(next))
-      onBegun?.()
+      Deferred.doneUnsafe(begun, Exit.void)
     }
     const insteadOfRun = quarantine?.instead
     probation.attempt({
@@ -135,7 +135,7 @@ const admitRun = (process: RunningProcess, probation: Probation, { quarantine, r
         ((quarantineReason, release) =>
           continueWith(Effect.andThen(Effect.map(insteadOfRun(quarantineReason, process.self), release), userRun)))
     })
-    if (isWaiting) holdMessages(process, Effect.callback<void>((done) => void (onBegun = () => done(Exit.void))))
+    if (isWaiting) holdMessages(process, Deferred.await(begun))
     return Effect.sync(() => void (isWaiting = false))
   })
 
