@@ -3477,3 +3477,15 @@ holds("the node of a stop is killed before its hook, and the next life falls asl
     }
   ]
 })
+
+holds("the first call after a failover fits into a mailbox without capacity", {
+  seed: 700578,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["p"],
+  options: { mailboxCapacity: 0 },
+  hooks: [{ place: "run", times: 1, body: [] }],
+  clients: []
+})
