@@ -3489,3 +3489,38 @@ holds("the first call after a failover fits into a mailbox without capacity", {
   hooks: [{ place: "run", times: 1, body: [] }],
   clients: []
 })
+
+holds("a timer from init fires on the side of a partition that can't store it", {
+  seed: 700792,
+  backend: "gossip",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["x"],
+  options: {},
+  hooks: [{
+    place: "init",
+    skips: 1,
+    times: 2,
+    body: [{ kind: "after", key: 1, ms: 10, body: [{ kind: "mark" }] }, { kind: "sleep", ms: 1200 }]
+  }, { place: "run", times: 2, body: [{ kind: "every", key: 0, ms: 35010, body: [] }] }],
+  clients: [{
+    node: 1,
+    atMs: 0,
+    body: [{
+      kind: "call",
+      target: "x",
+      body: [{
+        kind: "every",
+        key: 0,
+        ms: 20,
+        body: [{ kind: "fault", target: "self", fault: { kind: "partition", forMs: 40000 } }, {
+          kind: "fault",
+          target: "self",
+          ms: 36010,
+          fault: { kind: "restartAll", forMs: 500 }
+        }]
+      }]
+    }]
+  }]
+})

@@ -114,7 +114,11 @@ export class Fates {
   /** What the final state, the final entries, or the runs that a change has caused say. */
   evidence(change: Step): Verdict {
     if (is(change, "put")) return this.#finalEntries.has(change.id) || undefined
-    if (!is(change, ...P.MARKS)) return change.runs.length > 0 || undefined
+    // A timer from `init` or `run` can fire before it is stored, on the side of a partition that will never store it.
+    const mayBeUnstored = (run: Run): boolean =>
+      change.isLoose && run.place === "timer" && run.node === change.run.node &&
+      this.#facts.faults.isSplit(run.name, run)
+    if (!is(change, ...P.MARKS)) return !change.runs.every(mayBeUnstored) || undefined
     if (this.#facts.survives(change.run)) return this.#facts.finalStates.get(change.run.name)!.marks.includes(change.id)
     return (is(change, "mark") && this.shown.has(change.id)) || undefined
   }
