@@ -3524,3 +3524,31 @@ holds("a timer from init fires on the side of a partition that can't store it", 
     }]
   }]
 })
+
+holds("the node of a link is killed while one of its processes pauses", {
+  seed: 701328,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 100,
+  names: ["v", "w"],
+  options: {},
+  hooks: [{
+    place: "stop",
+    times: 2,
+    body: [{
+      kind: "cast",
+      target: "v",
+      body: [{
+        kind: "cast",
+        target: "self",
+        body: [{ kind: "leave", target: "self", key: 0 }, { kind: "die", count: 2 }, { kind: "die", count: 1 }]
+      }]
+    }]
+  }],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "link", key: 0 }] }, {
+    node: 0,
+    atMs: 9500,
+    body: [{ kind: "fault", target: "self", fault: { kind: "kill", forMs: 15000 } }]
+  }, { node: 0, atMs: 8005, body: [{ kind: "call", target: "v", body: [{ kind: "die", count: 1 }] }] }]
+})

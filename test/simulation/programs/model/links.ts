@@ -41,6 +41,14 @@ const closedMsOf = (crash: Run, { program, runs }: Facts): number => {
   return Math.min(crash.endMs + T.closeMsOf(program), Math.max(crash.endMs, ...open.map(({ endMs }) => endMs)))
 }
 
+/** The time at which a crash restarts the linked processes: when the instance has closed, or else at the end of its pause. */
+const effectiveMsOf = (crash: Run, facts: Facts): number => {
+  const closedMs = closedMsOf(crash, facts)
+  const nextMs = facts.runs.find((run) => run.name === crash.name && isStart(run) && run.id > crash.end)?.startMs
+  const pauseMs = facts.failuresOf(crash.name).find((atMs) => atMs >= crash.endMs && atMs < (nextMs ?? Infinity))
+  return pauseMs === undefined ? closedMs : Math.min(nextMs ?? Infinity, pauseMs + T.MAX_PAUSE_MS)
+}
+
 const SPLIT_LINK: Allowance<Run> = {
   id: "failure on a node that is cut off",
   cites: ["data-reference", "An instance of the same process on the other side keeps running with its state and links"],
@@ -68,18 +76,17 @@ export const linkRules: ReadonlyArray<Rule> = [{
       const restarts = (name: string): boolean =>
         facts.events(name, "Followed").some((event) => event.atMs >= atMs) ||
         runs.some((run) => run.name === name && isStart(run) && run.endMs >= atMs && run.startMs < calmMs)
-      // The link takes effect once the crashed instance has closed.
-      const closedMs = at.place === "init" ? atMs : closedMsOf(at, facts)
+      const effectiveMs = at.place === "init" ? atMs : effectiveMsOf(at, facts)
       // A durable process whose node has died or shut down may stay asleep.
       const isInMemory = (name: string): boolean => {
         const start = runs.findLast((run) => run.name === name && run.place === "init" && run.startMs <= atMs)
         if (start === undefined) return false
         const uptime = facts.faults.uptimeOf(start)
-        const isShutDown = uptime.leavingMs <= closedMs &&
+        const isShutDown = uptime.leavingMs <= effectiveMs &&
           runs.some((run) =>
             run.name === name && run.reason === "Shutdown" && run.id > at.id && facts.faults.uptimeOf(run) === uptime
           )
-        return uptime.endMs > closedMs && !isShutDown
+        return uptime.endMs > effectiveMs && !isShutDown
       }
       const missed = dependents.find((name) => name !== at.name && isInMemory(name) && !restarts(name))
       if (missed !== undefined) yield { at, text: `${missed} has not restarted with it` }
