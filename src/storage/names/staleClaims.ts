@@ -3,7 +3,7 @@
  * stopped, and the cluster may have run on another backend since. Only the name store has seen those changes, so a
  * failover compares the claim of a lost node with the name's record in that store.
  */
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { union } from "../../protocol/rules/claims.ts"
 import { claimToWake, recordProvesEnded } from "../../protocol/rules/durableNames.ts"
 import { areDifferentLives } from "../../protocol/rules/lives.ts"
@@ -13,22 +13,22 @@ import type { DurableNames } from "./durableNames.ts"
 
 /**
  * Checks whether the registry entries (claims) of a name are older than its record in the name store. If so, replaces
- * them by the record's claim or marks them as deleted, and returns `true`. Fails if the record can't be read. This node
- * must own the name.
+ * them by the record's claim or marks them as deleted, and returns `true`. Fails if the record can't be read, or if
+ * the previous instance is still on this node. This node must own the name.
  */
 export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Effect.Effect<boolean, string> => {
   const { name, sworm, view } = slot
-  const { directory, wallMs } = core.parts
+  const { directory, processes, wallMs } = core.parts
   // Only the claims of lost nodes can be stale, since a live node has built its claim from the name's record.
   if (!durable.storesNamesOf(sworm) || !view.claims.every(({ section }) => directory.isGone(section))) {
     return Effect.succeed(false)
   }
-  return Effect.map(durable.read(sworm, name), (record) => {
+  return Effect.flatMap(durable.read(sworm, name), (record): Effect.Effect<boolean, string> => {
     const { claims, highestEpoch } = directory.view(sworm, name)
-    if (record === undefined || claims.length === 0) return false
+    if (record === undefined || claims.length === 0) return Exit.succeed(false)
     const claimedRegistrations = union(...claims.map(({ claim }) => claim.registrations))
     const hasEnded = recordProvesEnded(record, claimedRegistrations)
-    if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return false
+    if (!hasEnded && (record.claim === undefined || record.epoch <= highestEpoch)) return Exit.succeed(false)
     if (record.claim === undefined || areDifferentLives(claimedRegistrations, record.claim.registrations)) {
       core.names.apply(sworm, name, {
         _tag: "End",
@@ -36,8 +36,10 @@ export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Eff
         epoch: highestEpoch,
         reason: "Unregistered"
       })
-      return true
+      return Exit.succeed(true)
     }
+    // An instance that has closed without a lease needs the name's lock for its removal, so the failover has to back off.
+    if (processes.get(sworm, name) !== undefined) return Exit.fail("its previous instance is still closing")
     core.names.apply(sworm, name, {
       _tag: "Decline",
       from: claimToWake(record.claim, record.dueMs, wallMs()),
@@ -45,6 +47,6 @@ export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Eff
       registrations: union(claimedRegistrations, record.claim.registrations),
       successor: undefined
     })
-    return true
+    return Exit.succeed(true)
   })
 }

@@ -3552,3 +3552,64 @@ holds("the node of a link is killed while one of its processes pauses", {
     body: [{ kind: "fault", target: "self", fault: { kind: "kill", forMs: 15000 } }]
   }, { node: 0, atMs: 8005, body: [{ kind: "call", target: "v", body: [{ kind: "die", count: 1 }] }] }]
 })
+
+holds("a failover finds a stale claim while the previous instance waits for its removal", {
+  seed: 705551,
+  backend: "strict",
+  durable: true,
+  nodes: 3,
+  storeMs: 20,
+  names: ["s", "t"],
+  options: { idleTimeout: 1000, reentrant: true, index: true },
+  hooks: [{
+    place: "init",
+    times: 4,
+    body: [{ kind: "fault", target: "self", fault: { kind: "offline", forMs: 3000, isLocal: true, isSecond: true } }, {
+      kind: "sleep",
+      ms: 5
+    }]
+  }, {
+    place: "acquire",
+    times: 1,
+    body: [{ kind: "resource", body: [{ kind: "sleep", ms: 5 }, { kind: "sleep", ms: 0 }] }, { kind: "sleep", ms: 5 }, {
+      kind: "sleep",
+      ms: 5
+    }, { kind: "sleep", ms: 20 }]
+  }],
+  clients: [{
+    node: 2,
+    atMs: 0,
+    body: [{ kind: "call", target: "s", body: [{ kind: "mark" }] }, { kind: "follow", target: "s" }]
+  }, {
+    node: 1,
+    atMs: 12000,
+    body: [{
+      kind: "call",
+      target: "s",
+      body: [{
+        kind: "send",
+        target: "s",
+        variant: "start",
+        body: [{ kind: "send", target: "t", variant: "start", body: [{ kind: "relay", body: [] }], also: [] }],
+        also: []
+      }]
+    }]
+  }, {
+    node: 0,
+    atMs: 0,
+    body: [{ kind: "call", target: "s", ms: 2, body: [] }, {
+      kind: "call",
+      target: "t",
+      body: [{ kind: "mark" }, {
+        kind: "call",
+        target: "t",
+        ms: 21,
+        body: [{
+          kind: "call",
+          target: "t",
+          body: [{ kind: "fault", target: "s", ms: 1, fault: { kind: "restartAll", forMs: 500 } }]
+        }]
+      }]
+    }]
+  }]
+})
