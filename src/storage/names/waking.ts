@@ -19,7 +19,7 @@
  * - The store doesn't respond, or its record can't be decoded: nobody knows whether the name exists. Callers wait, and
  *   get the reason if they time out.
  */
-import { Cause, Deferred, Effect, Exit } from "effect"
+import { Deferred, Effect, Exit } from "effect"
 import type { Claim } from "../../protocol/rules/claims.ts"
 import { claimToWake, deletionOf, type DurableName } from "../../protocol/rules/durableNames.ts"
 import { haveRegistrationsEnded } from "../../protocol/rules/lives.ts"
@@ -39,6 +39,7 @@ import type { Slot } from "../../node/directory/nameEntries.ts"
 import type { Recall } from "../snapshots/recall.ts"
 import type { RowStore } from "../snapshots/rowStore.ts"
 import type { LookUp, StoredParts } from "../../model/rows/transactions.ts"
+import { awaitShared } from "../../util/awaitShared.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
 import { Port } from "../../util/port.ts"
 import type { Host } from "../../node/placement/hosts.ts"
@@ -52,16 +53,14 @@ export type Woken = "absent" | "coming" | { readonly trouble: string; readonly i
 
 const absentResult = Exit.succeed<Woken>("absent")
 const comingResult = Exit.succeed<Woken>("coming")
+const interruptedLookUp = Exit.fail("its lookup was interrupted")
 const failedResult = (trouble: string): Exit.Exit<Woken> => Exit.succeed({ trouble })
 
 /**
  * Waits for a wake that runs in the node's scope. A shutdown interrupts that wake, but must not interrupt its callers.
  */
 const outcomeOf = (wake: Deferred.Deferred<Woken>): Effect.Effect<Woken> =>
-  Effect.catchCause(
-    Deferred.await(wake),
-    (cause) => Cause.hasInterruptsOnly(cause) ? failedResult("this node is shutting down") : Exit.failCause(cause)
-  )
+  awaitShared(wake, () => failedResult("this node is shutting down"))
 
 /**
  * The maximum number of names with unreadable records that a node remembers. At the limit, the set is cleared, and
@@ -303,7 +302,7 @@ export class Waking {
    */
   #readAndCache(sworm: string, name: string, isHere: boolean, hasBegun = false): Effect.Effect<LookUpResult, string> {
     const result = Deferred.makeUnsafe<LookUpResult, string>()
-    if (!hasBegun) this.#prefetchedLookUps.put(sworm, name, Deferred.await(result))
+    if (!hasBegun) this.#prefetchedLookUps.put(sworm, name, awaitShared(result, () => interruptedLookUp))
     const transactions = this.#rows?.transactions
     const lookUp = this.#durable.isIn(transactions?.names) ? transactions!.lookUp : undefined
     const withRow = lookUp !== undefined && this.#recall.needsRow(sworm, name, isHere)

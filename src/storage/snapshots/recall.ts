@@ -54,6 +54,7 @@ import type { LoadedRow, RowStore } from "./rowStore.ts"
 import { setAside } from "./setAside.ts"
 import type { StoreRequestFailure } from "./storeRequests.ts"
 import type { StoreSharing } from "./storeSharing.ts"
+import { awaitShared } from "../../util/awaitShared.ts"
 import { ReadAhead } from "../../util/readAhead.ts"
 import { NO_GENERATIONS } from "../../protocol/rules/collections.ts"
 import { hasLife, highestLifeNumber } from "../../protocol/rules/lives.ts"
@@ -193,8 +194,9 @@ export class Recall {
   readAhead(sworm: string, name: string, isHere: boolean): void {
     if (!this.needsRow(sworm, name, isHere)) return
     const loaded = Deferred.makeUnsafe<LoadedRow | undefined, StoreRequestFailure>()
-    this.ahead.put(sworm, name, Deferred.await(loaded))
-    this.#core.parts.fork(Deferred.into(this.#rows!.load({ sworm, name }), loaded))
+    const load = () => this.#rows!.load({ sworm, name })
+    this.ahead.put(sworm, name, awaitShared(loaded, load))
+    this.#core.parts.fork(Deferred.into(load(), loaded))
   }
 
   #isCached(sworm: string, spec: Spec, held?: ReadonlyArray<Held>): boolean {

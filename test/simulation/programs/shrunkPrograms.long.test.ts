@@ -3613,3 +3613,29 @@ holds("a failover finds a stale claim while the previous instance waits for its 
     }]
   }]
 })
+
+holds("a shutdown interrupts the prefetch for which a registration waits", {
+  seed: 705616,
+  backend: "gossip",
+  durable: true,
+  nodes: 2,
+  storeMs: 100,
+  names: ["s", "t"],
+  options: { ensure: true },
+  hooks: [],
+  clients: [
+    { node: 1, atMs: 0, body: [{ kind: "call", target: "t", body: [] }] },
+    { node: 0, atMs: 0, body: [{ kind: "call", target: "s", body: [] }] },
+    { node: 1, atMs: 0, body: [{ kind: "call", target: "t", body: [] }] },
+    {
+      node: 0,
+      atMs: 0,
+      body: [{ kind: "inspect", target: "s" }, {
+        kind: "fault",
+        target: "s",
+        fault: { kind: "restartAll", forMs: 15000 }
+      }]
+    },
+    { node: 1, atMs: 0, body: [{ kind: "inspect", target: "s" }] }
+  ]
+})
