@@ -3639,3 +3639,27 @@ holds("a shutdown interrupts the prefetch for which a registration waits", {
     { node: 1, atMs: 0, body: [{ kind: "inspect", target: "s" }] }
   ]
 })
+
+holds("a turn sets a timer, and crashes with a call that is nested twice", {
+  seed: 706434,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["s"],
+  options: { reentrant: true, snapshot: { every: "call" } },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 300,
+    body: [{
+      kind: "call",
+      target: "s",
+      body: [{ kind: "after", key: 0, ms: 5, body: [] }, {
+        kind: "call",
+        target: "s",
+        body: [{ kind: "call", target: "self", body: [{ kind: "sleep", ms: 100 }, { kind: "die", count: 1 }] }]
+      }]
+    }]
+  }]
+})

@@ -85,6 +85,12 @@ const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
   applies: (set, facts) =>
     isDiscarded(set, facts) && facts.crashesDuring(set.run, extended(set, T.CHANGE_OUTSIDE_TURN_DELAY_MS))
 }, {
+  id: "turn crashes with its nested call",
+  cites: ["process-reference", "If a nested handler dies, the outer handler is interrupted"],
+  applies: ({ run }, facts) =>
+    facts.program.options.snapshot?.every === "call" && run.cause?.error === "Crashed" &&
+    facts.nestedIn(run).some(({ outcome }) => outcome === "died")
+}, {
   id: "stream fails with its timer",
   cites: ["guarantees", "Otherwise, the stream fails."],
   applies: (set, facts) => isDiscarded(set, facts) && isRolledBackStream(set.run, facts)
