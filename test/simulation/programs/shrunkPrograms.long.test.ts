@@ -3663,3 +3663,27 @@ holds("a turn sets a timer, and crashes with a call that is nested twice", {
     }]
   }]
 })
+
+holds("a timer comes due while an unregister waits for a send", {
+  seed: 706567,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["x", "y"],
+  options: {},
+  hooks: [{ place: "acquire", skips: 1, times: 1, body: [{ kind: "after", key: 1, ms: 300, body: [] }] }, {
+    place: "init",
+    times: 4,
+    body: [{
+      kind: "publish",
+      key: 0,
+      body: [{ kind: "send", target: "y", variant: "start", body: [{ kind: "unregister", target: "x" }], also: [] }]
+    }]
+  }],
+  clients: [{ node: 1, atMs: 0, body: [{ kind: "join", target: "x", key: 0 }] }, {
+    node: 2,
+    atMs: 0,
+    body: [{ kind: "join", target: "y", key: 0 }, { kind: "reset", target: "x" }]
+  }]
+})

@@ -7,7 +7,7 @@ import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { LOOSE_WARNING } from "./losses.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
-import { extended, is, isComplete, isStart, lifeOf, overlap, type Period, ROUGH, since } from "./terms.ts"
+import { extended, intersect, is, isComplete, isStart, lifeOf, overlap, type Period, ROUGH, since } from "./terms.ts"
 import { holdsMailbox, isBackingOff, longestIdleMs } from "./waits.ts"
 
 const clockErrorMs = ({ program }: Facts): number => T.ROUNDING_MS + Math.max(0, ...program.clocksAheadMs ?? [])
@@ -41,6 +41,20 @@ const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
     "While no node has room, sleeping processes with due timers stay asleep, and their timers fire late."
   ],
   applies: (firing, { faults }) => faults.waitsForRoom(firing.name, delayOf(firing))
+}, {
+  id: "deletion waits for sends",
+  cites: ["sends", "The process rejects calls, and its timers wait."],
+  applies: (firing, facts) => {
+    const { id, name } = firing
+    const hasSends = facts.steps("send").some((send) => send.id < id && [send.run.name, send.target].includes(name))
+    const isExplainedBy = ({ endMs, startMs }: Period): boolean =>
+      [{ ...delayOf(firing), endMs: startMs }, { ...delayOf(firing), startMs: endMs }]
+        .every((rest) => longestIdleMs([name], rest, facts) <= T.promptMs(facts.program) + clockErrorMs(facts))
+    return hasSends &&
+      facts.steps("unregister").some((step) =>
+        step.target === name && intersect(step, delayOf(firing)) && isExplainedBy(step)
+      )
+  }
 }, {
   id: "partition",
   cites: ["guarantees", "delays the timer of a sleeping process by about ten seconds at most"],
