@@ -3687,3 +3687,35 @@ holds("a timer comes due while an unregister waits for a send", {
     body: [{ kind: "join", target: "y", key: 0 }, { kind: "reset", target: "x" }]
   }]
 })
+
+holds("a stream sets a timer after a correction of the state has ended the stream", {
+  seed: 702768,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 0,
+    body: [{
+      kind: "stream",
+      target: "r",
+      variant: "pull",
+      count: 2,
+      ms: 20,
+      body: [{ kind: "mark" }],
+      also: [{
+        kind: "call",
+        target: "r",
+        body: [{
+          kind: "call",
+          target: "r",
+          body: [{ kind: "fault", target: "self", fault: { kind: "correction", forMs: 500 } }]
+        }]
+      }, { kind: "every", key: 0, ms: 11, body: [] }]
+    }]
+  }]
+})

@@ -93,6 +93,13 @@ const isRolledBackStream = (stream: Run, facts: Facts, beforeTick = Infinity): b
       ))
 }
 
+/** Whether a freeze has ended a stream before one of its changes, which both its reader's error and a warning report. */
+const isCutOff = (change: Step, facts: Facts): boolean => {
+  const { cause: reader, name, place } = change.run
+  return place === "stream" && reader!.error === "OutcomeUnknown" && facts.faults.mayFreeze(name, change) &&
+    facts.isReported(name, change.startMs, /stream .* may be lost/)
+}
+
 const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
   id: "crash before the timer is stored",
   cites: ["guarantees", "The process crashes before the change is stored."],
@@ -189,7 +196,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
     // Another fiber can change the timer before the list is read.
     const isAlone = !rivalsOf(change, facts).some((other) => overlap(other, change))
     const isDropped = facts.outlivesInstance(change) || facts.crashesDuring(run, change) ||
-      facts.mayEndDuring(run.name, change) || isRolledBackStream(run, facts, change.end)
+      facts.mayEndDuring(run.name, change) || isRolledBackStream(run, facts, change.end) || isCutOff(change, facts)
     return listed !== undefined && !isLoose && isAlone && run.outcome === "ok" && !isDropped &&
       listed.includes(`timer${operation.key}`) === is(change, "cancel") && `the list has [${listed.join()}]`
   })
