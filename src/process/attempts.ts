@@ -89,7 +89,7 @@ export const attemptOfSend = (
 export interface RunningProcess extends ProcessBasics {
   readonly self: Self<unknown, never>
   readonly timetable: { readonly isBusy: boolean }
-  readonly snapshots: { expectsLateWrite: boolean } | undefined
+  readonly waiting: number
 }
 
 /**
@@ -143,6 +143,6 @@ const admitRun = (process: RunningProcess, probation: Probation, { quarantine, r
 /** Delays the messages until `run` has begun, since a handler may publish events to which `run` subscribes. */
 const holdMessages = (process: RunningProcess, runHasBegun: Effect.Effect<void>): void => {
   // This empty turn also serves as the first commit. Behind another empty turn, it would take a call's place in the mailbox.
-  if (process.waiting === 0 && process.snapshots !== undefined) process.snapshots.expectsLateWrite = false
+  if (process.waiting === 0) process.snapshots?.noteEmptyFirstTurn()
   process.receive(ownEnvelope(() => Effect.timeoutOption(runHasBegun, MAX_WAIT_FOR_RUN_MS), () => {}))
 }

@@ -144,13 +144,9 @@ export class ProcessSnapshots {
   readonly commits: TurnCommits | undefined
   /** The lock that prevents a later snapshot from overtaking an earlier snapshot. */
   readonly lock: CommitLock = new CommitLock()
-  /**
-   * Whether a write of a lost instance may still reach the store, which would then reject this instance's first commit.
-   * The mailbox makes that commit before it begins a handler, since a rejected handler can't run again.
-   */
-  expectsLateWrite = false
   readonly #process: SnapshottedProcess
   #seq = 0
+  #expectsLateWrite = false
   /**
    * The id of the last snapshot that this instance has written, or `undefined` until it has written the state with
    * which it started.
@@ -464,6 +460,23 @@ export class ProcessSnapshots {
   }
 
   /**
+   * Whether a write of a lost instance may still reach the store, which would then reject this instance's first commit.
+   * The mailbox makes that commit before it begins a handler, since a rejected handler can't run again.
+   */
+  get expectsLateWrite(): boolean {
+    return this.#expectsLateWrite
+  }
+
+  expectLateWrite(): void {
+    this.#expectsLateWrite = true
+  }
+
+  /** Records that the next turn is an empty one, whose commit rules out a late write. */
+  noteEmptyFirstTurn(): void {
+    this.#expectsLateWrite = false
+  }
+
+  /**
    * Whether the process waits for its restart, and has stored data about sends. Its commits then store the changes of
    * that data with the previous snapshot, so that no deletion has to wait for the restart.
    */
@@ -602,7 +615,7 @@ export class ProcessSnapshots {
     this.#earliestPossibleDueMs = Infinity
     this.#confirmedRewriteCount = rewriteRequestCount
     if (isChanged || this.#isChangeDue) this.#lastChangeId = this.#lastSnapshotId
-    this.#isChangeDue = this.#mayStoreBeAhead = this.expectsLateWrite = false
+    this.#isChangeDue = this.#mayStoreBeAhead = this.#expectsLateWrite = false
     if (this.#isRejectedByStore) this.schedule(0)
     this.#process.stored()
     this.notifyFirstWrite(true)

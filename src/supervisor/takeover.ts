@@ -504,7 +504,7 @@ export class Takeovers {
       core.parts.authority !== undefined && from.successor !== node.section &&
       process.snapshots?.storage.isCached(process)
     ) {
-      process.snapshots.expectsLateWrite = true
+      process.snapshots.expectLateWrite()
     }
     // Without a snapshot, the state history continues only for an `"eachCall"` process that never stored one, because
     // that process has acknowledged nothing. A reset begins a new history.
