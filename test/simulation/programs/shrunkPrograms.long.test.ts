@@ -3719,3 +3719,38 @@ holds("a stream sets a timer after a correction of the state has ended the strea
     }]
   }]
 })
+
+holds("a crashed temporary process moves while its deletion waits for a send", {
+  seed: 704405,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: { restart: "temporary", reentrant: true, ensure: true },
+  hooks: [{
+    place: "acquire",
+    times: 1,
+    body: [{
+      kind: "after",
+      key: 0,
+      ms: 1,
+      body: [{ kind: "fault", target: "self", ms: 250, fault: { kind: "move", forMs: 500, isLocal: true } }]
+    }]
+  }, {
+    place: "init",
+    skips: 1,
+    times: 1,
+    body: [{
+      kind: "after",
+      key: 0,
+      ms: 1,
+      body: [{ kind: "send", target: "s", variant: "start", body: [], also: [] }]
+    }]
+  }, {
+    place: "run",
+    times: 2,
+    body: [{ kind: "after", key: 1, ms: 0, body: [{ kind: "call", target: "r", body: [{ kind: "die", count: 2 }] }] }]
+  }],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "call", target: "r", body: [] }] }]
+})

@@ -85,8 +85,14 @@ export const nameRules: ReadonlyArray<Rule> = [{
       // "On gossip, the process is "temporary" and has snapshots in a shared store, so its crash deletes the stored state."
       const { backend, durable, options } = facts.program
       const sharesEnd = durable && backend !== "strict" && options.restart === "temporary"
-      const hasFailed = facts.crashesOf(end.name, end.id).some(({ name, node }) =>
-        node === end.node || name !== end.name || sharesEnd
+      // The deletion of a crashed "temporary" process waits for its sends, and the process can move meanwhile.
+      const hasMovedSince = (crash: Run): boolean =>
+        options.restart === "temporary" && crash.state.life === end.state.life &&
+        facts.runs.some(({ id, name, node, reason }) =>
+          reason === "Moved" && name === crash.name && node === crash.node && crash.id < id && id < end.id
+        )
+      const hasFailed = facts.crashesOf(end.name, end.id).some((crash) =>
+        crash.node === end.node || crash.name !== end.name || sharesEnd || hasMovedSince(crash)
       )
       if (!hasFailed) yield { at: end, text: "this instance has not failed, and nobody has asked for its end" }
     }
