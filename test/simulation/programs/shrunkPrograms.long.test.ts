@@ -3754,3 +3754,28 @@ holds("a crashed temporary process moves while its deletion waits for a send", {
   }],
   clients: [{ node: 0, atMs: 0, body: [{ kind: "call", target: "r", body: [] }] }]
 })
+
+holds("the handler of a send dies in a linked process", {
+  seed: 709004,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["w", "x"],
+  options: {},
+  hooks: [],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "link", key: 1 }] }, {
+    node: 0,
+    atMs: 9500,
+    body: [{
+      kind: "call",
+      target: "w",
+      body: [{
+        kind: "send",
+        target: "self",
+        body: [{ kind: "send", target: "w", variant: "start", body: [{ kind: "die", count: 1 }], also: [] }],
+        also: []
+      }]
+    }]
+  }]
+})

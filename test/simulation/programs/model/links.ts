@@ -20,7 +20,10 @@ const linkAt = (atMs: number, facts: Facts): Step | undefined => {
 
 /** The runs that have crashed their process, and the starts of the instances whose node was killed, with the time of that. */
 const failuresOf = (facts: Facts): ReadonlyArray<readonly [Run, number]> => {
-  const crashes = facts.crashes.filter((run) => !isStart(run) && run.place !== "stop" && run.end < Infinity)
+  // The handler of a send that dies is rolled back, and its process keeps running.
+  const crashes = facts.crashes.filter((run) =>
+    !isStart(run) && run.place !== "stop" && run.place !== "send" && run.end < Infinity
+  )
   const kills = facts.history.uptimes.filter(({ endMs, isKilled }) => isKilled && endMs < facts.history.calmMs)
     .flatMap(({ endMs, node }) =>
       facts.program.names.flatMap((name) => {
