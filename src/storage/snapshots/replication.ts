@@ -88,11 +88,11 @@ export class SnapshotReplication {
     const replicas = selected.length < (process.snapshots?.plan.replicas ?? 0)
       ? this.#padWithCurrentReplicas(process, selected)
       : selected
-    // A commit writes to the store only after its replicas. No caller waits for a periodic snapshot, so a full replica
-    // would let the acknowledged changes that the store lacks grow without a bound.
-    return this.#avoidedNodes.size > 0 && !process.isAtomic && this.#sharing.isShared(process.sworm)
-      ? replicas.filter((replica) => this.#avoidedNodes.get(nodeOf(replica))?.isFull !== true)
-      : replicas
+    if (this.#avoidedNodes.size === 0 || !this.#sharing.isShared(process.sworm)) return replicas
+    // A commit writes to the store only after its replicas, so waiting for a full replica can lose changes: no caller
+    // waits for a periodic snapshot, and a leaving node runs out of time.
+    const canWait = process.isAtomic && this.#core.hosts.own(process.sworm) !== undefined
+    return canWait ? replicas : replicas.filter((replica) => this.#avoidedNodes.get(nodeOf(replica))?.isFull !== true)
   }
 
   /** Selects the replicas: the next nodes in placement order. */

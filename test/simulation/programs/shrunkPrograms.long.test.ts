@@ -3779,3 +3779,24 @@ holds("the handler of a send dies in a linked process", {
     }]
   }]
 })
+
+holds("a node leaves while the only replica of its process is full", {
+  seed: 704830,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["t"],
+  options: { snapshot: { every: "call", replicas: 1 }, ensure: true, index: true },
+  hooks: [{ place: "run", times: 1, body: [{ kind: "mark" }] }],
+  clients: [{ node: 0, atMs: 0, body: [{ kind: "call", target: "t", body: [] }] }, {
+    node: 1,
+    atMs: 0,
+    body: [{ kind: "fault", target: "t", fault: { kind: "fullNode", forMs: 40000 } }, {
+      kind: "fault",
+      target: "self",
+      ms: 20000,
+      fault: { kind: "restartNode", forMs: 15000 }
+    }]
+  }]
+})
