@@ -134,7 +134,7 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     ]
   },
   {
-    id: "full-node-wakes-all",
+    id: "woken-without-room",
     what: "a full node wakes all overdue processes",
     ...ofPrograms,
     edits: edit("src/storage/names/dueNames.ts", "if (unstarted.size >= MAX_UNSTARTED) return false", "")
