@@ -8,7 +8,7 @@ import { closeMsOf } from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { LOOSE_LOSSES, TURN_LOSSES } from "./losses.ts"
 import { anyApplies } from "./rule.ts"
-import { is, isComplete, overlap } from "./terms.ts"
+import { is, isComplete, isStart, overlap } from "./terms.ts"
 
 export type Verdict = boolean | undefined
 
@@ -116,7 +116,7 @@ export class Fates {
     if (is(change, "put")) return this.#finalEntries.has(change.id) || undefined
     // A timer from `init` or `run` can fire before it is stored, on the side of a partition that will never store it.
     const mayBeUnstored = (run: Run): boolean =>
-      change.isLoose && run.place === "timer" && run.node === change.run.node &&
+      (isStart(change.run) || change.run.place === "run") && run.place === "timer" && run.node === change.run.node &&
       this.#facts.faults.isSplit(run.name, run)
     if (!is(change, ...P.MARKS)) return !change.runs.every(mayBeUnstored) || undefined
     if (this.#facts.survives(change.run)) return this.#facts.finalStates.get(change.run.name)!.marks.includes(change.id)

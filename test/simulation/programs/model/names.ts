@@ -88,6 +88,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
       // The deletion of a crashed "temporary" process waits for its sends, and the process can move meanwhile.
       const hasMovedSince = (crash: Run): boolean =>
         options.restart === "temporary" && crash.state.life === end.state.life &&
+        facts.steps("send").some(({ id, run, target }) => id < end.id && [run.name, target].includes(crash.name)) &&
         facts.runs.some(({ id, name, node, reason }) =>
           reason === "Moved" && name === crash.name && node === crash.node && crash.id < id && id < end.id
         )

@@ -97,6 +97,7 @@ const isRolledBackStream = (stream: Run, facts: Facts, beforeTick = Infinity): b
 const isCutOff = (change: Step, facts: Facts): boolean => {
   const { cause: reader, name, place } = change.run
   return place === "stream" && reader!.error === "OutcomeUnknown" && facts.faults.mayFreeze(name, change) &&
+    reader!.endMs <= change.endMs + T.promptMs(facts.program) &&
     facts.isReported(name, change.startMs, /stream .* may be lost/)
 }
 
@@ -108,9 +109,9 @@ const DISCARDED_TIMERS: ReadonlyArray<Allowance<Step>> = [{
 }, {
   id: "turn crashes with its nested call",
   cites: ["process-reference", "If a nested handler dies, the outer handler is interrupted"],
-  applies: ({ run }, facts) =>
-    facts.program.options.snapshot?.every === "call" && run.cause?.error === "Crashed" &&
-    facts.nestedIn(run).some(({ outcome }) => outcome === "died")
+  applies: (set, facts) =>
+    facts.program.options.snapshot?.every === "call" && set.run.cause?.error === "Crashed" &&
+    facts.fates.acknowledgedAt(set) === Infinity && facts.nestedIn(set.run).some(({ outcome }) => outcome === "died")
 }, {
   id: "stream fails with its timer",
   cites: ["guarantees", "Otherwise, the stream fails."],
