@@ -89,10 +89,14 @@ export class SnapshotReplication {
       ? this.#padWithCurrentReplicas(process, selected)
       : selected
     if (this.#avoidedNodes.size === 0 || !this.#sharing.isShared(process.sworm)) return replicas
-    // A commit writes to the store only after its replicas, so waiting for a full replica can lose changes: no caller
+    // A commit writes to the store only after its replicas, so waiting for a replica can lose changes: no caller
     // waits for a periodic snapshot, and a leaving node runs out of time.
-    const canWait = process.isAtomic && this.#core.hosts.own(process.sworm) !== undefined
-    return canWait ? replicas : replicas.filter((replica) => this.#avoidedNodes.get(nodeOf(replica))?.isFull !== true)
+    if (process.isAtomic && this.#core.hosts.own(process.sworm) !== undefined) return replicas
+    return replicas.filter((replica) => {
+      const avoided = this.#avoidedNodes.get(nodeOf(replica))
+      // Gossip soon declares a silent replica dead, whereas a strict backend keeps it for as long as it has its lease.
+      return avoided === undefined || (!avoided.isFull && this.#core.parts.authority === undefined)
+    })
   }
 
   /** Selects the replicas: the next nodes in placement order. */

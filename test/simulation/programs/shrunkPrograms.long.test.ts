@@ -3800,3 +3800,28 @@ holds("a node leaves while the only replica of its process is full", {
     }]
   }]
 })
+
+holds("a node leaves a strict backend while a partition hides the only replica of its process", {
+  seed: 704830,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["t"],
+  options: { snapshot: { every: "call", replicas: 1 } },
+  hooks: [{
+    place: "run",
+    times: 1,
+    body: [{ kind: "sleep", ms: 2000 }, { kind: "mark" }, {
+      kind: "fault",
+      target: "self",
+      ms: 500,
+      fault: { kind: "restartNode", forMs: 15000, isLocal: true }
+    }]
+  }],
+  clients: [{
+    node: 1,
+    atMs: 1500,
+    body: [{ kind: "fault", target: "t", fault: { kind: "partition", forMs: 40000, isLocal: true } }]
+  }]
+})
