@@ -520,8 +520,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     // the earlier instances, so replicas keep their snapshots. The target would take such a snapshot for that of a
     // conflicting instance if it runs 0.3.0, or if further moves displace the snapshot from the bounded ancestry.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstWriteDue && snapshots.storage.hasStore)) return true
+    // A change outside a turn moves with the state, but the target could store it only after an `init` of any length.
+    if (isAtomic && history.hasLooseChange && snapshots.storage.hasStore) return true
     // A move also commits the changes of turns and streams, since their writes to collections don't move with the
-    // state. Changes made outside a turn do move with the state, and need no commit.
+    // state.
     return history.hasChangeOfWriter
   }
 

@@ -3825,3 +3825,23 @@ holds("a node leaves a strict backend while a partition hides the only replica o
     body: [{ kind: "fault", target: "t", fault: { kind: "partition", forMs: 40000, isLocal: true } }]
   }]
 })
+
+holds("the target of a move is killed after a slow init, and run has made a last change", {
+  seed: 711012,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["s"],
+  options: {},
+  hooks: [
+    {
+      place: "stop",
+      times: 4,
+      body: [{ kind: "fault", target: "self", fault: { kind: "kill", forMs: 3000, isSecond: true } }]
+    },
+    { place: "init", skips: 1, times: 2, body: [{ kind: "sleep", ms: 4500 }] },
+    { place: "run", times: 4, body: [{ kind: "ensuring", body: [{ kind: "wait" }], also: [{ kind: "mark" }] }] }
+  ],
+  clients: [{ node: 0, atMs: 12000, body: [{ kind: "fault", target: "s", fault: { kind: "move", forMs: 15000 } }] }]
+})
