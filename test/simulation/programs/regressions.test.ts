@@ -310,7 +310,7 @@ it("a reset rolls back the handler that it interrupts", async () => {
   expect((await play(program)).reports.map(({ tag }) => tag)).not.toContain("SendsDropped")
 })
 
-it("the target of a move reports the loss of a change that its source has not stored", async () => {
+it("the source of a move stores the last change of run, or else the target reports its loss", async () => {
   const program: Program = {
     ...ONE_NODE,
     ...{ backend: "strict", nodes: 2, storeMs: 30 },
@@ -327,8 +327,19 @@ it("the target of a move reports the loss of a change that its source has not st
   const warningsOf = async (program: Program) =>
     (await play(program)).reports.filter(({ text }) => text.includes("outside a turn is not stored"))
   expect(await violationsOf(program)).toEqual([])
-  expect(await warningsOf(program)).toHaveLength(1)
-  expect(await warningsOf({ ...program, hooks: program.hooks.slice(0, 1) })).toEqual([])
+  expect(await warningsOf(program)).toEqual([])
+
+  const lastChange: Operation = { kind: "ensuring", body: [{ kind: "wait" }], also: [{ kind: "mark" }, OUTAGE] }
+  const unstored: Program = {
+    ...program,
+    backend: "gossip",
+    hooks: [
+      { place: "run", times: 1, body: [lastChange] },
+      { place: "stop", reason: "Moved", times: 1, body: [{ ...RESTART_ALL, ms: 1000 }] }
+    ]
+  }
+  const source = (await play(unstored)).runs.find(({ reason }) => reason === "Moved")!.node
+  expect((await warningsOf(unstored)).filter(({ node }) => node !== source)).toHaveLength(1)
 })
 
 it("unregister waits for a slow deletion on another node", async () => {
