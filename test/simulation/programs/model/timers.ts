@@ -233,7 +233,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   unless: LATE_TIMERS
 }, {
   id: "woken-without-room",
-  cites: ["performance", `Each node loads the names of at most ${MAX_UNSTARTED} of them.`],
+  cites: ["performance", `Each node loads the names of at most ${MAX_UNSTARTED} of them per sworm.`],
   needs: "intact database",
   check: ({ history }) =>
     history.faults.filter(({ woken = 0 }) => woken > MAX_UNSTARTED)
