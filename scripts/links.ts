@@ -35,8 +35,8 @@ export const badLinks = (
     )
   )
 
-/** A build of the site may be changing these folders while a test lists the pages. */
-const BUILD_FOLDERS = ["docs/api", "docs/project", "docs/.vitepress"]
+/** A build of the site may be changing these folders while a test reads the checkout. */
+export const BUILD_FOLDERS: ReadonlyArray<string> = ["docs/api", "docs/project", "docs/.vitepress"]
 
 /** The paths of the pages in a folder and its subfolders, except for generated pages. */
 export const pagesIn = (folder: string): Array<string> =>

@@ -2,6 +2,7 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import { BUILD_FOLDERS } from "../../scripts/links.ts"
 import { root } from "../../scripts/run.ts"
 import type { Edit } from "./mutant.ts"
 
@@ -36,7 +37,8 @@ export const removeCopies = (): void => {
 export const copyOf = (from: string = root): Copy => {
   const folder = mkdtempSync(join(tmpdir(), "sworm-mutant-"))
   folders.add(folder)
-  for (const part of parts) cpSync(join(from, part), join(folder, part), { recursive: true })
+  const filter = (path: string): boolean => BUILD_FOLDERS.every((built) => path !== join(from, built))
+  for (const part of parts) cpSync(join(from, part), join(folder, part), { recursive: true, filter })
   symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "junction")
   const remove = (): void => {
     rmSync(folder, { recursive: true, force: true })
