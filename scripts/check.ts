@@ -62,7 +62,9 @@ const attw = (): Promise<Outcome> => {
   )
 }
 
-const steps: ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]> = [
+type Steps = ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]>
+
+const typeSteps: Steps = [
   ["types", () => runTool("ts7/bin/tsc", ["--noEmit"], quiet)],
   ["types of the sources, with default settings", withDefaultSettings],
   ["types of the page's script", () => runTool("ts7/bin/tsc", ["--project", "adapters/observe/page/browser"], quiet)],
@@ -70,7 +72,11 @@ const steps: ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]
   ["types of the cards example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/cards/page"], quiet)],
   ["types of the auction example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/auction/page"], quiet)],
   ["types of the examples in the docs", () => checkSnippets()],
-  ["identifiers in the mutants", () => runScript("scripts/mutants.ts", ["--check"], quiet)],
+  ["identifiers in the mutants", () => runScript("scripts/mutants.ts", ["--check"], quiet)]
+]
+
+/** These steps use one core, so they run beside `typeSteps`. The linters precede the build, which writes temporary files. */
+const otherSteps: Steps = [
   ["deno lint", () => deno(["lint"])],
   ["deno fmt --check", () => deno(["fmt", "--check"])],
   ["architecture", architecture],
@@ -83,16 +89,20 @@ const steps: ReadonlyArray<readonly [name: string, step: () => Promise<Outcome>]
 ]
 
 const failed: Array<string> = []
-for (const [name, step] of steps) {
-  const start = Date.now()
-  const { code, output } = await step()
-  const seconds = ((Date.now() - start) / 1000).toFixed(1)
-  console.log(`${code === 0 ? "ok    " : "FAILED"} ${name} (${seconds} s)`)
-  if (code === 0) continue
-  console.log(output)
-  failed.push(name)
+const runInOrder = async (steps: Steps): Promise<void> => {
+  for (const [name, step] of steps) {
+    const start = Date.now()
+    const { code, output } = await step()
+    const seconds = ((Date.now() - start) / 1000).toFixed(1)
+    console.log(`${code === 0 ? "ok    " : "FAILED"} ${name} (${seconds} s)`)
+    if (code === 0) continue
+    console.log(output)
+    failed.push(name)
+  }
 }
+await Promise.all([typeSteps, otherSteps].map(runInOrder))
+const count = typeSteps.length + otherSteps.length
 console.log(
-  failed.length === 0 ? "All checks passed" : `${failed.length} of ${steps.length} failed: ${failed.join(", ")}`
+  failed.length === 0 ? "All checks passed" : `${failed.length} of ${count} failed: ${failed.join(", ")}`
 )
 process.exitCode = failed.length === 0 ? 0 : 1

@@ -5,14 +5,12 @@ import process from "node:process"
 import { badSiteLinks } from "./links.ts"
 import { writePages } from "./pages.ts"
 import { type Outcome, root, run, toolRuntime } from "./run.ts"
+import { largeHeapFlags } from "./runtimes.ts"
 import { siteBase } from "./siteBase.ts"
-
-/** The tools allocate gigabytes, and Node's default heap would spend a fifth of their time on garbage collection. */
-const HEAP_FLAGS = ["--max-semi-space-size=128", "--initial-old-space-size=2048"]
 
 const runTool = (path: string, args: ReadonlyArray<string>): Promise<Outcome> => {
   const { argsFor, command, name } = toolRuntime()
-  return run(command, [...name === "node" ? HEAP_FLAGS : [], ...argsFor(join(root, "node_modules", path), args)])
+  return run(command, [...largeHeapFlags(name), ...argsFor(join(root, "node_modules", path), args)])
 }
 
 const mode = process.argv[2] === "dev" ? "dev" : "build"

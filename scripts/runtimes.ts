@@ -76,6 +76,13 @@ const flags: { readonly [Name in RuntimeName]: ReadonlyArray<string> } = {
   bun: []
 }
 
+/**
+ * Returns the flags for a program that allocates gigabytes, such as a simulation. With Node's default heap, such a
+ * program spends a fifth of its time on garbage collection.
+ */
+export const largeHeapFlags = (name: RuntimeName): ReadonlyArray<string> =>
+  name === "node" ? ["--min-semi-space-size=64", "--max-semi-space-size=128", "--initial-old-space-size=1024"] : []
+
 function* candidates(name: RuntimeName): Generator<string> {
   const paths = [
     ...(currentRuntimeName === name ? [process.execPath] : []),
@@ -115,13 +122,18 @@ const platformPackages = (packageName: string, scope: string, binary: string): A
 /** Reads the version. On Node also checks that it is Node, since Deno and Bun may install themselves as `node`. */
 const nodeVersion = "process.versions.deno || process.versions.bun ? '' : process.version"
 
-const versionOf = (name: RuntimeName, command: string): string | undefined => {
+const printedVersionOf = (name: RuntimeName, command: string): string => {
+  // The running Node needs no probe, which could time out if this process has a low priority.
+  if (name === "node" && currentRuntimeName === name && command === process.execPath) return process.version
   const answer = spawnSync(command, name === "node" ? ["-p", nodeVersion] : ["--version"], {
     encoding: "utf8",
     timeout: 10_000
   })
-  if (answer.status !== 0) return undefined
-  const match = /(\d+)\.(\d+)\.\d+\S*/.exec(answer.stdout)
+  return answer.status === 0 ? answer.stdout : ""
+}
+
+const versionOf = (name: RuntimeName, command: string): string | undefined => {
+  const match = /(\d+)\.(\d+)\.\d+\S*/.exec(printedVersionOf(name, command))
   if (match === null) return undefined
   return name !== "node" || stripsTypes(Number(match[1]), Number(match[2])) ? match[0] : undefined
 }

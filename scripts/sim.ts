@@ -52,6 +52,7 @@ import { planOf as roomPlanOf } from "../test/simulation/rooms/plan.ts"
 import { simulate as simulateRoom } from "../test/simulation/rooms/simulate.ts"
 import { losesKeptStates, planOf, type Result, simulate } from "../test/simulation/simulate.ts"
 import { type Count, sum, tableOf } from "../test/simulation/tally.ts"
+import { currentRuntimeName, largeHeapFlags } from "./runtimes.ts"
 
 process.env["SWORM_STRICT"] ??= "1"
 
@@ -198,6 +199,7 @@ const runApart = (first: number, many: number): Promise<Part> =>
   new Promise((resolve) => {
     const args = [fileURLToPath(import.meta.url), "--from", `${first}`, "--seeds", `${many}`, "--jobs", "1"]
     args.push(...flags, "--job", ...values.losses ? ["--losses"] : [], ...values.brief ? ["--brief"] : [])
+    args.unshift(...largeHeapFlags(currentRuntimeName))
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] })
     let text = ""
     child.stdout.setEncoding("utf8").on("data", (chunk: string) => void (text += chunk))

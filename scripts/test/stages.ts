@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import process from "node:process"
 import { root, run, runScript } from "../run.ts"
-import { findRuntime } from "../runtimes.ts"
+import { findRuntime, largeHeapFlags } from "../runtimes.ts"
 import type { SimulationStage, Stage, TestStage } from "./plans.ts"
 import type { Result } from "./result.ts"
 
@@ -31,6 +31,8 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
     ...["run", "--reporter=default", "--reporter=./scripts/test/result.ts"],
     // in a terminal, the default reporter shows the progress
     ...process.stdout.isTTY ? [] : ["--reporter=./scripts/test/progress.ts"],
+    // Tests of real processes keep the heap that users have.
+    ...stage.title === "real" ? [] : largeHeapFlags(stage.runtime).map((flag) => `--execArgv=${flag}`),
     ...vitestArgs,
     ...stage.files
   ])
