@@ -42,8 +42,8 @@ import type { Timetable } from "./timers/timetable.ts"
  */
 export const COMMIT_MS = 5000
 /**
- * How long a move waits for a write in progress. An unresponsive store must not delay a move from a leaving node for
- * longer.
+ * How long a move waits for a write in progress, or for the write of a change outside a turn. An unresponsive store
+ * must not delay a move from a leaving node for longer.
  */
 const PENDING_WRITE_TIMEOUT_MS = 1000
 
@@ -520,8 +520,6 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
     // the earlier instances, so replicas keep their snapshots. The target would take such a snapshot for that of a
     // conflicting instance if it runs 0.3.0, or if further moves displace the snapshot from the bounded ancestry.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstWriteDue && snapshots.storage.hasStore)) return true
-    // A change outside a turn moves with the state, but the target could store it only after an `init` of any length.
-    if (isAtomic && history.hasLooseChange && snapshots.storage.hasStore) return true
     // A move also commits the changes of turns and streams, since their writes to collections don't move with the
     // state.
     return history.hasChangeOfWriter
@@ -529,14 +527,16 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   /**
    * Before a move, waits for a snapshot write in progress. If that write arrived late, the target node would mistake it
-   * for the snapshot of a conflicting instance.
+   * for the snapshot of a conflicting instance. A change outside a turn is written now, since the target may store it
+   * only after an `init` of any length. If the wait times out, that change still moves with the state.
    */
   #awaitPendingWrite({ image }: Status.StopPlan): Effect.Effect<unknown> | undefined {
     if (image !== "commit if needed" || !this.#process.isAtomic) return undefined
-    const { lock, storage } = this.#process.snapshots!
-    return storage.hasStore && lock.isBusy
-      ? Effect.timeoutOption(lock.write(() => Exit.void), PENDING_WRITE_TIMEOUT_MS)
-      : undefined
+    const snapshots = this.#process.snapshots!
+    const { hasLooseChange } = this.#process.image.history
+    if (!snapshots.storage.hasStore || !(hasLooseChange || snapshots.lock.isBusy)) return undefined
+    const write: Effect.Effect<unknown> = hasLooseChange ? snapshots.commit : snapshots.lock.write(() => Exit.void)
+    return Effect.timeoutOption(write, PENDING_WRITE_TIMEOUT_MS)
   }
 
   #commit(stop: Stop): Effect.Effect<unknown> {
