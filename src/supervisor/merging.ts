@@ -47,6 +47,9 @@ const RETRY_LATER_REPLY: MergeReply = { ok: false, version: 0 }
  */
 export type RaisedInstances = WeakMap<LocalProcess, Set<SectionId>>
 
+/** The superseded instance's registry entry, and the ancestors of its state that the entry doesn't list yet. */
+type Loser = Pick<SupersededImage, "claim" | "section" | "unlistedAncestry">
+
 /** Merges the states that the losers of conflicts send into the surviving instances on this node. */
 export class ConflictMerger {
   readonly #core: Core
@@ -92,7 +95,7 @@ export class ConflictMerger {
    */
   #merge(request: SupersededImage, batchFloors: Floors = []): Effect.Effect<MergeReply> {
     const { name, snapshot, state, sworm, withState } = request
-    const theirs: Held = { section: request.section, claim: request.claim }
+    const theirs: Loser = request
     const core = this.#core
     const decoded = decodeHandled(request.handled, core.parts.nowMs())
     const type = core.parts.processes.hosted(sworm)?.types.get(theirs.claim.spec?.type ?? "")
@@ -218,21 +221,21 @@ export class ConflictMerger {
   }
 
   /** Returns the decoding error of the superseded instance's state, if the merge needs that state. */
-  #whyUndecodable(process: LocalProcess, mine: Claim, theirs: Held, encoded: unknown): string | undefined {
+  #whyUndecodable(process: LocalProcess, mine: Claim, theirs: Loser, encoded: unknown): string | undefined {
     const decoded = this.#needsOtherState(process, mine, theirs) ? process.type.state.decode(encoded) : undefined
     return decoded?._tag === "Failure" ? describe(decoded) : undefined
   }
 
   /** Whether the result of the merge depends on the superseded instance's state. */
-  #needsOtherState(process: LocalProcess, mine: Claim, theirs: Held): boolean {
+  #needsOtherState(process: LocalProcess, mine: Claim, theirs: Loser): boolean {
     return process.type.implementation?.resolveConflict !== undefined ||
       winsByDefault(theirs.claim, mine, this.#isBehind(process, theirs))
   }
 
   /** Whether the other instance has every change that this instance has acknowledged. */
-  #isBehind({ snapshots }: LocalProcess, { claim, section }: Held): boolean {
-    return snapshots?.isIncludedInOtherState(withMergedInstance([], section, claim), this.#core.parts.node.section) ===
-      true
+  #isBehind({ snapshots }: LocalProcess, { claim, section, unlistedAncestry = [] }: Loser): boolean {
+    const after = withMergedInstance([], section, { ...claim, merged: [...claim.merged, ...unlistedAncestry] })
+    return snapshots?.isIncludedInOtherState(after, this.#core.parts.node.section) === true
   }
 
   /**
@@ -257,7 +260,7 @@ export class ConflictMerger {
   #mergeImages(
     process: LocalProcess,
     mine: Claim,
-    theirs: Held,
+    theirs: Loser,
     encoded: unknown,
     attachments: Attachments
   ): "mine" | "theirs" | "both" {

@@ -2,7 +2,7 @@
 // Without `resolveConflict`, a copy that has changed nothing must not replace one that has acknowledged changes.
 import { assert, describe, it } from "@effect/vitest"
 import { add, clusterOf, get, isSafe, keptBy, type LedgerCluster, Once, register } from "../../ledgers.ts"
-import { TIMEOUT_MS } from "../../support.ts"
+import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const IDS = ["a", "b", "c", "d", "e"]
 
@@ -75,6 +75,24 @@ describe("[R7] after a split, an `eachCall` process without `resolveConflict`", 
       assert.deepStrictEqual(await healed(sides), ["before", "during"])
     }
   )
+
+  it("has the changes of the only side that writes, if it has moved there without a write since", async () => {
+    // "a" has no room for snapshots, so all writes of an instance on "c" fail during the partition.
+    const settings = (id: string) => id === "a" ? { snapshotBytes: 1 } : {}
+    const cluster = await clusterOf(["a", "b", "c"], { settings }, { merges: false, placement: steer })
+    await cluster.get("a", register(Once, "one"))
+    await cluster.get("a", add(Once, "one", "before"))
+    await cluster.pass(1000)
+    await cluster.part(["a", "c"], ["b"])
+    await cluster.until("both sides run it", () => cluster.running().length === 2)
+    await cluster.get("a", add(Once, "one", "during"))
+    while (cluster.epoch("b", "one")! <= cluster.epoch("a", "one")! + 1) {
+      await cluster.ask("b", (ledgers) => ledgers.call(Once, "one", "Crash", undefined))
+      await cluster.pass(1000)
+    }
+    assert.strictEqual((await cluster.ended(cluster.moving("one", "c", "a")))._tag, "Success")
+    assert.deepStrictEqual(await healed({ cluster, holder: "c", beside: "a", across: "b" }), ["before", "during"])
+  })
 
   it("has the state of the surviving copy, if both sides have changed it", async () => {
     const sides = await split("before")
