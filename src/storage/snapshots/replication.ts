@@ -88,6 +88,11 @@ export class SnapshotReplication {
     const replicas = selected.length < (process.snapshots?.plan.replicas ?? 0)
       ? this.#padWithCurrentReplicas(process, selected)
       : selected
+    return this.#requiredReplicas(process, replicas)
+  }
+
+  /** Omits the full or silent replicas for which a commit of this process must not wait. */
+  #requiredReplicas(process: LocalProcess, replicas: ReadonlyArray<SectionId>): ReadonlyArray<SectionId> {
     if (this.#avoidedNodes.size === 0 || !this.#sharing.isShared(process.sworm)) return replicas
     // A commit writes to the store only after its replicas, so waiting for a replica can lose changes: no caller
     // waits for a periodic snapshot, and a leaving node runs out of time.
@@ -154,7 +159,10 @@ export class SnapshotReplication {
       return outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED
     }).pipe(Effect.catchCause(() => {
       this.#avoid(node, false)
-      return Effect.succeed(FAILED)
+      if (this.#requiredReplicas(process, [section]).length > 0) return Effect.succeed(FAILED)
+      // The commit continues without this replica, and `list` schedules a snapshot for the next node. Trying all nodes
+      // first might never end, since each one is avoided only for `AVOID_MS`.
+      return Effect.as(Metric.update(notReplicated, 1), STORED)
     }))
   }
 
@@ -188,9 +196,10 @@ export class SnapshotReplication {
    * Lists the replicas of a committed snapshot in the process's registry entry (claim), so that former replicas drop
    * their snapshots. Returns `false` if the process's epoch has changed since the snapshot.
    */
-  list(process: LocalProcess, { after, epoch, seq }: Snapshot, nodes: ReadonlyArray<SectionId>): boolean {
+  list(process: LocalProcess, { after, epoch, seq }: Snapshot, selected: ReadonlyArray<SectionId>): boolean {
     const claim = this.#core.names.claimOf(process)
     if (claim?.epoch !== epoch) return false
+    const nodes = this.#requiredReplicas(process, selected)
     const listedReplicas = extrasOf(claim).replicas
     if (
       listedReplicas?.epoch !== epoch || !areSameItems(listedReplicas.nodes, nodes) ||

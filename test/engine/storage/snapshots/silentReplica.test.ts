@@ -1,0 +1,57 @@
+// On a strict backend, replicas that don't respond keep no periodic or last snapshot from the store.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { REPLICA_TIMEOUT_MS } from "../../../../src/storage/snapshots/sending.ts"
+import { add, clusterOf, get, keptBy, Often, Once, register, type Type } from "../../ledgers.ts"
+import { steer, TIMEOUT_MS } from "../../support.ts"
+
+const NAME = "one@b"
+
+describe.each([2, 9])("a node that reaches only the database, of %i", { timeout: TIMEOUT_MS }, (size) => {
+  const isolate = async (type: Type) => {
+    const ids = [..."abcdefghi"].slice(0, size)
+    let conflicts = 0
+    const cluster = await clusterOf(ids, { transactions: true, strict: () => ({}) }, {
+      placement: steer,
+      durable: true,
+      resolved: () => conflicts++
+    })
+    await cluster.get("b", register(type, NAME))
+    await cluster.get("b", add(type, NAME, "before"))
+    await cluster.pass(1000)
+    cluster.world.network.partition(["b"], ids.filter((id) => id !== "b"))
+    const afterKill = async () => {
+      cluster.world.crash("b")
+      await cluster.until("it runs again", () => cluster.running("a").length === 1)
+      await cluster.pass(5000)
+      assert.strictEqual(conflicts, 0)
+      return await cluster.get("a", get(type, NAME))
+    }
+    return { afterKill, cluster }
+  }
+
+  it("stores a periodic snapshot", async () => {
+    const { afterKill, cluster } = await isolate(Often)
+    await cluster.get("b", add(Often, NAME, "during"))
+    await cluster.pass(2 * REPLICA_TIMEOUT_MS)
+    assert.deepStrictEqual([keptBy(cluster, "b", NAME), await afterKill()], [[], ["before", "during"]])
+  })
+
+  it("stores its last snapshot when it leaves", async () => {
+    const { afterKill, cluster } = await isolate(Often)
+    await cluster.get("b", add(Often, NAME, "during"))
+    await cluster.leave("b")
+    assert.deepStrictEqual(await afterKill(), ["before", "during"])
+  })
+
+  it.each([false, true])("acknowledges a call as it leaves only once that is stored (outage: %s)", async (isOutage) => {
+    const { afterKill, cluster } = await isolate(Once)
+    if (isOutage) cluster.world.stores.change({ away: "refusing" }, { node: "b", store: "snapshots" })
+    const call = cluster.begin("b", (ledgers) => Effect.isSuccess(add(Once, NAME, "during")(ledgers)))
+    await cluster.pass(100)
+    cluster.world.leave("b")
+    const exit = await cluster.ended(call)
+    assert.strictEqual(exit._tag === "Success" && exit.value, !isOutage)
+    assert.deepStrictEqual(await afterKill(), isOutage ? ["before"] : ["before", "during"])
+  })
+})
