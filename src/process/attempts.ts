@@ -90,6 +90,7 @@ export interface RunningProcess extends ProcessBasics {
   readonly self: Self<unknown, never>
   readonly timetable: { readonly isBusy: boolean }
   readonly waiting: number
+  readonly mailbox: { addCommit(envelope: Envelope, isFirst: boolean): void }
 }
 
 /**
@@ -142,7 +143,11 @@ const admitRun = (process: RunningProcess, probation: Probation, { quarantine, r
 
 /** Delays the messages until `run` has begun, since a handler may publish events to which `run` subscribes. */
 const holdMessages = (process: RunningProcess, runHasBegun: Effect.Effect<void>): void => {
-  // This empty turn also serves as the first commit. Behind another empty turn, it would take a call's place in the mailbox.
-  if (process.waiting === 0) process.snapshots?.noteEmptyFirstTurn()
-  process.receive(ownEnvelope(() => Effect.timeoutOption(runHasBegun, MAX_WAIT_FOR_RUN_MS), () => {}))
+  if (process.status !== "running") return
+  // This empty turn overtakes the messages that have arrived during `init`, so it also serves as the first commit.
+  process.snapshots?.noteEmptyFirstTurn()
+  const turn = ownEnvelope(() => Effect.timeoutOption(runHasBegun, MAX_WAIT_FOR_RUN_MS), () => {})
+  // The turn bypasses an empty mailbox, where it would take a call's place while it waits for the node's pacer.
+  if (process.waiting === 0) process.receive(turn)
+  else process.mailbox.addCommit(turn, true)
 }
