@@ -27,6 +27,8 @@ export const Sleeper = Process.make("Sleeper", {
 export const namesOf = (prefix: string, length: number): Array<string> =>
   Array.from({ length }, (_, n) => `${prefix}-${n}`)
 
+export const isWrite = (method: string): boolean => /commit|put|fence|write|remove|txn/.test(method)
+
 const add = (_: unknown, { state }: { readonly state: Ref.Ref<number> }) => Ref.updateAndGet(state, (n) => n + 1)
 
 const bytesIn = (value: unknown): number =>
@@ -82,7 +84,7 @@ export const openMeters = async (
   await cluster.form(...ids)
   cluster.world.stores.change({ delay: { minMs: tripMs / 2, maxMs: tripMs / 2 } })
   cluster.world.stores.observe(({ args, method, result, store }) => {
-    if (/commit|put|fence|write|remove|txn/.test(method)) {
+    if (isWrite(method)) {
       counts.writes++
       counts.bytes += bytesIn(args)
     } else if (store === "names" && Array.isArray(result)) counts.records += result.length
