@@ -93,7 +93,8 @@ export interface Membership {
   readonly setLabels: (labels: Readonly<Record<string, string>>) => Effect.Effect<void, InvalidInput>
   /**
    * Hands off all processes within the shutdown timeout, and then leaves the cluster permanently. Closing the layer's
-   * scope does the same. A second call does nothing.
+   * scope does the same. Storing and closing the processes that could not move can take up to 10 seconds longer. A
+   * second call does nothing.
    */
   readonly leave: Effect.Effect<void>
 }

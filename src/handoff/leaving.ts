@@ -210,9 +210,10 @@ export const makeLeave = (
     if (isLeaving) return
     isLeaving = true
     members.announce({ status: "leaving" })
-    yield* withinBudget(() =>
-      handOffAll().pipe(Effect.andThen(passOn(core, heldSnapshots)), Effect.andThen(awaitLastWrites))
-    )
+    // The handoff limits its own steps. A limit around it would end with the moves, and leave no time for the last
+    // commits.
+    yield* handOffAll()
+    yield* withinBudget(() => Effect.andThen(passOn(core, heldSnapshots), awaitLastWrites))
     members.announce({ status: "left" })
   })
 }

@@ -1,6 +1,7 @@
 // On a strict backend, replicas that don't respond keep no periodic or last snapshot from the store.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { Membership } from "@sworm/sworm"
 import { REPLICA_TIMEOUT_MS } from "../../../../src/storage/snapshots/sending.ts"
 import { add, clusterOf, get, keptBy, Often, Once, register, type Type } from "../../ledgers.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
@@ -37,10 +38,11 @@ describe.each([2, 9])("a node that reaches only the database, of %i", { timeout:
     assert.deepStrictEqual([keptBy(cluster, "b", NAME), await afterKill()], [[], ["before", "during"]])
   })
 
-  it("stores its last snapshot when it leaves", async () => {
+  it.each(["closes its scope", "calls leave"])("stores its last snapshot when it %s", async (event) => {
     const { afterKill, cluster } = await isolate(Often)
     await cluster.get("b", add(Often, NAME, "during"))
-    await cluster.leave("b")
+    if (event === "closes its scope") await cluster.leave("b")
+    else await cluster.get("b", () => Effect.flatMap(Membership.Membership, ({ leave }) => leave))
     assert.deepStrictEqual(await afterKill(), ["before", "during"])
   })
 
