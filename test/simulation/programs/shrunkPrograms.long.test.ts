@@ -3845,3 +3845,23 @@ holds("the target of a move is killed after a slow init, and run has made a last
   ],
   clients: [{ node: 0, atMs: 12000, body: [{ kind: "fault", target: "s", fault: { kind: "move", forMs: 15000 } }] }]
 })
+
+holds("the renewal of a later life doesn't extend the lease of an earlier one", {
+  seed: 730119,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 20,
+  names: ["q"],
+  options: { lease: 10000, ensure: true },
+  hooks: [{
+    place: "run",
+    times: 2,
+    body: [{
+      kind: "ensuring",
+      body: [{ kind: "renew", target: "self" }, { kind: "wait" }],
+      also: [{ kind: "call", target: "self", body: [] }]
+    }]
+  }],
+  clients: [{ node: 1, atMs: 0, body: [{ kind: "call", target: "q", body: [] }] }]
+})

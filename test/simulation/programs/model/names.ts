@@ -111,8 +111,10 @@ export const nameRules: ReadonlyArray<Rule> = [{
         facts.crashesOf(run.name, run.id).length === 0 && facts.faults.onProcess(run.name, run, ROUGH).length === 0
       )
     ) {
+      // An overdue hook can run after the name has been registered again, with a lease of its own.
+      const nextBirth = birthsOf(facts).find(({ id, name }) => name === end.name && id > end.state.life)
       const renewals = facts.steps("renew").filter((one) =>
-        one.target === end.name && one.outcome === "ok" && one.end < end.id
+        one.target === end.name && one.outcome === "ok" && one.end < Math.min(end.id, nextBirth?.id ?? Infinity)
       )
       const sinceMs = Math.max(
         ...[birthsOf(facts).find(({ name }) => name === end.name)!, ...renewals].map(({ startMs }) => startMs)
