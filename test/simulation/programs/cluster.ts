@@ -50,9 +50,11 @@ export class Cluster implements Environment {
   readonly releases = new Map<string, Release>()
   /** The cron jobs that have run by their deployed schedule. */
   readonly jobsRun = new Set<string>()
+  /** The processes of the crowd that have acknowledged their timers. */
+  readonly crowdSet = new Set<string>()
   /** The processes of the crowd whose timers have fired. */
   readonly crowdRung = new Set<string>()
-  /** No timer of the crowd is due before this time. It is `-Infinity` without a crowd. */
+  /** No timer of the crowd is due before this time. It is `-Infinity` without a complete crowd. */
   crowdDueMs = -Infinity
   readonly #program: Program
   readonly #counts = new Map<object, Map<string, number>>()

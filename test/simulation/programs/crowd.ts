@@ -31,10 +31,11 @@ export const layerCrowd = (onRing: (name: string) => void): Layer.Layer<never, n
     })
   )
 
-export const setCrowdTimers: Effect.Effect<unknown, unknown> = Effect.flatMap(
-  ambient(Crowd),
-  (crowd) => Effect.forEach(CROWD, (name) => crowd.ensure(Sleeper, name, {}).Set(), { concurrency: "unbounded" })
-)
+export const setCrowdTimers = (onSet: (name: string) => void): Effect.Effect<unknown, unknown> =>
+  Effect.flatMap(ambient(Crowd), (crowd) => {
+    const set = (name: string) => Effect.map(crowd.ensure(Sleeper, name, {}).Set(), () => onSet(name))
+    return Effect.forEach(CROWD, set, { concurrency: "unbounded" })
+  })
 
 /** Counts the processes that are in the registry, and wait for their start. */
 export const countWaiting: Effect.Effect<number, unknown> = ambient(Crowd).pipe(

@@ -269,7 +269,9 @@ export const isTurn = ({ place }: Run): boolean => isOneOf(place, TURNS)
 
 export const hasStaleChange = ({ steps }: Run): boolean => steps.some(({ isStale }) => isStale)
 
-const outcomeOf = (exit: Exit.Exit<unknown, unknown>): Pick<Span, "outcome" | "error" | "detail" | "mayHaveRun"> => {
+export const outcomeOf = (
+  exit: Exit.Exit<unknown, unknown>
+): Pick<Span, "outcome" | "error" | "detail" | "mayHaveRun"> => {
   if (exit._tag === "Success") return { outcome: "ok" }
   const defects = exit.cause.reasons.filter(Cause.isDieReason).map(({ defect }) => String(defect))
   if (defects.length > 0) return { outcome: "died", detail: defects.join("; ") }

@@ -2,11 +2,12 @@
  * Runs a program in virtual time. Once its clients and faults have ended, the cluster must settle. Then the final calls collect the
  * evidence for the model, after a kill of all nodes if the setup promises to survive that. At last all names are unregistered.
  */
-import { Cause, Effect, Stream } from "effect"
+import { Cause, Effect, Exit, Stream } from "effect"
 import { Cluster } from "./cluster.ts"
-import { CROWD, CROWD_TIMER_MS, hasCrowd, setCrowdTimers } from "./crowd.ts"
+import { CROWD_TIMER_MS, hasCrowd, setCrowdTimers } from "./crowd.ts"
 import { type ActorsClient, JOBS } from "./declarations.ts"
-import type { Expectation, History, Step } from "./history.ts"
+import { type Expectation, type History, outcomeOf, type Step } from "./history.ts"
+import { explainsCrowdFailure } from "./model/errors.ts"
 import { describeRegistry, findWrongLists, findWrongPages, type QueryCheck } from "./observers.ts"
 import {
   ADOPTED,
@@ -75,10 +76,18 @@ const untilReady = async (cluster: Cluster): Promise<void> => {
   await cluster.pass(T.SYNC_MS)
 }
 
+/** Sets the timers of the crowd. A singleton is already running, and may begin a fault that makes these calls fail. */
 const startCrowd = async (cluster: Cluster): Promise<void> => {
-  cluster.crowdDueMs = cluster.nowMs + CROWD_TIMER_MS
-  // A fault in a singleton may make the calls fail.
-  await ask(cluster, () => setCrowdTimers).catch(() => cluster.crowdDueMs = -Infinity)
+  const { history, nowMs: startMs } = cluster
+  cluster.crowdDueMs = startMs + CROWD_TIMER_MS
+  const exit = await ask(cluster, () => Effect.exit(setCrowdTimers((name) => cluster.crowdSet.add(name))))
+    .catch(() => undefined)
+  if (exit !== undefined && Exit.isSuccess(exit)) return
+  cluster.crowdDueMs = -Infinity
+  const failure = exit === undefined ? { outcome: "open", detail: "no response" } as const : outcomeOf(exit)
+  if (explainsCrowdFailure(history, { ...failure, startMs, endMs: cluster.nowMs })) return
+  const problem = `no fault explains why its timers were not set: ${failure.detail ?? failure.outcome}`
+  history.expectations.push({ kind: "crowd", problem })
 }
 
 const startClients = async (cluster: Cluster, { clients, names, options }: Program): Promise<void> => {
@@ -244,10 +253,12 @@ const settle = async (cluster: Cluster, program: Program): Promise<void> => {
       Promise.resolve(JOBS.filter((job) => !cluster.jobsRun.has(job)).map((job) => `${job} keeps its old schedule`))
     await eventually(cluster, "schedule", problems, 2 * MINUTE_MS)
   }
-  if (cluster.crowdDueMs > -Infinity) {
+  if (hasCrowd(program)) {
     const problems = () =>
       Promise.resolve(
-        CROWD.filter((name) => !cluster.crowdRung.has(name)).map((name) => `the timer of ${name} has not fired`)
+        [...cluster.crowdSet].filter((name) => !cluster.crowdRung.has(name)).map((name) =>
+          `the timer of ${name} has not fired`
+        )
       )
     await eventually(cluster, "crowd", problems, CROWD_TIMER_MS)
   }

@@ -1,11 +1,23 @@
 /** The rules for errors, interruptions and defects. Each needs a cause, and the allowances list the possible causes. */
-import { hasStaleChange, isTurn, type Run, type Step } from "../history.ts"
+import { hasStaleChange, type History, isTurn, type Run, type Span, type Step } from "../history.ts"
 import { ON_PURPOSE } from "../interpreter.ts"
 import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
+import { Faults } from "./faults.ts"
 import { type Allowance, each, type Quotation, type Rule } from "./rule.ts"
-import { extended, intersect, is, isComplete, isStart, lengthOf, overlap, ROUGH, STOPPING } from "./terms.ts"
+import {
+  DISTURBING,
+  extended,
+  intersect,
+  is,
+  isComplete,
+  isStart,
+  lengthOf,
+  overlap,
+  ROUGH,
+  STOPPING
+} from "./terms.ts"
 import {
   holdsMailbox,
   holdsUpSendOfTarget,
@@ -298,6 +310,19 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
       faults.losesAllNodes(request.endMs) && faults.during(request, STOPPING).length > 0
   )
 ]
+
+/** Whether a fault explains why the calls that set the timers of the crowd have failed, or are still open. */
+export const explainsCrowdFailure = (history: History, calls: Omit<Span, "id" | "end">): boolean => {
+  const { error = "", outcome } = calls
+  const faults = new Faults(history)
+  if (outcome === "open") {
+    // The only node takes its callers with it, and runs no new ones until it is ready again.
+    const [first, second] = history.uptimes
+    return intersect({ startMs: Math.min(first!.leavingMs, first!.endMs), endMs: second?.readyMs ?? Infinity }, calls)
+  }
+  return (["TooManyProcesses", ...TIMEOUTS].includes(error) && faults.lacksRoom(calls)) ||
+    (UNREACHED.includes(error) && faults.during(calls, DISTURBING).length > 0)
+}
 
 const INTERRUPTION_CAUSES: ReadonlyArray<Allowance<Run>> = [{
   id: "caller has left",
