@@ -1,6 +1,7 @@
 // A name ends only when its sends are settled, and nothing of them is lost without a report.
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
+import { Handoff } from "@sworm/sworm"
 import { decodeDurableName } from "../../../../src/protocol/rules/durableNames.ts"
 import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, backends, type Bank, BO, CY, openAlone, Tellers } from "./tellers.ts"
@@ -46,6 +47,39 @@ describe.each(backends)("on %s", (backend) => {
       assert.match(bank.details("SendsDropped")[0]!, /"Do" to "bo@b" of "Bank" came back while it was ending/)
     })
   })
+
+  it.each([["stays", "a"], ["moves", "b"]])(
+    "a crashed temporary sender that %s only settles its sends, and is then deleted",
+    async (how, node) => {
+      const runs: Array<string> = []
+      const run = ({ name }: { readonly name: string }) =>
+        Effect.andThen(Effect.sync(() => runs.push(name)), Effect.never)
+      const bank = await new Tellers(backend, 1, { run }).open(["a", "b"], BO)
+      await ends.crash(bank, `>${BO} wait door;+1`)
+      await bank.begins("wait door")
+      assert.include(textOf(await bank.do("a", ADA, "+late")), "it is ending")
+      if (how === "moves") {
+        const moved = await bank.cluster.get(
+          "a",
+          () => Handoff.Handoff.use((handoff) => handoff.move("Bank", ADA, node))
+        )
+        assert.strictEqual(moved.node, node)
+      }
+      assert.include(textOf(await bank.do(node, ADA, "+late")), "it is ending")
+      assert.isTrue(bank.cluster.isRegistered("a", ADA))
+      assert.lengthOf(bank.ledger(ADA).pending, 1)
+
+      bank.opened.add("door")
+      await gone(bank, ADA)
+      assert.deepStrictEqual(await bank.lines("a", BO), ["1"])
+      assert.deepStrictEqual([bank.count("+late"), bank.told("Crashed"), bank.told("SendsDropped")], [0, 1, 0])
+      assert.deepStrictEqual(runs, [BO, ADA])
+      await bank.restart("a", "b")
+      assert.isFalse(
+        await bank.cluster.get("a", (names) => names.exists(ADA))
+      )
+    }
+  )
 })
 
 describe("a sender that is ending", () => {
