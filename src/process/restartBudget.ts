@@ -5,7 +5,8 @@ import { Deferred, Effect, Schedule } from "effect"
 import { RestartWindow } from "../protocol/rules/restarts.ts"
 import type { ResolvedProcessOptions } from "../model/hosted/hosted.ts"
 
-const MIN_PAUSE_MS = 1000
+/** The first pause of a process that has exceeded its restart limit. */
+export const MIN_PAUSE_MS = 1000
 /** The longest pause of a process that has exceeded its restart limit. */
 export const MAX_PAUSE_MS = 60_000
 

@@ -10,6 +10,7 @@ import { LEAVE_MS } from "../../../src/membership/strict/session.ts"
 import { CHANGE_TIMEOUT_MS, QUICK_REQUEST_TIMEOUT_MS } from "../../../src/node/attempts.ts"
 import { resolveOptions as resolveProcessOptions } from "../../../src/process/options.ts"
 import { CHANGE_OUTSIDE_TURN_DELAY_MS } from "../../../src/process/processSnapshots.ts"
+import { MAX_PAUSE_MS, MIN_PAUSE_MS } from "../../../src/process/restartBudget.ts"
 import { registerTimeoutMillis } from "../../../src/registry/limits.ts"
 import { BACKSTOP_MS, SCAN_INTERVAL_MS as DUE_NAMES_MS } from "../../../src/storage/names/dueNames.ts"
 import { RETRY_MAX_MS as FAILOVER_RETRY_MS } from "../../../src/supervisor/takeover.ts"
@@ -23,7 +24,6 @@ export { MEASUREMENT_TTL_MS as MEMORY_READING_MS } from "../../../src/node/memor
 export { WARN_EVERY_MS } from "../../../src/node/reports.ts"
 export { COMMIT_MS as LAST_COMMIT_MS } from "../../../src/process/lifecycle.ts"
 export { CLAIM_CHANGE_TIMEOUT_MS as NAME_WRITE_MS } from "../../../src/process/processSnapshots.ts"
-export { MAX_PAUSE_MS } from "../../../src/process/restartBudget.ts"
 export { MIN_WAIT_MS as RUN_WAIT_MS } from "../../../src/process/runSequence.ts"
 export { COMMIT_MS as STREAM_COMMIT_MS } from "../../../src/process/streamWriter.ts"
 export { FIRST_RETRY_MS as TIMER_RETRY_MS } from "../../../src/process/timers/retries.ts"
@@ -35,7 +35,7 @@ export { MAX_PAUSE_MS as SEND_PAUSE_MS } from "../../../src/storage/sends/post.t
 export { AVOID_MS as FULL_REPLICA_MS } from "../../../src/storage/snapshots/replication.ts"
 export { REPLICA_TIMEOUT_MS } from "../../../src/storage/snapshots/sending.ts"
 export { SILENCE_MS as SILENT_STORE_MS } from "../../../src/testing/simulation/StoreLinks.ts"
-export { CHANGE_OUTSIDE_TURN_DELAY_MS, CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS }
+export { CHANGE_OUTSIDE_TURN_DELAY_MS, CHANGE_TIMEOUT_MS, FAILOVER_RETRY_MS, MAX_PAUSE_MS }
 
 // ---- the options of the nodes, which are those of `Setup`
 
@@ -68,12 +68,16 @@ export const CLOSE_MS: number = defaults.shutdownTimeoutMs
 export const START_MS: number = defaults.startTimeoutMs
 /** A registration fails after this time. No program has a `startTimeout` above the default. */
 export const REGISTER_MS: number = registerTimeoutMillis(undefined)
+/** "After 10 to 13 seconds, `unregister` fails with `Unavailable`, and the process resumes." */
+export const UNREGISTER_MS: number = CHANGE_TIMEOUT_MS + QUICK_REQUEST_TIMEOUT_MS
 /** The option `atMost` of all followers. */
 export const FOLLOW_EVERY_MS = 50
 
 export const closeMsOf = ({ options: { shutdownTimeout } }: Program): number =>
   resolveProcessOptions({ shutdownTimeout }).shutdownTimeoutMs
 export const maxRestartsOf = ({ options }: Program): number => (options.restartLimit ?? defaults.restartLimit).max
+/** "The first pause lasts one second, and each further pause is twice as long, up to one minute." */
+export const pauseMsAfter = (earlierPauses: number): number => Math.min(MAX_PAUSE_MS, MIN_PAUSE_MS * 2 ** earlierPauses)
 export const keysMsOf = ({ options }: Program): number => options.rememberKeys ?? defaults.rememberKeysMs
 
 // ---- the work of Sworm itself

@@ -6,6 +6,9 @@ import { Fates } from "./fates.ts"
 import { Faults } from "./faults.ts"
 import { DISTURBING, extended, intersect, is, isComplete, isStart, lifeOf, overlap, type Period } from "./terms.ts"
 
+/** A defect in these places crashes no process. A send or a returned send is only rolled back, and retried. */
+const DIES_WITHOUT_CRASH = ["send", "returned", "middleware", "stream", "read", "singleton", "relay", "client"] as const
+
 export class Facts {
   readonly history: History
   readonly program: P.Program
@@ -32,7 +35,7 @@ export class Facts {
     const last = this.responses.filter((call) => call.id > history.calmTick && is(call, "call"))
     this.finalStates = new Map(last.map(({ received, target }) => [target, received[0]!]))
     this.crashes = history.runs.filter(({ outcome, place, reason }) =>
-      (outcome === "died" && !P.isOneOf(place, ["middleware", "stream", "read", "singleton", "relay", "client"])) ||
+      (outcome === "died" && !P.isOneOf(place, DIES_WITHOUT_CRASH)) ||
       (place === "run" && outcome === "failed") ||
       ((place === "init" || place === "acquire") && outcome === "interrupted") ||
       (place === "stop" && (reason === "Crashed" || reason === "Followed"))

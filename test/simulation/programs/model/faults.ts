@@ -31,6 +31,8 @@ const OF_ALL_NODES: Kinds = [
 const OF_ONE_NAME: Kinds = ["move", "correction"]
 /** These faults take a node out of the cluster. */
 const ABSENCES: Kinds = [...KILLS, ...ISOLATING, ...STOPPING]
+/** A deploy starts its new nodes first, so it takes out only the nodes that are leaving. */
+const ABSENCES_WITHOUT_DEPLOYS: Kinds = ABSENCES.filter((kind) => !P.isOneOf(kind, P.DEPLOYS))
 /** The reasons of a `stop` hook after which the process stays on its node. */
 const STAYS = ["Idle", "Crashed", "Followed", "Ended"]
 
@@ -124,19 +126,57 @@ export class Faults {
     )
   }
 
-  /** Whether, at some time in a period, each node except `holder` is full or has another fault that keeps it from starting processes. */
-  lacksRoom(period: Period, holder?: string): boolean {
-    const nodes = this.#history.uptimes.filter(({ node, readyMs }) => node !== holder && readyMs <= period.endMs).map((
-      { node }
-    ) => node)
-    const isUnable = (node: string): boolean => this.onNode(node, period, [...ABSENCES, "failingInit"]).length > 0
-    return nodes.some((node) => this.isFull(node, period)) &&
-      nodes.every((node) => this.isFull(node, period) || isUnable(node))
+  /** The moments of a period at which a shortage of room can begin. */
+  #turningPointsOf(period: Period): ReadonlyArray<Period> {
+    const { faults, uptimes } = this.#history
+    const starts = [period, ...faults, ...uptimes].map(({ startMs }) => startMs)
+    return [...starts, ...uptimes.map(({ leavingMs }) => leavingMs)].filter(Number.isFinite)
+      .map((atMs) => ({ startMs: atMs, endMs: atMs })).filter((moment) => intersect(moment, period))
   }
 
-  /** Whether the snapshots of a node's processes need a replica, and no other node has room for them. */
-  lacksRoomForReplica(holder: string, { endMs, startMs }: Period): boolean {
-    return this.#hasReplicas && this.lacksRoom({ startMs: startMs - T.FULL_REPLICA_MS, endMs }, holder)
+  /** Whether a node is joining or leaving at a moment, or a fault has taken it out of the cluster. */
+  #isAbsent(node: string, moment: Period): boolean {
+    const { leavingMs, readyMs } = this.uptimeOf({ node, ...moment })
+    return moment.startMs < readyMs + T.promptMs(this.#program) || leavingMs <= moment.startMs ||
+      this.onNode(node, moment, ABSENCES_WITHOUT_DEPLOYS).length > 0
+  }
+
+  /** The nodes that have started by a moment. */
+  #nodesAt({ startMs }: Period): ReadonlyArray<string> {
+    return this.#history.uptimes.filter((uptime) => uptime.startMs <= startMs).map(({ node }) => node)
+  }
+
+  /** Whether, at one moment of a period, some nodes other than `holder` are full, and the rest can't start processes either. */
+  lacksRoom(period: Period, holder?: string): boolean {
+    return this.#turningPointsOf(period).some((moment) => {
+      const nodes = this.#nodesAt(moment).filter((node) => node !== holder)
+      const withRoom = nodes.filter((node) => !this.isFull(node, moment))
+      return withRoom.length < nodes.length &&
+        withRoom.every((node) => this.#isAbsent(node, moment) || this.onNode(node, moment, ["failingInit"]).length > 0)
+    })
+  }
+
+  /** Whether, at one moment of a period, the snapshots of a node's processes need a replica, and no other node has room for them. */
+  lacksRoomForReplica(holder: string, period: Period): boolean {
+    return this.#hasReplicas && this.#turningPointsOf(period).some((moment) => {
+      const { endMs, startMs } = moment
+      if (!this.#nodesAt(moment).includes(holder) || this.skipsReplicasMs({ node: holder, startMs }) < startMs) {
+        return false
+      }
+      const nodes = this.#nodesAt(moment).filter((node) => node !== holder)
+      const withRoom = nodes.filter((node) => !this.isFull(node, { startMs: startMs - T.FULL_REPLICA_MS, endMs }))
+      return withRoom.length < nodes.length && withRoom.every((node) => this.#isAbsent(node, moment))
+    })
+  }
+
+  /** The time from which "any snapshot of a leaving node" is "written only to the store" if no replica takes it, or `Infinity`. */
+  skipsReplicasMs(run: Pick<Run, "node" | "startMs">): number {
+    const program = this.#program
+    const { endMs, leavingMs } = this.uptimeOf(run)
+    if (!program.durable || leavingMs === Infinity) return Infinity
+    // A sworm begins to leave only when the layers that depend on it have closed, and the history lacks that time.
+    const closesSecond = program.options.helpersClose === "first" && P.hasOperation(program, "relay")
+    return closesSecond ? endMs : leavingMs + T.promptMs(program)
   }
 
   /** Whether a process may have to wait for a node with room, or for the next attempt: to commit a turn, or to start. */

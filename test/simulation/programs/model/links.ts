@@ -20,10 +20,7 @@ const linkAt = (atMs: number, facts: Facts): Step | undefined => {
 
 /** The runs that have crashed their process, and the starts of the instances whose node was killed, with the time of that. */
 const failuresOf = (facts: Facts): ReadonlyArray<readonly [Run, number]> => {
-  // The handler of a send that dies is rolled back, and its process keeps running.
-  const crashes = facts.crashes.filter((run) =>
-    !isStart(run) && run.place !== "stop" && run.place !== "send" && run.end < Infinity
-  )
+  const crashes = facts.crashes.filter((run) => !isStart(run) && run.place !== "stop" && run.end < Infinity)
   const kills = facts.history.uptimes.filter(({ endMs, isKilled }) => isKilled && endMs < facts.history.calmMs)
     .flatMap(({ endMs, node }) =>
       facts.program.names.flatMap((name) => {
@@ -48,8 +45,13 @@ const closedMsOf = (crash: Run, { program, runs }: Facts): number => {
 const effectiveMsOf = (crash: Run, facts: Facts): number => {
   const closedMs = closedMsOf(crash, facts)
   const nextMs = facts.runs.find((run) => run.name === crash.name && isStart(run) && run.id > crash.end)?.startMs
-  const pauseMs = facts.failuresOf(crash.name).find((atMs) => atMs >= crash.endMs && atMs < (nextMs ?? Infinity))
-  return pauseMs === undefined ? closedMs : Math.min(nextMs ?? Infinity, pauseMs + T.MAX_PAUSE_MS)
+  const startMs = facts.failuresOf(crash.name).find((atMs) => atMs >= crash.endMs && atMs < (nextMs ?? Infinity))
+  if (startMs === undefined) return closedMs
+  const earlier = facts.events(crash.name, "GivenUp").filter(({ atMs }) => atMs <= startMs).length - 1
+  const pause = { startMs, endMs: startMs + T.pauseMsAfter(earlier) + T.ROUNDING_MS }
+  // A node that is lost or blocked can't end the pause, so the restart has to wait for the recovery.
+  const recoveries = facts.faults.onNode(crash.node, pause).map(({ endMs }) => endMs + T.RECOVERY_MS)
+  return Math.min(nextMs ?? Infinity, Math.max(pause.endMs, ...recoveries))
 }
 
 const SPLIT_LINK: Allowance<Run> = {

@@ -9,17 +9,21 @@ import { extended, intersect, isComplete, isStart, overlap, type Period, resists
 /** When the code of a run has ended, including the forks that have resisted their interruption. */
 const lastMsOf = (run: Run): number => Math.max(run.endMs, ...run.steps.filter(resists).map(({ endMs }) => endMs))
 
-/** A change outside a turn is stored "within a second, or after the turn or restart that is in progress at that time". */
-const dueMsOf = (change: Step, { runs }: Facts): number => {
+/** The first time from `fromMs` on at which no turn or restart keeps a change from being stored. */
+const unblockedMsOf = (change: Step, fromMs: number, { runs }: Facts): number => {
   const { run } = change
   const blocking = runs.filter((one) =>
     one.name === run.name && one.node === run.node && !P.isOneOf(one.place, ["client", "run"])
   )
   return blocking.reduce(
     (dueMs, one) => one.startMs <= dueMs && lastMsOf(one) >= change.startMs ? Math.max(dueMs, lastMsOf(one)) : dueMs,
-    change.endMs + T.CHANGE_OUTSIDE_TURN_DELAY_MS
+    fromMs
   )
 }
+
+/** A change outside a turn is stored "within a second, or after the turn or restart that is in progress at that time". */
+const dueMsOf = (change: Step, facts: Facts): number =>
+  unblockedMsOf(change, change.endMs + T.CHANGE_OUTSIDE_TURN_DELAY_MS, facts)
 
 /** The time from which a node reaches enough replicas, if a partition prevents that during a write. Otherwise the write's end. */
 const replicableMs = (node: string, write: Period, { faults, program }: Facts): number => {
@@ -43,10 +47,14 @@ const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
   const shortages = facts.faults.lacksRoomForReplica(run.node, write)
     ? facts.faults.during(write, P.FULL_MEMORY).map((fault) => extended(fault, T.FULL_REPLICA_MS))
     : []
+  // A leaving node skips full replicas. On a strict backend it also skips silent ones, after one timeout for each.
+  const skipsFullMs = Math.max(write.endMs, facts.faults.skipsReplicasMs(run))
+  const { backend, nodes } = facts.program
+  const skipsSilentMs = backend === "strict" ? skipsFullMs + (nodes - 1) * T.REPLICA_TIMEOUT_MS : Infinity
   const storableMs = Math.max(
     facts.faults.storableMs(run.node, write),
-    replicableMs(run.node, write, facts),
-    ...shortages.map(({ endMs }) => endMs)
+    Math.min(replicableMs(run.node, write, facts), unblockedMsOf(change, skipsSilentMs, facts)),
+    ...shortages.map(({ endMs }) => Math.min(endMs, unblockedMsOf(change, skipsFullMs, facts)))
   )
   return { startMs, endMs: storableMs > dueMs + writeMs ? storableMs + writeMs : storableMs }
 }

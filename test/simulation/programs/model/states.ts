@@ -101,7 +101,7 @@ const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
     reason === "Moved" && startMs <= atMs && atMs <= endMs &&
     !facts.runs.some((next) =>
       next.name === name && isStart(next) && next.id > id && next.startMs <= atMs &&
-      facts.faults.uptimeOf(next).isKilled
+      facts.faults.uptimeOf(next).isKilled && facts.faults.uptimeOf(next).endMs <= atMs
     )
   )
 

@@ -7,7 +7,7 @@ import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { LOOSE_WARNING } from "./losses.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
-import { extended, intersect, is, isComplete, isStart, lifeOf, overlap, type Period, ROUGH, since } from "./terms.ts"
+import { extended, is, isComplete, isStart, lifeOf, overlap, type Period, ROUGH, since } from "./terms.ts"
 import { holdsMailbox, isBackingOff, longestIdleMs } from "./waits.ts"
 
 const clockErrorMs = ({ program }: Facts): number => T.ROUNDING_MS + Math.max(0, ...program.clocksAheadMs ?? [])
@@ -25,6 +25,28 @@ const delayOf = (firing: Run): Period => {
 const onlyDelaysWaking = ({ kind, node, sparesNode }: Fault, { node: holder }: Run, { program }: Facts): boolean =>
   (sparesNode ? node === holder : kind === "partition" && program.backend === "strict") &&
   P.storesEachTurn(program) && !P.hasQuorum(program) && program.options.snapshot?.replicas === undefined
+
+/** When a send was delivered, returned or rolled back, or `Infinity` if the history doesn't show that. */
+const finishedMsOf = (send: Step, { fates }: Facts): number => {
+  const { run, runs } = send
+  if (fates.of(send) === false) return Math.max(run.endMs, run.place === "stream" ? run.cause!.endMs : send.endMs)
+  const last = runs.at(-1)
+  return last?.outcome === "ok" && fates.ofTurn(last) !== false ? last.endMs : Infinity
+}
+
+/** Whether a send can delay the deletion of a process in a period, because it is pending or its receipt may not be stored yet. */
+const delaysDeletion = (send: Step, name: string, { endMs, startMs }: Period, facts: Facts): boolean => {
+  const hasArrived = send.target === name && send.runs.some((run) => run.place === "send" && run.startMs <= endMs)
+  if (send.startMs > endMs || !(send.run.name === name || hasArrived)) return false
+  const parties = [send.run.name, send.target]
+  const settling = { startMs: finishedMsOf(send, facts), endMs: startMs }
+  const isHindered = (party: string): boolean =>
+    facts.faults.onWork(party, settling).length > 0 || facts.faults.waitsForRoom(party, settling) ||
+    isBackingOff(party, settling, facts)
+  // A delivery that has timed out gets its receipt only from a retry, which waits in the mailbox.
+  return settling.startMs >= startMs || parties.some(isHindered) ||
+    longestIdleMs(parties, settling, facts) <= T.SEND_PAUSE_MS + T.promptMs(facts.program)
+}
 
 const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
   id: "no node runs the process",
@@ -45,15 +67,18 @@ const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
   id: "deletion waits for sends",
   cites: ["sends", "The process rejects calls, and its timers wait."],
   applies: (firing, facts) => {
-    const { id, name } = firing
-    const hasSends = facts.steps("send").some((send) => send.id < id && [send.run.name, send.target].includes(name))
+    const { name } = firing
     const isExplainedBy = ({ endMs, startMs }: Period): boolean =>
       [{ ...delayOf(firing), endMs: startMs }, { ...delayOf(firing), startMs: endMs }]
         .every((rest) => longestIdleMs([name], rest, facts) <= T.promptMs(facts.program) + clockErrorMs(facts))
-    return hasSends &&
-      facts.steps("unregister").some((step) =>
-        step.target === name && intersect(step, delayOf(firing)) && isExplainedBy(step)
-      )
+    return facts.steps("unregister").some((step) => {
+      const wait = {
+        startMs: Math.max(step.startMs, delayOf(firing).startMs),
+        endMs: Math.min(step.endMs, step.startMs + T.UNREGISTER_MS, firing.startMs)
+      }
+      return step.target === name && wait.startMs <= wait.endMs && isExplainedBy(wait) &&
+        facts.steps("send").some((send) => delaysDeletion(send, name, wait, facts))
+    })
   }
 }, {
   id: "partition",
