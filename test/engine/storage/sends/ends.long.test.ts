@@ -48,6 +48,18 @@ describe.each(backends)("on %s", (backend) => {
     })
   })
 
+  it("another node retries its call until a stopping sender is deleted", async () => {
+    const bank = await new Tellers(backend, 1).open(["a", "b"], BO)
+    await ends.stop(bank, `>${BO} wait door`)
+    assert.include(textOf(await bank.do("a", ADA, "+late")), "(Stopped)")
+    assert.include(textOf(await bank.do("b", ADA, "+late")), "(Timeout)")
+
+    bank.opened.add("door")
+    assert.isTrue(bank.cluster.isRegistered("b", ADA))
+    assert.include(textOf(await bank.do("b", ADA, "+late")), "(NotRegistered)")
+    assert.strictEqual(bank.count("+late"), 0)
+  })
+
   it.each([["stays", "a"], ["moves", "b"]])(
     "a crashed temporary sender that %s only settles its sends, and is then deleted",
     async (how, node) => {
