@@ -1,7 +1,7 @@
 /** Processes whose state lists their operations, with replicas on other nodes, and callers that keep them busy. */
 import { Effect, Exit, Layer, Ref, Schema, Stream } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
+import { type Handoff, Process, Registry, Supervisor, Sworm } from "@sworm/sworm"
 import type { Simulation } from "@sworm/sworm/testing"
 import { account, accounting } from "../support/account.ts"
 import { TestCluster, type TestClusterOptions } from "./testCluster.ts"
@@ -43,12 +43,13 @@ const append = (self: State, op: string): Effect.Effect<number> => accounting.ha
 
 export interface LedgerOptions extends Omit<Sworm.SwormOptions<ReadonlyArray<never>>, "processes"> {
   readonly run?: ((self: State) => Effect.Effect<unknown>) | undefined
+  readonly beginHandoff?: ((self: State) => Effect.Effect<Handoff.HandoffAnswer<ReadonlyArray<string>>>) | undefined
   readonly resolved?: ((mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => void) | undefined
   /** `false`: the types have no `resolveConflict`. */
   readonly merges?: boolean | undefined
 }
 
-const appOf = ({ merges = true, resolved, run, ...sworm }: LedgerOptions) => {
+const appOf = ({ beginHandoff, merges = true, resolved, run, ...sworm }: LedgerOptions) => {
   class Service extends Sworm.Service<Ledgers>()("Ledgers", { ...sworm, processes: [Once, Twice, Often] }) {}
   const resolveConflict = (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => {
     resolved?.(mine, theirs)
@@ -57,6 +58,7 @@ const appOf = ({ merges = true, resolved, run, ...sworm }: LedgerOptions) => {
   const implementation = {
     init: accounting.init,
     run,
+    beginHandoff,
     resolveConflict: merges ? resolveConflict : undefined,
     handlers: {
       ...accounting.handlers,

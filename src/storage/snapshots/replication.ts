@@ -84,11 +84,22 @@ export class SnapshotReplication {
 
   replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
     if (process.snapshots?.plan.hasOwnReplicas !== true && this.#sharing.isCached(process)) return NONE
+    if (this.#isClosingWithoutReplicas(process)) return NONE
     const selected = this.#select(process)
     const replicas = selected.length < (process.snapshots?.plan.replicas ?? 0)
       ? this.#padWithCurrentReplicas(process, selected)
       : selected
     return this.#requiredReplicas(process, replicas)
+  }
+
+  /**
+   * Whether a process with periodic snapshots is shutting down after a commit that no replica has stored. Its last commit
+   * may have waited for that commit's timeout, and has no time to try another silent node.
+   */
+  #isClosingWithoutReplicas(process: LocalProcess): boolean {
+    if (this.#avoidedNodes.size === 0 || process.isAtomic || process.lifecycle.stopReason !== "Shutdown") return false
+    return this.#core.parts.authority !== undefined && this.#sharing.isShared(process.sworm) &&
+      extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes.length === 0
   }
 
   /** Omits the full or silent replicas for which a commit of this process must not wait. */

@@ -1,7 +1,7 @@
 // On a strict backend, replicas that don't respond keep no periodic or last snapshot from the store.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { Membership } from "@sworm/sworm"
+import { Effect, Ref } from "effect"
+import { Handoff, Membership } from "@sworm/sworm"
 import { REPLICA_TIMEOUT_MS } from "../../../../src/storage/snapshots/sending.ts"
 import { add, clusterOf, get, keptBy, Often, Once, register, type Type } from "../../ledgers.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
@@ -55,5 +55,30 @@ describe.each([2, 9])("a node that reaches only the database, of %i", { timeout:
     const exit = await cluster.ended(call)
     assert.strictEqual(exit._tag === "Success" && exit.value, !isOutage)
     assert.deepStrictEqual(await afterKill(), isOutage ? ["before"] : ["before", "during"])
+  })
+})
+
+describe("a process that stays on an isolated node until the moves have timed out", { timeout: TIMEOUT_MS }, () => {
+  it.each([0, 500, 1000, 1500])("stores its last change (leave after %i ms)", async (delayMs) => {
+    const ids = [..."abcdefghi"]
+    const settings = { shutdownTimeout: 5000 }
+    const cluster = await clusterOf(ids, { transactions: true, strict: () => ({}), settings }, {
+      placement: steer,
+      durable: true,
+      beginHandoff: ({ state }) =>
+        Effect.map(Ref.get(state), (ops) => ops.includes("stays") ? Handoff.ignore : Handoff.resume(ops))
+    })
+    for (const name of [NAME, "moving@b"]) await cluster.get("b", register(Often, name))
+    await cluster.pass(1000)
+    cluster.world.network.partition(["b"], ids.filter((id) => id !== "b"))
+    await cluster.get("b", add(Often, NAME, "stays"))
+    await cluster.pass(delayMs)
+    const leaving = cluster.begin("b", () => Effect.flatMap(Membership.Membership, ({ leave }) => leave))
+    await cluster.pass(settings.shutdownTimeout - 100)
+    await cluster.get("b", add(Often, NAME, "last"))
+    await cluster.ended(leaving)
+    cluster.world.crash("b")
+    await cluster.until("both run again", () => cluster.running("a").length === 2)
+    assert.deepStrictEqual(await cluster.get("a", get(Often, NAME)), ["stays", "last"])
   })
 })
