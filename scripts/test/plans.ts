@@ -36,6 +36,7 @@ export const ciList: ReadonlyArray<string> = [
   "test/engine/storage/names/dueNames.",
   "test/engine/storage/names/existing.",
   "test/engine/storage/names/paced.",
+  "test/engine/storage/snapshots/silentReplica.",
   "test/engine/supervisor/failuresInSplits.",
   "test/engine/supervisor/lastSurvivor.",
   "test/observe/unattended.",

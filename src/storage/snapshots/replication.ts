@@ -10,10 +10,11 @@ import { hash32, rendezvous } from "../../protocol/rules/hash.ts"
 import { nodeOf, type SectionId } from "../../protocol/rules/ids.ts"
 import type { Snapshot } from "../../protocol/rules/snapshots.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
+import { Method } from "../../messaging/requests/table.ts"
 import type { Core } from "../../node/core.ts"
 import { makeRescan } from "../../util/slices.ts"
 import type { Host } from "../../node/placement/hosts.ts"
-import { prepareSending, SnapshotSender, type SnapshotSending } from "./sending.ts"
+import { prepareSending, REPLICA_TIMEOUT_MS, SnapshotSender, type SnapshotSending } from "./sending.ts"
 import { type CommitOutcome, FAILED, STORED, SUPERSEDED, type TakenSnapshot } from "../../process/storage.ts"
 import type { StoreSharing } from "./storeSharing.ts"
 import { areSameItems } from "../../util/areSameItems.ts"
@@ -32,7 +33,10 @@ export const notReplicated = Metric.counter("sworm_snapshots_not_kept", {
 
 const NONE: ReadonlyArray<never> = []
 
-/** A node that had no room for a snapshot, or didn't respond, is avoided for this long if other nodes are available. */
+/**
+ * A node that had no room for a snapshot, or didn't respond, is avoided for this long if other nodes are available. On a
+ * strict backend, a silent node is probed at this interval instead, and is avoided until it responds.
+ */
 export const AVOID_MS = 10_000
 
 interface AvoidedNode {
@@ -51,6 +55,8 @@ export class SnapshotReplication {
 
   /** Replicates states to new replicas after a change of members. */
   readonly look: () => void
+  /** Replicates the states that have too few replicas. */
+  readonly #addMissingReplicas: () => void
 
   constructor(core: Core, sharing: StoreSharing) {
     this.#sharing = sharing
@@ -59,6 +65,10 @@ export class SnapshotReplication {
     const { fork, processes } = core.parts
     const withSnapshots = () => processes.hasSnapshots ? processes.all() : []
     this.look = makeRescan(withSnapshots, (process) => this.#checkReplicas(process), fork)
+    this.#addMissingReplicas = makeRescan(withSnapshots, (process) => {
+      const listedCount = this.#listedReplicas(process)?.length ?? Infinity
+      if (listedCount < (process.snapshots?.plan.replicas ?? 0)) this.#checkReplicas(process)
+    }, fork)
   }
 
   /** Sends a snapshot to these replicas. */
@@ -99,7 +109,7 @@ export class SnapshotReplication {
   #isClosingWithoutReplicas(process: LocalProcess): boolean {
     if (this.#avoidedNodes.size === 0 || process.isAtomic || process.lifecycle.stopReason !== "Shutdown") return false
     return this.#core.parts.authority !== undefined && this.#sharing.isShared(process.sworm) &&
-      extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes.length === 0
+      this.#listedReplicas(process)?.length === 0
   }
 
   /** Omits the full or silent replicas for which a commit of this process must not wait. */
@@ -145,7 +155,7 @@ export class SnapshotReplication {
    */
   #padWithCurrentReplicas(process: LocalProcess, chosenReplicas: ReadonlyArray<SectionId>): ReadonlyArray<SectionId> {
     const { members, node } = this.#core.parts
-    const listedNodes = extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes ?? []
+    const listedNodes = this.#listedReplicas(process) ?? []
     const others = listedNodes.filter((candidate) =>
       candidate !== node.section && !chosenReplicas.includes(candidate) && !members.isGone(candidate)
     )
@@ -169,10 +179,11 @@ export class SnapshotReplication {
       if (outcome === "promised") return this.#raiseEpoch(process, promised) ? FAILED : SUPERSEDED
       return outcome === "superseded" ? SUPERSEDED : outcome === "kept" ? STORED : FAILED
     }).pipe(Effect.catchCause(() => {
-      this.#avoid(node, false)
+      if (this.#core.parts.authority === undefined) this.#avoid(node, false)
+      else this.#avoidWhileSilent(section)
       if (this.#requiredReplicas(process, [section]).length > 0) return Effect.succeed(FAILED)
       // The commit continues without this replica, and `list` schedules a snapshot for the next node. Trying all nodes
-      // first might never end, since each one is avoided only for `AVOID_MS`.
+      // first would delay the write to the store by one timeout for each node.
       return Effect.as(Metric.update(notReplicated, 1), STORED)
     }))
   }
@@ -182,6 +193,27 @@ export class SnapshotReplication {
     if (isFull) {
       this.#core.reports.warn(`"${node}" has no more room for snapshots of other nodes: raise its snapshotBytes`)
     }
+  }
+
+  /**
+   * Avoids a node until it responds to a probe, or is gone. A strict backend keeps an unreachable member for as long as
+   * that member has its lease, and each snapshot that tried the node again would cost a write to the store.
+   */
+  #avoidWhileSilent(section: SectionId): void {
+    const { fork, members, requests } = this.#core.parts
+    const node = nodeOf(section)
+    if (this.#avoidedNodes.get(node)?.untilMs === Infinity) return
+    const avoided: AvoidedNode = { untilMs: Infinity, isFull: false }
+    this.#avoidedNodes.set(node, avoided)
+    const isCurrent = (): boolean => this.#avoidedNodes.get(node) === avoided
+    fork(Effect.gen({ self: this }, function* () {
+      while (isCurrent() && !members.isGone(section)) {
+        yield* Effect.sleep(AVOID_MS)
+        if (yield* Effect.isSuccess(requests.ask(node, Method.contact, undefined, REPLICA_TIMEOUT_MS))) break
+      }
+      if (isCurrent()) this.#avoidedNodes.delete(node)
+      this.#addMissingReplicas()
+    }))
   }
 
   /**
@@ -223,9 +255,13 @@ export class SnapshotReplication {
     return true
   }
 
+  #listedReplicas(process: LocalProcess): ReadonlyArray<SectionId> | undefined {
+    return extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes
+  }
+
   #checkReplicas(process: LocalProcess): void {
     if (process.snapshots?.packed === undefined) return
-    const listedNodes = extrasOf(this.#core.names.claimOf(process) ?? {}).replicas?.nodes
+    const listedNodes = this.#listedReplicas(process)
     if (listedNodes !== undefined) this.#resendIfReplicasChanged(process, listedNodes)
   }
 

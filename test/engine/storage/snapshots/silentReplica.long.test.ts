@@ -2,7 +2,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Ref } from "effect"
 import { Handoff, Membership } from "@sworm/sworm"
+import { AVOID_MS } from "../../../../src/storage/snapshots/replication.ts"
 import { REPLICA_TIMEOUT_MS } from "../../../../src/storage/snapshots/sending.ts"
+import { isWrite } from "../../costs/meters.ts"
 import { add, clusterOf, get, keptBy, Often, Once, register, type Type } from "../../ledgers.ts"
 import { steer, TIMEOUT_MS } from "../../support.ts"
 
@@ -56,6 +58,35 @@ describe.each([2, 9])("a node that reaches only the database, of %i", { timeout:
     assert.strictEqual(exit._tag === "Success" && exit.value, !isOutage)
     assert.deepStrictEqual(await afterKill(), isOutage ? ["before"] : ["before", "during"])
   })
+})
+
+describe("idle processes on an isolated node", { timeout: TIMEOUT_MS }, () => {
+  it.each([[3, 3], [9, 3], [9, 30]])(
+    "write nothing, and regain their replicas (%i nodes, %i names)",
+    async (size, count) => {
+      const ids = [..."abcdefghi"].slice(0, size)
+      const names = Array.from({ length: count }, (_, at) => `idle-${at}@b`)
+      const cluster = await clusterOf(ids, { transactions: true, strict: () => ({}) }, {
+        placement: steer,
+        durable: true
+      })
+      for (const name of names) await cluster.get("b", register(Often, name))
+      cluster.world.network.partition(["b"], ids.filter((id) => id !== "b"))
+      for (const name of names) await cluster.get("b", add(Often, name, "during"))
+      // By then, each other node has timed out once.
+      await cluster.pass(size * REPLICA_TIMEOUT_MS)
+      let writes = 0
+      cluster.world.stores.observe(({ args, method, store }) => {
+        // The cluster renews its mark in the store under the empty sworm.
+        if (store === "snapshots" && isWrite(method) && args[0] !== "") writes++
+      })
+      await cluster.pass(3 * AVOID_MS)
+      assert.strictEqual(writes, 0)
+
+      cluster.world.network.heal()
+      await cluster.until("all have a replica", () => names.every((name) => keptBy(cluster, "b", name).length === 1))
+    }
+  )
 })
 
 describe("a process that stays on an isolated node until the moves have timed out", { timeout: TIMEOUT_MS }, () => {
