@@ -3865,3 +3865,23 @@ holds("the renewal of a later life doesn't extend the lease of an earlier one", 
   }],
   clients: [{ node: 1, atMs: 0, body: [{ kind: "call", target: "q", body: [] }] }]
 })
+
+holds("a fork outlives a process whose run delays the stop hook", {
+  seed: 740043,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["u"],
+  options: { idleTimeout: 30 },
+  hooks: [{
+    place: "run",
+    times: 1,
+    body: [{
+      kind: "call",
+      target: "self",
+      body: [{ kind: "fork", variant: "detached", body: [{ kind: "sleep", ms: 6000 }, { kind: "mark" }] }]
+    }, { kind: "uninterruptible", body: [{ kind: "sleep", ms: 6000 }] }]
+  }],
+  clients: []
+})

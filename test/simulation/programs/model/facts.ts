@@ -84,13 +84,20 @@ export class Facts {
 
   /** Whether the instance that a step belongs to has stopped before the step ended, as with a detached fork. */
   outlivesInstance({ end, endMs, run }: Step): boolean {
-    // The time limit of a `stop` hook includes the wait for `run`.
-    const awaited = run.place !== "stop"
-      ? run
-      : this.runs.findLast((one) =>
-        one.place === "run" && one.name === run.name && one.end < run.id && one.endMs >= run.startMs
+    const isOverdue = (code?: Run): boolean => endMs >= (code?.interruptedMs ?? Infinity) + T.closeMsOf(this.program)
+    // If the `stop` hook has to wait for `run`, the instance closes at the time limit of `run`, before that hook begins.
+    const hook = run.place === "stop" ? run : this.closingOf(run)
+    const awaited = hook &&
+      this.runs.findLast((one) =>
+        one.place === "run" && one.name === hook.name && one.end < hook.id && one.endMs >= hook.startMs
       )
-    if (endMs >= (awaited?.interruptedMs ?? Infinity) + T.closeMsOf(this.program)) return true
+    if (
+      run === hook
+        ? isOverdue(awaited)
+        : isOverdue(run) || (isOverdue(awaited) && run.startMs <= awaited!.interruptedMs!)
+    ) {
+      return true
+    }
     // With a `shutdownTimeout` of zero, only the next start shows that an instance has closed.
     const skipsHook = T.closeMsOf(this.program) === 0
     return this.runs.some(({ id, name, node, place }) =>
