@@ -3885,3 +3885,27 @@ holds("a fork outlives a process whose run delays the stop hook", {
   }],
   clients: []
 })
+
+holds("a cycle of calls fails in the millisecond of a shutdown", {
+  seed: 741243,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["r", "s"],
+  options: {},
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "s",
+      body: [{ kind: "relay", body: [{ kind: "call", target: "r", body: [{ kind: "relay", body: [] }] }] }, {
+        kind: "fault",
+        target: "s",
+        fault: { kind: "restartAll", forMs: 40000, isLocal: true }
+      }]
+    }]
+  }, { node: 0, atMs: 1500, body: [{ kind: "call", target: "r", body: [] }] }]
+})

@@ -106,7 +106,7 @@ export const instanceRules: ReadonlyArray<Rule> = [{
   check: each(
     ["relay"],
     (call, facts) =>
-      call.outcome === "error" && lengthOf(call) < T.CALL_TIMEOUT_MS - T.ROUNDING_MS &&
+      call.outcome === "error" && call.error !== "Reentrant" && lengthOf(call) < T.CALL_TIMEOUT_MS - T.ROUNDING_MS &&
       commitsErrorOfShutdown(call, facts) &&
       "its turn has committed with the error of a sworm that has closed first"
   ),
