@@ -34,6 +34,8 @@ export interface SendsOwner<P> {
    * responded.
    */
   respondWithoutTurn(process: P, envelope: Envelope): boolean
+  /** Responds to the queued deliveries of a sender whose outcome is already stored, without waiting for a turn. */
+  repeatReceipts(process: P, sender: { readonly sworm: string; readonly name: string }): void
   /**
    * Called after a rollback. Repeats the removed changes to the process's data about sends, since those changes may be
    * stored already.

@@ -169,6 +169,7 @@ export class Unregistering {
     const attempt = (): Effect.Effect<WritePosition | typeof AGAIN, UnregisterError> => {
       if (pendingResponse === undefined) {
         if (this.#waitsForOwnTurn(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_OWN_TURN))
+        this.#repeatReceipts(pending)
         if (isDeadlocked(pending)) return Exit.fail(unavailable(pending, WAITS_FOR_CALLER))
         return nowMs() < untilMs
           ? this.#attempt(pending)
@@ -198,6 +199,12 @@ export class Unregistering {
   #waitsForOwnTurn({ caller, name, sworm }: PendingUnregister): boolean {
     const process = caller && this.#core.parts.processes.get(sworm, name)
     return process !== undefined && process === caller && process.owner.sends?.isBound(process) === true
+  }
+
+  /** Gives the process to delete the receipts that it has missed, which would otherwise wait for the calling handler. */
+  #repeatReceipts(pending: PendingUnregister): void {
+    const receiver = pending.caller && this.#core.parts.processes.get(pending.caller.sworm, pending.caller.name)
+    receiver?.owner.sends?.repeatReceipts(receiver, pending)
   }
 
   /**

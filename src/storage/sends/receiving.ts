@@ -134,26 +134,35 @@ const handleSend = (
   })
 }
 
+/** Returns the receipt of a delivery that begins with sends whose outcome the ledger has, and otherwise `undefined`. */
+export const repeatedReceipt = (
+  ledger: Rules.Ledger,
+  { series, sends, to }: Rules.SendBatch
+): Rules.Receipt | undefined => {
+  const record = Rules.recordOf(ledger, series, to)
+  const handled = sends.filter(({ number }) => number <= (record?.number ?? -1)).length
+  if (record?.refusal !== undefined && sends[handled - 1]?.number === record.number) {
+    return { handled: handled - 1, obstacle: { _tag: "Refused", refusal: record.refusal } }
+  }
+  // If some of the sends were handled earlier, the receipt confirms only those. The sender delivers the remaining sends
+  // again, so that any rejection then concerns the first send of a delivery.
+  return handled > 0 ? { handled, obstacle: undefined } : undefined
+}
+
 export const receive = Effect.fnUntraced(function* (
   process: LocalProcess,
   facts: ReceiverFacts,
   envelope: Envelope,
   delivery: Rules.SendBatch
 ): Effect.fn.Return<Rules.Receipt> {
-  const { series, sends, to } = delivery
-  const record = Rules.recordOf(process.image.parts.ledger ?? Rules.EMPTY_LEDGER, series, to)
-  let handled = sends.filter(({ number }) => number <= (record?.number ?? -1)).length
-  if (record?.refusal !== undefined && sends[handled - 1]?.number === record.number) {
-    return { handled: handled - 1, obstacle: { _tag: "Refused", refusal: record.refusal } }
-  }
-  // If some of the sends were handled earlier, the receipt confirms only those. The sender delivers the remaining sends
-  // again, so that any rejection then concerns the first send of a delivery.
-  if (handled > 0) return { handled, obstacle: undefined }
+  const earlierReceipt = repeatedReceipt(process.image.parts.ledger ?? Rules.EMPTY_LEDGER, delivery)
+  if (earlierReceipt !== undefined) return earlierReceipt
+  let handled = 0
   const obstacle = obstacleOf(process, facts, delivery)
   if (obstacle !== undefined) return { handled, obstacle }
   const steps = new TurnSteps(process, envelope.turn!)
   const untilMs = process.nowMs() + MAX_TURN_MS
-  for (const send of sends) {
+  for (const send of delivery.sends) {
     const obstacle = yield* handleSend(process, facts, envelope, steps, delivery, send)
     if (obstacle !== undefined) return { handled, obstacle }
     handled++

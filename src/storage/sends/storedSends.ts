@@ -16,7 +16,15 @@
  * process with the same name.
  */
 import { Context, Effect, Exit, Tracer } from "effect"
-import { Deliver, type DoneQuery, IsDone, type Pin, PinAlias, type Return } from "../../messaging/calls/sendMessages.ts"
+import {
+  Deliver,
+  type DoneQuery,
+  isDeliveryFrom,
+  IsDone,
+  type Pin,
+  PinAlias,
+  type Return
+} from "../../messaging/calls/sendMessages.ts"
 import type { DurableNames } from "../names/durableNames.ts"
 import type { Hosted } from "../../model/hosted/hosted.ts"
 import type { Envelope } from "../../process/envelope.ts"
@@ -35,7 +43,7 @@ import { Marks } from "./marks.ts"
 import { Outbox, settlesSends } from "./outbox.ts"
 import { encodeSend, invalidSend } from "./payloads.ts"
 import { Post, type PostParts } from "./post.ts"
-import { receive } from "./receiving.ts"
+import { receive, repeatedReceipt } from "./receiving.ts"
 import { whyCannotUseSends, whyLogsAreRefused, whySendsAreRefused } from "./requirements.ts"
 import { Senders } from "./senders.ts"
 import { polling } from "../../util/loops.ts"
@@ -276,6 +284,15 @@ export class StoredSends implements SendsOwner<LocalProcess> {
     return message === IsDone && mayCommitLedger(process) &&
       whyCannotUseSends(process, this.#parts.isFenced) === undefined &&
       this.#sendStateOf(process).pendingQueryCount < Rules.MAX_PENDING_SENDS
+  }
+
+  repeatReceipts(process: LocalProcess, sender: Rules.SendAddress): void {
+    const ledger = process.image.stored?.image.ledger
+    if (ledger === undefined || process.snapshots?.isStoredInEpoch !== true) return
+    for (const envelope of process.queued.filter((queued) => isDeliveryFrom(queued, sender))) {
+      const receipt = repeatedReceipt(ledger, envelope.payload as Rules.SendBatch)
+      if (receipt !== undefined && process.cancel(envelope)) envelope.answer(Exit.succeed(receipt))
+    }
   }
 
   rolledBack(process: LocalProcess): void {

@@ -3909,3 +3909,51 @@ holds("a cycle of calls fails in the millisecond of a shutdown", {
     }]
   }, { node: 0, atMs: 1500, body: [{ kind: "call", target: "r", body: [] }] }]
 })
+
+holds("a repeated delivery doesn't block the deletion of its sender", {
+  seed: 756420,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["t", "u"],
+  options: {},
+  hooks: [{
+    place: "acquire",
+    times: 2,
+    body: [{
+      kind: "after",
+      key: 0,
+      ms: 0,
+      body: [
+        { kind: "cron", key: 0, ms: 1000, body: [{ kind: "sleep", ms: 33000 }, { kind: "unregister", target: "u" }] },
+        { kind: "send", target: "t", variant: "start", body: [], also: [] },
+        { kind: "fault", target: "self", fault: { kind: "databaseOutage", forMs: 3000, isLocal: true } }
+      ]
+    }]
+  }],
+  clients: [{
+    node: 0,
+    atMs: 3,
+    body: [{
+      kind: "read",
+      target: "t",
+      body: [{
+        kind: "call",
+        target: "t",
+        body: [{
+          kind: "send",
+          target: "u",
+          variant: "start",
+          body: [{ kind: "stream", target: "t", variant: "pull", count: 1, ms: 5, body: [], also: [] }, {
+            kind: "send",
+            target: "t",
+            body: [{ kind: "stream", target: "u", variant: "pull", count: 1, ms: 0, body: [] }],
+            also: []
+          }],
+          also: []
+        }]
+      }]
+    }]
+  }]
+})

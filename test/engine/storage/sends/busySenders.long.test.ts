@@ -196,6 +196,21 @@ describe("unregister of a process whose send waits for the calling handler", () 
     await bank.done("a", BO, "+alive")
   })
 
+  it.each<Backend>(backends)("succeeds on %s if only the repetition of a handled send is queued", async (backend) => {
+    const bank = await openBank(backend)
+    const outcome = removing(bank)
+    await bank.done("a", BO, `>${ADA} wait door;+reply`)
+    await bank.begins("wait door")
+    const steps = ["sleep 500", "code remove"]
+    bank.cluster.begin("a", (one) => one.client(Account, ADA, { timeout: 120_000 }).Do({ steps }))
+    // The first delivery times out after 5 seconds, and its repetition is queued behind the call.
+    await bank.cluster.pass(7000)
+    bank.opened.add("door")
+    assert.strictEqual((await outcome()).text, "deleted")
+    await bank.restart("a", "b")
+    assert.deepStrictEqual(await bank.lines("a", ADA), ["reply"])
+  })
+
   it("succeeds on a fiber for which the handler doesn't wait", async () => {
     const bank = await openBank()
     const outcome = removing(bank, (remove) => Effect.forkDetach(remove, { startImmediately: true }))
