@@ -3957,3 +3957,39 @@ holds("a repeated delivery doesn't block the deletion of its sender", {
     }]
   }]
 })
+
+holds("a removal from an empty collection doesn't make a call half done", {
+  seed: 755721,
+  backend: "strict",
+  durable: true,
+  nodes: 2,
+  storeMs: 2,
+  names: ["w"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [{
+    node: 0,
+    atMs: 18000,
+    body: [{
+      kind: "call",
+      target: "w",
+      body: [{ kind: "remove", key: 2 }, {
+        kind: "relay",
+        body: [{ kind: "call", target: "w", body: [] }, {
+          kind: "call",
+          target: "w",
+          body: [{
+            kind: "keyedCall",
+            target: "self",
+            key: 1,
+            body: [{ kind: "fault", target: "self", fault: { kind: "offline", forMs: 3000 } }, {
+              kind: "fault",
+              target: "self",
+              fault: { kind: "restartNode", forMs: 40000, isLocal: true }
+            }]
+          }]
+        }]
+      }]
+    }]
+  }]
+})

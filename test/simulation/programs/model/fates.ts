@@ -146,10 +146,19 @@ export class Fates {
     return end !== undefined && this.of(end)
   }
 
+  /** Whether a removal may have found no entry, in which case it is no change. */
+  #mayRemoveNothing(step: Step): boolean {
+    if (!is(step, "remove", "clear")) return step.removed === 0
+    const previous = this.#facts.steps("put", "clear").findLast((one) =>
+      one.id < step.id && one.run.state.life === step.run.state.life && this.of(one) !== false
+    )
+    return previous === undefined || !is(previous, "put") || this.of(previous) !== true
+  }
+
   /** Whether any change of a turn or a stream is known to be kept. */
   hasEffect(run: Run): boolean {
     return run.steps.some((step) =>
-      is(step, ...CHANGES) && step.removed !== 0 && !step.isLoose && !this.cannotBeUndone(step) &&
+      is(step, ...CHANGES) && !this.#mayRemoveNothing(step) && !step.isLoose && !this.cannotBeUndone(step) &&
       this.of(step) === true
     )
   }
