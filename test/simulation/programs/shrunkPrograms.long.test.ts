@@ -3993,3 +3993,48 @@ holds("a removal from an empty collection doesn't make a call half done", {
     }]
   }]
 })
+
+holds("a fork sets a timer after a move has captured the timers", {
+  seed: 751893,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["s"],
+  options: { reentrant: true },
+  hooks: [],
+  clients: [{
+    node: 1,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "s",
+      body: [{
+        kind: "call",
+        target: "self",
+        body: [{
+          kind: "after",
+          key: 0,
+          ms: 1200,
+          body: [{ kind: "fault", target: "self", fault: { kind: "move", forMs: 40000, isLocal: true } }]
+        }]
+      }, { kind: "sleep", ms: 1200 }]
+    }, {
+      kind: "call",
+      target: "s",
+      body: [{
+        kind: "call",
+        target: "self",
+        body: [{
+          kind: "call",
+          target: "self",
+          body: [{ kind: "call", target: "self", body: [{ kind: "sleep", ms: 1200 }] }, {
+            kind: "fork",
+            variant: "scoped",
+            body: [{ kind: "after", key: 1, ms: 10, body: [] }]
+          }]
+        }]
+      }]
+    }]
+  }]
+})

@@ -164,9 +164,12 @@ export const timerRules: ReadonlyArray<Rule> = [{
   cites: ["other-setups", "Setting or cancelling a timer takes effect immediately."],
   needs: "intact database",
   check: each(P.TIMER_SETS, (set, facts) => {
+    // A freeze waits for handlers, but not for the forks that outlive them.
+    const isCaptured = isTurn(set.run)
+      ? set.id < set.run.end || !facts.faults.mayFreeze(set.target, set)
+      : !facts.faults.mayFreeze(set.target, extended(set.run, T.HANDOFF_MS))
     const isSure = set.outcome === "ok" && isComplete(set.run) && set.run.place !== "stop" &&
-      !facts.outlivesInstance(set) && !facts.mayFailWithNested(set.run) &&
-      (isTurn(set.run) || !facts.faults.mayFreeze(set.target, extended(set.run, T.HANDOFF_MS)))
+      !facts.outlivesInstance(set) && !facts.mayFailWithNested(set.run) && isCaptured
     const isAtRisk = facts.mayEnd(set.target, Infinity) || facts.crashesOf(set.target).some(isStart) ||
       facts.faults.onProcess(set.target, since(set.startMs), [...ROUGH, "restartAll"]).length > 0
     return !P.storesEachTurn(facts.program) && isSure && !isAtRisk && rivalsOf(set, facts).length === 0 &&
