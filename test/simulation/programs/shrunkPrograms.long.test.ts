@@ -4038,3 +4038,29 @@ holds("a fork sets a timer after a move has captured the timers", {
     }]
   }]
 })
+
+holds("a node shuts down during the pause of a linked process", {
+  seed: 756977,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["q", "r"],
+  options: { restartLimit: { max: 1, within: 60000 } },
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [
+    { node: 0, atMs: 0, body: [{ kind: "link", key: 1 }] },
+    { node: 0, atMs: 9500, body: [{ kind: "call", target: "q", body: [{ kind: "die", count: 1 }] }] },
+    { node: 0, atMs: 8000, body: [{ kind: "call", target: "q", body: [{ kind: "die", count: 2 }] }] },
+    {
+      node: 0,
+      atMs: 13000,
+      body: [{ kind: "fault", target: "q", fault: { kind: "serviceOutage", forMs: 3000 } }, {
+        kind: "fault",
+        target: "r",
+        ms: 2700,
+        fault: { kind: "restartAll", forMs: 15000 }
+      }]
+    }
+  ]
+})

@@ -91,7 +91,13 @@ export const linkRules: ReadonlyArray<Rule> = [{
           runs.some((run) =>
             run.name === name && run.reason === "Shutdown" && run.id > at.id && facts.faults.uptimeOf(run) === uptime
           )
-        return uptime.endMs > effectiveMs && !isShutDown
+        // A process that is paused has no instance to restart, and its node may not outlast the pause.
+        const isPausedUntilExit = uptime.endMs < calmMs &&
+          facts.events(name, "GivenUp").some((pause, earlier) =>
+            start.startMs <= pause.atMs && pause.atMs <= effectiveMs &&
+            Math.min(uptime.leavingMs, uptime.endMs) <= pause.atMs + T.pauseMsAfter(earlier) + T.ROUNDING_MS
+          )
+        return uptime.endMs > effectiveMs && !isShutDown && !isPausedUntilExit
       }
       const missed = dependents.find((name) => name !== at.name && isInMemory(name) && !restarts(name))
       if (missed !== undefined) yield { at, text: `${missed} has not restarted with it` }
