@@ -330,7 +330,19 @@ const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =
     const { history } = cluster
     history.finalEntries = await entriesOf(cluster)
     const { length } = history.runs
-    await ask(cluster, (client) => Effect.forEach(names, client.unregister))
+    // A lease can expire while the other names are being deleted.
+    const mayExpire = (name: string): boolean => leaseOf(history.program, name) !== undefined
+    await ask(
+      cluster,
+      (client) =>
+        Effect.forEach(
+          names,
+          (name) =>
+            Effect.catchIf(client.unregister(name), ({ _tag }) =>
+              _tag === "NotRegistered" && mayExpire(name), () =>
+              Effect.void)
+        )
+    )
     await cluster.pass(T.promptMs(history.program))
     // The stop hooks of the cleanup are no part of the program.
     history.runs.length = length

@@ -4064,3 +4064,23 @@ holds("a node shuts down during the pause of a linked process", {
     }
   ]
 })
+
+holds("a lease expires during the cleanup", {
+  seed: 752203,
+  backend: "gossip",
+  durable: true,
+  nodes: 2,
+  storeMs: 100,
+  names: ["r", "s", "t"],
+  options: { lease: 2000 },
+  hooks: [{
+    place: "stop",
+    times: 4,
+    body: [{ kind: "fault", target: "self", fault: { kind: "lostWrites", forMs: 3000, isSecond: true } }]
+  }, {
+    place: "singleton",
+    times: 4,
+    body: [{ kind: "fault", target: "self", fault: { kind: "rejectedMove", forMs: 40000 } }]
+  }],
+  clients: []
+})
