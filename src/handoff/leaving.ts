@@ -180,7 +180,7 @@ export const makeHandOffAll = (
     const willingProcesses = unmovedProcesses.filter((process) => !declinedMove.has(process))
     const undecodableProcesses = willingProcesses.filter((process) => refusals.permanentReason(process) !== undefined)
     yield* isLastNode
-      ? warnOfUnencodableState(willingProcesses)
+      ? warnOfUnencodableState(core, willingProcesses)
       : withinBudget(() => replicateFinalStates(core, undecodableProcesses))
     // The wait for the processes to close gets a timeout, because a process may have no `shutdownTimeout` of its own.
     const closed = Effect.andThen(

@@ -77,11 +77,13 @@ const formatLossSummary = (count: number, lost: ReadonlyArray<Loss>): string => 
  * Warns if a state does not fit its schema. The last node of a cluster attempts no moves, which would otherwise reveal
  * the problem.
  */
-export const warnOfUnencodableState = (processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
+export const warnOfUnencodableState = (core: Core, processes: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
   const statefulProcesses = processes.filter(({ image, lifecycle, type }) =>
     type.hasState && lifecycle.hasServed && !image.awaitsInit
   )
   for (const process of statefulProcesses.slice(0, MAX_CHECKED_STATES)) {
+    // The encoded copies could exhaust a full heap before the processes have closed.
+    if (core.parts.memory.isFull()) break
     const encoded = process.type.state.encode(Ref.getUnsafe(process.state))
     if (encoded._tag === "Success") continue
     const text = `The state of "${process.name}" of "${process.sworm}" could not move to another node`

@@ -39,6 +39,19 @@ describe("a state that doesn't fit its schema", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await state(cluster, "old2", NAME, "Guest"), `{"visits":1}`)
   })
 
+  it("isn't encoded for a warning if the last node is out of memory", async () => {
+    let usedBytes = 0
+    const cluster = clusterOf({ memory: () => () => [{ of: "heap", usedBytes, limitBytes: 2 ** 30 }] })
+    await cluster.form("old1")
+    const { machine } = cluster.world.nodes.get("old1")!
+    await spoilt(cluster, "User")
+    usedBytes = 2 ** 30
+    await cluster.pass(100)
+    await cluster.leave("old1")
+    assert.include(machine.warnings.join("\n"), "The last node of this cluster leaves")
+    assert.notInclude(machine.warnings.join("\n"), "could not move to another node")
+  })
+
   it("is reported when the last node leaves", async () => {
     const cluster = clusterOf()
     await cluster.form("old1")
