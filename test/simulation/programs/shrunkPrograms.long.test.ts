@@ -4084,3 +4084,55 @@ holds("a lease expires during the cleanup", {
   }],
   clients: []
 })
+
+holds("a handler responds while its process fails through a link", {
+  seed: 754580,
+  backend: "strict",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["t", "u"],
+  options: { reentrant: true, ensure: true },
+  hooks: [{
+    place: "acquire",
+    times: 1,
+    body: [{ kind: "resource", variant: "dies", body: [{ kind: "sleep", ms: 5500 }] }, { kind: "sleep", ms: 9000 }]
+  }],
+  clients: [
+    {
+      node: 1,
+      atMs: 0,
+      body: [{ kind: "call", target: "t", body: [] }, { kind: "call", target: "u", body: [] }, { kind: "link", key: 0 }]
+    },
+    { node: 1, atMs: 20000, body: [{ kind: "call", target: "t", body: [{ kind: "die", count: 2 }] }] },
+    {
+      node: 1,
+      atMs: 20000,
+      body: [{
+        kind: "call",
+        target: "u",
+        body: [{ kind: "mark" }, {
+          kind: "call",
+          target: "t",
+          body: [{ kind: "call", target: "t", body: [{ kind: "die", count: 1 }] }]
+        }]
+      }]
+    },
+    { node: 0, atMs: 8000, body: [{ kind: "call", target: "u", body: [{ kind: "sleep", ms: 9000 }] }] },
+    { node: 1, atMs: 8000, body: [{ kind: "call", target: "u", body: [{ kind: "die", count: 1 }] }] },
+    { node: 1, atMs: 8000, body: [{ kind: "call", target: "t", body: [] }] },
+    {
+      node: 1,
+      atMs: 9500,
+      body: [{ kind: "call", target: "t", body: [{ kind: "die", count: 1 }] }, {
+        kind: "call",
+        target: "u",
+        body: [{ kind: "call", target: "t", body: [{ kind: "die", count: 2 }] }, {
+          kind: "call",
+          target: "t",
+          body: [{ kind: "die", count: 1 }]
+        }, { kind: "call", target: "u", body: [{ kind: "die", count: 1 }] }]
+      }]
+    }
+  ]
+})
