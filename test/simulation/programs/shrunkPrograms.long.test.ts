@@ -4136,3 +4136,23 @@ holds("a handler responds while its process fails through a link", {
     }
   ]
 })
+
+holds("the messages of due timers fill a mailbox", {
+  seed: 759136,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["v"],
+  options: { mailboxCapacity: 2, idleTimeout: 1000 },
+  hooks: [{
+    place: "run",
+    times: 4,
+    body: [{ kind: "resource", body: [{ kind: "sleep", ms: 4500 }] }, {
+      kind: "ensuring",
+      body: [{ kind: "wait" }],
+      also: [{ kind: "after", key: 0, ms: 0, body: [] }, { kind: "after", key: 1, ms: 10, body: [] }]
+    }]
+  }],
+  clients: [{ node: 0, atMs: 5000, body: [{ kind: "read", target: "v", body: [] }] }]
+})

@@ -118,6 +118,9 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
         facts.runs.some(({ cause, id, name, place }) =>
           place === "cast" && name === request.target && cause!.id < request.end && id > request.id
         ) ||
+        facts.steps("after").some(({ endMs, operation, runs, target }) =>
+          target === request.target && endMs + operation.ms! <= request.endMs && runs.some(({ id }) => id > request.id)
+        ) ||
         facts.allSteps.some((other) =>
           other !== request && other.target === request.target && is(other, ...REQUESTS) && overlap(other, request)
         ))
