@@ -73,7 +73,7 @@ export class CastReceiver {
   #route(sworm: string, name: string, hops: number, message: Numbered, hasWaited = false): void {
     const { directory, drops, node, processes } = this.#parts
     const process = processes.getProcessOrAdopted(sworm, name)
-    if (process !== undefined && isOpen(process)) return this.arrive(process, message)
+    if (process !== undefined && this.#acceptsCasts(process)) return this.arrive(process, message)
     const location = directory.find(sworm, name)
     if (location === undefined && !hasWaited && directory.mayBeAsleep?.(sworm) === true) {
       if (this.#castsToWake.add(sworm, name, () => this.#route(sworm, name, hops, message, true))) return
@@ -84,6 +84,16 @@ export class CastReceiver {
     if (nextNode !== undefined && this.send(nextNode, hops - 1, sworm, name, message)) return
     const why = nextNode === undefined ? "its process is not on this node any more" : `"${nextNode}" can't be reached`
     drops.add(sworm, name, message.tag, why)
+  }
+
+  /**
+   * Whether casts may enter the mailbox of a process. A starting process accepts them once this node has written its
+   * claim: on a strict backend, a sender can see that claim before the store's response lets the process serve.
+   */
+  #acceptsCasts(process: LocalProcess): boolean {
+    if (process.status !== "starting") return isOpen(process)
+    const { directory, node } = this.#parts
+    return directory.find(process.sworm, process.name)?.section === node.section
   }
 
   /** Sends a cast to the node of its process. Returns `false` if the transport can't send the frame. */
@@ -160,7 +170,7 @@ export class CastReceiver {
     if (error.reason === "OutcomeUnknown") return drop(`it may have had no effect: ${error.detail}`)
     if (!isUndeliveredCallError(error)) return
     const message = forward()
-    if (isOpen(process) || !isNumbered(message)) return drop(error.detail || "its process has stopped")
+    if (this.#acceptsCasts(process) || !isNumbered(message)) return drop(error.detail || "its process has stopped")
     this.#route(process.sworm, process.name, MAX_HOPS, message)
   }
 
@@ -191,7 +201,7 @@ export class CastReceiver {
       }
       this.#processesWithGaps.delete(process)
       if (log === undefined) continue
-      if (isOpen(process)) this.#deliverInOrder(process, log, log.next(now), now)
+      if (this.#acceptsCasts(process)) this.#deliverInOrder(process, log, log.next(now), now)
       else for (const message of log.takeEarly()) this.#route(process.sworm, process.name, MAX_HOPS, message)
     }
   }
