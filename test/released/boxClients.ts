@@ -1,7 +1,7 @@
 /** Clients that begin, fill and end boxes all the time. Each has one name, and picks another node for each operation. */
 import { assert } from "@effect/vitest"
-import { Effect, Fiber, Random } from "effect"
-import { type CommandFailed, type NodeGone, waitUntil } from "../cluster/harness.ts"
+import { Array as Arr, Effect, Fiber, Random } from "effect"
+import { type CommandFailed, NeverCame, type NodeGone, waitUntil } from "../cluster/harness.ts"
 import { named } from "../cluster/load.ts"
 import { type Answer, BoxModel, type Kind, type Operation } from "./boxModel.ts"
 import type { Depot } from "./depots.ts"
@@ -49,11 +49,20 @@ const answerOf = (failure: CommandFailed | NodeGone): Answer => {
   return why === "NameTaken" || why === "NotRegistered" ? why : "unknown"
 }
 
+interface Exchange extends Operation {
+  readonly sentAt: string
+  readonly through: string
+  outcome: string
+}
+
+const lineOf = ({ kind, outcome, sentAt, through, value }: Exchange): string =>
+  `${sentAt} ${kind} ${value} through ${through}: ${outcome}`
+
 class BoxClient {
   readonly #name: string
   readonly #callers: () => ReadonlyArray<Depot>
   readonly #model = new BoxModel()
-  readonly #history: Array<string> = []
+  readonly #history: Array<Exchange> = []
   /** The number of scripts that have had a definite answer to each operation. */
   completed = 0
 
@@ -62,21 +71,34 @@ class BoxClient {
     this.#callers = callers
   }
 
+  /** Lists the last operations. Repeated ones are left out, so that polling doesn't hide what came before it. */
+  describe(): string {
+    const distinct = Arr.dedupeAdjacentWith(this.#history, (a, b) => a.kind === b.kind && a.outcome === b.outcome)
+    return [`"${this.#name}" has sent ${this.#history.length} operations:`, ...distinct.slice(-20).map(lineOf)].join(
+      "\n"
+    )
+  }
+
   readonly ask = Effect.fnUntraced({ self: this }, function* (this: BoxClient, kind: Kind) {
     const [node] = yield* Random.shuffle(this.#callers())
     const operation = { kind, value: this.#history.length }
+    const exchange = { ...operation, sentAt: new Date().toISOString(), through: node!.id, outcome: "no answer yet" }
+    this.#history.push(exchange)
     const result = yield* Effect.result(send(node!, this.#name, operation))
     const answer = result._tag === "Success" ? result.success : answerOf(result.failure)
-    const text = result._tag === "Success" ? JSON.stringify(answer) : result.failure.message
-    this.#history.push(`${new Date().toISOString()} ${kind} ${operation.value} through ${node!.id}: ${text}`)
+    exchange.outcome = result._tag === "Success" ? JSON.stringify(answer) : result.failure.message
     if (this.#model.accepts(operation, answer)) return answer
-    return assert.fail(`The last answer of "${this.#name}" is wrong:\n${this.#history.slice(-20).join("\n")}`)
+    return assert.fail(
+      `The last answer of "${this.#name}" is wrong:\n${this.#history.slice(-20).map(lineOf).join("\n")}`
+    )
   })
 
   /** `pauseMs` limits the load. */
   readonly run = Effect.fnUntraced({ self: this }, function* (this: BoxClient, script: Script, pauseMs: number) {
     const readUntil = (what: string, holds: (answer: Answer) => boolean) =>
-      waitUntil(`"${this.#name}" ${what}`, Effect.map(Effect.delay(this.ask("read"), pauseMs), holds))
+      waitUntil(`"${this.#name}" ${what}`, Effect.map(Effect.delay(this.ask("read"), pauseMs), holds)).pipe(
+        Effect.mapError((error) => withHistories(error, [this]))
+      )
     for (const step of script) {
       if (step === "expiry") {
         yield* readUntil("expires", (answer) => answer === "NotRegistered")
@@ -91,6 +113,9 @@ class BoxClient {
     this.completed++
   })
 }
+
+const withHistories = ({ message }: NeverCame, stuck: ReadonlyArray<BoxClient>): NeverCame =>
+  new NeverCame([message, ...stuck.map((client) => client.describe())].join("\n"))
 
 const briefNames = named("brief", 6)
 const lastingNames = named("lasting", 4)
@@ -115,8 +140,11 @@ export const startClients = Effect.fnUntraced(function* (callers: () => Readonly
     /** Waits until each client has completed three more scripts. Fails if one has had a wrong answer. */
     goOn: Effect.suspend(() => {
       const before = all.map(({ completed }) => completed)
-      const haveGoneOn = () => all.every(({ completed }, at) => completed >= before[at]! + 3)
-      return Effect.raceFirst(waitUntil("all clients go on", haveGoneOn), Fiber.join(fiber))
+      const behind = () => all.filter(({ completed }, at) => completed < before[at]! + 3)
+      return waitUntil("all clients go on", () => behind().length === 0).pipe(
+        Effect.mapError((error) => withHistories(error, behind())),
+        Effect.raceFirst(Fiber.join(fiber))
+      )
     }),
     stop: Effect.andThen(Effect.sync(() => isOn = false), Fiber.join(fiber)),
     /** Reads each name once more. */
