@@ -75,7 +75,7 @@ const typeSteps: Steps = [
   ["identifiers in the mutants", () => runScript("scripts/mutants.ts", ["--check"], quiet)]
 ]
 
-/** These steps use one core, so they run beside `typeSteps`. The linters precede the build, which writes temporary files. */
+/** Linting and packaging run beside `typeSteps`. The linters precede the build, which writes temporary files. */
 const otherSteps: Steps = [
   ["deno lint", () => deno(["lint"])],
   ["deno fmt --check", () => deno(["fmt", "--check"])],

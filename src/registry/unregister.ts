@@ -201,7 +201,7 @@ export class Unregistering {
     return process !== undefined && process === caller && process.owner.sends?.isBound(process) === true
   }
 
-  /** Gives the process to delete the receipts that it has missed, which would otherwise wait for the calling handler. */
+  /** Repeats the receipts that the target of `unregister` has missed, so that they don't wait for the caller. */
   #repeatReceipts(pending: PendingUnregister): void {
     const receiver = pending.caller && this.#core.parts.processes.get(pending.caller.sworm, pending.caller.name)
     receiver?.owner.sends?.repeatReceipts(receiver, pending)
