@@ -223,15 +223,14 @@ const meanings: Readonly<Record<CallFailure, string>> = {
   OutcomeUnknown: "its process was lost",
   Crashed: "its handler died",
   Stopped: "the process ended before it handled the call",
-  Reentrant: "the process waits for this call itself",
+  Reentrant: "the process waits for this call itself. Cast instead, or declare the process type reentrant",
   Encoding: "payload, reply or error does not fit its schema",
   UnknownMessage: "the process type has no such message"
 }
 
 const adviceByReason: Readonly<Partial<Record<CallFailure, string>>> = {
   MailboxFull: "Send less at a time, or raise mailboxCapacity",
-  OutcomeUnknown: "It may have been executed: check before you repeat it",
-  Reentrant: "Cast instead, or declare the process type reentrant"
+  OutcomeUnknown: "It may have been executed: check before you repeat it"
 }
 
 /**

@@ -110,7 +110,7 @@ const handleForCaller = (
     return answer && decodeResponse(process, message, answer)
   }
   if (process.image.parts.answers?.running.has(scopedId(id, caller)) === true) {
-    const detail = `"${message.tag}" is being handled, and waits for this call with the same key`
+    const detail = `"${message.tag}" is being handled, and waits for this call with the same key. Use another key`
     return rejectInTurn(envelope, notRun(process.name, "Reentrant", detail))
   }
   const responseInMemory = replayResponse(process.image.parts.answers)

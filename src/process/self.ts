@@ -132,7 +132,8 @@ export class ProcessSelf implements Self<unknown, never> {
       if (this.#retiredMembers !== undefined) return rejectedCall(process, "Stopped", OVERDUE_HOOK_DETAIL)
       if (writer instanceof StreamWriter) writer.noteCommit()
       else if (process.isAtomic && process.image.ifOpen(writer) !== undefined) {
-        return rejectedCall(process, "Reentrant", "a handler is committed when it ends, and can't wait for a commit")
+        const detail = "a handler is committed when it ends, and can't wait for a commit. Change the state directly"
+        return rejectedCall(process, "Reentrant", detail)
       }
       return commitOwnTurn(process, turn, timeoutMs)
     })

@@ -39,6 +39,6 @@ it.each([true, false])(
     await pass(1000)
     const message = await run("a", get)
     assert.include(message, "fork the call")
-    assert.strictEqual(message.includes("declare its type"), !reentrant)
+    assert.strictEqual(message.split("declare").length - 1, reentrant ? 0 : 1)
   }
 )
