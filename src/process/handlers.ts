@@ -212,13 +212,17 @@ export class ProcessHandlers {
    */
   #endTurn(envelope: Envelope, handlerExit: HandlerOutcome): HandlerOutcome | undefined {
     const { firing, turn } = envelope
-    if (turn === undefined && firing === undefined) return undefined
     const process = this.#process
     const { image, status } = process
+    // A close can resume a handler before it interrupts that handler, for example by rejecting a queued call. The final
+    // state lacks the handler's changes, and without `"eachCall"` no failed commit would say so.
+    const isTooLate = status === "closed" && !process.isAtomic && !Exit.hasDies(handlerExit)
+    const lateReply = isTooLate ? Exit.interrupt() : undefined
+    if (turn === undefined && firing === undefined) return lateReply
     // If a nested call has died, its partial changes are in the state, so the outer turn must not commit.
     const crash = this.#concurrent?.pendingCrash
     const exit = crash ?? handlerExit
-    let reply: HandlerOutcome | undefined = crash
+    let reply: HandlerOutcome | undefined = crash ?? lateReply
     const isServing = status === "running" || status === "frozen"
     if (isServing && turn !== undefined && (turn.isVoid || turn.needsRollback(exit))) {
       reply = this.#rollBack(envelope, exit)
@@ -413,7 +417,11 @@ export class ProcessHandlers {
       (process.status === "restarting" && !process.isFree)
     if (isRestartPending || process.image.history.turns.some((turn) => turn.error !== undefined)) {
       return envelope.answer(
-        rejectedCall(process, "Reentrant", "the handler that waits for this call will be rolled back")
+        rejectedCall(
+          process,
+          "Reentrant",
+          "the handler that waits for this call will be rolled back. Repeat the outer call"
+        )
       )
     }
     if (!process.isResident) return envelope.answer(rejectedCall(process, "Stopped", ""))

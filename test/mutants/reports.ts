@@ -69,7 +69,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     id: "initial-state-called-lost",
     what: "a crash reports the loss of a state that init creates again",
     rule: "reports",
-    edits: edit("src/storage/snapshots/backups.ts", "if (image.isInitial(state)) return", ""),
+    edits: edit("src/storage/snapshots/backups.ts", " || image.isInitial(handlers.settledState)", ""),
     test: ["test/engine/supervisor/lossesByFailure.test.ts", "a crash"]
   },
   {

@@ -90,10 +90,7 @@ export const reportLoss = ({ reports }: Core, { backup, isDeliberate, ref, why }
  */
 export const reportFailure = (core: Core, process: LocalProcess, why: string, survivor: Survivor = "process"): void => {
   const { handlers, hosted, image, ref, snapshots, status } = process
-  if (status === "closed") return
-  // The changes of a running handler count, since that handler may still respond before it is interrupted.
-  const state = handlers.currentEnvelope === undefined ? handlers.settledState : image.capture().state
-  if (image.isInitial(state)) return
+  if (status === "closed" || image.isInitial(handlers.settledState)) return
   const backup = backupOf(core, process, snapshots && finalImage(process), survivor)
   // A sworm with `durable: false` has declared that a restart may lose its states.
   reportLoss(core, { ref, why, backup }, hosted.durable !== false)

@@ -12,8 +12,11 @@ interface Setup {
   readonly maxRestarts?: number
 }
 
-/** A change, a crash in the middle of another change, or the time for a periodic snapshot. */
-type Step = "Add" | "Crash" | "pause"
+/**
+ * A change, a crash in the middle of another change, a handler that restores the initial state and never ends, or the
+ * time for a periodic snapshot.
+ */
+type Step = "Add" | "Crash" | "Flush" | "pause"
 
 const PERIODIC = { snapshot: { every: 1000 } }
 
@@ -25,7 +28,7 @@ const reportsOf = async (
 ) => {
   const Counter = Process.make("Counter", {
     state: Schema.Int,
-    protocol: [Rpc.make("Add"), Rpc.make("Crash")],
+    protocol: [Rpc.make("Add"), Rpc.make("Crash"), Rpc.make("Flush")],
     snapshot,
     restartLimit: { max: maxRestarts, within: "1 minute" }
   })
@@ -34,6 +37,7 @@ const reportsOf = async (
     init: () => Effect.succeed(0),
     handlers: {
       Add: (_, { state }) => Ref.update(state, (count) => count + 1),
+      Flush: (_, { state }) => Effect.andThen(Ref.set(state, 0), Effect.never),
       Crash: (_, { state }) => Effect.andThen(Ref.set(state, -1), Effect.die("boom"))
     }
   })
@@ -55,7 +59,7 @@ const reportsOf = async (
   if (isLinked) await cluster.get("a", (counters) => counters.link({ strategy: "one_for_all", names: ["x", "y"] }))
   for (const step of steps) {
     const name = isLinked && step === "Crash" ? "y" : "x"
-    if (step !== "pause") await cluster.ask("a", (counters) => counters.client(Counter, name)[step]())
+    if (step !== "pause") cluster.begin("a", (counters) => counters.client(Counter, name)[step]())
     await cluster.pass(step === "pause" ? 1500 : 50)
   }
   const { warnings } = cluster.world.nodes.get("a")!.machine
@@ -82,6 +86,10 @@ describe("only a real loss is reported, and only once:", () => {
 
   it.each([5, 0])("a link to a process that crashes, and may restart %i times", async (maxRestarts) => {
     expect((await reportsOf({ maxRestarts }, ["Add", "Crash"], true)).events).toEqual(["StateLost"])
+  })
+
+  it.each([5, 0])("a link, while an unfinished handler hides the changes (%i restarts)", async (maxRestarts) => {
+    expect((await reportsOf({ maxRestarts }, ["Add", "Flush", "Crash"], true)).events).toEqual(["StateLost"])
   })
 })
 

@@ -4111,11 +4111,11 @@ holds("a handler responds while its process fails through a link", {
       body: [{
         kind: "call",
         target: "u",
-        body: [{ kind: "mark" }, {
+        body: [{
           kind: "call",
           target: "t",
           body: [{ kind: "call", target: "t", body: [{ kind: "die", count: 1 }] }]
-        }]
+        }, { kind: "mark" }]
       }]
     },
     { node: 0, atMs: 8000, body: [{ kind: "call", target: "u", body: [{ kind: "sleep", ms: 9000 }] }] },
