@@ -237,9 +237,12 @@ const findWrongSingletons = ({ history }: Cluster): ReadonlyArray<string> => {
   return length === 1 ? [] : [`the singleton runs ${length} times`]
 }
 
+const startsNames = ({ steps }: History): boolean =>
+  [...steps.values()].some(({ operation }) => operation.variant === "start")
+
 const findLeased = async (cluster: Cluster): Promise<ReadonlyArray<string>> => {
-  const { program, steps } = cluster.history
-  if ([...steps.values()].some(({ operation }) => operation.variant === "start")) return []
+  const { program } = cluster.history
+  if (startsNames(cluster.history)) return []
   return (await explainAll(cluster)).filter(({ name, status }) => leaseOf(program, name) && status !== "not registered")
     .map(({ name }) => `${name} has outlived its lease`)
 }
@@ -325,24 +328,19 @@ const findWrongQueries = async (cluster: Cluster, find: QueryCheck): Promise<Rea
   return problems
 }
 
+/** A lease can still expire here if `findLeased` has not waited for it, or if lost writes have brought it back. */
+const unregister = (client: ActorsClient, name: string, history: History): Effect.Effect<unknown, unknown> => {
+  const { program } = history
+  const mayExpire = leaseOf(program, name) !== undefined && (startsNames(history) || hasFault(program, "lostWrites"))
+  return Effect.catchIf(client.unregister(name), ({ _tag }) => _tag === "NotRegistered" && mayExpire, () => Effect.void)
+}
+
 const cleanUp = (cluster: Cluster, { durable, names }: Program): Promise<void> =>
   eventually(cluster, "cleanup", async () => {
     const { history } = cluster
     history.finalEntries = await entriesOf(cluster)
     const { length } = history.runs
-    // A lease can expire while the other names are being deleted.
-    const mayExpire = (name: string): boolean => leaseOf(history.program, name) !== undefined
-    await ask(
-      cluster,
-      (client) =>
-        Effect.forEach(
-          names,
-          (name) =>
-            Effect.catchIf(client.unregister(name), ({ _tag }) =>
-              _tag === "NotRegistered" && mayExpire(name), () =>
-              Effect.void)
-        )
-    )
+    await ask(cluster, (client) => Effect.forEach(names, (name) => unregister(client, name, history)))
     await cluster.pass(T.promptMs(history.program))
     // The stop hooks of the cleanup are no part of the program.
     history.runs.length = length

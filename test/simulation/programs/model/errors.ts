@@ -79,6 +79,12 @@ const waitsForCode = (request: Step, facts: Facts): boolean => {
   return longestIdleMs(names, request, facts, blocks) < T.promptMs(facts.program)
 }
 
+/** The timers whose messages can have been in the mailbox of a request's target. */
+const dueTimersAt = (request: Step, facts: Facts): ReadonlyArray<Step> =>
+  facts.steps("after").filter(({ endMs, operation, runs, target }) =>
+    target === request.target && endMs + operation.ms! <= request.endMs && runs.some(({ id }) => id > request.id)
+  )
+
 const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "name has ended",
@@ -118,9 +124,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
         facts.runs.some(({ cause, id, name, place }) =>
           place === "cast" && name === request.target && cause!.id < request.end && id > request.id
         ) ||
-        facts.steps("after").some(({ endMs, operation, runs, target }) =>
-          target === request.target && endMs + operation.ms! <= request.endMs && runs.some(({ id }) => id > request.id)
-        ) ||
+        dueTimersAt(request, facts).length >= facts.program.options.mailboxCapacity ||
         facts.allSteps.some((other) =>
           other !== request && other.target === request.target && is(other, ...REQUESTS) && overlap(other, request)
         ))
