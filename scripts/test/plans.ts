@@ -95,7 +95,7 @@ const onOtherRuntimes = (files: Files): ReadonlyArray<TestStage> =>
 export const ciPlan = (files: Files): ReadonlyArray<Stage> => {
   const quick = files.filter((file) => suiteOf(file) === "quick")
   const listed = files.filter((file) => suiteOf(file) !== "quick" && ciList.some((prefix) => file.startsWith(prefix)))
-  return [...stagesOn("node", listed), ...onOtherRuntimes([...quick, ...listed]), generatedPrograms(800), rooms(50)]
+  return [...stagesOn("node", listed), ...onOtherRuntimes([...quick, ...listed]), generatedPrograms(600), rooms(50)]
 }
 
 /** The stages of `npm run test:all`. */

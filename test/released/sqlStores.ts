@@ -158,11 +158,26 @@ const readsWhole = (release: Release, setup: Setup, copiedTo?: Setup) =>
     }
   })
 
+/** Reads each of the formats that a release has written. */
 export const describeSqlStoresOf = (release: Release): void => {
-  describe(`names, states, timers and keyed answers that ${release} has stored`, () => {
+  describe.concurrent(`names, states, timers and keyed answers that ${release} has stored`, () => {
     it.live("are restored from SQLite", () => readsWhole(release, "sqlite"), timeout_ms)
 
-    it.live("a repeated timer wakes its name, and fires", () =>
+    needing(withPostgres).describe("with fenced values", () => {
+      it.live("are restored from PostgreSQL", () => readsWhole(release, "postgres"), timeout_ms)
+      it.live(
+        "are restored from the tables of the PostgreSQL backend",
+        () => readsWhole(release, "backend"),
+        timeout_ms
+      )
+    })
+  })
+}
+
+/** Uses the SQLite store of a release in further ways, and loads the release's own SQL client. */
+export const describeSqlUsesOf = (release: Release): void => {
+  describe(`the SQLite store of ${release}`, () => {
+    it.live("wakes a name for its repeated timer, which fires", () =>
       Effect.gen(function* () {
         const database = yield* makeDatabase("sqlite")
         const writer = yield* startBank(release, database, { id: "writer", clockMs: WRITTEN_MS })
@@ -177,19 +192,10 @@ export const describeSqlStoresOf = (release: Release): void => {
       }), timeout_ms)
 
     needing(withPostgres).live(
-      "are restored from PostgreSQL, after sworm copy from SQLite",
+      "is restored from PostgreSQL after sworm copy",
       () => readsWhole(release, "sqlite", "postgres"),
       timeout_ms
     )
-
-    needing(withPostgres).describe("with fenced values", () => {
-      it.live("are restored from PostgreSQL", () => readsWhole(release, "postgres"), timeout_ms)
-      it.live(
-        "are restored from the tables of the PostgreSQL backend",
-        () => readsWhole(release, "backend"),
-        timeout_ms
-      )
-    })
   })
 
   // the nodes above are bundled, so they don't look for it

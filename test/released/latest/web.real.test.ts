@@ -108,7 +108,7 @@ const pairs = releasesSince("7371b6d").flatMap((release): Array<Versions> => [{ 
 for (const versions of pairs) {
   const { client = "this version", server = "this version" } = versions
   for (const protocol of ["http", "websocket"] as const) {
-    describe(`the web client of ${client} over ${protocol}, with a server of ${server}`, () => {
+    describe.concurrent(`the web client of ${client} over ${protocol}, with a server of ${server}`, () => {
       it.live("gets answers and declared errors", () =>
         Effect.gen(function* () {
           const { room } = yield* open(versions, protocol)
