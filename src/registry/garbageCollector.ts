@@ -305,9 +305,17 @@ export class GarbageCollector {
     if (this.#core.parts.authority !== undefined && !covers(slot.entries, slot.view, leftover.tombstone, section)) {
       return this.#isDeadForTombAge(section) ? undefined : "time"
     }
-    if (!this.#isRegistrarOfName(name)) return "copy"
+    if (!this.#isRegistrarOfName(name) || !this.#mayRewriteTombstone(slot)) return "copy"
     this.#core.names.apply(sworm, name, { _tag: "Inherit", tombstone: leftover.tombstone })
     return undefined
+  }
+
+  /**
+   * On a strict backend, the write of a tombstone frees the name. Such a write must wait for an operation in progress,
+   * which may have acquired the name to start a new process.
+   */
+  #mayRewriteTombstone({ name, sworm }: Slot): boolean {
+    return this.#core.parts.authority === undefined || !this.#core.operations.hasOperationInProgress(sworm, name)
   }
 
   /**
@@ -428,7 +436,7 @@ export class GarbageCollector {
     const { name, sworm } = slot
     const { convergence, node } = this.#core.parts
     const tombstone = slot.entryOf(node.section)?.tombstone
-    if (tombstone === undefined) return
+    if (tombstone === undefined || !this.#mayRewriteTombstone(slot)) return
     const { registrations } = tombstone
     const agedCount = 1 + registrations.lastIndexOf(this.#core.names.tombs.get(keyOf(sworm, name))?.last ?? "")
     if (agedCount < registrations.length) {
