@@ -111,7 +111,7 @@ export class Names {
     const before = this.entry(sworm, name)
     const after = transition(before, event)
     if (after === undefined) return undefined
-    if (after === before) return this.#versionWith(sworm, name)
+    if (after === before) return this.versionWith(sworm, name)
     if (event._tag === "End" && event.isStored !== true) {
       this.#parts.listener.part.onEnded(sworm, name, event.epoch, event.registrations, event.reason)
     }
@@ -159,7 +159,7 @@ export class Names {
    * Returns a version of this node's registry entries that includes the name's entry. A strict backend accepts or
    * rejects each write separately, so it needs the version of this name's own write rather than the latest version.
    */
-  #versionWith(sworm: string, name: string): number {
+  versionWith(sworm: string, name: string): number {
     const { authority, sections: { replica } } = this.#parts
     return authority === undefined ? this.#version : replica.versionOf(replica.own, nameKey(sworm, name))
   }
