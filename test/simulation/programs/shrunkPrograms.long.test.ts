@@ -4156,3 +4156,35 @@ holds("the messages of due timers fill a mailbox", {
   }],
   clients: [{ node: 0, atMs: 5000, body: [{ kind: "read", target: "v", body: [] }] }]
 })
+
+holds("the only node that knows a removed alias stops while the other node is stalled", {
+  seed: 780901,
+  backend: "gossip",
+  durable: false,
+  nodes: 2,
+  storeMs: 2,
+  names: ["q", "r"],
+  options: {},
+  hooks: [{ place: "singleton", times: 4, body: [] }],
+  clients: [{
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "r",
+      body: [{ kind: "call", target: "q", body: [{ kind: "setMetadata", target: "r" }] }, {
+        kind: "unalias",
+        target: "r",
+        key: 0
+      }]
+    }]
+  }, {
+    node: 0,
+    atMs: 1500,
+    body: [{ kind: "alias", target: "r", key: 0 }, {
+      kind: "fault",
+      target: "self",
+      fault: { kind: "stall", forMs: 40000 }
+    }, { kind: "fault", target: "singleton", ms: 20000, fault: { kind: "restartNode", forMs: 15000 } }]
+  }]
+})

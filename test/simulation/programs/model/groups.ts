@@ -4,7 +4,7 @@ import * as P from "../program.ts"
 import * as T from "../timings.ts"
 import type { Facts } from "./facts.ts"
 import { type Allowance, each, type Rule } from "./rule.ts"
-import { extended, is, ISOLATING, isStart, KILLS, since, STOPPING, STORE_OUTAGES } from "./terms.ts"
+import { extended, intersect, is, ISOLATING, isStart, KILLS, since, STOPPING, STORE_OUTAGES } from "./terms.ts"
 
 const changesOf = (
   facts: Facts,
@@ -68,6 +68,17 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   cites: ["other-setups", "a change made during a database outage can override a later change from the other side."],
   applies: (change, { faults }) =>
     faults.isSplit(change.target, change) && faults.onProcess(change.target, change, STORE_OUTAGES).length > 0
+}, {
+  id: "only reachable node lost",
+  cites: ["other-setups", "is lost if every node that knows the change stops before it can reach the others."],
+  applies: (change, { faults, history, program }) => {
+    const own = faults.uptimeOf(change.run)
+    const untilExit = { ...change, endMs: own.endMs }
+    const isCutOff = (node: string): boolean =>
+      faults.during(change, ISOLATING).some((fault) => fault.node === node && fault.endMs > own.endMs)
+    return program.backend === "gossip" && !program.durable && own.endMs < history.calmMs &&
+      history.uptimes.every((other) => other === own || !intersect(other, untilExit) || isCutOff(other.node))
+  }
 }, {
   id: "all nodes lost",
   cites: ["other-setups", 'Without "eachCall", the latest change to groups and timers can also be rolled back.'],
