@@ -105,7 +105,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     id: "renewal-judged-by-other-name",
     what: "a renewal fails because of the node's last write for another name",
     rule: "H28",
-    edits: edit("src/node/names.ts", "return this.#versionWith(sworm, name)", "return this.#version"),
+    edits: edit("src/node/names.ts", "return this.versionWith(sworm, name)", "return this.#version"),
     test: ["test/etcd/endedNames.test.ts", "hold up renewals"]
   },
   {
