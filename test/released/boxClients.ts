@@ -3,24 +3,8 @@ import { assert } from "@effect/vitest"
 import { Array as Arr, Effect, Fiber, Random } from "effect"
 import { type CommandFailed, NeverCame, type NodeGone, waitUntil } from "../cluster/harness.ts"
 import { named } from "../cluster/load.ts"
-import { type Answer, BoxModel, type Kind, type Operation } from "./boxModel.ts"
+import { type Answer, BoxModel, type Kind, LEASE_MS, lives, type Operation, type Script } from "./boxModel.ts"
 import type { Depot } from "./depots.ts"
-
-const LEASE_MS = 400
-
-/** `"expiry"` reads until the name has ended. */
-type Script = ReadonlyArray<Kind | "expiry">
-
-/** Each way to begin with each way to end. Some lives follow the last one at once, and some after a look at the free name. */
-const lives: ReadonlyArray<Script> = [
-  ["register", "append", "register", "append", "stop"],
-  ["register", "ensure", "read", "unregister", "append"],
-  ["ensure", "append", "stop", "read"],
-  ["ensure", "ensure", "read", "unregister"],
-  ["lease", "append", "unregister"],
-  ["lease", "append", "stop"],
-  ["lease", "append", "expiry"]
-]
 
 const send = (
   node: Depot,

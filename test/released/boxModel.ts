@@ -2,7 +2,6 @@
 import { Array as Arr } from "effect"
 import { isDeepStrictEqual } from "node:util"
 import type { Contents } from "./depot.ts"
-import { boxOf } from "./depots.ts"
 
 export type Kind = "register" | "lease" | "ensure" | "append" | "read" | "stop" | "unregister"
 
@@ -14,6 +13,30 @@ export interface Operation {
 
 /** `"unknown"`: the operation has failed in such a way that it may take effect, also later. */
 export type Answer = Contents | "done" | "NameTaken" | "NotRegistered" | "unknown"
+
+/** The contents of an intact box. */
+export const boxOf = (life: number, ...values: ReadonlyArray<number>): Contents => ({
+  life,
+  args: life,
+  values,
+  entries: values
+})
+
+export const LEASE_MS = 400
+
+/** `"expiry"` reads until the name has ended. */
+export type Script = ReadonlyArray<Kind | "expiry">
+
+/** Each way to begin with each way to end. Some lives follow the last one at once, and some after a look at the free name. */
+export const lives: ReadonlyArray<Script> = [
+  ["register", "append", "register", "append", "stop"],
+  ["register", "ensure", "read", "unregister", "append"],
+  ["ensure", "append", "stop", "read"],
+  ["ensure", "ensure", "read", "unregister"],
+  ["lease", "append", "unregister"],
+  ["lease", "append", "stop"],
+  ["lease", "append", "expiry"]
+]
 
 /** One explanation of all answers so far. */
 interface Possibility {
@@ -47,11 +70,11 @@ const withLateEffects = ({ box, pending }: Possibility): ReadonlyArray<Possibili
   ...pending.flatMap((late) => withLateEffects(apply({ box, pending: pending.filter((one) => one !== late) }, late)[1]))
 ]
 
-/** Returns the possibilities after an operation with an unknown outcome. `ensure` may get no further than its registration. */
+/** Returns the possibilities after an operation with an unknown outcome. `ensure` registers and appends in two steps. */
 const afterUnknown = ({ box, pending }: Possibility, operation: Operation): ReadonlyArray<Possibility> => {
   if (operation.kind === "read" || (box === undefined && !mayBegin(operation))) return [{ box, pending }]
-  const kinds = operation.kind === "ensure" ? ["ensure", "register"] as const : [operation.kind]
-  return kinds.map((kind) => ({ box, pending: [...pending, { ...operation, kind }] }))
+  const registration = operation.kind === "ensure" ? [{ ...operation, kind: "register" } as const] : []
+  return [{ box, pending: [...pending, ...registration, operation] }]
 }
 
 export class BoxModel {

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { join } from "node:path"
 import { same, seeEachOther, start, type TestNode } from "../cluster/harness.ts"
 import { becomes, makeDatabase } from "./banks.ts"
-import type { Commands, Contents } from "./depot.ts"
+import type { Commands } from "./depot.ts"
 import type { Version } from "./mixed.ts"
 import { sourcesOf, unpack } from "./version.ts"
 
@@ -36,14 +36,6 @@ export const depotsOn = (database: { readonly setup: DepotSetup | "gossip"; read
       return node as unknown as Depot
     }
   )
-
-/** The contents of an intact box. */
-export const boxOf = (life: number, ...values: ReadonlyArray<number>): Contents => ({
-  life,
-  args: life,
-  values,
-  entries: values
-})
 
 export const fallsAsleep = (depot: Depot, name: string) =>
   becomes(`"${name}" sleeps`, depot.ask("isInMemory", name), false)

@@ -7,8 +7,8 @@ import { withPostgres } from "../postgres/servers.ts"
 import { needing } from "../support/needs.ts"
 import { becomes, failureOf } from "./banks.ts"
 import { startClients } from "./boxClients.ts"
-import { type Answer, BoxModel, type Kind } from "./boxModel.ts"
-import { boxOf, type Depot, type DepotOptions, type DepotSetup, fallsAsleep, makeDepots } from "./depots.ts"
+import { type Answer, BoxModel, boxOf, type Kind } from "./boxModel.ts"
+import { type Depot, type DepotOptions, type DepotSetup, fallsAsleep, makeDepots } from "./depots.ts"
 import type { Version } from "./mixed.ts"
 import { latest, releasesSince } from "./version.ts"
 import { YEAR_MS, YEARLY } from "./yearly.ts"
@@ -255,6 +255,10 @@ it.for<readonly [fault: string, ...history: ReadonlyArray<readonly [Kind, Answer
   ["a lost entry", ["ensure", { ...boxOf(0, 0), entries: [] }]],
   ["a lost name", ["register", "done"], ["read", "NotRegistered"]],
   ["a double append", ["register", "done"], ["append", "unknown"], ["read", boxOf(0, 1, 1)]],
+  ["an ensure that appends late, and then again", ["ensure", "unknown"], ["read", boxOf(0)], ["read", boxOf(0, 0)], [
+    "read",
+    boxOf(0, 0, 0)
+  ]],
   ["an undone end", ["register", "done"], ["stop", boxOf(0)], ["read", boxOf(0)]],
   ["an old lease", ["lease", "done"], ["unregister", "done"], ["register", "done"], ["read", "NotRegistered"]]
 ])("the model of these upgrades finds %s", ([, ...history]) => {

@@ -5,7 +5,8 @@ import { survivors, timeout_ms } from "../cluster/harness.ts"
 import { psql, startServer, withPostgres, withSearchPath } from "../postgres/servers.ts"
 import { ON_GOSSIP, startWith } from "../setup/nodes.ts"
 import { needing } from "../support/needs.ts"
-import { boxOf, depotsOn } from "./depots.ts"
+import { boxOf } from "./boxModel.ts"
+import { depotsOn } from "./depots.ts"
 import { releasesSince } from "./version.ts"
 
 const tests = needing(withPostgres)

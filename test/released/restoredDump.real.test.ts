@@ -4,7 +4,8 @@ import { Effect } from "effect"
 import { survivors, timeout_ms } from "../cluster/harness.ts"
 import { restoredDump, startServer, withPostgres } from "../postgres/servers.ts"
 import { needing } from "../support/needs.ts"
-import { boxOf, depotsOn } from "./depots.ts"
+import { boxOf } from "./boxModel.ts"
+import { depotsOn } from "./depots.ts"
 import { latest } from "./version.ts"
 
 for (const [version, id] of [["7753f74", "drill"], [latest, "drill"], ["today", "drill"], ["today", "live"]] as const) {

@@ -5,7 +5,8 @@ import { survivors, timeout_ms } from "../../cluster/harness.ts"
 import { withPostgres } from "../../postgres/servers.ts"
 import { needing } from "../../support/needs.ts"
 import { failureOf } from "../banks.ts"
-import { boxOf, type Depot, type DepotSetup, fallsAsleep, makeDepots } from "../depots.ts"
+import { boxOf } from "../boxModel.ts"
+import { type Depot, type DepotSetup, fallsAsleep, makeDepots } from "../depots.ts"
 import { type Release, releasesSince } from "../version.ts"
 
 /** More keys than the 10,000 whose answers fit into a row. */
