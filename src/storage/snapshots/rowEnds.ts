@@ -19,9 +19,10 @@ import type { WrittenName } from "../../NameStore.ts"
 
 /**
  * The maximum number of reads in one attempt to replace a stored row, since an outdated instance may keep rewriting the
- * row.
+ * row. One attempt must also get past a fence that another writer has abandoned, because the next attempt repeats the
+ * same guesses (`preconditionOf`). Each guess takes two reads, and the steps reach their full size at the eighth guess.
  */
-export const MAX_READS = 8
+export const MAX_READS = 24
 /**
  * The retries of the transaction that deletes a durable process. They use the same commit id, so that a lost response
  * leaves no doubt about who has deleted the process.

@@ -1,0 +1,49 @@
+// A writer may fence a row and then never write it, as when a `stop` and the expiry of a lease race to delete a process.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Layer, Ref, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import { TIMEOUT_MS } from "../../support.ts"
+import { TestCluster } from "../../testCluster.ts"
+
+const Box = Process.make("Box", { state: Schema.Int, protocol: [Rpc.make("Add", { success: Schema.Int })] })
+class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
+
+const code = Boxes.toLayer(Box, {
+  init: () => Effect.succeed(0),
+  handlers: { Add: (_, { state }) => Ref.updateAndGet(state, (n) => n + 1) }
+})
+
+const NAME = "box"
+
+const open = async () => {
+  let store: SnapshotStore.SnapshotStore
+  const cluster = new TestCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
+    transactions: true,
+    strict: () => ({ sleepingNames: true }),
+    stores: (stores) => {
+      store = stores.snapshots
+      return stores
+    }
+  })
+  await cluster.form("a")
+  const fence = (aheadMs: number) =>
+    Effect.clockWith((clock) =>
+      store.fenced!.fence("Boxes", NAME, Math.floor(clock.currentTimeMillisUnsafe()) + aheadMs)
+    )
+  return {
+    add: () => cluster.get("a", (boxes) => boxes.ensure(Box, NAME, {}).Add()),
+    unregister: () => cluster.get("a", (boxes) => boxes.unregister(NAME)),
+    fence: (aheadMs: number) => cluster.get("a", () => fence(aheadMs))
+  }
+}
+
+describe("a name whose row is fenced ahead of the clock", { timeout: TIMEOUT_MS }, () => {
+  it.each([2 ** 16, 2 ** 33])("can be registered again (%d ms ahead)", async (aheadMs) => {
+    const { add, fence, unregister } = await open()
+    await add()
+    await unregister()
+    await fence(aheadMs)
+    assert.deepStrictEqual([await add(), await add()], [1, 2])
+  })
+})
