@@ -1,0 +1,49 @@
+// The expiry of a lease deletes a process while its `stop` waits for the response of the store.
+import { assert, it } from "@effect/vitest"
+import { Effect, Layer, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import { Process, Sworm } from "@sworm/sworm"
+import { transactionsOf, withTransactions } from "../../../../src/model/rows/transactions.ts"
+import { Stage } from "../../support.ts"
+import { TestCluster } from "../../testCluster.ts"
+
+const Box = Process.make("Box", { state: Schema.Int, protocol: [Rpc.make("Stop")] })
+class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
+const code = Boxes.toLayer(Box, { init: () => Effect.succeed(0), handlers: { Stop: (_, self) => self.stop } })
+
+it("a stop that the expiry has overtaken is answered once the name is free", async () => {
+  const stage = new Stage()
+  let recordCommits = 0
+  const cluster = new TestCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
+    transactions: true,
+    strict: () => ({ sleepingNames: true }),
+    stores: (stores) => {
+      const transactions = transactionsOf(stores.snapshots)!
+      withTransactions(stores.snapshots, {
+        ...transactions,
+        commit: (commit) => {
+          // Three commits write the name's record: the registration, the expiry and the `stop`.
+          const position = commit.record === undefined ? 0 : ++recordCommits
+          const committed = transactions.commit(commit)
+          if (position === 2) return Effect.andThen(stage.pass("expiry"), committed)
+          return position === 3 ? Effect.tap(committed, stage.pass("stop")) : committed
+        }
+      })
+      return stores
+    }
+  })
+  await cluster.form("a", "b")
+  const name = cluster.nameAt("b", (n) => `box${n}`)
+  await cluster.get("a", (boxes) => boxes.register(name, Box, {}, { lease: 1000 }))
+  await cluster.ended(cluster.moving(name, "a", "a"))
+  await cluster.until("the expiry has begun", () => stage.count("at expiry") > 0)
+  const stopping = cluster.begin("a", (boxes) => boxes.client(Box, name).Stop())
+  await cluster.until("the stop is stored", () => stage.count("at stop") > 0)
+
+  cluster.world.stores.change({ delay: { minMs: 300, maxMs: 300 } }, { node: "a", store: "strict" })
+  await cluster.get("a", () => stage.open("expiry"))
+  await cluster.until("the expiry has deleted the process", () => !cluster.isRegistered("a", name), 2000)
+  await cluster.get("a", () => stage.open("stop"))
+  assert.strictEqual((await cluster.ended(stopping))._tag, "Success")
+  await cluster.get("b", (boxes) => boxes.register(name, Box, {}))
+})
