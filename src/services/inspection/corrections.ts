@@ -14,6 +14,7 @@ import { withOtherState } from "../../process/image/packedState.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { commitId, isEmptyRow, type ProcessRow } from "../../protocol/rules/rows.ts"
 import { indexEntriesOf } from "../../storage/snapshots/indexEntries.ts"
+import { MAX_READS } from "../../storage/snapshots/rowEnds.ts"
 import type { RowStore } from "../../storage/snapshots/rowStore.ts"
 import { stateIn } from "../../storage/snapshots/storeScan.ts"
 import { about, warn } from "../../util/log.ts"
@@ -27,7 +28,6 @@ const FREEZE_TIMEOUT_MS = 5000
  * replicas of the same epoch.
  */
 const SEQ_STEP = 2 ** 32
-const MAX_READS = 4
 
 const STATE_CHANGED_REASON = "it has changed since it was read: get it again, and repeat your correction"
 const BUSY_REASON = "it is busy, starting or moving just now: try again in a moment"

@@ -2,7 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Rpc } from "effect/rpc"
-import { Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import { Membership, Process, type SnapshotStore, Sworm } from "@sworm/sworm"
+import { lookInside } from "../../../../src/services/inspection/inside.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { TestCluster } from "../../testCluster.ts"
 
@@ -15,6 +16,13 @@ const code = Boxes.toLayer(Box, {
 })
 
 const NAME = "box"
+
+/** Does what `sworm state set` does. */
+const correct = Effect.fnUntraced(function* (state: number) {
+  const node = lookInside(yield* Membership.Membership)!
+  const { revision } = yield* node.states.get("Boxes", NAME)
+  yield* node.correct({ sworm: "Boxes", name: NAME, revision, state })
+})
 
 const open = async () => {
   let store: SnapshotStore.SnapshotStore
@@ -33,6 +41,7 @@ const open = async () => {
     )
   return {
     add: () => cluster.get("a", (boxes) => boxes.ensure(Box, NAME, {}).Add()),
+    correct: (state: number) => cluster.get("a", () => correct(state)),
     unregister: () => cluster.get("a", (boxes) => boxes.unregister(NAME)),
     fence: (aheadMs: number) => cluster.get("a", () => fence(aheadMs))
   }
@@ -45,5 +54,13 @@ describe("a name whose row is fenced ahead of the clock", { timeout: TIMEOUT_MS 
     await unregister()
     await fence(aheadMs)
     assert.deepStrictEqual([await add(), await add()], [1, 2])
+  })
+
+  it("accepts an operator's correction", async () => {
+    const { add, correct, fence } = await open()
+    await add()
+    await fence(2 ** 16)
+    await correct(10)
+    assert.strictEqual(await add(), 11)
   })
 })
