@@ -35,7 +35,10 @@ const countFreesDuringStart = async (cluster: Cluster, name: string, initMs: num
   const registration = cluster.begin("a", (slows) => slows.register(name, Slow, { initMs }))
   await cluster.until("it is registered", () => registration.exit !== undefined, 2 * initMs)
   expect(registration.exit?._tag).toBe("Success")
-  return frees
+  const freesDuringStart = frees
+  await cluster.get("a", (slows) => slows.unregister(name))
+  expect(frees).toBeGreaterThan(freesDuringStart)
+  return freesDuringStart
 }
 
 it("the expiry of a part of a tombstone doesn't free the name of a starting process", async () => {
