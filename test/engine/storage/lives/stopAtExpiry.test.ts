@@ -11,39 +11,43 @@ const Box = Process.make("Box", { state: Schema.Int, protocol: [Rpc.make("Stop")
 class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
 const code = Boxes.toLayer(Box, { init: () => Effect.succeed(0), handlers: { Stop: (_, self) => self.stop } })
 
-it("a stop that the expiry has overtaken is answered once the name is free", async () => {
-  const stage = new Stage()
-  let recordCommits = 0
-  const cluster = new TestCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
-    transactions: true,
-    strict: () => ({ sleepingNames: true }),
-    stores: (stores) => {
-      const transactions = transactionsOf(stores.snapshots)!
-      withTransactions(stores.snapshots, {
-        ...transactions,
-        commit: (commit) => {
-          // Three commits write the name's record: the registration, the expiry and the `stop`.
-          const position = commit.record === undefined ? 0 : ++recordCommits
-          const committed = transactions.commit(commit)
-          if (position === 2) return Effect.andThen(stage.pass("expiry"), committed)
-          return position === 3 ? Effect.tap(committed, stage.pass("stop")) : committed
-        }
-      })
-      return stores
-    }
-  })
-  await cluster.form("a", "b")
-  const name = cluster.nameAt("b", (n) => `box${n}`)
-  await cluster.get("a", (boxes) => boxes.register(name, Box, {}, { lease: 1000 }))
-  await cluster.ended(cluster.moving(name, "a", "a"))
-  await cluster.until("the expiry has begun", () => stage.count("at expiry") > 0)
-  const stopping = cluster.begin("a", (boxes) => boxes.client(Box, name).Stop())
-  await cluster.until("the stop is stored", () => stage.count("at stop") > 0)
+it.each(["strict", "gossip"])(
+  "a stop that the expiry has overtaken is answered once the name is free (%s)",
+  async (backend) => {
+    const stage = new Stage()
+    let recordCommits = 0
+    const cluster = new TestCluster({ service: Boxes, layer: Layer.provide(Boxes.layer, code) }, {
+      transactions: true,
+      strict: () => backend === "strict" ? { sleepingNames: true } : undefined,
+      weather: backend === "gossip" ? { delay: { minMs: 50, maxMs: 50 } } : {},
+      stores: (stores) => {
+        const transactions = transactionsOf(stores.snapshots)!
+        withTransactions(stores.snapshots, {
+          ...transactions,
+          commit: (commit) => {
+            // Three commits write the name's record: the registration, the expiry and the `stop`.
+            const position = commit.record === undefined ? 0 : ++recordCommits
+            const committed = transactions.commit(commit)
+            if (position === 2) return Effect.andThen(stage.pass("expiry"), committed)
+            return position === 3 ? Effect.tap(committed, stage.pass("stop")) : committed
+          }
+        })
+        return stores
+      }
+    })
+    await cluster.form("a", "b")
+    const name = cluster.nameAt("b", (n) => `box${n}`)
+    await cluster.get("a", (boxes) => boxes.register(name, Box, {}, { lease: 1000 }))
+    await cluster.ended(cluster.moving(name, "a", "a"))
+    await cluster.until("the expiry has begun", () => stage.count("at expiry") > 0)
+    const stopping = cluster.begin("a", (boxes) => boxes.client(Box, name).Stop())
+    await cluster.until("the stop is stored", () => stage.count("at stop") > 0)
 
-  cluster.world.stores.change({ delay: { minMs: 300, maxMs: 300 } }, { node: "a", store: "strict" })
-  await cluster.get("a", () => stage.open("expiry"))
-  await cluster.until("the expiry has deleted the process", () => !cluster.isRegistered("a", name), 2000)
-  await cluster.get("a", () => stage.open("stop"))
-  assert.strictEqual((await cluster.ended(stopping))._tag, "Success")
-  await cluster.get("b", (boxes) => boxes.register(name, Box, {}))
-})
+    cluster.world.stores.change({ delay: { minMs: 300, maxMs: 300 } }, { node: "a", store: "strict" })
+    await cluster.get("a", () => stage.open("expiry"))
+    await cluster.until("the expiry has deleted the process", () => !cluster.isRegistered("a", name), 2000)
+    await cluster.get("a", () => stage.open("stop"))
+    assert.strictEqual((await cluster.ended(stopping))._tag, "Success")
+    await cluster.get("b", (boxes) => boxes.register(name, Box, {}))
+  }
+)
