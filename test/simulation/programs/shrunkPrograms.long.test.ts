@@ -4188,3 +4188,44 @@ holds("the only node that knows a removed alias stops while the other node is st
     }, { kind: "fault", target: "singleton", ms: 20000, fault: { kind: "restartNode", forMs: 15000 } }]
   }]
 })
+
+holds("a crash during a batch of sends rolls back the earlier send, which then takes effect once", {
+  seed: 790919,
+  backend: "alone",
+  durable: true,
+  nodes: 1,
+  storeMs: 2,
+  names: ["w", "x", "y"],
+  options: {},
+  hooks: [{ place: "run", times: 1000, body: [{ kind: "poll" }] }],
+  clients: [{
+    node: 0,
+    atMs: 3600,
+    body: [{ kind: "fault", target: "self", fault: { kind: "serviceOutage", forMs: 3000 } }]
+  }, {
+    node: 0,
+    atMs: 1500,
+    body: [{
+      kind: "call",
+      target: "y",
+      body: [{ kind: "unregister", target: "x" }, {
+        kind: "race",
+        body: [{
+          kind: "call",
+          target: "w",
+          body: [{ kind: "link", key: 1 }, {
+            kind: "uninterruptible",
+            body: [{ kind: "link", key: 0 }, { kind: "unregister", target: "y" }]
+          }]
+        }],
+        also: [{ kind: "unregister", target: "x" }, {
+          kind: "send",
+          target: "x",
+          variant: "start",
+          body: [{ kind: "mark" }],
+          also: []
+        }, { kind: "send", target: "x", body: [{ kind: "call", target: "w", body: [] }], also: [] }]
+      }]
+    }]
+  }]
+})

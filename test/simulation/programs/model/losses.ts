@@ -38,10 +38,18 @@ const replicableMs = (node: string, write: Period, { faults, program }: Facts): 
   return Math.max(write.endMs, ...ends)
 }
 
+/** The sends that one sender delivers together run back to back, and are committed after the last of them. */
+const lastOfBatch = (run: Run, { runs }: Facts): Run => {
+  const follows = (next: Run, previous: Run): boolean =>
+    next.place === "send" && next.name === run.name && next.node === run.node && next.id > previous.end &&
+    next.startMs === previous.endMs && next.cause!.run.name === run.cause!.run.name && next.cause!.end < run.id
+  return run.place === "send" ? runs.reduce((last, next) => follows(next, last) ? next : last, run) : run
+}
+
 /** The time from a change until the store has it. Replicas, and the nodes of a quorum, take part in the commit. */
 const unstoredPeriodOf = (change: Step, facts: Facts): Period => {
   const { run, startMs } = change
-  const dueMs = change.isLoose || run.place === "stream" ? dueMsOf(change, facts) : lastMsOf(run)
+  const dueMs = change.isLoose || run.place === "stream" ? dueMsOf(change, facts) : lastMsOf(lastOfBatch(run, facts))
   const writeMs = T.promptMs(facts.program)
   const write = { startMs, endMs: dueMs + writeMs }
   const shortages = facts.faults.lacksRoomForReplica(run.node, write)
