@@ -130,6 +130,10 @@ export interface StoredNames {
    * in `names` stands for all members that could not be listed.
    */
   readonly skipped: (sworm: string, names: ReadonlyArray<string>, message: string, detail: string) => void
+  /** Whether a process is in the registry, so that it runs or only has to start. */
+  readonly isWoken: (sworm: string, name: string) => boolean
+  /** Whether this node queues its casts to a process, which has not started in time for an earlier cast. */
+  readonly hasQueuedCasts: (sworm: string, name: string) => boolean
   /**
    * Wakes the named processes, a bounded number at a time, and calls `use` with each process's outcome as soon as it is
    * known. With `isUrgent`, these processes start before others that wait to start, as they would for a call.

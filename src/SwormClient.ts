@@ -379,7 +379,8 @@ export interface SwormClient<in out P extends Process.Any, in out Key = string, 
   readonly groups: Effect.Effect<ReadonlyArray<string>>
   /**
    * Casts a message to all members of a group, and returns the number of recipients. Sleeping members are woken
-   * gradually, and `publish` returns after it has reached the last one. It also waits for members that are moving or failing over.
+   * gradually, and `publish` returns after it has reached the last one. If a member is slow to start, as in a failover,
+   * its message waits in the background, and the result includes that member. `CastDropped` reports a message that expires.
    *
    * `publish` doesn't fail if it has to skip members, as in an outage of the database. The result omits them, and this node emits
    * `CastDropped`. Use `multicall` if you need to know that every member was reached.

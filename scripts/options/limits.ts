@@ -48,8 +48,12 @@ const ofNames = (): ReadonlyArray<Limit> => [
   [
     "casts from `init` and hooks that are queued in the background",
     `${
-      count("src/messaging/calls/caster.ts", "MAX_DEFERRED")
+      count("src/messaging/calls/caster.ts", "MAX_QUEUED")
     } per receiver, or the \`mailboxCapacity\` of a local receiver if that is larger and the cast uses no alias`
+  ],
+  [
+    "casts of `publish` that are queued for a member that is not running",
+    `half of the member's \`mailboxCapacity\`, and at most ${count("src/messaging/calls/caster.ts", "MAX_QUEUED")}`
   ],
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],

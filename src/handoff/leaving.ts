@@ -12,6 +12,7 @@ import type { MoveOptions } from "./pacing.ts"
 import { passOn } from "../storage/snapshots/passOn.ts"
 import type { SnapshotTable } from "../protocol/rules/snapshots.ts"
 import { MIN_STEP_MS, type WithinLeaveBudget } from "./leaveBudget.ts"
+import { awaitCastsToOtherHosts } from "./lastCasts.ts"
 import { backupOf } from "../storage/snapshots/backups.ts"
 import type { FinalStates } from "../storage/snapshots/finalStates.ts"
 import { declinedDuringRun, declinedMove, forcedToLeave } from "./refusals.ts"
@@ -195,7 +196,7 @@ export const makeHandOffAll = (
 
 /**
  * Returns an effect that leaves the cluster, at most once. It hands off the processes, waits until another node has
- * this node's last writes, and announces the departure.
+ * this node's last writes, waits for the queued casts of `publish`, and announces the departure.
  */
 export const makeLeave = (
   core: Core,
@@ -214,6 +215,7 @@ export const makeLeave = (
     // commits.
     yield* handOffAll()
     yield* withinBudget(() => Effect.andThen(passOn(core, heldSnapshots), awaitLastWrites))
+    yield* awaitCastsToOtherHosts(core, withinBudget)
     members.announce({ status: "left" })
   })
 }

@@ -4,6 +4,7 @@ import type { Core } from "../node/core.ts"
 import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 import { Budget } from "./budget.ts"
 import { Draining } from "./drain.ts"
+import { awaitCastsAsLastHost } from "./lastCasts.ts"
 import { makeLeaveBudget } from "./leaveBudget.ts"
 import { makeLeave } from "./leaving.ts"
 import { makeRedistribution, type Redistribution } from "./redistribution.ts"
@@ -15,6 +16,7 @@ export interface HandoffParts {
   readonly budget: Budget
   readonly redistribution: Redistribution
   readonly draining: Draining
+  readonly awaitCastsAsLastHost: (sworm?: string) => Effect.Effect<unknown>
   readonly leave: Effect.Effect<void>
 }
 
@@ -30,6 +32,7 @@ export const makeHandoff = (core: Core, { finalStates, heldReplicas }: SnapshotP
     budget,
     redistribution,
     draining: new Draining(core, mover),
+    awaitCastsAsLastHost: (sworm) => awaitCastsAsLastHost(core, withinBudget, sworm),
     leave: makeLeave(core, redistribution.handOffAll, withinBudget, heldReplicas.table)
   }
 }

@@ -34,6 +34,7 @@ export const makeServices = (parts: EngineParts): Engine => ({
 const membershipOf = (engine: EngineParts): Membership & ComparedMembership & InspectedMembership => {
   const { settingsCheck, core, leave } = engine
   const { closingSworms, members, processes } = core.parts
+  const closeAndLeave = () => closingSworms.close([...processes.sworms()].map(({ id }) => id), leave)
   return {
     [differences]: () => settingsCheck.differences,
     [inside]: insideOf(engine),
@@ -43,7 +44,7 @@ const membershipOf = (engine: EngineParts): Membership & ComparedMembership & In
     awaitSynced: awaitSynced(engine),
     setLabels: (labels) => setLabels(members, labels),
     leave: core.shuttingDown(
-      Effect.suspend(() => closingSworms.close([...processes.sworms()].map(({ id }) => id), leave))
+      Effect.suspend(() => Effect.flatMapEager(engine.awaitCastsAsLastHost(), closeAndLeave))
     )
   }
 }

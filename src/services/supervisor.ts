@@ -51,7 +51,14 @@ export const supervisorOf = (engine: EngineParts): Supervisor => {
     explain: (sworm, name) => explain(engine, sworm, name),
     plan: (sworm, change) =>
       Effect.sync(() => Option.fromUndefinedOr(plan(core, sworm, reportOptions("plan", Known.plan, change)))),
-    host: (hosted) => Effect.acquireRelease(host(engine, hosted), () => core.shuttingDown(unhost(engine, hosted.id))),
+    host: (hosted) =>
+      Effect.acquireRelease(
+        host(engine, hosted),
+        () =>
+          core.shuttingDown(
+            Effect.flatMapEager(engine.awaitCastsAsLastHost(hosted.id), () => unhost(engine, hosted.id))
+          )
+      ),
     events: events.stream
   }
 }

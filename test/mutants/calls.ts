@@ -204,7 +204,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     rule: "shutdown",
     edits: edit(
       closingSworms,
-      "this.#isClosedEverywhere(sworm) ? sworm : previousCauses",
+      "this.isClosedEverywhere(sworm) ? sworm : previousCauses",
       "false ? sworm : previousCauses"
     ),
     test: [closingOrder, "begins after the close"]

@@ -200,11 +200,16 @@ export class ClosingSworms {
     // A failed start or a missing name is blamed on the shutdown only if no other node hosts the sworm. Otherwise, the
     // error concerns the process itself.
     const isAbsent = error instanceof StartFailed || (error instanceof CallError && error.reason === "NotRegistered")
-    return isAbsent && this.#isClosedEverywhere(sworm)
+    return isAbsent && this.isClosedEverywhere(sworm)
   }
 
-  #isClosedEverywhere(sworm: string): boolean {
-    return this.#closedSworms.has(sworm) && !this.#parts.hasOtherHost(sworm)
+  /** Whether no other node hosts a sworm, so that none of its processes can run once this node has closed it. */
+  isLastHost(sworm: string): boolean {
+    return !this.#parts.hasOtherHost(sworm)
+  }
+
+  isClosedEverywhere(sworm: string): boolean {
+    return this.#closedSworms.has(sworm) && this.isLastHost(sworm)
   }
 
   #setCause(call: WatchedCall, cause: string | undefined): void {
@@ -222,7 +227,7 @@ export class ClosingSworms {
       if (!this.#calls.has(call)) continue
       const { callee: { name, sworm }, turn } = call
       if (call.release === undefined) {
-        const cause = this.#isClosedEverywhere(sworm) ? sworm : previousCauses.get(keyOf(sworm, name))
+        const cause = this.isClosedEverywhere(sworm) ? sworm : previousCauses.get(keyOf(sworm, name))
         this.#setCause(call, cause !== undefined && this.#closedSworms.has(cause) ? cause : undefined)
       }
       if (call.cause === undefined) continue

@@ -45,6 +45,8 @@ export interface LocalDispatch extends Dispatch {
   readonly calls: CallDelivery["calls"]
   /** How far each process has handled the casts of each sender. This progress moves with the process. */
   readonly casts: Pick<CallDelivery["casts"], "progress" | "absorb" | "takeEarly">
+  /** The casts of this node that wait for their receivers to start. */
+  readonly castQueues: Pick<Caster["queues"], "statusOf" | "published">
   /**
    * Takes over the responses that another instance of a process has given, so that retried calls get those responses.
    */
@@ -76,7 +78,11 @@ export const make = Effect.fnUntraced(function* (
   const context = yield* Effect.context<never>()
   const after = yield* afterForDeadlines
   const parts = { node, transport, processes, workload, directory, nowMs, after }
-  const caller: Caller = new Caller({ ...parts, startedMs: clock.currentTimeMillisUnsafe() }, () => receiver)
+  const caller: Caller = new Caller({
+    ...parts,
+    startedMs: clock.currentTimeMillisUnsafe(),
+    flushCasts: (sworm, name, location) => caster.queues.flush(sworm, name, location)
+  }, () => receiver)
   const fork = Effect.runForkWith(context)
   const forkScoped = yield* forkInScope
   const warn = rareWarnings(nowMs, forkScoped)
@@ -85,7 +91,7 @@ export const make = Effect.fnUntraced(function* (
   const refuse = makeConnectionRejecter(nowMs, forkScoped)
   const receiver = new CallReceiver({ ...parts, drops, fork: forkScoped, caller, forkStream: fork, warn, refuse })
   const { delivery } = receiver
-  const caster = new Caster({ ...parts, caller, drops, fork: forkScoped, receiver: delivery.casts })
+  const caster: Caster = new Caster({ ...parts, caller, drops, fork: forkScoped, receiver: delivery.casts })
 
   const rejectsStream = (name: string): CallError | undefined => workload.rejectsStream(name)
   const views = new FollowedViews({
@@ -140,6 +146,7 @@ export const make = Effect.fnUntraced(function* (
       unsubscribe()
       caller.outlive((millis, run) => void fork(later(millis, run)))
       closing.releaseAll()
+      caster.queues.close()
       views.close()
       // Streams are ended here, because a stream that waits for a slow reader doesn't notice that its process has
       // closed.
@@ -235,14 +242,14 @@ export const make = Effect.fnUntraced(function* (
   }
   const makeDirectDispatch = (call: typeof begin): Pick<Dispatch, "call" | "cast"> => ({
     call: (callee, message, input) => immediate(call, callee, message, input),
-    cast: (sworm, name, message, input) =>
+    cast: (sworm, name, message, input, publication) =>
       Effect.try({ try: () => message.make(input), catch: (error) => invalidPayloadError(name, message, input, error) })
         .pipe(
           Effect.tap(() => outputGateOf(name, timeoutMs) ?? Exit.void),
           Effect.flatMap((payload) => {
             const headers = currentHeaders(message)
             const cast = (span?: Tracer.AnySpan) =>
-              caster.cast({ sworm, name, message, payload, span, headers }, timeoutMs)
+              caster.cast({ sworm, name, message, payload, span, headers, publication }, timeoutMs)
             const localProcess = processes.getProcessOrAdopted(sworm, name)
             const sent = needsSpan(Fiber.getCurrent()!, localProcess)
               ? inSenderSpan("producer", { sworm, name }, message, cast)
@@ -296,9 +303,10 @@ export const make = Effect.fnUntraced(function* (
     calls: delivery.calls,
     absorb: delivery.absorb,
     casts: delivery.casts,
+    castQueues: caster.queues,
     underWay: () => ({
       calls: caller.pendingCount + delivery.running + delivery.calls.size,
-      casts: caster.numbers.size + delivery.casts.size,
+      casts: caster.numbers.size + caster.queues.size + delivery.casts.size,
       streams: caller.streams.size + delivery.streams.size
     })
   }

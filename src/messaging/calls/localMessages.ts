@@ -84,8 +84,8 @@ const withEncoding = (direct: MessageDispatch, { resolve }: CheckFunctions): Mes
       }
       return sendEncoded(name, message, input, call)
     },
-    cast: (sworm, name, message, input) =>
-      sendEncoded(name, message, input, (payload) => direct.cast(sworm, name, message, payload))
+    cast: (sworm, name, message, input, publication) =>
+      sendEncoded(name, message, input, (payload) => direct.cast(sworm, name, message, payload, publication))
   }
 }
 
@@ -153,8 +153,8 @@ const withChecks = (direct: MessageDispatch, { isHere, warn }: CheckFunctions): 
         return Effect.onExit(call, (exit) => Effect.sync(() => checkResponse(message, exit)))
       })
     },
-    cast: (sworm, name, message, input) => {
-      const cast = direct.cast(sworm, name, message, input)
+    cast: (sworm, name, message, input, publication) => {
+      const cast = direct.cast(sworm, name, message, input, publication)
       if (!message.unchecked || !isHere(sworm, name)) return cast
       return Effect.suspend(() => {
         checkPayload(message, input)

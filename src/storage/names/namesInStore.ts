@@ -132,5 +132,10 @@ export class NamesInStore implements Registry.StoredNames {
     reports.warn(detail, `publish to ${sworm}`)
   }
 
+  readonly isWoken = (sworm: string, name: string): boolean => this.#core.parts.directory.isClaimed(sworm, name)
+
+  readonly hasQueuedCasts = (sworm: string, name: string): boolean =>
+    this.#core.parts.dispatch.castQueues.statusOf(sworm, name) !== undefined
+
   readonly wakeEach: Registry.StoredNames["wakeEach"] = (...args) => this.#pacedWaking.each(...args)
 }

@@ -33,6 +33,7 @@ const calling = (isHere: boolean, take: (envelope: Envelope) => void) => {
   const at = { name: "feed", section, epoch: 1, continuity: 1, isAdopted: false }
   const caller = new Caller({
     startedMs: 0,
+    flushCasts: () => {},
     node: { id: "a", section },
     transport: { maxFrameBytes: 1 << 20, send: () => true } as unknown as Transport,
     processes: processes as unknown as LocalProcesses,

@@ -1,0 +1,41 @@
+/** Lets a closing node wait for the casts that `publish` has queued for members that are not running. */
+import { Effect, Exit } from "effect"
+import type { PublishedCasts } from "../messaging/calls/castQueues.ts"
+import type { Core } from "../node/core.ts"
+import { repeatWhile } from "../util/loops.ts"
+import type { WithinLeaveBudget } from "./leaveBudget.ts"
+import { SETTLE_MS } from "./stopping.ts"
+
+/** Waits for the casts whose members may still start on other nodes. This node has handed off its own processes. */
+export const awaitCastsToOtherHosts = ({ parts }: Core, withinBudget: WithinLeaveBudget): Effect.Effect<unknown> => {
+  const queues = parts.dispatch.castQueues.published().filter(({ sworm }) =>
+    !parts.closingSworms.isClosedEverywhere(sworm)
+  )
+  return queues.length === 0
+    ? Exit.void
+    : withinBudget(() => Effect.forEach(queues, ({ awaitSettled }) => awaitSettled), 0)
+}
+
+/**
+ * Waits until the members have handled their casts, before the last host closes the sworm `closing`, or all sworms. No
+ * member can start afterwards. This wait delays the last commits, so it gets only half of the time, and skips the
+ * members that have already missed a cast.
+ */
+export const awaitCastsAsLastHost = (
+  { parts: { closingSworms, dispatch, processes } }: Core,
+  withinBudget: WithinLeaveBudget,
+  closing: string | undefined
+): Effect.Effect<unknown> => {
+  const queues = dispatch.castQueues.published().filter(({ hasExpiredCast, sworm }) =>
+    sworm === (closing ?? sworm) && !hasExpiredCast && processes.hosted(sworm) !== undefined &&
+    closingSworms.isLastHost(sworm)
+  )
+  if (queues.length === 0) return Exit.void
+  const hasMessages = ({ name, sworm }: PublishedCasts): boolean => {
+    const process = processes.get(sworm, name)
+    return process !== undefined && (process.queued.length > 0 || process.currentEnvelope !== undefined)
+  }
+  const awaitHandled = (queue: PublishedCasts): Effect.Effect<void> =>
+    Effect.andThen(queue.awaitSettled, repeatWhile(() => hasMessages(queue), () => Effect.sleep(SETTLE_MS)))
+  return withinBudget((limitMs) => Effect.timeoutOption(Effect.forEach(queues, awaitHandled), limitMs / 2), 0)
+}

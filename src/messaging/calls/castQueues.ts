@@ -1,0 +1,161 @@
+/**
+ * Holds casts in the background while their receiver is not running, so that their sender can continue. Each receiver
+ * has one queue. A queued cast is either sent in order, or reported as dropped.
+ */
+import { Deferred, Effect, Exit, Latch } from "effect"
+import { keyOf } from "../../util/keyOf.ts"
+import type { Caller } from "./caller.ts"
+import type { Location } from "./locator.ts"
+import type { RoutingParts } from "./parts.ts"
+
+/** How long an empty queue remembers that its casts have expired, unless its receiver starts or is deleted earlier. */
+const REMEMBER_ABSENCE_MS = 600_000
+
+/** A cast that has been handed to a queue. */
+export interface QueuedCast<Cast> {
+  readonly cast: Cast
+  readonly deadlineMs: () => number
+  /** Says whether the cast was sent. Only a cast of `publish` has an outcome, for which a closing node waits. */
+  readonly outcome?: Deferred.Deferred<boolean>
+}
+
+/** The state of a queue, by which a sender decides whether to wait. */
+export interface QueueStatus {
+  readonly sworm: string
+  readonly name: string
+  readonly casts: { readonly size: number }
+  /** Whether a cast has expired since the receiver last ran. Invariant: `casts.size > 0 || hasExpiredCast`. */
+  readonly hasExpiredCast: boolean
+}
+
+/** A queue that has casts of `publish`. */
+export interface PublishedCasts extends QueueStatus {
+  /** Waits until each of these casts has been sent or dropped. Casts that are queued later don't extend the wait. */
+  readonly awaitSettled: Effect.Effect<unknown>
+}
+
+interface Queue<Cast> extends QueueStatus {
+  readonly casts: Set<QueuedCast<Cast>>
+  hasExpiredCast: boolean
+  /** Releases the queue's fiber from its wait for a new cast. */
+  readonly wakeUp: Latch.Latch
+}
+
+/** Sends a cast to one process, and returns whether the cast has left. */
+export type Route<Cast> = (cast: Cast) => boolean
+
+interface CastQueuesParts<Cast> extends Pick<RoutingParts, "directory" | "nowMs"> {
+  readonly fork: (effect: Effect.Effect<void>) => void
+  readonly caller: Pick<Caller, "awaitChange">
+  /** Returns `undefined` if no instance can receive a cast now. */
+  readonly routeTo: (sworm: string, name: string, location: Location | undefined) => Route<Cast> | undefined
+  readonly drop: (cast: Cast, why?: string) => void
+}
+
+export class CastQueues<Cast> {
+  readonly #parts: CastQueuesParts<Cast>
+  readonly #queues = new Map<string, Queue<Cast>>()
+
+  constructor(parts: CastQueuesParts<Cast>) {
+    this.#parts = parts
+  }
+
+  /** The number of receivers that have a queue. */
+  get size(): number {
+    return this.#queues.size
+  }
+
+  statusOf(sworm: string, name: string): QueueStatus | undefined {
+    return this.#find(sworm, name)
+  }
+
+  /** Appends a cast to the queue of its receiver. The caller limits the length of that queue. */
+  add(sworm: string, name: string, queued: QueuedCast<Cast>): void {
+    const existing = this.#find(sworm, name)
+    if (existing !== undefined) {
+      existing.casts.add(queued)
+      return void existing.wakeUp.openUnsafe()
+    }
+    const queue = { sworm, name, casts: new Set([queued]), hasExpiredCast: false, wakeUp: Latch.makeUnsafe() }
+    this.#queues.set(keyOf(sworm, name), queue)
+    this.#parts.fork(this.#serve(queue))
+  }
+
+  /** Sends the queued casts of a name if its process can receive them, so that no later message overtakes them. */
+  flush(sworm: string, name: string, location: Location | undefined): void {
+    const queue = this.#find(sworm, name)
+    const route = queue && this.#parts.routeTo(sworm, name, location)
+    if (queue === undefined || route === undefined) return
+    // A local handler may run and cast during this loop, so the queue stays in place until it is empty.
+    for (const queued of queue.casts) this.#settle(queue, queued, route)
+    this.#remove(queue)
+  }
+
+  /** Lists the queues for which a closing node may have to wait. */
+  published(): ReadonlyArray<PublishedCasts> {
+    return [...this.#queues.values()].flatMap((queue) => {
+      const lastOutcome = [...queue.casts].flatMap(({ outcome }) => outcome ?? []).at(-1)
+      return lastOutcome === undefined ? [] : [{ ...queue, awaitSettled: Deferred.await(lastOutcome) }]
+    })
+  }
+
+  /** Reports all queued casts as dropped, when the node stops. */
+  close(): void {
+    for (const queue of this.#queues.values()) this.#abandon(queue, "this node has stopped before the process ran")
+  }
+
+  #find(sworm: string, name: string): Queue<Cast> | undefined {
+    return this.#queues.size === 0 ? undefined : this.#queues.get(keyOf(sworm, name))
+  }
+
+  /** Looks for the receiver, and expires casts, until the queue has been removed. */
+  readonly #serve = Effect.fnUntraced({ self: this }, function* (this: CastQueues<Cast>, queue: Queue<Cast>) {
+    const { caller, directory } = this.#parts
+    const { name, sworm } = queue
+    for (let failedLookups = 0; this.#find(sworm, name) === queue; failedLookups++) {
+      const location = directory.find(sworm, name) ?? (yield* directory.locate(sworm, name))
+      if (location === undefined) return this.#abandon(queue, "its process has been deleted")
+      this.flush(sworm, name, location === "moving" ? undefined : location)
+      if (this.#find(sworm, name) !== queue) return
+      this.#expire(queue)
+      yield* queue.casts.size > 0 ? caller.awaitChange(sworm, name, failedLookups) : this.#awaitCastOrChange(queue)
+    }
+  })
+
+  #awaitCastOrChange(queue: Queue<Cast>): Effect.Effect<void> {
+    queue.wakeUp.closeUnsafe()
+    const woken = Effect.raceFirst(queue.wakeUp.await, this.#parts.directory.changed(queue.sworm, queue.name))
+    const forget = () => Effect.sync(() => void (queue.casts.size === 0 && this.#remove(queue)))
+    return Effect.timeoutOrElse(woken, { duration: REMEMBER_ABSENCE_MS, orElse: forget })
+  }
+
+  /** Drops the expired casts at the head of a queue. */
+  #expire(queue: Queue<Cast>): void {
+    const nowMs = this.#parts.nowMs()
+    for (const queued of queue.casts) {
+      if (queued.deadlineMs() > nowMs) return
+      queue.hasExpiredCast = true
+      this.#drop(queue, queued)
+    }
+  }
+
+  #abandon(queue: Queue<Cast>, why: string): void {
+    this.#remove(queue)
+    for (const queued of queue.casts) this.#drop(queue, queued, why)
+  }
+
+  #drop(queue: Queue<Cast>, queued: QueuedCast<Cast>, why?: string): void {
+    this.#settle(queue, queued, (cast) => (this.#parts.drop(cast, why), false))
+  }
+
+  #settle(queue: Queue<Cast>, queued: QueuedCast<Cast>, route: Route<Cast>): void {
+    queue.casts.delete(queued)
+    const isSent = route(queued.cast)
+    if (queued.outcome !== undefined) Deferred.doneUnsafe(queued.outcome, Exit.succeed(isSent))
+  }
+
+  #remove(queue: Queue<Cast>): void {
+    if (this.#find(queue.sworm, queue.name) === queue) this.#queues.delete(keyOf(queue.sworm, queue.name))
+    queue.wakeUp.openUnsafe()
+  }
+}
