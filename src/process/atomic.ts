@@ -127,8 +127,8 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   }
 
   /**
-   * Returns the timers for the process's first registry entry. The timers that `init` has set count without being
-   * stored, since the next instance would set them again.
+   * Returns the timers for the process's first registry entry. The timers that `init` has set count before they are
+   * stored, since an instance without their state would set them again.
    */
   override timersForNewClaim(): List.TimerList {
     const { image, status } = this.process
@@ -141,6 +141,19 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   }
 
   // ---- changes by the code of the process
+
+  /**
+   * A first `init` runs again if its node was lost before the first state was stored. If the timer of the earlier `init`
+   * has become due meanwhile, that timer stands for the new one, so that its message is handled only once.
+   */
+  override set(writer: Writer | undefined, timer: Timer): void {
+    const { image, status, type } = this.process
+    const isOverdueOriginal = (other: Timer): boolean =>
+      !List.isRepeated(other) && other.atMs <= this.process.wallMs() && List.isSameMessage(other, timer) &&
+      image.committedTimers.includes(other)
+    const isFirstInit = status === "starting" && type.hasState && image.awaitsInit
+    if (!isFirstInit || List.isRepeated(timer) || !image.timers.some(isOverdueOriginal)) super.set(writer, timer)
+  }
 
   protected isYetToFire(timer: Timer): boolean {
     return this.process.isFree || !this.hasMessageOf(timer)

@@ -21,6 +21,7 @@ import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
 import type { Ledger } from "../protocol/rules/sends.ts"
 import { includesAllStates, includesState, type SnapshotId } from "../protocol/rules/snapshots.ts"
+import { areSameTimers } from "../protocol/rules/timers.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { about, warn } from "../util/log.ts"
 import * as Plain from "../util/plain.ts"
@@ -398,10 +399,16 @@ export class ProcessSnapshots {
 
   /**
    * Called when `init` has returned. After a reset, the new state replaces the old one at the replicas. A first state
-   * is stored if its type has an index, which has to find a process that has had no message yet.
+   * is stored only if something depends on it: an index, which has to find a process that has had no message yet, or a
+   * timer from `init`, which a second first start would set again.
    */
   initialized(): void {
-    if (this.#isReset || (this.packed === undefined && indexesOf(this.#process.type).length > 0)) this.begin()
+    if (this.#isReset || (this.packed === undefined && this.#needsFirstState)) this.begin()
+  }
+
+  get #needsFirstState(): boolean {
+    const { image, type } = this.#process
+    return indexesOf(type).length > 0 || (type.hasState && !areSameTimers(image.timers, image.history.committedTimers))
   }
 
   /**
@@ -639,8 +646,8 @@ export class ProcessSnapshots {
   }
 
   /**
-   * Called when the process begins to serve. The state of `init` needs no snapshot, since the next instance would begin
-   * with the same state.
+   * Called when the process begins to serve. Unless `initialized` has decided otherwise, the state of `init` needs no
+   * snapshot, since the next instance would begin with the same state.
    */
   onServing(): void {
     const { hasRun, image, type, workload } = this.#process

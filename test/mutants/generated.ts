@@ -138,5 +138,15 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     what: "a full node wakes all overdue processes",
     ...ofPrograms,
     edits: edit("src/storage/names/dueNames.ts", "if (unstarted.size >= MAX_UNSTARTED) return false", "")
+  },
+  {
+    id: "timer-without-first-state",
+    what: "a timer from the first init is stored without the first state",
+    ...ofPrograms,
+    edits: edit(
+      "src/process/processSnapshots.ts",
+      "!areSameTimers(image.timers, image.history.committedTimers)",
+      "false"
+    )
   }
 ]

@@ -37,7 +37,7 @@ export const rowOfLastInstance = <Row extends ProcessRow>(
 
 /**
  * Returns the registry entry (claim) with the timers from the process's stored row, if the row has any. Timers from
- * `init` exist only in the claim until a turn changes a timer.
+ * `init` exist only in the claim until the process has stored a snapshot.
  */
 export const withTimersOfRow = (row: ProcessRow | undefined, claim: Claim): Claim => {
   const agenda = row !== undefined && sharesRegistration(row, claim.registrations)

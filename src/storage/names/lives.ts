@@ -35,7 +35,6 @@ import type { NamedProcess } from "../snapshots/storedAnswers.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import type { StoreSharing } from "../snapshots/storeSharing.ts"
 import { type DurableNames, type RecordDraft, SETTLE_MS } from "./durableNames.ts"
-import { indexesOf } from "../../model/hosted/indexes.ts"
 import { bytesOf } from "../../process/image/packedState.ts"
 import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
@@ -265,10 +264,10 @@ export class Lives {
   }
 }
 
-/** Adds the initial state of a process with indexes to the row that is stored with its registration. */
+/** Adds the first state of a process to the row of its registration, if an index or a timer depends on that state. */
 const withFirstState = (process: LocalProcess, { continuity }: Claim, row: ProcessRow): ProcessRow => {
   const { snapshots, type } = process
-  if (snapshots?.packed === undefined || indexesOf(type).length === 0) return row
+  if (snapshots?.packed === undefined) return row
   const state = bytesOf(snapshots.packed)
   const head = { ...row.head, indexed: indexEntriesOf(process, type, state) }
   return { ...row, continuity, isComplete: true, type: type.name, state, head }

@@ -377,6 +377,19 @@ export const timerRules: ReadonlyArray<Rule> = [{
       "it has fired in another life"
   )
 }, {
+  id: "timer-without-first-state",
+  cites: ["guarantees", "If init sets a timer, the state is stored together with that timer."],
+  needs: "stored turns",
+  check: each(P.TIMER_SETS, (set, facts) => {
+    // A reset and the end of a permanent process replace only the state.
+    const mayStartOver = facts.program.options.restart === "permanent" ||
+      facts.endsOf(set.target).some((end) => is(end, "reset"))
+    const [firstStart] = facts.runs.filter(({ name, place }) => name === set.target && place === "init")
+    return set.run === firstStart && !mayStartOver &&
+      set.runs.some((firing) => firing.state.life !== lifeOf(set) && facts.fates.ofTurn(firing)) &&
+      "it has outlived the state of its init, so a second init could set it again"
+  })
+}, {
   id: "send-once",
   cites: ["guarantees", "A send either changes its receiver once or is returned to its sender once."],
   needs: "stored turns",
