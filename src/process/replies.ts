@@ -96,8 +96,7 @@ const awaitDeletionAfterMove = (process: ReplyingProcess): Effect.Effect<boolean
   repeatWhile(() => process.isStopDue && process.status !== "closed", () => Effect.sleep(POLL_MS)).pipe(
     Effect.andThen(() => process.ending.awaitStored() ?? Effect.void),
     Effect.timeoutOption(DELETION_AFTER_MOVE_MS),
-    Effect.as(true),
-    Effect.provideContext(process.type.context)
+    Effect.as(true)
   )
 
 /**
@@ -111,7 +110,7 @@ const replyAfterDeletion = (
   reply: ReplyExit
 ): void => {
   process.ending.holdResponse(envelope.record?.(reply))
-  Effect.runFork(end).addObserver((exit) => {
+  Effect.runForkWith(process.type.context)(end).addObserver((exit) => {
     process.ending.holdResponse(undefined)
     const isStored = exit._tag === "Success" && exit.value
     envelope.answer(isStored ? reply : callError(process, "OutcomeUnknown", "it has ended, but that is not stored"))

@@ -23,13 +23,13 @@ import { about, type LogSubject, warn } from "../util/log.ts"
 import { checkData, registerTimeoutMillis } from "./limits.ts"
 import type { Registering } from "./register.ts"
 import { endEarlierAdoption } from "./replacing.ts"
-import type { Ends } from "./ends.ts"
+import type { DeletionSequence } from "./deletionSequence.ts"
 import { withClosingClock } from "../util/closingClock.ts"
 
 /** The parts of the engine that `adopt` uses. */
 export interface AdoptingParts {
   readonly core: Core
-  readonly ends: Ends
+  readonly deletionSequence: DeletionSequence
   readonly registering: Registering
 }
 
@@ -224,21 +224,25 @@ class Adoption implements Adopted {
    */
   end(isReplaced = false): Effect.Effect<void> {
     if (this.#status === "over") return Effect.void
-    const { core: { adopted, parts: { processes } }, ends } = this.#parts
+    const { core: { adopted, names, parts: { processes } }, deletionSequence } = this.#parts
     const { name, sworm } = this.#registration
     const [claim, hasBegun] = [this.#claim, this.#status !== "beginning"]
     this.#status = "over"
     this.#ownsClaim = false
     if (adopted.get(this.#key) === this) adopted.delete(this.#key)
     if (this.#process !== undefined) processes.removeAdopted(this.#process)
-    const version = claim && ends.writeTombstone(sworm, name, "Unregistered", { claim, isStored: false, isReplaced })
+    const tombstone = claim &&
+      deletionSequence.tombstoneOf(sworm, name, "Unregistered", { claim, isStored: false, isReplaced })
+    const version = tombstone && names.apply(sworm, name, tombstone)
     this.settled.openUnsafe()
     this.over.openUnsafe()
     // A replaced adoption is closed as `Superseded`, so that its callers retry their waiting calls at the new holder.
     const closed = this.#process?.close(isReplaced ? "Superseded" : "Unregistered") ?? Effect.void
     // The wait for the tombstone's replication is skipped if the `adopt` never succeeded, since an `adopt` that has
     // timed out must not wait for the store once more.
-    return version !== undefined && hasBegun ? Effect.ensuring(ends.awaitPublished(name, version), closed) : closed
+    return version !== undefined && hasBegun
+      ? Effect.ensuring(deletionSequence.awaitPublished(name, version), closed)
+      : closed
   }
 
   ended(): void {

@@ -1,57 +1,34 @@
 /**
- * Deletes the processes that this node runs (rule R2 and failure history H26 in protocol.md): writes a tombstone in place of the
- * registry entry (the claim), and closes the process. A process whose registration is stored by transactions (a _life_)
+ * Decides when `unregister` or an expired lease may delete a process of this node (rule R2 and failure history H26 in
+ * protocol.md), and then runs the `DeletionSequence`. A process whose registration is stored by transactions (a _life_)
  * is deleted in the store first.
  */
 import { Deferred, Effect, Exit } from "effect"
-import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
-import {
-  ADOPTION_ENDED_MARKER,
-  replacementMarkerAtEpoch,
-  REPLACING_MARKER,
-  toLapseMarker
-} from "../protocol/rules/ids.ts"
+import { type Claim, union } from "../protocol/rules/claims.ts"
+import { REPLACING_MARKER } from "../protocol/rules/ids.ts"
 import { hasLife } from "../protocol/rules/lives.ts"
 import type { Authority } from "../membership/backend.ts"
 import type { Core } from "../node/core.ts"
 import { whyTypeIsMissing } from "../node/placement/missingTypes.ts"
 import { Method } from "../messaging/requests/table.ts"
 import type { HolderAnswer, ToEnd } from "../messaging/requests/messages/registration.ts"
-import { isDone } from "../util/done.ts"
-import { countProcess } from "../util/effectInternals.ts"
-import type { LocalProcess } from "../process/localProcess.ts"
 import { type CommitOutcome, STORED } from "../process/storage.ts"
 import type { ExpiredLease } from "./leases.ts"
-import { notifyRegistrars } from "./notifyRegistrars.ts"
+import type { DeletionSequence, TombstoneScope } from "./deletionSequence.ts"
 import type { Waking } from "../storage/names/waking.ts"
 import type { Lives } from "../storage/names/lives.ts"
 import { keyOf } from "../util/keyOf.ts"
 
-/** How long the deletion of a process waits for the process to close. */
-export const CLOSE_MS = 2000
-
-/**
- * Limits a tombstone to the registrations of one registry entry (claim), instead of all known registrations of the
- * name.
- */
-export interface TombstoneScope {
-  readonly claim: Claim | undefined
-  /** Whether a transaction has already deleted the process in the store. */
-  readonly isStored: boolean
-  /** Whether only this instance has failed, so that other instances may continue. */
-  readonly isFailure?: boolean | undefined
-  /** Whether the registry entry belongs to an adopted process that another `adopt` is about to replace. */
-  readonly isReplaced?: boolean | undefined
-}
-
 /** Deletes this node's processes when they are unregistered, or when their leases expire. */
 export class Ends {
   readonly #core: Core
+  readonly #sequence: DeletionSequence
   readonly #lives: Lives
   readonly #waking: Waking
 
-  constructor(core: Core, lives: Lives, waking: Waking) {
+  constructor(core: Core, sequence: DeletionSequence, lives: Lives, waking: Waking) {
     this.#core = core
+    this.#sequence = sequence
     this.#lives = lives
     this.#waking = waking
     const { requests, sections } = core.parts
@@ -121,7 +98,10 @@ export class Ends {
     const ownClaim = names.entry(sworm, name)?.claim
     const isStored = process?.snapshots?.storage.hasLife(process) === true
     const end = () =>
-      this.#deleteProcess(sworm, name, "LeaseExpired", { claim: names.entry(sworm, name)?.claim ?? ownClaim, isStored })
+      this.#sequence.deleteAndWait(sworm, name, "LeaseExpired", {
+        claim: names.entry(sworm, name)?.claim ?? ownClaim,
+        isStored
+      })
     // The conditions are checked again at the time of the commit. The process keeps serving until then, so a turn may
     // commit a renewal or a send first.
     const isDue = (): boolean => lease.isExpired() && this.#finishSends(sworm, name) === undefined
@@ -130,7 +110,7 @@ export class Ends {
     if (nowMs() - process!.snapshots!.row.otherChangedMs < lease.leaseMs) return Effect.void
     const afterCommit = (outcome: CommitOutcome) =>
       outcome === STORED && processes.get(sworm, name) === process
-        ? Effect.asVoid(Effect.flatMapEager(this.#closeBeforeTombstone(process), end))
+        ? Effect.asVoid(Effect.flatMapEager(this.#sequence.closeFirst(process), end))
         : Effect.sync(lease.startOver)
     return operations.run(sworm, name, () => Effect.flatMap(committed, afterCommit)) ?? Effect.void
   }
@@ -146,48 +126,6 @@ export class Ends {
         ? Effect.void
         : Effect.asVoid(this.#deleteAndAwaitAcceptance(sworm, name, { claim: ownClaim, isStored: hasLife(ownClaim) }))
     })
-  }
-
-  /**
-   * Writes a tombstone for all known registrations of a name whose process is deleted (failure history H26 in protocol.md). With
-   * `ended`, the tombstone covers only the registrations of that one registry entry. Returns the version of the write.
-   */
-  writeTombstone(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): number {
-    const { authority, directory } = this.#core.parts
-    const [onlyClaim, isStored] = [ended?.claim, ended?.isStored]
-    const view = directory.view(sworm, name)
-    const knownIds = onlyClaim?.registrations ?? union(...view.claims.map(({ claim }) => claim.registrations))
-    const epoch = onlyClaim === undefined ? view.highestEpoch : Math.max(view.endedEpoch, onlyClaim.epoch)
-    // On the gossip backend, an expired lease or a failure applies only to this instance. Another instance behind a
-    // network partition may be healthy, and its lease may have been renewed.
-    const appliesOnlyToThisInstance = (reason === "LeaseExpired" || ended?.isFailure === true) &&
-      authority === undefined &&
-      isStored !== true
-    // An `unregister` also covers the earlier registrations that have expired or failed on one node, since an instance
-    // of such a registration may still be running elsewhere.
-    const endedIds = appliesOnlyToThisInstance
-      ? knownIds.map(toLapseMarker)
-      : onlyClaim === undefined
-      ? union(view.lapsed, knownIds)
-      : knownIds
-    const registrations = [
-      ...ended?.isReplaced === true ? [replacementMarkerAtEpoch(epoch)] : [],
-      ...onlyClaim?.mode === "adopted" && !appliesOnlyToThisInstance && view.lapsed.length > 0
-        ? [ADOPTION_ENDED_MARKER]
-        : [],
-      ...endedIds
-    ]
-    return this.#core.names.apply(sworm, name, { _tag: "End", registrations, epoch, reason, isStored })
-  }
-
-  /**
-   * Waits, for a limited time, until a tombstone of this node is replicated, and has reached the node that handles the
-   * name's registrations.
-   */
-  awaitPublished(name: string, version: number): Effect.Effect<void> {
-    const { node: { section }, sections } = this.#core.parts
-    const stored = sections.stored(version, `unregister "${name}"`)
-    return Effect.ignore(Effect.flatMap(stored, () => notifyRegistrars(this.#core, [[name, { section, version }]])))
   }
 
   // ---- requests of `unregister`
@@ -275,8 +213,8 @@ export class Ends {
       process?.snapshots?.commitAgain()
       return outcome === "bound" ? null : outcome
     }
-    yield* this.#closeBeforeTombstone(process)
-    const version = yield* this.#deleteProcess(sworm, name, "Unregistered", { claim, isStored: true })
+    yield* this.#sequence.closeFirst(process)
+    const version = yield* this.#sequence.deleteAndWait(sworm, name, "Unregistered", { claim, isStored: true })
     return outcome === "over" ? null : yield* this.#awaitAcceptance(version)
   })
 
@@ -344,26 +282,9 @@ export class Ends {
     return isOrphan ? union(...claims.map(({ claim }) => claim.registrations)) : []
   }
 
-  #deleteProcess(sworm: string, name: string, reason: EndReason, endedClaim?: TombstoneScope): Effect.Effect<number> {
-    const core = this.#core
-    countProcess()
-    const process = core.parts.processes.get(sworm, name)
-    if (process !== undefined) core.closings.mark(process)
-    const version = this.writeTombstone(sworm, name, reason, endedClaim)
-    core.launcher.removeEnded(sworm, name, process)
-    // `#closeThenDelete` may have closed the process already.
-    const closed = process === undefined || process.status === "closed"
-      ? Exit.void
-      : core.closings.close(process, "Unregistered")
-    // The deletion waits until the stored state is removed. After that, no restart can restore the state, and no
-    // instance behind a network partition can write.
-    const removed = Effect.flatMapEager(closed, () => core.closings.awaitHeldWork(sworm, name))
-    return Effect.flatMapEager(awaitCloseBriefly(removed), () => Exit.succeed(version))
-  }
-
   /** Deletes the process, and waits until an external store has accepted the tombstone. */
   #deleteAndAwaitAcceptance(sworm: string, name: string, endedClaim?: TombstoneScope): Effect.Effect<HolderAnswer> {
-    const end = () => this.#deleteProcess(sworm, name, "Unregistered", endedClaim)
+    const end = () => this.#sequence.deleteAndWait(sworm, name, "Unregistered", endedClaim)
     return this.#closeThenDelete(
       sworm,
       name,
@@ -380,24 +301,6 @@ export class Ends {
     const { authority, processes } = this.#core.parts
     const process = processes.get(sworm, name)
     if (authority === undefined || process === undefined) return end()
-    return this.#deleteUnderLock(sworm, name, () => Effect.flatMap(this.#closeBeforeTombstone(process), end))
-  }
-
-  /**
-   * With an external store, closes the process before its tombstone is written, since the next instance may start as
-   * soon as the name is free.
-   */
-  #closeBeforeTombstone(process: LocalProcess | undefined): Effect.Effect<void> {
-    const { closings, parts: { authority } } = this.#core
-    return authority === undefined || process === undefined
-      ? Exit.void
-      : awaitCloseBriefly(closings.close(process, "Unregistered"))
+    return this.#deleteUnderLock(sworm, name, () => Effect.flatMap(this.#sequence.closeFirst(process), end))
   }
 }
-
-/**
- * Waits at most `CLOSE_MS` for a process to close. If closing takes longer, the next registration of the name waits for
- * it.
- */
-export const awaitCloseBriefly = (closed: Effect.Effect<void>): Effect.Effect<void> =>
-  isDone(closed) ? closed : Effect.timeoutOrElse(closed, { duration: CLOSE_MS, orElse: () => Effect.void })

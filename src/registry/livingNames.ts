@@ -43,7 +43,7 @@ const notLiving = (name: string): EnsureOutcome =>
  * True if the deletion of a process would wait for the caller, which is so if the caller is that process, or is
  * handling one of its sends.
  */
-const wouldDeletionWaitForCaller = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
+export const wouldDeletionWaitForCaller = (caller: CallingProcess | undefined, ref: ProcessRef): boolean =>
   (caller?.name === ref.name && caller.sworm === ref.sworm) || isDeliveryFrom(caller?.currentEnvelope, ref)
 
 /**

@@ -3,6 +3,8 @@ import type { DurableParts } from "../storage/names/parts.ts"
 import type { Core } from "../node/core.ts"
 import type { SnapshotParts } from "../storage/snapshots/parts.ts"
 import { Changes } from "./changes.ts"
+import { DeletionChecks } from "./deletionChecks.ts"
+import { DeletionSequence } from "./deletionSequence.ts"
 import { GarbageCollector } from "./garbageCollector.ts"
 import { Leases } from "./leases.ts"
 import { Lookups } from "./lookups.ts"
@@ -22,6 +24,8 @@ export interface RegistrationParts {
   readonly changes: Changes
   readonly registering: Registering
   readonly ends: Ends
+  readonly deletionSequence: DeletionSequence
+  readonly deletionChecks: DeletionChecks
   readonly unregistering: Unregistering
   readonly garbageCollector: GarbageCollector
 }
@@ -35,14 +39,18 @@ export const makeRegistration = (
   const lookups = new Lookups(core, waking)
   const changes = new Changes(core, lookups, leases, durable)
   const registrar = new Registrar(core, changes, new Starter(core, recall, { durable, lives, waking }), waking)
-  const ends = new Ends(core, lives, waking)
+  const deletionSequence = new DeletionSequence(core, { durable, storedEnds })
+  const deletionChecks = new DeletionChecks(core, deletionSequence)
+  const ends = new Ends(core, deletionSequence, lives, waking)
   return {
     leases,
     lookups,
     living: new LivingNames(core, rows, waking),
     changes,
-    registering: new Registering(core, registrar, storedEnds),
+    registering: new Registering(core, registrar, storedEnds, deletionChecks),
     ends,
+    deletionSequence,
+    deletionChecks,
     unregistering: new Unregistering(core, { ends, lookups, changes, lives, storedEnds, waking }),
     garbageCollector: new GarbageCollector(core)
   }

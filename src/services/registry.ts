@@ -95,6 +95,11 @@ const exists = Effect.fnUntraced(function* (engine: EngineParts, sworm: string, 
   yield* warming.untilSyncedOrTimeout
   const problem = names.listing.whyIncomplete(sworm, "registered")
   if (problem !== undefined) return yield* unavailable(problem)
+  const ref = directory.ref(sworm, name)
+  // The response to a durable `stop` can arrive before its tombstone. The check brings this node up to date.
+  if (ref !== undefined && engine.waking.isDurable(sworm) && !(yield* cannotWait)) {
+    if ((yield* engine.deletionChecks.stageOf(ref)) === "stored") return false
+  }
   if (lookups.isKnown(sworm, name)) return true
   if (directory.isStored(sworm) && (yield* cannotWait)) return yield* unavailable(CANNOT_WAIT_DETAIL)
   if (yield* lookups.isInMemory(sworm, name)) return true

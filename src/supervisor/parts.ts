@@ -31,13 +31,13 @@ export const makeSupervision = Effect.fnUntraced(function* (
   core: Core,
   { durable, leavingMemory, waking }: Pick<DurableParts, "durable" | "leavingMemory" | "waking">,
   snapshots: SnapshotParts,
-  { changes, ends, leases, registering }: Pick<RegistrationParts, "changes" | "ends" | "leases" | "registering">
+  { changes, deletionSequence, ends, leases, registering }: RegistrationParts
 ): Effect.fn.Return<SupervisionParts, never, Scope.Scope> {
   const { merger, rows, sharing } = snapshots
   const outdated = new OutdatedInstances(core, ends, snapshots, durable)
   durable.onRefusal.connect((sworm, name, outcome, stored) => outdated.onClaimRejected(sworm, name, outcome, stored))
   const resolver = new ConflictResolver(core, merger, sharing)
-  const reconciler = new Reconciler({ ...snapshots, core, resolver, leases, durable })
+  const reconciler = new Reconciler({ ...snapshots, core, resolver, leases, deletionSequence, durable })
   const { takeovers } = reconciler
   waking.starter.connect((sworm, name) => takeovers.startWoken(sworm, name))
   const givenUps = new PermanentFailures(core)

@@ -116,7 +116,8 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable name", (backend) =>
       const { a, cutOff } = yield* setUp(backend)
       yield* cutOff(true)
       const { reason } = yield* Effect.flip(a.till.Close())
-      assert.strictEqual(reason, "Timeout")
+      // On gossip, the process is still retrying its commit when the call times out.
+      assert.strictEqual(reason, backend === "etcd" ? "OutcomeUnknown" : "Timeout")
       yield* cutOff(false)
     }))
 

@@ -52,7 +52,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     id: "adopted-failed-stays",
     what: "an adopt that fails leaves its claim",
     rule: "R1",
-    edits: edit(adopting, "const version = claim && ends", "const version = !hasBegun ? undefined : claim && ends"),
+    edits: edit(adopting, "const tombstone = claim &&", "const tombstone = !hasBegun ? undefined : claim &&"),
     test: [scopes, "has timed out at any moment"]
   },
   {

@@ -91,7 +91,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     what: "a lease that has lapsed on one side of a split ends on the other, where it was renewed",
     rule: "R3, leases",
     edits: edit(
-      "src/registry/ends.ts",
+      "src/registry/deletionSequence.ts",
       `reason === "LeaseExpired" || ended?.isFailure === true`,
       `ended?.isFailure === true`
     ),

@@ -45,7 +45,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     id: "takeover-unindexed",
     what: "an indexed process that starts from its args stores nothing before its first turn",
     rule,
-    edits: edit("src/process/processSnapshots.ts", "indexesOf(this.#process.type).length > 0", "false"),
+    edits: edit("src/process/processSnapshots.ts", "indexesOf(type).length > 0", "false"),
     test: [TESTS, "taken over without a stored state"]
   },
   {

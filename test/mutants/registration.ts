@@ -146,7 +146,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a tombstone names the registrations of the first claim only",
     rule: "R2, H16",
     edits: edit(
-      "src/registry/ends.ts",
+      "src/registry/deletionSequence.ts",
       "union(...view.claims.map(({ claim }) => claim.registrations))",
       "view.claims[0]?.claim.registrations ?? union()"
     ),
@@ -189,9 +189,9 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a process that ends by itself leaves no tombstone",
     rule: "R2, H26",
     edits: edit(
-      "src/supervisor/processOwner.ts",
-      "ends.writeTombstone(sworm, name, how, { claim: claim ?? claimBeforeClose, isStored, isFailure })",
-      "    core.parts.sections.write(`n${sworm}\\n${name}`, undefined)\n"
+      "src/registry/deletionSequence.ts",
+      "names.apply(sworm, name, tombstone)",
+      "stopReason ? this.#core.parts.sections.write(`n${sworm}\\n${name}`, undefined) : names.apply(sworm, name, tombstone)"
     ),
     test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "[H26]"]
   },

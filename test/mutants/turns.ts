@@ -107,9 +107,9 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a stop is confirmed before the external store has accepted it",
     rule: "rule 2",
     edits: edit(
-      "src/supervisor/processOwner.ts",
-      "if (deletionOutcome !== undefined) deletionOutcomes.set(process, deletionOutcome)",
-      ""
+      "src/registry/deletionSequence.ts",
+      "if (outcome === undefined) return this.#awaitNameStore(process)",
+      "if (outcome === undefined || process.epoch > 0) return this.#awaitNameStore(process)"
     ),
     test: ["test/etcd/finalEnds.test.ts", "does not confirm a stop that is not stored"]
   },

@@ -131,6 +131,17 @@ export class CallDelivery {
     this.#passToProcess(process, forwarded, chain, isMoved, waitedMs)
   }
 
+  /**
+   * Lets the duplicate of a call wait if the call's process has stopped, and the response awaits the stored deletion. A
+   * "not here" would make the caller give up with `OutcomeUnknown`. Returns whether the duplicate waits.
+   */
+  holdDuplicateForDeletion(caller: SectionId, seq: number): boolean {
+    const running = this.#runningCalls.get(caller)?.get(seq)
+    if (running?.process.lifecycle.stopReason !== "Ended") return false
+    running.duplicates++
+    return true
+  }
+
   #passToProcess(
     process: LocalProcess,
     forwarded: Frame.Forwarded,

@@ -140,12 +140,21 @@ export class Waking {
 
   /** Records that a program on this node uses a sworm with durable names. */
   declare(sworm: string): void {
-    if (this.#core.parts.authority?.letsSleep !== false) this.#declaredSworms.add(sworm)
+    this.#declaredSworms.add(sworm)
+  }
+
+  /** Whether a program on this node has declared the names of a sworm as durable. */
+  isDurable(sworm: string): boolean {
+    return this.#declaredSworms.has(sworm)
+  }
+
+  #mayHaveSleepers(sworm: string): boolean {
+    return this.isDurable(sworm) && this.#core.parts.authority?.letsSleep !== false
   }
 
   /** Whether the names of a sworm are known to be durable, but no current node has a name store for them. */
   lacksHost(sworm: string): boolean {
-    return this.#declaredSworms.has(sworm) && !this.#durable.storesNamesOf(sworm) &&
+    return this.#mayHaveSleepers(sworm) && !this.#durable.storesNamesOf(sworm) &&
       this.#durable.storeHostsOf(sworm).length === 0
   }
 
@@ -180,7 +189,7 @@ export class Waking {
       const { node, requests } = this.#core.parts
       const waker = this.wakingHostOfName(sworm, name)
       const woken = waker === undefined
-        ? this.#declaredSworms.has(sworm) ? failedResult(`no node that hosts "${sworm}" is there`) : absentResult
+        ? this.#mayHaveSleepers(sworm) ? failedResult(`no node that hosts "${sworm}" is there`) : absentResult
         : waker.id === node.id
         ? this.#wakeHere(sworm, name, timeoutMs, ensuredType)
         : Effect.catch(

@@ -2,4 +2,5 @@ import { it } from "@effect/vitest"
 import { Array as Arr } from "effect"
 import { simulateChurn } from "./simulate.ts"
 
-it.each(Arr.range(1, 100))("names are created and deleted while nodes are replaced (seed %i)", simulateChurn)
+// In seed 480, one node reports an expired name as free before the backend has its tombstone.
+it.each([...Arr.range(1, 100), 480])("names are created and deleted while nodes are replaced (seed %i)", simulateChurn)

@@ -1,0 +1,219 @@
+/**
+ * The one sequence that deletes an instance, whatever the cause: `unregister`, an expired lease, `self.stop`, a crash, or
+ * a tombstone from another node.
+ *
+ * 1. On a strict backend, the instance closes first, since the next instance may start as soon as the name is free.
+ * 2. An instance that has not closed yet marks its name as closing, so that a new registration waits.
+ * 3. The tombstone replaces the claim. Its listeners, which erase the stored data, still find the instance.
+ * 4. The instance is removed from the process table, and closed.
+ *
+ * Each durable instance gets one outcome, which says whether its deletion has become final.
+ */
+import { Deferred, Effect, Exit } from "effect"
+import type { Core } from "../node/core.ts"
+import type { StopReason } from "../Process.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import { type Claim, type EndReason, union } from "../protocol/rules/claims.ts"
+import { ADOPTION_ENDED_MARKER, replacementMarkerAtEpoch, toLapseMarker } from "../protocol/rules/ids.ts"
+import type { DurableParts } from "../storage/names/parts.ts"
+import { isDone } from "../util/done.ts"
+import { countProcess } from "../util/effectInternals.ts"
+import { notifyRegistrars } from "./notifyRegistrars.ts"
+
+/** How long the deletion of a process waits for the process to close. */
+export const CLOSE_MS = 2000
+/** How long the response of a handler that has called `stop` waits until a database has accepted the deletion. */
+const OUTCOME_TIMEOUT_MS = 10_000
+
+type Tombstone = Extract<Parameters<Core["names"]["apply"]>[2], { readonly _tag: "End" }>
+
+/**
+ * Limits a tombstone to the registrations of one registry entry (claim), instead of all known registrations of the
+ * name.
+ */
+export interface TombstoneScope {
+  readonly claim: Claim | undefined
+  /** Whether a transaction has already deleted the process in the store. */
+  readonly isStored: boolean
+  /** Whether only this instance has failed, so that other instances may continue. */
+  readonly isFailure?: boolean | undefined
+  /** Whether the registry entry belongs to an adopted process that another `adopt` is about to replace. */
+  readonly isReplaced?: boolean | undefined
+}
+
+interface Removal {
+  /** The reason for the `stop` hook. The default is `"Unregistered"`. */
+  readonly stopReason?: StopReason
+  /** Replaces the usual removal from the process table, which emits `Stopped`. */
+  readonly remove?: (() => void) | undefined
+}
+
+/** A deletion on which an instance has decided itself, because it has stopped or failed. */
+interface OwnDeletion extends Pick<TombstoneScope, "isFailure"> {
+  readonly reason: EndReason
+  /** Like `Removal.remove`, with the last claim of the instance. */
+  readonly remove?: ((claim: Claim | undefined) => void) | undefined
+}
+
+type Stores = Pick<DurableParts, "durable" | "storedEnds">
+
+export class DeletionSequence {
+  readonly #core: Core
+  readonly #stores: Stores
+  /** The instances whose deletion has begun. A durable instance has an effect that waits for its outcome. */
+  readonly #outcomes = new WeakMap<LocalProcess, Effect.Effect<boolean> | undefined>()
+
+  constructor(core: Core, stores: Stores) {
+    this.#core = core
+    this.#stores = stores
+  }
+
+  // ---- the steps
+
+  /** Runs step 1. The caller holds the name's lock until it has called `delete`. */
+  closeFirst(process: LocalProcess | undefined, stopReason: StopReason = "Unregistered"): Effect.Effect<void> {
+    const { closings, parts: { authority } } = this.#core
+    if (authority === undefined || process === undefined) return Exit.void
+    this.#begin(process, undefined)
+    return awaitBriefly(closings.close(process, stopReason))
+  }
+
+  /** Runs steps 2 to 4, and returns the version of the tombstone. */
+  delete(sworm: string, name: string, tombstone: Tombstone, { remove, stopReason }: Removal = {}): number {
+    const { closings, launcher, names, parts: { processes } } = this.#core
+    countProcess()
+    const process = processes.get(sworm, name)
+    if (process !== undefined) closings.mark(process)
+    const version = names.apply(sworm, name, tombstone)
+    if (process !== undefined && isDurable(process)) {
+      this.#begin(process, Effect.suspend(() => this.#confirm(process, tombstone, version)))
+    }
+    if (remove === undefined) launcher.removeEnded(sworm, name, process)
+    else remove()
+    if (process !== undefined && process.status !== "closed") closings.close(process, stopReason ?? "Unregistered")
+    return version
+  }
+
+  /**
+   * Runs steps 2 to 4, and waits briefly until the instance has closed and its stored state is removed. After that, no
+   * restart can restore the state, and no instance behind a network partition can write.
+   */
+  deleteAndWait(sworm: string, name: string, reason: EndReason, scope?: TombstoneScope): Effect.Effect<number> {
+    const { closings, parts: { processes } } = this.#core
+    const isOpen = (processes.get(sworm, name)?.status ?? "closed") !== "closed"
+    const version = this.delete(sworm, name, this.tombstoneOf(sworm, name, reason, scope))
+    const closed = (isOpen ? closings.closed(sworm, name) : undefined) ?? Exit.void
+    const removed = Effect.flatMapEager(closed, () => closings.awaitHeldWork(sworm, name))
+    return Effect.flatMapEager(awaitBriefly(removed), () => Exit.succeed(version))
+  }
+
+  /** Runs all steps in the background. */
+  deleteItself(process: LocalProcess, { isFailure, reason, remove }: OwnDeletion): void {
+    const { names, operations, parts: { authority, fork } } = this.#core
+    const { name, sworm } = process
+    const stopReason = reason === "Ended" ? "Ended" : "Crashed"
+    const isStored = process.snapshots?.storage.hasLife(process) === true
+    const outcome = isDurable(process) ? Deferred.makeUnsafe<boolean>() : undefined
+    this.#begin(process, outcome && Deferred.await(outcome))
+    // The claim is read now, because the node may lose its lease, and with it the claim, while the process closes.
+    const claimBeforeClose = names.entry(sworm, name)?.claim
+    const finish = (): void => {
+      const claim = names.entry(sworm, name)?.claim
+      const tombstone = this.tombstoneOf(sworm, name, reason, { claim: claim ?? claimBeforeClose, isStored, isFailure })
+      const version = this.delete(sworm, name, tombstone, { stopReason, remove: remove && (() => remove(claim)) })
+      // The confirmation runs even if no response waits for it, since it also writes the deletion to the name store.
+      if (outcome !== undefined) fork(Deferred.complete(outcome, this.#confirm(process, tombstone, version)))
+    }
+    const closeThenFinish = authority &&
+      operations.run(sworm, name, () => Effect.map(this.closeFirst(process, stopReason), finish))
+    if (closeThenFinish === undefined) finish()
+    else fork(closeThenFinish)
+  }
+
+  // ---- the outcome
+
+  /** Records that a deletion has begun. If causes overlap, the first outcome counts. */
+  #begin(process: LocalProcess, outcome: Effect.Effect<boolean> | undefined): void {
+    this.#outcomes.set(process, this.#outcomes.get(process) ?? outcome)
+  }
+
+  /** Whether an instance that is still in the process table is being deleted. */
+  hasBegun(process: LocalProcess): boolean {
+    return this.#outcomes.has(process)
+  }
+
+  /**
+   * Waits until the deletion of a closed instance is final, and returns whether it is. Returns `undefined` if nothing
+   * has to be stored.
+   */
+  awaitOutcome(process: LocalProcess): Effect.Effect<boolean> | undefined {
+    const outcome = this.#outcomes.get(process)
+    if (outcome === undefined) return this.#awaitNameStore(process)
+    return Effect.timeoutOrElse(outcome, { duration: OUTCOME_TIMEOUT_MS, orElse: () => Effect.succeed(false) })
+  }
+
+  #confirm(process: LocalProcess, { isStored }: Tombstone, version: number): Effect.Effect<boolean> {
+    const { epoch, name, sworm } = process
+    if (isStored !== true && this.#core.parts.authority !== undefined) {
+      const finalEpoch = this.#stores.storedEnds.finalEpoch(sworm, name, epoch)
+      return Effect.match(finalEpoch, { onFailure: () => false, onSuccess: (lastEpoch) => lastEpoch !== undefined })
+    }
+    const stored = (isStored === true ? undefined : this.#awaitNameStore(process)) ?? Exit.succeed(true)
+    return Effect.tap(stored, () => awaitBriefly(this.awaitPublished(name, version)))
+  }
+
+  #awaitNameStore({ name, sworm }: LocalProcess): Effect.Effect<boolean> | undefined {
+    const { durable } = this.#stores
+    return durable.storesNamesOf(sworm) ? Effect.isSuccess(durable.settled(sworm, name, "store")) : undefined
+  }
+
+  // ---- tombstones
+
+  /**
+   * Returns the tombstone for all known registrations of a name whose process is deleted (failure history H26 in protocol.md). With
+   * `ended`, the tombstone covers only the registrations of that one registry entry.
+   */
+  tombstoneOf(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): Tombstone {
+    const { authority, directory } = this.#core.parts
+    const [onlyClaim, isStored] = [ended?.claim, ended?.isStored]
+    const view = directory.view(sworm, name)
+    const knownIds = onlyClaim?.registrations ?? union(...view.claims.map(({ claim }) => claim.registrations))
+    const epoch = onlyClaim === undefined ? view.highestEpoch : Math.max(view.endedEpoch, onlyClaim.epoch)
+    // On the gossip backend, an expired lease or a failure applies only to this instance. Another instance behind a
+    // network partition may be healthy, and its lease may have been renewed.
+    const appliesOnlyToThisInstance = (reason === "LeaseExpired" || ended?.isFailure === true) &&
+      authority === undefined &&
+      isStored !== true
+    // An `unregister` also covers the earlier registrations that have expired or failed on one node, since an instance
+    // of such a registration may still be running elsewhere.
+    const endedIds = appliesOnlyToThisInstance
+      ? knownIds.map(toLapseMarker)
+      : onlyClaim === undefined
+      ? union(view.lapsed, knownIds)
+      : knownIds
+    const registrations = [
+      ...ended?.isReplaced === true ? [replacementMarkerAtEpoch(epoch)] : [],
+      ...onlyClaim?.mode === "adopted" && !appliesOnlyToThisInstance && view.lapsed.length > 0
+        ? [ADOPTION_ENDED_MARKER]
+        : [],
+      ...endedIds
+    ]
+    return { _tag: "End", registrations, epoch, reason, isStored }
+  }
+
+  /**
+   * Waits, for a limited time, until a tombstone of this node is replicated, and has reached the node that handles the
+   * name's registrations.
+   */
+  awaitPublished(name: string, version: number): Effect.Effect<void> {
+    const { node: { section }, sections } = this.#core.parts
+    const stored = sections.stored(version, `unregister "${name}"`)
+    return Effect.ignore(Effect.flatMap(stored, () => notifyRegistrars(this.#core, [[name, { section, version }]])))
+  }
+}
+
+const isDurable = ({ hosted }: LocalProcess): boolean => hosted.names === "durable"
+
+/** Waits for at most `CLOSE_MS`. If the work takes longer, the next registration of the name waits for it. */
+const awaitBriefly = (work: Effect.Effect<void>): Effect.Effect<void> =>
+  isDone(work) ? work : Effect.timeoutOrElse(work, { duration: CLOSE_MS, orElse: () => Effect.void })
