@@ -1,21 +1,26 @@
 /**
- * Tracks instances that are moving to this node, and have seen a serving instance with a higher epoch, but not yet the
- * registry entry (claim) of their source node (rule R6 in protocol.md). They wait up to `handoffTimeout` for that
- * entry, because the source may have handed the only copy of the state to them.
+ * Tracks instances that are moving to this node, and lack the registry entry (claim) of their source node (rule R6 in
+ * protocol.md). The source may have erased that entry, because another instance serves or because the process has
+ * fallen asleep. The entry may also be in flight, and the source may have handed the only copy of the state to this
+ * node, so the instances wait up to `handoffTimeout`.
  */
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
+import type { DurableNames } from "../storage/names/durableNames.ts"
+import { canSleep } from "../storage/names/leavingMemory.ts"
 import { later } from "../util/alarms.ts"
 
 /** Limits how long an instance that is moving here waits for the registry entry of its source node. */
 export class SourceWaits {
   readonly #core: Core
+  readonly #durable: DurableNames
   readonly #onTimeout: (process: LocalProcess) => void
   readonly #waits = new WeakMap<LocalProcess, "running" | "over">()
 
-  constructor(core: Core, onTimeout: (process: LocalProcess) => void) {
+  constructor(core: Core, durable: DurableNames, onTimeout: (process: LocalProcess) => void) {
     this.#core = core
+    this.#durable = durable
     this.#onTimeout = onTimeout
   }
 
@@ -24,10 +29,24 @@ export class SourceWaits {
    * the timeout.
    */
   awaits(process: LocalProcess): boolean {
-    const { authority, fork, nowMs, options } = this.#core.parts
     // An instance doesn't wait on a strict backend, which delivers all registry entries in order, so a missing entry
     // was erased and will never arrive.
-    if (authority !== undefined) return false
+    return this.#core.parts.authority === undefined && this.#hasTimeLeft(process)
+  }
+
+  /**
+   * Whether the process of an instance that is moving here is presumed to sleep, because the registry has only prepared
+   * claims of its name when the wait is over. The first call that finds only such claims starts the timeout.
+   */
+  isSourceAsleep(slot: Slot): boolean {
+    const process = this.#core.parts.processes.get(slot.sworm, slot.name)
+    if (process?.status !== "prepared" || !canSleep(this.#core, this.#durable, process)) return false
+    const { claims } = slot.view
+    return claims.length > 0 && claims.every(({ claim }) => claim.mode === "prepared") && !this.#hasTimeLeft(process)
+  }
+
+  #hasTimeLeft(process: LocalProcess): boolean {
+    const { fork, nowMs, options } = this.#core.parts
     if (this.#waits.has(process)) return this.#waits.get(process) === "running"
     const remainingMs = process.arrival.preparedMs + options.handoffTimeoutMs - nowMs()
     if (remainingMs < 1) return false

@@ -57,6 +57,12 @@ const DEAD_SECTION_WAIT_MS = 30_000
 const hasLinkOrLease = (claim: Claim | undefined): boolean =>
   claim?.extras?.link !== undefined || claim?.extras?.leaseMs !== undefined
 
+/** Whether the stores keep all that is needed to wake a process: its name, and its state if it has one. */
+export const canSleep = ({ parts }: Core, durable: DurableNames, process: LocalProcess): boolean => {
+  const isStored = !process.type.hasState || (process.snapshots !== undefined && parts.hasSnapshotStore)
+  return isStored && parts.authority?.letsSleep !== false && durable.storesNamesOf(process.sworm)
+}
+
 /** Puts this node's passive, durable processes to sleep, as soon as that is safe. */
 export class LeavingMemory {
   readonly #core: Core
@@ -77,9 +83,7 @@ export class LeavingMemory {
 
   /** Called when a process becomes passive, and when the last follower of a passive process leaves. */
   note(process: LocalProcess): void {
-    const { authority, hasSnapshotStore } = this.#core.parts
-    const isStored = !process.type.hasState || (process.snapshots !== undefined && hasSnapshotStore)
-    if (!isStored || authority?.letsSleep === false || !this.#durable.storesNamesOf(process.sworm)) return
+    if (!canSleep(this.#core, this.#durable, process)) return
     this.#passiveProcesses.set(process, { sinceMs: this.#core.parts.nowMs() })
     this.#poll(this.#core.parts.fork)
   }

@@ -57,6 +57,8 @@ export const EXIT_PLANS = {
    */
   superseded: { reason: "Superseded", commits: false, image: "dropped", claim: "released" },
   refused: { reason: "Superseded", commits: false, image: "dropped", claim: "released", why: "the backend has refused its claim" },
+  /** The process has fallen asleep on the node that offered it. A released claim would start it from that old offer. */
+  sourceAsleep: { reason: "Superseded", commits: false, image: "dropped", claim: "erased" },
   /** An idle process goes to sleep, after its state and its registry entry have been stored. */
   asleep: { reason: "Idle", commits: false, image: "dropped", claim: "erased" }
 } as const satisfies Record<string, ExitPlan>

@@ -375,3 +375,15 @@ it("a reset returns if its process is deleted before the new state is stored", a
   }
   expect(await violationsOf(program)).toEqual([])
 })
+
+it("a process responds if it has fallen asleep while the target of its failed move was still in `init`", async () => {
+  const move: Script = [{ kind: "fault", target: "s", fault: { kind: "move", forMs: 500, isLocal: true } }]
+  const program: Program = {
+    ...ONE_NODE,
+    ...{ backend: "gossip", nodes: 2, names: ["s"] },
+    options: { idleTimeout: 1000 },
+    hooks: [{ place: "init", times: 4, body: [{ kind: "sleep", ms: 11_500 }] }],
+    clients: [{ node: 0, atMs: 18_000, body: [{ kind: "call", target: "s", body: move }] }]
+  }
+  expect(await violationsOf(program)).toEqual([])
+})
