@@ -6,6 +6,7 @@ import type { Core } from "../node/core.ts"
 import { inGroups } from "../util/slices.ts"
 import { forEachPaced, inBatches, type MovePace, paceForBatches } from "./pacing.ts"
 import { isBatchable, isLarge } from "./packing.ts"
+import type { RebalancingRound } from "./rebalancingRound.ts"
 import type { Mover } from "./source.ts"
 import { getOrInsert } from "../util/getOrInsert.ts"
 
@@ -65,7 +66,8 @@ export const moveGrouped = (
   mover: Mover,
   batch: ReadonlyArray<LocalProcess>,
   targetOf: TargetOf,
-  { failed, moved }: MoveListener
+  { failed, moved }: MoveListener,
+  round?: RebalancingRound
 ): Effect.Effect<void> =>
   Effect.suspend(() => {
     const groups = new Map<string, { readonly to: string; readonly processes: Array<LocalProcess> }>()
@@ -85,7 +87,7 @@ export const moveGrouped = (
         : Effect.catch(Effect.asVoid(exit), (error) => failed(process, to, error))
     const moveAllGroups = Effect.forEach(
       groups.values(),
-      ({ processes, to }) => mover.moveAll(processes, to, outcomeHandlerFor(to)),
+      ({ processes, to }) => mover.moveAll(processes, to, outcomeHandlerFor(to), round),
       { concurrency: "unbounded", discard: true }
     )
     return Effect.ensuring(moveAllGroups, Effect.sync(() => arrivalCallbacks.forEach((callback) => callback())))

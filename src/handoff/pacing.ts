@@ -3,6 +3,7 @@ import { Deferred, Effect, Option } from "effect"
 import type { LocalProcess } from "../process/localProcess.ts"
 import { inGroups } from "../util/slices.ts"
 import { repeatWhile } from "../util/loops.ts"
+import type { RebalancingRound } from "./rebalancingRound.ts"
 
 /** A concurrency limit, which rises by `late.concurrency` after `late.afterMs`. */
 export interface MovePace {
@@ -11,8 +12,8 @@ export interface MovePace {
 }
 
 export interface MoveOptions {
-  /** Evaluated before each batch. If the result is `false`, the batch is skipped. */
-  readonly mayProceed?: Effect.Effect<boolean>
+  /** Set if the moves rebalance. They then obey the pause switch and the rate limit, and a target can postpone them. */
+  readonly round?: RebalancingRound
   /** Whether the processes move because this node runs more than its share of their sworm. */
   readonly isExcess?: boolean
   readonly pace?: MovePace

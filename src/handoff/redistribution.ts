@@ -17,6 +17,7 @@ import { forEachBatch, MOVE_BATCH_SIZE, moveGrouped } from "./grouping.ts"
 import type { WithinLeaveBudget } from "./leaveBudget.ts"
 import { type HandOffAll, makeHandOffAll } from "./leaving.ts"
 import type { MoveOptions } from "./pacing.ts"
+import { inWaves, RebalancingRound } from "./rebalancingRound.ts"
 import type { Mover } from "./source.ts"
 import { minorityOf, SETTLE_MS } from "./stopping.ts"
 import { declinedMove } from "./refusals.ts"
@@ -118,13 +119,13 @@ export const makeRedistribution = (
     const {
       unmovable,
       isExcess = false,
-      mayProceed,
+      round,
       pace = { concurrency: options.concurrentMoves }
     } = how
     let moved = 0
     const targetOf = (process: LocalProcess): string | undefined => {
       const to = nextTarget(process, isExcess)
-      return to === undefined || isFull(process, to) ? undefined : to
+      return to === undefined || isFull(process, to) || round?.isPostponed(process, to) ? undefined : to
     }
     const moveBatch = (batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
       moveGrouped(core, mover, batch, targetOf, {
@@ -135,13 +136,15 @@ export const makeRedistribution = (
           if (isCausedByProcess) unmovable?.set(process, detail)
           return about(process, debug(message))
         }
-      })
-    const move = (batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> =>
-      mayProceed === undefined
-        ? moveBatch(batch)
-        : Effect.flatMap(mayProceed, (isAllowed) => isAllowed ? moveBatch(batch) : Effect.void)
+      }, round)
+    const move = (batch: ReadonlyArray<LocalProcess>): Effect.Effect<void> => {
+      if (round === undefined) return moveBatch(batch)
+      // Postponed moves must not use up the rate limit.
+      if (round.hasPostponedMoves && batch.every((process) => targetOf(process) === undefined)) return Effect.void
+      return Effect.flatMap(awaitMovePermission, (isAllowed) => isAllowed ? moveBatch(batch) : Effect.void)
+    }
     // Processes move singly under a rate limit, and also when each move changes the load that decides the next move.
-    const size = isExcess || (mayProceed !== undefined && budget.isRateLimited) ? 1 : MOVE_BATCH_SIZE
+    const size = isExcess || (round !== undefined && budget.isRateLimited) ? 1 : MOVE_BATCH_SIZE
     return Effect.map(forEachBatch(size, core, moving, pace, targetOf, move), () => moved)
   }
 
@@ -267,9 +270,11 @@ export const makeRedistribution = (
   /** Moves the processes in chunks, because choosing their targets blocks the event loop. */
   const moveInChunks = Effect.fnUntraced(function* (moving: ReadonlyArray<LocalProcess>, how: MoveOptions) {
     let moved = 0
-    for (const [chunkIndex, batch] of inGroups(moving, CHUNK_SIZE).entries()) {
-      // The earlier chunks may have taken a long time, so the processes of later chunks are checked again.
-      moved += yield* moveAll(chunkIndex === 0 ? batch : batch.filter(mayMove), how)
+    for (const [chunkIndex, chunk] of inGroups(moving, CHUNK_SIZE).entries()) {
+      for (const [waveIndex, wave] of inWaves(chunk, (process) => target(process, how.isExcess)).entries()) {
+        // The earlier moves may have taken a long time, so the later processes are checked again.
+        moved += yield* moveAll(chunkIndex + waveIndex === 0 ? wave : wave.filter(mayMove), how)
+      }
     }
     return moved
   })
@@ -303,18 +308,18 @@ export const makeRedistribution = (
     return Effect.as(search, all)
   }).pipe(Effect.onError(() => Effect.sync(() => balancedSwormCache.clear())))
 
-  const runRound = Effect.gen(function* () {
-    yield* roundRequestLatch.await
-    // The delay lets one round of rebalancing handle several consecutive changes of the cluster.
-    yield* Effect.sleep(options.redistributeAfterMs)
-    yield* roundRequestLatch.close
+  /** Runs one round of rebalancing, and the pause after it. Returns whether postponed moves are to be retried now. */
+  const runRound: Effect.Effect<boolean> = Effect.gen(function* () {
     yield* stopMinority
-    if (members.self().status !== "alive" || budget.isPaused) return
+    if (members.self().status !== "alive" || budget.isPaused) return false
     const all = yield* findMisplacedProcesses
     const [moving, residenceWaitMs] = yield* selectReadyToMove(all)
     const [excess, excessWaitMs] = yield* selectReadyToMove(all.length > 0 ? [] : yield* selectExcessProcesses)
-    const moved = (yield* moveInChunks(moving, { mayProceed: awaitMovePermission })) +
-      (yield* moveInChunks(excess, { mayProceed: awaitMovePermission, isExcess: true }))
+    const round = new RebalancingRound()
+    const moved = (yield* moveInChunks(moving, { round })) +
+      (yield* moveInChunks(excess, { round, isExcess: true }))
+    // The process that has moved may be a trial, whose result is about to be known.
+    if (round.hasPostponedMoves && moved > 0) failures = 0
     const retryMs = moved >= moving.length + excess.length
       ? Infinity
       : Math.min(RETRY_MAX_MS, RETRY_MIN_MS * 2 ** Math.min(failures++, 8))
@@ -322,9 +327,22 @@ export const makeRedistribution = (
     // Another round follows if this node runs more than its share, because a round with misplaced processes moves no
     // excess processes.
     const hasExcessToMove = all.length > 0 && [...processes.sworms()].some((hosted) => excessCountOf(hosted) > 0)
-    if (waitMs === Infinity) return void (hasExcessToMove && roundRequestLatch.openUnsafe())
+    if (waitMs === Infinity) {
+      if (hasExcessToMove) roundRequestLatch.openUnsafe()
+      return false
+    }
     yield* Effect.raceFirst(Effect.sleep(waitMs), roundRequestLatch.await)
+    if (round.hasPostponedMoves && !roundRequestLatch.isOpen()) return true
     yield* roundRequestLatch.open
+    return false
+  })
+  const rebalanceOnRequest = Effect.gen(function* () {
+    yield* roundRequestLatch.await
+    // The delay lets one round of rebalancing handle several consecutive changes of the cluster. Postponed moves aren't
+    // delayed again, because the result of their trial would expire meanwhile.
+    yield* Effect.sleep(options.redistributeAfterMs)
+    yield* roundRequestLatch.close
+    while (yield* runRound) continue
   })
   // This loop stops the processes of sworms without a quorum immediately, however long a round of rebalancing takes.
   // The second `stopMinority` stops the processes that have started meanwhile.
@@ -343,7 +361,7 @@ export const makeRedistribution = (
       )
     ))
 
-  const runRounds = Effect.forEach([runRound, stopWithoutQuorum], forkLoop, { discard: true })
+  const runRounds = Effect.forEach([rebalanceOnRequest, stopWithoutQuorum], forkLoop, { discard: true })
   const handOffAll = makeHandOffAll(core, mover, withinBudget, {
     finalStates,
     swormsInHandoff,

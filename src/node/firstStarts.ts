@@ -1,15 +1,16 @@
 /**
  * Detects a bad deploy: no process has started on this node yet, and several processes that run on other nodes have
- * failed to start here.
+ * failed to start here. Processes that wait for a stalled trial move count as such, since they are never tried.
  */
 import { keyOf } from "../util/keyOf.ts"
+import { Port } from "../util/port.ts"
 import type { CoreParts } from "./parts.ts"
 
 /** At least this many processes must fail, since a single failure may be caused by the process rather than the node. */
 const MIN_FAILED_NAMES = 2
 const MAX_RECORDED_FAILURES = 100
 
-interface FailedStart {
+export interface FailedStart {
   readonly sworm: string
   readonly name: string
   readonly detail: string
@@ -23,6 +24,8 @@ export class FirstStarts {
   readonly #warn: (text: string, kind: string) => void
   /** The failed starts by name, or `undefined` once any process has started on this node. */
   #failedStarts: Map<string, FailedStart> | undefined = new Map()
+  /** Lists the failed or overdue trial moves for which other processes are waiting (`handoff/trialMoves.ts`). */
+  readonly stalledTrials: Port<() => ReadonlyArray<FailedStart>> = new Port()
 
   constructor(parts: Pick<CoreParts, "directory" | "node">, warn: (text: string, kind: string) => void) {
     this.#warn = warn
@@ -39,18 +42,26 @@ export class FirstStarts {
     if (failedStarts !== undefined && failedStarts.size > MAX_RECORDED_FAILURES) {
       failedStarts.delete(failedStarts.keys().next().value!)
     }
+    this.warnIfFailing()
+  }
+
+  warnIfFailing(): void {
     const why = this.whyFailing
     if (why !== undefined) this.#warn(`This node is not ready: ${why}`, "first starts")
   }
 
   /** Why this node is not ready, if all its starts fail. */
   get whyFailing(): string | undefined {
+    if (this.#failedStarts === undefined) return undefined
     const { directory, node } = this.#parts
-    const runningElsewhere = [...this.#failedStarts?.values() ?? []]
+    const runningElsewhere = [...this.#failedStarts.values()]
       .filter(({ name, sworm }) => (directory.ref(sworm, name)?.node ?? node.id) !== node.id)
       .filter(({ name, sworm }) => directory.firstClaim(sworm, name)?.extras?.isDown !== true)
-    if (runningElsewhere.length < MIN_FAILED_NAMES) return undefined
-    const { detail, name, sworm } = runningElsewhere[0]!
+    const example = runningElsewhere.length >= MIN_FAILED_NAMES
+      ? runningElsewhere[0]
+      : this.stalledTrials.connected?.()[0]
+    if (example === undefined) return undefined
+    const { detail, name, sworm } = example
     return `no process starts on "${node.id}", although they run on other nodes. "${name}" of "${sworm}": ${detail}`
   }
 }

@@ -25,6 +25,16 @@ export interface DeferredStart {
   readonly tried: ReadonlyArray<string>
   /** Deadline for retrying a busy node. */
   readonly untilMs?: number
+  readonly observer?: StartObserver | undefined
+}
+
+/** Observes a deferred start until it has succeeded or failed for the first time. */
+export interface StartObserver {
+  /** A time limit for the start, which applies if it is shorter than `startTimeout`. */
+  readonly limitMs?: number
+  readonly onBegan?: () => void
+  /** `failure` says why the start has failed, and is `undefined` if the start has succeeded. */
+  readonly onEnded: (failure: string | undefined) => void
 }
 
 interface ArrivingProcess extends ProcessBasics {
@@ -109,6 +119,16 @@ export class Arrival {
   /** The start that is waiting for the old instance to close, or `undefined` once the process has started here. */
   get deferredStart(): DeferredStart | undefined {
     return this.#deferredStart
+  }
+
+  observeStart(observer: StartObserver | undefined): void {
+    if (this.#deferredStart !== undefined) this.#deferredStart = { ...this.#deferredStart, observer }
+  }
+
+  /** Passes the result of a start to its observer, if any. */
+  onStartEnded(failure: string | undefined): void {
+    this.#deferredStart?.observer?.onEnded(failure)
+    this.observeStart(undefined)
   }
 
   /** Called when the process has started, or restarts from another state. */

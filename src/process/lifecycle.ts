@@ -637,8 +637,10 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
       // The state is put into a new `Ref`, since an overdue `stop` hook may still write to the previous `Ref`, and a
       // snapshot during `init` must not see that write.
       if (deferredStart === undefined && image !== undefined) process.image.start(image)
+      deferredStart?.observer?.onBegan?.()
       const exit = yield* Effect.exit(code.start(image))
       if (this.#status !== "waking") return yield* code.closeNow("Superseded")
+      process.existing.arrival?.onStartEnded(exit._tag === "Success" ? undefined : describe(exit))
       if (exit._tag === "Success") {
         process.existing.arrival?.clearDeferredStart()
         process.snapshots?.initialized()

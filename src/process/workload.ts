@@ -2,6 +2,7 @@
  * Reports what the program's code does to its node: stalls of the event loop, and calls that are rejected for overload.
  */
 import { Effect, Metric } from "effect"
+import type { HostedType } from "../model/hosted/hosted.ts"
 import type { Pacer } from "../util/pacer.ts"
 import { STORE_OVERLOADED, StoreQueue } from "../util/storeQueue.ts"
 import { Overloaded, type ProcessRef } from "../SwormError.ts"
@@ -43,6 +44,7 @@ export class Workload {
   #nextCheckMs = Infinity
   #stallEndedMs = -Infinity
   #unreportedRejections = 0
+  readonly #slowestStartsMs = new WeakMap<HostedType, number>()
 
   constructor(parts: WorkloadParts) {
     this.#parts = parts
@@ -71,6 +73,18 @@ export class Workload {
   /** Called when an asynchronous handler or `init` has ended, so that a stall just before can be attributed to it. */
   onAsyncCodeEnded(process: BlamedProcess, tag?: string): void {
     if (this.#nextCheckMs !== Infinity) this.#checkForStall(process, tag)
+  }
+
+  /** Called when an asynchronous start, which began at `sinceMs`, has succeeded. */
+  onAsyncStartSucceeded(process: BlamedProcess & { readonly type: HostedType }, sinceMs: number): void {
+    const { type } = process
+    this.#slowestStartsMs.set(type, Math.max(this.slowestStartMs(type), this.#parts.nowMs() - sinceMs))
+    this.onAsyncCodeEnded(process)
+  }
+
+  /** The duration of the slowest successful start of a process type on this node. */
+  slowestStartMs(type: HostedType): number {
+    return this.#slowestStartsMs.get(type) ?? 0
   }
 
   /**

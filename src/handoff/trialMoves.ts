@@ -1,0 +1,125 @@
+/** The target's side of trial moves: observes the starts of moved processes, and applies `protocol/rules/trialMoves.ts`. */
+import { Effect } from "effect"
+import { Method } from "../messaging/requests/table.ts"
+import type { HostedType } from "../model/hosted/hosted.ts"
+import type { Core } from "../node/core.ts"
+import type { FailedStart } from "../node/firstStarts.ts"
+import type { LocalProcess } from "../process/localProcess.ts"
+import * as Trials from "../protocol/rules/trialMoves.ts"
+import { getOrInsert } from "../util/getOrInsert.ts"
+import { keyOf } from "../util/keyOf.ts"
+
+/** The trial moves of one process type to this node. */
+export class TypeTrials {
+  readonly #core: Core
+  #state: Trials.TrialState = {}
+  /** The process of the trial in progress. */
+  #process: LocalProcess | undefined
+  #lastFailure: FailedStart | undefined
+  #isCheckingRecovery = false
+
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  #apply(event: Trials.TrialEvent): void {
+    this.#state = Trials.afterTrialEvent(this.#state, event, this.#core.parts.nowMs())
+    if (this.#state.current === undefined) this.#process = undefined
+    if (this.#state.failed === undefined) this.#lastFailure = undefined
+  }
+
+  #currentState(): Trials.TrialState {
+    const process = this.#process
+    if (process !== undefined && (process.status === "closed" || process.deferredStart?.observer === undefined)) {
+      this.#apply({ _tag: "Abandoned" })
+    }
+    return this.#state
+  }
+
+  #admission(): Trials.Admission {
+    return Trials.admission(this.#currentState(), this.#core.parts.nowMs())
+  }
+
+  /** Returns whether an offer has to wait for a trial, and records that offer if so. */
+  postponeIfNeeded(): boolean {
+    if (this.#admission() !== "postpone") return false
+    this.#apply({ _tag: "Postponed" })
+    this.#core.firstStarts.warnIfFailing()
+    if (this.#state.failed?.hasRecovered === false) this.#checkRecovery(this.#lastFailure!)
+    return true
+  }
+
+  /** Observes the start of a process whose offer was accepted. The source expects that start within `withinMs`. */
+  onAccepted(process: LocalProcess, withinMs: number): void {
+    if (this.#admission() === "accept") {
+      return process.arrival.observeStart({
+        onEnded: (failure) => this.#apply({ _tag: "LaterStartEnded", isSuccess: failure === undefined })
+      })
+    }
+    const { name, sworm, type } = this.#process = process
+    this.#apply({ _tag: "Accepted" })
+    let beganMs = 0
+    process.arrival.observeStart({
+      limitMs: Trials.trialLimitMs(this.#state, withinMs, type.implementation?.acquire !== undefined),
+      onBegan: () => {
+        beganMs = process.nowMs()
+        this.#apply({ _tag: "Began", withinMs })
+      },
+      onEnded: (failure) => {
+        if (failure === undefined) return this.#apply({ _tag: "Succeeded" })
+        this.#apply({ _tag: "Failed", tookMs: process.nowMs() - beganMs })
+        this.#lastFailure = { sworm, name, detail: failure }
+        const text = `"${name}" of "${sworm}" could not start on this node, so rebalancing leaves the other processes`
+        const retry = `of the type "${type.name}" where they are, and tries one of them later`
+        process.warn(`${text} ${retry}: ${failure}`, `trial ${sworm} ${type.name}`)
+      }
+    })
+  }
+
+  /** The failed or overdue trial for which other processes are waiting, if any. */
+  get stalledTrial(): FailedStart | undefined {
+    if (!Trials.isStalled(this.#currentState(), this.#core.parts.nowMs())) return undefined
+    if (this.#lastFailure !== undefined) return this.#lastFailure
+    const { name, sworm } = this.#process!
+    return { sworm, name, detail: "its start takes much longer than on its previous node" }
+  }
+
+  #checkRecovery(failure: FailedStart): void {
+    if (this.#isCheckingRecovery) return
+    this.#isCheckingRecovery = true
+    this.#core.parts.fork(Effect.map(hasRecovered(this.#core, failure), (isRecovered) => {
+      this.#isCheckingRecovery = false
+      if (isRecovered && this.#lastFailure === failure) this.#apply({ _tag: "Recovered" })
+    }))
+  }
+}
+
+/**
+ * Whether a process runs again, sleeps or was deleted. This needs a request to the process's node, because the registry
+ * doesn't show that a start is in progress.
+ */
+const hasRecovered = ({ parts }: Core, { name, sworm }: FailedStart): Effect.Effect<boolean> => {
+  const { directory, node, options, processes, requests } = parts
+  const holder = directory.ref(sworm, name)?.node
+  if (holder === undefined) return Effect.succeed(directory.view(sworm, name).claims.length === 0)
+  if (holder === node.id) return Effect.succeed(processes.get(sworm, name)?.isMovable === true)
+  return Effect.match(requests.ask(holder, Method.testimony, { sworm, name }, options.handoffTimeoutMs), {
+    onFailure: () => false,
+    onSuccess: ({ status }) => status === "running" || status === "passive"
+  })
+}
+
+/** Keeps the trial moves of each process type, and lets the node's readiness check see them. */
+export class TrialMoves {
+  readonly #core: Core
+  readonly #byType = new Map<string, TypeTrials>()
+
+  constructor(core: Core) {
+    this.#core = core
+    core.firstStarts.stalledTrials.connect(() => [...this.#byType.values()].flatMap((type) => type.stalledTrial ?? []))
+  }
+
+  of(sworm: string, type: HostedType): TypeTrials {
+    return getOrInsert(this.#byType, keyOf(sworm, type.name), () => new TypeTrials(this.#core))
+  }
+}

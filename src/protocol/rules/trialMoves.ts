@@ -1,0 +1,108 @@
+/**
+ * Trial moves (rule R6 in protocol.md). If the old instance closes before the next one starts, a move can take a
+ * healthy process down, and only such a move shows whether the start works. A target of rebalancing therefore accepts
+ * one process of a type as a trial, and postpones the others until that process has started.
+ */
+
+/** How long a successful start or a postponed offer counts. This outlasts the longest pause between a source's rounds. */
+const EVIDENCE_MS = 60_000
+const MIN_PAUSE_MS = 2000
+const MAX_PAUSE_MS = 300_000
+const PAUSE_GROWTH = 4
+/** Calls wait during a start, so the pause is at least this many times as long as the start that has failed. */
+const PAUSE_PER_START = 10
+/** How long a process that stays down delays the next trial. The wait ends because the process itself may be broken. */
+export const MIN_RECOVERY_WAIT_MS = 300_000
+const MAX_RECOVERY_WAIT_MS = 3_600_000
+
+interface FailedTrials {
+  /** The number of consecutive failures. The other fields describe the latest failure. */
+  readonly count: number
+  readonly atMs: number
+  readonly tookMs: number
+  /** Whether the process runs again, on any node, or no longer has to run. */
+  readonly hasRecovered: boolean
+}
+
+/** What a node knows about the rebalancing of one process type to itself. The initial state is `{}`. */
+export interface TrialState {
+  /** The trial in progress. `overdueAtMs` is `Infinity` until the old instance has closed. */
+  readonly current?: { readonly overdueAtMs: number } | undefined
+  readonly failed?: FailedTrials | undefined
+  /** The time of the latest successful start. Invariant: if this is set, `current` and `failed` are not. */
+  readonly provenAtMs?: number | undefined
+  readonly postponedAtMs?: number | undefined
+}
+
+export type TrialEvent =
+  /** An offer was accepted as the trial. */
+  | { readonly _tag: "Accepted" }
+  /** The trial's start has begun, and the source expects it to take at most `withinMs`. */
+  | { readonly _tag: "Began"; readonly withinMs: number }
+  | { readonly _tag: "Succeeded" }
+  | { readonly _tag: "Failed"; readonly tookMs: number }
+  /** The trial has ended without a result, for example because its process was deleted. */
+  | { readonly _tag: "Abandoned" }
+  | { readonly _tag: "Recovered" }
+  | { readonly _tag: "Postponed" }
+  /** The start of a process that was accepted after a successful trial has ended. */
+  | { readonly _tag: "LaterStartEnded"; readonly isSuccess: boolean }
+
+/** Returns the state after an event. */
+export const afterTrialEvent = (state: TrialState, event: TrialEvent, nowMs: number): TrialState => {
+  const { failed, postponedAtMs, provenAtMs } = state
+  switch (event._tag) {
+    case "Accepted":
+      return { failed, postponedAtMs, current: { overdueAtMs: Infinity } }
+    case "Began":
+      // A start that hangs has to show before its time limit, since a rollout may have continued by then.
+      return { ...state, current: { overdueAtMs: nowMs + event.withinMs / 2 } }
+    case "Succeeded":
+      return { provenAtMs: nowMs }
+    case "Failed": {
+      const count = (failed?.count ?? 0) + 1
+      return { postponedAtMs, failed: { count, atMs: nowMs, tookMs: event.tookMs, hasRecovered: false } }
+    }
+    case "Abandoned":
+      return { ...state, current: undefined }
+    case "Recovered":
+      return { ...state, failed: failed && { ...failed, hasRecovered: true } }
+    case "Postponed":
+      return { ...state, postponedAtMs: nowMs }
+    case "LaterStartEnded":
+      // After a failure, a new trial shows whether the cause was that one process or an outage that has just begun.
+      return provenAtMs === undefined ? state : { provenAtMs: event.isSuccess ? nowMs : undefined }
+  }
+}
+
+const isRecent = (atMs: number | undefined, nowMs: number): boolean => atMs !== undefined && nowMs - atMs < EVIDENCE_MS
+
+const pauseAfter = ({ count, hasRecovered, tookMs }: FailedTrials): number =>
+  hasRecovered
+    ? Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS * PAUSE_GROWTH ** (count - 1), PAUSE_PER_START * tookMs))
+    : Math.min(MAX_RECOVERY_WAIT_MS, MIN_RECOVERY_WAIT_MS * 2 ** (count - 1))
+
+export type Admission = "accept" | "trial" | "postpone"
+
+/** Decides on an offer of rebalancing whose old instance closes first. */
+export const admission = ({ current, failed, provenAtMs }: TrialState, nowMs: number): Admission => {
+  if (isRecent(provenAtMs, nowMs)) return "accept"
+  const isPausing = failed !== undefined && nowMs - failed.atMs < pauseAfter(failed)
+  return current !== undefined || isPausing ? "postpone" : "trial"
+}
+
+/** Whether other processes are waiting for a trial that has failed or is overdue. */
+export const isStalled = ({ current, failed, postponedAtMs }: TrialState, nowMs: number): boolean =>
+  isRecent(postponedAtMs, nowMs) && (failed !== undefined || nowMs >= (current?.overdueAtMs ?? Infinity))
+
+/** The time within which a source expects a start on another node, given the slowest start that the source has seen. */
+export const expectedStartMs = (handoffTimeoutMs: number, slowestStartMs: number): number =>
+  Math.ceil(handoffTimeoutMs + 2 * slowestStartMs)
+
+/**
+ * The time after which a trial's start is interrupted, so that the process returns before its calls time out. Only the
+ * first trial has this limit, because a new version may simply start more slowly. `acquire` has no such limit, because
+ * it may have to wait for the resource of the old instance.
+ */
+export const trialLimitMs = ({ failed }: TrialState, withinMs: number, hasAcquire: boolean): number =>
+  failed === undefined && !hasAcquire ? withinMs : Infinity

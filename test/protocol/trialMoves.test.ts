@@ -1,0 +1,76 @@
+/** Tests the rule by which a target of rebalancing risks one process of a type. */
+import { expect, it } from "vitest"
+import * as Trials from "../../src/protocol/rules/trialMoves.ts"
+
+/** A history consists of events, and of the milliseconds that pass between them. */
+type History = ReadonlyArray<Trials.TrialEvent | number>
+
+const replay = (history: History): [Trials.TrialState, nowMs: number] =>
+  history.reduce<[Trials.TrialState, number]>(
+    ([state, nowMs], step) =>
+      typeof step === "number" ? [state, nowMs + step] : [Trials.afterTrialEvent(state, step, nowMs), nowMs],
+    [{}, 0]
+  )
+
+const MINUTE = 60_000
+const accepted = { _tag: "Accepted" } as const
+const postponed = { _tag: "Postponed" } as const
+const abandoned = { _tag: "Abandoned" } as const
+const later = (isSuccess: boolean) => ({ _tag: "LaterStartEnded", isSuccess }) as const
+const starting: History = [accepted, { _tag: "Began", withinMs: 10_000 }]
+const success: History = [...starting, { _tag: "Succeeded" }]
+const down = (tookMs = 0): History => [...starting, { _tag: "Failed", tookMs }]
+const returned = (tookMs = 0): History => [...down(tookMs), { _tag: "Recovered" }]
+const times = (count: number, history: History): History => Array.from({ length: count }, () => history).flat()
+
+it.each<[string, Trials.Admission, History]>([
+  ["at first", "trial", []],
+  ["while the old instance of the trial closes", "postpone", [accepted]],
+  ["while the trial starts", "postpone", [...starting, 10 * MINUTE]],
+  ["after an abandoned trial", "trial", [...starting, abandoned]],
+  ["after a success", "accept", [...success, MINUTE - 1]],
+  ["a minute after a success", "trial", [...success, MINUTE]],
+  ["while later starts succeed", "accept", [...success, MINUTE - 1, later(true), MINUTE - 1]],
+  ["after a later start has failed", "trial", [...success, later(false), later(true)]],
+  ["if an older start succeeds during a trial", "postpone", [...success, MINUTE, accepted, later(true)]],
+  ["if an older start fails after a failed trial", "postpone", [...success, later(false), ...down(), later(false)]]
+])("%s, the decision on an offer is: %s", (_, expected, history) => {
+  expect(Trials.admission(...replay(history))).toBe(expected)
+})
+
+it.each<[string, number, History]>([
+  ["one process has returned", 2000, returned()],
+  ["three processes have returned", 32_000, times(3, returned())],
+  ["many processes have returned", 5 * MINUTE, times(600, returned())],
+  ["a process has returned from a start of 10 seconds", 100_000, returned(10_000)],
+  ["a success lies between two failures", 2000, [...returned(), ...success, ...returned()]],
+  ["one process stays down", 5 * MINUTE, down()],
+  ["the second process stays down", 10 * MINUTE, [...returned(), ...down()]],
+  ["many processes stay down", 60 * MINUTE, times(600, down())]
+])("if %s, the next trial waits %i ms", (_, pauseMs, history) => {
+  const decisions = [pauseMs - 1, pauseMs].map((ms) => Trials.admission(...replay([...history, ms])))
+  expect(decisions).toEqual(["postpone", "trial"])
+})
+
+it.each<[string, boolean, History]>([
+  ["the only process has failed", false, down()],
+  ["an offer was postponed before a failure", true, [accepted, postponed, { _tag: "Failed", tookMs: 0 }]],
+  ["an offer was postponed after a failure", true, [...returned(), postponed]],
+  ["the next trial is starting", true, [...returned(), postponed, ...starting]],
+  ["the next trial has succeeded", false, [...returned(), postponed, ...success]],
+  ["no offer has come for a minute", false, [...down(), postponed, MINUTE]],
+  ["the old instance closes slowly", false, [accepted, postponed, 20_000]],
+  ["the trial has used less than half of its time", false, [...starting, postponed, 4999]],
+  ["the trial has used half of its time", true, [...starting, postponed, 5000]],
+  ["an overdue trial was abandoned", false, [...starting, postponed, 5000, abandoned]]
+])("if %s, rebalancing counts as stalled: %s", (_, expected, history) => {
+  expect(Trials.isStalled(...replay(history))).toBe(expected)
+})
+
+it.each<[string, number, History, boolean]>([
+  ["the first trial", 16_000, [], false],
+  ["a trial after a failure", Infinity, returned(), false],
+  ["a trial with `acquire`", Infinity, [], true]
+])("%s has a time limit of %d ms", (_, expected, history, hasAcquire) => {
+  expect(Trials.trialLimitMs(replay(history)[0], Trials.expectedStartMs(10_000, 3000), hasAcquire)).toBe(expected)
+})
