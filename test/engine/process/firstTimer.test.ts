@@ -78,6 +78,23 @@ describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual([await finalCharges(), facts.firstStarts], [1, 1])
   })
 
+  it.each(DURABLE)(
+    "costs at most two commits for each of 10 or 100 registrations (%s)",
+    async (_, storage, options) => {
+      for (const count of [10, 100]) {
+        const { cluster, register } = await shopOn(storage, options)
+        await register()
+        await cluster.pass(1000)
+        let commits = 0
+        cluster.world.stores.observe(({ method }) => void (method.includes("commit") && commits++))
+        for (let n = 0; n < count; n++) await register(`order ${n}@c`)
+        await cluster.pass(1000)
+        assert.isAtLeast(commits, count)
+        assert.isAtMost(commits, 2 * count)
+      }
+    }
+  )
+
   it("neither delays register nor fires twice if the first state is never stored", async () => {
     let isHanging = true
     const store: SnapshotStore.SnapshotStore = {
