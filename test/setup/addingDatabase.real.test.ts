@@ -1,4 +1,4 @@
-// "Adding a database" of docs/upgrading.md, on real sockets and PostgreSQL.
+// "Add a database" of docs/gossip.md, on real sockets and PostgreSQL.
 import { expect } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope } from "effect"
 import { Discovery, Membership, Process, Sworm } from "@sworm/sworm"
