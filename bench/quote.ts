@@ -1,6 +1,6 @@
 /**
- * Writes figures of the stored runs into the pages that quote them: `node bench/quote.ts`. Each table is of one run, and each
- * figure is quoted from one run only. A test compares the pages with the runs.
+ * Writes figures of the stored runs into the pages that quote them: `node bench/quote.ts`. Each figure is quoted from one run
+ * only. A test compares the pages with the runs.
  */
 import { readFileSync, writeFileSync } from "node:fs"
 import process from "node:process"
@@ -75,17 +75,19 @@ export const figureTable = (run: Run, rows: ReadonlyArray<Row>): string =>
   )
 
 /** The README has one runtime, and the factor in a column of its own. */
-const readmeTable = (run: Run): string => {
-  const onNode = { ...run, versions: { node: run.versions.node! } }
-  return table(
+const readmeTable = (): string =>
+  table(
     ["", "Node", "compared with", "ratio (range)"],
-    readmeRows.map(({ beside, id, what }) => [
-      what,
-      ...cellsOf(onNode, id, ({ unit, value }) => amount(value, unit)),
-      ...beside === undefined ? ["", ""] : [beside, ...cellsOf(onNode, id, timesAsFast)]
-    ])
+    readmeRows.map(({ beside, id, run: name, what }) => {
+      const run = loadRun(name)
+      const onNode = { ...run, versions: { node: run.versions.node! } }
+      return [
+        what,
+        ...cellsOf(onNode, id, ({ unit, value }) => amount(value, unit)),
+        ...beside === undefined ? ["", ""] : [beside, ...cellsOf(onNode, id, timesAsFast)]
+      ]
+    })
   )
-}
 
 /** Figures of PostgreSQL have no rows of their own, since they are those of SQLite. */
 const workloadTable = (): string =>
@@ -123,9 +125,9 @@ const incidentTable = (): string => {
 
 /** The pages that quote figures, and the text between their marks. */
 export const readQuotes = (): Readonly<Record<string, string>> => {
-  const reference = loadRun("reference")
+  const machines = new Set(readmeRows.map(({ run }) => loadRun(run).machine))
   return {
-    "README.md": `${readmeTable(reference)}\n\n${runText(reference)}.`,
+    "README.md": `${readmeTable()}\n\nMeasured by \`npm run bench\`, on ${[...machines].join(",\nor on ")}.`,
     "docs/performance.md": RUN_NAMES.map(section).join("\n\n"),
     "docs/backends.md": incidentTable(),
     "bench/README.md": workloadTable()

@@ -34,9 +34,6 @@ const referenceRows: ReadonlyArray<Row> = [
   ...rows("distant.wake", "latency of a call that wakes a process, database 1 ms away")
 ]
 
-/** The README shows the cases in which the peer is ahead beside the one in which Sworm is. */
-export const readmeRows: ReadonlyArray<Row> = referenceRows.filter(({ beside }) => beside === ENTITY)
-
 const comparisonRows: ReadonlyArray<Row> = [
   ...rows("stored.postgres.hot", "PostgreSQL: a hot name, 100 callers", ["", ENTITY]),
   ...rows("stored.postgres.workflow", "PostgreSQL: workflow steps, one caller", ["", "`ClusterWorkflowEngine`"]),
@@ -84,6 +81,19 @@ export const quotedRuns: Readonly<Record<RunName, { readonly heading: string; re
   rooms: { heading: "A room with 1,000 clients", rows: roomRows },
   others: { heading: "Other figures", rows: otherRows }
 }
+
+/** The README shows the cases in which the peer is ahead beside those in which Sworm is. */
+export const readmeRows: ReadonlyArray<Row & { readonly run: RunName }> = [
+  ...referenceRows.filter(({ beside }) => beside === ENTITY).map((row) => ({ ...row, run: "reference" as const })),
+  {
+    run: "comparisons",
+    id: "call.remote.100.effect-cluster",
+    what: "calls to another node, 100 callers",
+    beside: "effect/cluster"
+  },
+  { run: "comparisons", id: "failover.1k", what: "failover: 1,000 processes on three nodes, one node is killed" },
+  { run: "others", id: "handoff.leave10k", what: "handoff: 10,000 processes on three nodes, one node leaves" }
+]
 
 /** The figures that a stored run has to measure. */
 export const figuresOf = (

@@ -29,15 +29,13 @@ const renameImports = (): void => {
 /** The README for a registry's page: without what needs a clone. */
 const withoutClone = (readme: string): string =>
   readme
-    .replace(/^In a clone, .*?^```\n/ms, "")
-    .replace(/^Sworm is not on npm yet.*?\.\s+Run them/ms, "Run these commands")
-    .replace(/ Deno needs .*?`mod\.ts`\./s, "")
-    .replace(/^deno run /m, "deno add npm:@sworm/sworm npm:effect && $&")
+    .replace(/^## Try it\n.*?(?=^## )/ms, "")
+    .replace(/^Sworm is not on npm yet.*\n/m, "")
+    .replace(/^cat > deno\.json .*?^END$/ms, "deno add npm:@sworm/sworm npm:effect")
     .replaceAll(/"git\+file:.*" effect/g, "@sworm/sworm effect")
-    .replace(/ `npm run demo -- --look`.*?\.png\)/s, "")
     .replace(
-      /^`npm run docs`.*/m,
-      "The manual is in this package's folder `docs`; examples and internals are in the repository."
+      /^## Documentation\n/m,
+      "$&\nThe manual is in this package's folder `docs`; examples and internals are in the repository.\n"
     )
 
 /** Turns relative links into text: a registry can resolve them only by the manifest's `repository`. */

@@ -23,7 +23,9 @@ const { assertCounts, folder, installPackage, place, sh, writeTutorial } = usePr
 
 const onNode20 = needing(withNode("20"))
 
-const [, fromUrl = ""] = blocksOf("README.md", "Install")
+const PRINTS_HELLO = /^Hello from lobby$/m
+
+const [readmeForDeno = "", readmeForBun = "", fromUrl = ""] = blocksOf("README.md", "Install")
 const [forDeno = "", forBun = ""] = blocksOf("docs/install.md", "Import mod.ts")
 /** `npm install`, as it stands in a block. */
 const installOf = (block: string): string => block.split("\n").find((line) => line.startsWith("npm install"))!
@@ -153,25 +155,27 @@ needing(onNode).describe("[U6] the installed package", () => {
   }, timeout_ms)
 
   it("runs it on Deno, which takes the sources", () => {
-    folder("deno")
-    sh("deno", forDeno)
+    assert.match(sh(folder("deno"), readmeForDeno), PRINTS_HELLO)
     assert.match(sh("deno", "deno run -A --quiet counter.ts"), PRINTS_42)
   }, timeout_ms)
 
   it("is built by npm when it is installed from the repository's URL", () => {
-    assert.match(sh(folder("url"), fromUrl), /^42$/m)
+    assert.match(sh(folder("url"), fromUrl), PRINTS_HELLO)
+    assert.match(sh("url", "node counter.ts"), PRINTS_42)
     assert.match(sh("url", "npx --no-install sworm --version"), /^sworm v/)
   }, timeout_ms)
 
   onNode20.it("is built likewise with Node 20, which runs no TypeScript", () => {
-    const line = `npm init -y && ${installOf(fromUrl)}\nnpx --no-install sworm --version`
-    assert.match(sh(folder("url20"), line, folderOfNode("20")), /^sworm v/m)
+    const node = folderOfNode("20")
+    assert.match(sh(folder("url20"), fromUrl.replace(/^node .*# before .*: /m, ""), node), PRINTS_HELLO)
+    assert.match(sh("url20", "npx --no-install sworm --version", node), /^sworm v/m)
   }, timeout_ms)
 
   it("is installed from the repository's URL by Bun", () => {
-    folder("bun-url")
-    sh("bun-url", installOf(fromUrl).replace("npm install", "bun add"))
+    assert.match(sh(folder("bun-url"), readmeForBun), PRINTS_HELLO)
     assert.match(sh("bun-url", "bun counter.ts"), PRINTS_42)
+    writeFileSync(join(place, "bun-url/package.json"), blocksOf("docs/install.md", "Run the command")[0]!)
+    assert.match(sh("bun-url", "bun run sworm --version"), /^sworm v/m)
   }, timeout_ms)
 
   it("isn't packed if it would not run", () => {

@@ -17,16 +17,15 @@ export const blocksOf = (page: string, title: string): ReadonlyArray<string> => 
   )![1]!
   return [...section.matchAll(/```[^\n]*\n(.*?)```/gs)].map(([, text]) => text!)
 }
-export const counter = /```ts\n(\/\/ file: counter\.ts\n.*?)```/s.exec(
-  readFileSync(join(root, "README.md"), "utf8")
-)![1]!
+const [hello = ""] = blocksOf("README.md", "Example")
+export const [counter = ""] = blocksOf("README.md", "Durable state")
 export const [fromPackage = ""] = blocksOf("docs/install.md", "Build the package once")
 export const [tsconfig = ""] = blocksOf("docs/install.md", "Check the types")
 const [counting = ""] = blocksOf("docs/start.md", "Use it in one program")
 
 export const [declared = ""] = blocksOf("docs/start.md", "Declare a process type")
 
-/** The output of the first example: the setup's one line, and the count. */
+/** The output of `counter.ts`: the setup's one line, and the count. */
 export const PRINTS_42 = /^.*Sworm runs as one node.*\n42\n$/
 
 /** The output of `bundled.ts`. */
@@ -45,7 +44,7 @@ export interface Projects {
    * Runs a command line in a folder, and returns its output. `node`, `deno` and `bun` are the runtimes of these tests.
    */
   readonly sh: (folder: string, line: string, path?: string) => string
-  /** A new folder with the first example in it. */
+  /** A new folder with the README's examples in it. */
   readonly folder: (name: string) => string
   /** Writes the tutorial's first program, which here kills itself after one call, and the README's. */
   readonly writeTutorial: (folder: string, edit?: (text: string) => string) => void
@@ -75,6 +74,7 @@ export const useProjects = (): Projects => {
   const folder = (name: string): string => {
     mkdirSync(join(place, name))
     writeFileSync(join(place, name, "counter.ts"), counter)
+    writeFileSync(join(place, name, "hello.ts"), hello)
     return name
   }
 
