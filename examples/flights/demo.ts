@@ -5,7 +5,7 @@
  * repeated; all totals are exact all the same. `--look` prints the address of a page that shows the cluster, takes its time,
  * and goes on until you stop it. `--records N` replays only the first N. `--json` prints one line on stdout and nothing else.
  */
-import { Context, Deferred, Effect, Exit, Fiber, Layer, Logger } from "effect"
+import { Context, Deferred, Effect, Exit, Fiber, Layer, Logger, References, Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import process from "node:process"
 import { parseArgs } from "node:util"
@@ -19,6 +19,7 @@ import { type Child, ChildFailed, start } from "./children.ts"
 import { type Progress, show } from "./display.ts"
 import { Airport, Flights, nothing, Route, SNAPSHOT_VARIABLE, type Totals } from "./flights.ts"
 import { type FlightRecord, readRecords, recount, routeOf } from "./records.ts"
+import { asJson, asText, introduction, isGood, type Result } from "./report.ts"
 import { gossipTimeouts, transportTimeouts } from "./timeouts.ts"
 
 const { values: flags } = parseArgs({
@@ -43,38 +44,12 @@ const LOOK_MS = 150
 const REPEATS = flags.kill ? 20 : 0
 const env = flags.kill ? { [SNAPSHOT_VARIABLE]: "eachCall" } : {}
 
-interface Result {
-  readonly records: number
-  readonly processes: number
-  readonly nodes: number
-  readonly joined: number
-  readonly left: number
-  readonly killed: number
-  readonly moved: number
-  readonly failedCalls: number
-  readonly wrongTotals: number
-  readonly lostState: number
-  readonly notAlive: number
-  readonly repeatedCalls: number
-  /** Records per second, of the replay alone. */
-  readonly perSecond: number
-  readonly snapshots: number
-  readonly snapshotBytes: number
-  readonly seconds: number
-}
-
-/** The runtime of each node. A missing one is reported, and replaced by an installed one. */
+/** The runtime of each node. An installed runtime stands in for one that is missing or too old. */
 const chooseRuntimes = (): ReadonlyArray<Runtime> => {
   const found = findRuntimes()
   const there = runtimeNames.flatMap((name) => found[name] ?? [])
   const wanted: ReadonlyArray<RuntimeName> = ["deno", "bun", "node"]
-  return wanted.map((name, index) => {
-    const runtime = found[name]
-    if (runtime !== undefined) return runtime
-    const instead = there[index % there.length]!
-    process.stderr.write(`${name} is missing or too old on this machine: its node runs on ${instead.name}\n`)
-    return instead
-  })
+  return wanted.map((name, index) => found[name] ?? there[index % there.length]!)
 }
 
 const runDemo = Effect.gen(function* () {
@@ -82,6 +57,7 @@ const runDemo = Effect.gen(function* () {
   const records = readRecords().slice(0, flags.records === undefined ? undefined : Number(flags.records))
   const expected = recount(records)
   const routes = new Set(records.map(routeOf))
+  process.stderr.write(`${introduction(records.length, expected.size, flags.kill)}\n\n`)
   const runtimes = chooseRuntimes()
   const secret = randomBytes(18).toString("base64")
 
@@ -114,7 +90,7 @@ const runDemo = Effect.gen(function* () {
     const counts = { done: 0, since: performance.now() }
     const calls = new Calls(REPEATS)
     const placed = new Map<string, number>()
-    let phase = "registering"
+    let phase = "starting the processes"
     const moved = (): number => children.reduce((sum, child) => sum + child.moved().all, 0)
     const progress = (): Progress => ({
       phase,
@@ -129,7 +105,8 @@ const runDemo = Effect.gen(function* () {
       placed.clear()
       for (const { node } of refs) placed.set(node, (placed.get(node) ?? 0) + 1)
     })
-    yield* show(progress)
+    const display = yield* Scope.fork(yield* Effect.scope)
+    yield* Scope.provide(show(progress), display)
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(look, Effect.sleep("200 millis"))))
 
     yield* Effect.forEach(
@@ -156,14 +133,14 @@ const runDemo = Effect.gen(function* () {
     const leaves = yield* Deferred.make<void>()
     const changes = Effect.gen(function* () {
       yield* Deferred.await(joins)
-      phase = "a fourth node joins"
+      phase = "node-4 joins"
       children.push(yield* start(runtimes[2]!, { id: "node-4", secret, env, join: first.address }))
       yield* Deferred.await(leaves)
-      phase = flags.kill ? "a node is killed" : "a node leaves"
+      phase = flags.kill ? "node-1 is killed" : "node-1 leaves"
       yield* flags.kill ? first.kill : first.leave
-      phase = flags.kill ? "a node was killed" : "a node has left"
+      phase = flags.kill ? "node-1 was killed" : "node-1 has left"
     })
-    phase = "replaying"
+    phase = "counting"
     counts.since = performance.now()
     const changing = yield* Effect.forkScoped(changes)
     yield* Effect.forEach(records, (record, index) => {
@@ -179,7 +156,7 @@ const runDemo = Effect.gen(function* () {
 
     // ---- the result
 
-    phase = "comparing"
+    phase = "comparing the totals"
     const verdict = { wrongTotals: 0, lostState: 0, notAlive: 0 }
     yield* Effect.forEach(expected, ([name, totals]) => {
       const type = routes.has(name) ? Route : Airport
@@ -196,6 +173,8 @@ const runDemo = Effect.gen(function* () {
     }, { concurrency: CONCURRENCY, discard: true })
     yield* look
     phase = "done"
+    // With `--look`, the display would otherwise draw over the report.
+    yield* Scope.close(display, Exit.void)
     const result: Result = {
       records: counts.done,
       processes: expected.size,
@@ -220,7 +199,7 @@ const runDemo = Effect.gen(function* () {
     }))
     if (flags.look) {
       report({ result, rows })
-      process.stderr.write("The cluster goes on: Ctrl+C ends it\n")
+      process.stderr.write("The cluster keeps running. Press Ctrl+C to stop it.\n")
       return yield* Effect.never
     }
     return { result, rows }
@@ -234,36 +213,17 @@ const same = (a: Totals, b: Totals): boolean =>
 const lost = (a: Totals, b: Totals): boolean =>
   a.departures + a.arrivals + a.flights < b.departures + b.arrivals + b.flights || same(a, nothing)
 
-const report = ({ result, rows }: Effect.Success<typeof runDemo>): void => {
-  const { killed, lostState, notAlive, perSecond, repeatedCalls, snapshotBytes, snapshots, ...plain } = result
-  if (flags.json) {
-    const more = { killed, lostState, notAlive, repeatedCalls, perSecond, snapshots, snapshotBytes }
-    process.stdout.write(JSON.stringify(flags.kill ? { ...plain, ...more } : plain) + "\n")
-    return
-  }
-  console.log("\nnode      runtime  version   processes  given away")
-  for (const { id, moved, processes, runtime } of rows) {
-    const { name, version } = runtime
-    const numbers = [String(processes).padStart(10), String(moved).padStart(10)]
-    console.log([id.padEnd(8), name.padEnd(7), version.padEnd(8), ...numbers].join("  "))
-  }
-  const { failedCalls, moved, processes, records, seconds, wrongTotals } = plain
-  console.log(
-    `\n${records} records (${perSecond}/s), ${processes} processes, ${moved} moved with state, ` +
-      `${failedCalls} calls failed, ${wrongTotals} totals wrong in ${seconds} s`
-  )
-  if (!flags.kill) return
-  console.log(
-    `${lostState} lost state, ${notAlive} not alive, ${repeatedCalls} calls repeated; ` +
-      `the price: ${snapshots} snapshots sent, ${(snapshotBytes / 1e6).toFixed(1)} MB of states`
-  )
-}
+const report = ({ result, rows }: Effect.Success<typeof runDemo>): void =>
+  void process.stdout.write(flags.json ? `${asJson(result)}\n` : `\n${asText(result, rows)}\n`)
 
-const isGood = ({ failedCalls, notAlive, wrongTotals }: Result): boolean =>
-  notAlive === 0 && failedCalls === 0 && wrongTotals === 0
-
-// logs of the demo's own node are hidden: on a slow machine it suspects others
-const fiber = Effect.runFork(Effect.provideService(Effect.scoped(runDemo), Logger.LogToStderr, true))
+// The demo makes its calls from a node of its own, which hosts nothing. That node's routine log would only repeat the
+// progress, and count one node more than the demo shows.
+const fiber = Effect.runFork(
+  Effect.scoped(runDemo).pipe(
+    Effect.provideService(Logger.LogToStderr, true),
+    Effect.provideService(References.MinimumLogLevel, "Warn")
+  )
+)
 const stop = (): void => fiber.interruptUnsafe()
 process.on("SIGINT", stop)
 process.on("SIGTERM", stop)

@@ -1,4 +1,4 @@
-/** Progress of the demo: a table on a terminal, and otherwise a line for each second and phase. */
+/** Progress of the demo: a table on a terminal, and otherwise a line for each phase. */
 import { Effect, type Scope } from "effect"
 import process from "node:process"
 
@@ -15,6 +15,8 @@ export interface Progress {
 
 const BAR = 32
 
+export const formatCount = (count: number): string => Math.round(count).toLocaleString("en")
+
 export const bar = (share: number, width = BAR): string => {
   const full = Math.round(Math.min(1, Math.max(0, share)) * width)
   return "█".repeat(full) + "░".repeat(width - full)
@@ -24,8 +26,8 @@ const linesOf = (progress: Progress): Array<string> => {
   const { failed, moved, nodes, perSecond, phase, records, total } = progress
   const most = Math.max(1, ...nodes.map(({ processes }) => processes))
   return [
-    `${bar(records / total)} ${records.toLocaleString("en")} of ${total.toLocaleString("en")} records`,
-    `${Math.round(perSecond).toLocaleString("en")} records/s · ${moved} moved · ${failed} calls failed · ${phase}`,
+    `${bar(records / total)} ${formatCount(records)} of ${formatCount(total)} flights`,
+    `${formatCount(perSecond)} flights/s · ${formatCount(moved)} moves · ${failed} calls failed · ${phase}`,
     ...nodes.map(({ id, processes, runtime }) =>
       `  ${id.padEnd(8)} ${runtime.padEnd(5)} ${String(processes).padStart(5)} ${bar(processes / most, 24)}`
     )
@@ -44,13 +46,10 @@ export const show = (now: () => Progress): Effect.Effect<void, never, Scope.Scop
     drawn = lines.length
   }
   let saidPhase: string | undefined
-  let saidAt = 0
   const say = (): void => {
-    const { phase } = now()
-    if (phase === saidPhase && performance.now() - saidAt < 1000) return
+    const { phase, records } = now()
+    if (phase !== saidPhase) process.stderr.write(`${formatCount(records).padStart(6)} flights: ${phase}\n`)
     saidPhase = phase
-    saidAt = performance.now()
-    process.stderr.write(linesOf(now()).slice(0, 2).join(" · ") + "\n")
   }
   const step = Effect.sync(live ? redraw : say)
   return Effect.gen(function* () {

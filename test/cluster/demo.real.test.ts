@@ -62,8 +62,8 @@ const resultOf = (demo: Demo): Record<string, unknown> => {
   return JSON.parse(lines[0]!)
 }
 
-/** The result and the log, without the lines of progress. */
-const reportOf = (demo: Demo): string => demo.stdout() + demo.stderr().replace(/^[█░].*\n/gm, "")
+/** The result and the log. */
+const reportOf = (demo: Demo): string => demo.stdout() + demo.stderr()
 
 /** The three nodes of the demo. */
 const nodesOf = (demo: Demo) =>
@@ -73,6 +73,14 @@ const nodesOf = (demo: Demo) =>
   }).pipe(Effect.tap((children) => Effect.sync(() => children.forEach(note))))
 
 describe("the demo", () => {
+  needing(onNode).live("says what it does and what the result shows, and prints no log", () =>
+    Effect.gen(function* () {
+      const demo = yield* startDemo("--records", "2000")
+      assert.strictEqual((yield* endOf(demo)).code, 0, reportOf(demo))
+      assert.match(demo.stderr(), /^This demo counts 2,000 real flights .*\n(.+\n)+\n( +[\d,]+ flights: .+\n)+$/)
+      assert.include(demo.stdout(), "No call failed, and all 1,425 totals are exact")
+    }), timeout_ms)
+
   needing(onNode).live(
     "prints one line with --json: every record is counted, nothing is lost",
     () =>
@@ -155,7 +163,7 @@ describe("the demo", () => {
       Effect.gen(function* () {
         const demo = yield* startDemo("--json")
         const children = yield* nodesOf(demo)
-        yield* waitUntil("it replays", () => /replaying|joins/.test(demo.stderr()))
+        yield* waitUntil("it replays", () => /flights: (counting|node-4 joins)/.test(demo.stderr()))
         process.kill(-demo.pid, "SIGINT")
         assert.deepStrictEqual(yield* endOf(demo), { code: 130, signal: null })
         assert.deepStrictEqual(children.filter(isAlive), [])
