@@ -5,8 +5,11 @@
  *     node examples/dynamic-supervisor/main.ts
  *     deno run -A examples/dynamic-supervisor/main.ts
  *     bun examples/dynamic-supervisor/main.ts
+ *
+ * Add the argument `gossip` or `etcd` to run the nodes on that backend, over WebSockets.
  */
 import { Console, Effect, Layer } from "effect"
+import { onChosenBackend } from "../workers/backends.ts"
 import { startNode, tell, until, untilHosts } from "../workers/nodes.ts"
 import { crash, getFoos, hellos, startWorker, whereis } from "./example-usage.ts"
 import { MySupervisor, WorkerLayer } from "./supervisor.ts"
@@ -14,7 +17,7 @@ import { MySupervisor, WorkerLayer } from "./supervisor.ts"
 const App = MySupervisor.layer.pipe(Layer.provide(WorkerLayer))
 const names = ["worker-1", "worker-2", "worker-3"]
 
-await tell(Effect.gen(function* () {
+await tell(onChosenBackend(Effect.gen(function* () {
   const a = yield* startNode("a", App)
   const b = yield* startNode("b", App, "a")
   for (const node of [a, b]) yield* untilHosts(node, MySupervisor, 2)
@@ -45,4 +48,4 @@ await tell(Effect.gen(function* () {
   for (const name of names) yield* says(name)
   yield* Console.log(yield* places)
   yield* Console.log(`members of foo: ${(yield* a.run(getFoos)).join(", ")}`)
-}))
+})))

@@ -5,14 +5,17 @@
  *     node examples/my-processes/main.ts
  *     deno run -A examples/my-processes/main.ts
  *     bun examples/my-processes/main.ts
+ *
+ * Add the argument `gossip` or `etcd` to run the nodes on that backend, over WebSockets.
  */
 import { Console, Effect } from "effect"
+import { onChosenBackend } from "../workers/backends.ts"
 import { startNode, tell, until, untilHosts } from "../workers/nodes.ts"
 import { Gateway, Host } from "./app.ts"
 import { MyProcesses, Notebook, Scratchpad } from "./my-processes.ts"
 import { countKept, countOn, NAMES, startAll } from "./usage.ts"
 
-await tell(Effect.gen(function* () {
+await tell(onChosenBackend(Effect.gen(function* () {
   const a = yield* startNode("a", Host)
   const b = yield* startNode("b", Host, "a")
   const gateway = yield* startNode("gateway", Gateway, "a")
@@ -45,4 +48,4 @@ await tell(Effect.gen(function* () {
   yield* Console.log(
     `Scratchpads, without: ${yield* gateway.run(countKept(Scratchpad))} of ${NAMES.length}, those that stayed on a.`
   )
-}))
+})))

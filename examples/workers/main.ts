@@ -5,9 +5,11 @@
  *     node examples/workers/main.ts
  *     deno run -A examples/workers/main.ts
  *     bun examples/workers/main.ts
+ *
+ * Add the argument `gossip` or `etcd` to run the nodes on that backend, over WebSockets.
  */
 import { Console, Effect, Layer } from "effect"
-import { VirtualNetwork } from "@sworm/sworm/testing"
+import { Backend, onChosenBackend } from "./backends.ts"
 import { callFoos, callWorker, castWorker, getFoos, getWorker, publishFoos, startWorker } from "./listener.ts"
 import { type RunningNode, startNode, tell, until, untilHosts } from "./nodes.ts"
 import { Worker, WorkerLayer, Workers } from "./worker.ts"
@@ -29,6 +31,8 @@ const hellos = (name: string) => Effect.map(callWorker(name), (status) => status
 const together = Effect.fnUntraced(function* (a: Node, b: Node) {
   yield* Console.log("Three workers are started from node a, and found from node b:")
   yield* a.run(Effect.forEach(names, startWorker))
+  // A lookup reads the node's own copy of the registry, which can lag by a moment.
+  yield* until("b knows all workers", Effect.map(b.run(getFoos), (all) => all.length === names.length))
   yield* Console.log((yield* places(b)).join(", "))
   for (const name of names) yield* until(`${name} says hi`, Effect.map(b.run(hellos(name)), (count) => count > 0))
 
@@ -63,22 +67,34 @@ const handoff = Effect.fnUntraced(function* (a: Node, leaving: Node) {
   yield* Console.log(`delays after:  ${delays(yield* a.run(callFoos))}`)
 })
 
+const untilRunsAll = ({ id, run }: Node) =>
+  until(
+    `${id} has all workers`,
+    Effect.map(run(getFoos), (all) => all.filter(({ node }) => node === id).length === names.length)
+  )
+
 const split = Effect.fnUntraced(function* (a: Node, b: Node) {
   yield* Console.log("The network splits: each side has all workers, and each tells them something:")
-  const network = yield* VirtualNetwork.VirtualNetwork
-  network.partition([a.id], [b.id])
+  yield* b.cutOffFrom([a.id])
   for (const side of [a, b]) {
-    const isComplete = Effect.map(
-      side.run(getFoos),
-      (all) => all.filter(({ node }) => node === side.id).length === names.length
-    )
-    yield* until(`${side.id} has all workers`, isComplete)
+    yield* untilRunsAll(side)
     yield* side.run(publishFoos(`what ${side.id} knows`))
     yield* until(`all on ${side.id} have heard it`, haveHeard(side, [side]))
   }
   yield* Console.log("It heals: one copy of each worker stays, and knows what both were told:")
-  network.heal()
+  yield* b.heal
   yield* until("all have heard both", haveHeard(b, [a, b]))
+})
+
+/** On etcd, a node without a lease stops its workers, so there are no two states to merge. */
+const strictSplit = Effect.fnUntraced(function* (a: Node, b: Node) {
+  yield* Console.log("Node b is cut off from node a and from etcd: it stops its workers, and node a starts them anew:")
+  yield* b.cutOffFrom([a.id])
+  yield* untilRunsAll(a)
+  yield* a.run(publishFoos(`what ${a.id} knows`))
+  yield* Console.log("The network heals: node b reaches the workers again, and there is no conflict to resolve:")
+  yield* b.heal
+  yield* until("all have heard node a", haveHeard(b, [a]))
 })
 
 /** Whether all workers that a node reaches have the messages of these sides. */
@@ -89,7 +105,7 @@ const haveHeard = (node: Node, sides: ReadonlyArray<Node>) =>
       all.length === names.length && all.every(({ said }) => sides.every(({ id }) => said.includes(`what ${id} knows`)))
   )
 
-await tell(Effect.gen(function* () {
+await tell(onChosenBackend(Effect.gen(function* () {
   const a = yield* startNode("a", App)
   const b = yield* startNode("b", App, "a")
   const c = yield* startNode("c", App, "a")
@@ -97,8 +113,8 @@ await tell(Effect.gen(function* () {
   yield* together(a, b)
   yield* crash(a)
   yield* handoff(a, c)
-  yield* split(a, b)
+  yield* (yield* Backend).isStrict ? strictSplit(a, b) : split(a, b)
   yield* Console.log("The workers are unregistered, which ends them:")
   for (const name of names) yield* a.run(Effect.flatMap(Workers, (workers) => workers.unregister(name)))
   yield* Console.log(`${(yield* a.run(getFoos)).length} workers are left. The end.`)
-}))
+})))

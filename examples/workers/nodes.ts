@@ -1,14 +1,15 @@
 /**
- * Several nodes of one cluster in one program, on a virtual network, so that this example and others run with one
- * command. On real machines each node is a program of its own, as in examples/flights/node.ts, with another backend
- * layer.
+ * Several nodes of one cluster in one program, so that this example and others run with one command. On real machines
+ * each node is a program of its own, as in examples/flights/node.ts.
  */
 import { Console, type Context, Effect, Exit, Layer, References, Scope } from "effect"
-import { Membership, Memory, Supervisor } from "@sworm/sworm"
+import { Membership, type Memory, Supervisor } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
+import { Backend } from "./backends.ts"
+import type { Faults } from "./faults.ts"
 
 /** A running node that has the services `S` besides those of the backend. */
-export interface RunningNode<S> {
+export interface RunningNode<S> extends Pick<Faults, "cutOffFrom" | "heal"> {
   readonly id: string
   /** Runs an effect with the node's services, as the program on that node would. */
   readonly run: <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, Exclude<R, S | Memory.Services>>
@@ -28,13 +29,8 @@ export const startNode = Effect.fnUntraced(function* <S>(
   through?: string
 ) {
   const scope = yield* Scope.fork(yield* Effect.scope)
-  // `local` detects a dead neighbour at once; a healed network should merge as fast
-  const backend = Memory.layerNode({
-    id,
-    seeds: through === undefined ? [] : [through],
-    preset: "local",
-    redialInterval: "200 millis"
-  })
+  const backend = yield* Backend
+  const { faults, layer } = yield* Scope.provide(backend.node(id, through === undefined ? [] : [through]), scope)
   // each log line names its node; a killed node logs nothing, although its code still runs in this program
   const console = yield* Console.Console
   let isAlive = true
@@ -43,21 +39,19 @@ export const startNode = Effect.fnUntraced(function* <S>(
   })
   // a fresh layer for each node, since layers are shared within a program
   const context: Context.Context<S | Memory.Services> = yield* app.pipe(
-    Layer.provideMerge(backend),
+    Layer.provideMerge(layer),
     Layer.provide(Layer.succeed(Console.Console)(voice)),
     Layer.fresh,
     Layer.buildWithScope(scope)
   )
   const run: RunningNode<S>["run"] = (effect) => Effect.provideContext(effect, context)
   yield* run(Effect.flatMap(Membership.Membership, ({ awaitSynced }) => awaitSynced))
-  const network = yield* VirtualNetwork.VirtualNetwork
   const leave = Scope.close(scope, Exit.void)
   const kill = Effect.suspend(() => {
-    network.kill(id)
     isAlive = false
-    return leave
+    return Effect.andThen(faults.unplug, leave)
   })
-  const node: RunningNode<S> = { id, run, leave, kill }
+  const node: RunningNode<S> = { id, run, leave, kill, cutOffFrom: faults.cutOffFrom, heal: faults.heal }
   return node
 })
 

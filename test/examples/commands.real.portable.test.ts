@@ -1,9 +1,13 @@
 // Starts each example as its header says, on the runtime of this test.
 import { describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 import { join } from "node:path"
 import { assert } from "vitest"
-import { root, run } from "../../scripts/run.ts"
+import * as Etcd from "@sworm/sworm/etcd"
+import { type Outcome, root, run } from "../../scripts/run.ts"
 import { currentRuntimeName, findRuntime } from "../../scripts/runtimes.ts"
+import { startServers, withEtcd } from "../etcd/servers.ts"
+import { needing } from "../support/needs.ts"
 
 /** The lines that a story must print, whatever else it does in between; the last ends it. */
 const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
@@ -62,19 +66,55 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
   ]
 }
 
+const start = (example: string, args: ReadonlyArray<string> = [], endpoints = ""): Promise<Outcome> => {
+  const runtime = findRuntime(currentRuntimeName)!
+  return run(runtime.command, runtime.argsFor(join(root, "examples", example, "main.ts"), args), {
+    capture: true,
+    timeout: 90_000,
+    env: { ETCD_ENDPOINTS: endpoints }
+  })
+}
+
+const assertPrints = ({ code, output, stdout = "" }: Outcome, expected: ReadonlyArray<string>): void => {
+  assert.strictEqual(code, 0, output)
+  const lines = stdout.trimEnd().split("\n")
+  assert.deepStrictEqual(lines.filter((line) => expected.includes(line)), [...expected], output)
+  assert.strictEqual(lines.at(-1), expected.at(-1), output)
+}
+
 describe(`the commands of the examples, on ${currentRuntimeName}`, () => {
   for (const [example, expected] of Object.entries(stories)) {
-    it(`examples/${example}/main.ts`, async () => {
-      const runtime = findRuntime(currentRuntimeName)!
-      const script = join(root, "examples", example, "main.ts")
-      const { code, output, stdout = "" } = await run(runtime.command, runtime.argsFor(script), {
-        capture: true,
-        timeout: 90_000
-      })
-      assert.strictEqual(code, 0, output)
-      const lines = stdout.trimEnd().split("\n")
-      assert.deepStrictEqual(lines.filter((line) => expected.includes(line)), [...expected], output)
-      assert.strictEqual(lines.at(-1), expected.at(-1), output)
-    }, 100_000)
+    it(`examples/${example}/main.ts`, async () => assertPrints(await start(example), expected))
   }
+})
+
+const HEALS_ON_ETCD = "The network heals: node b reaches the workers again, and there is no conflict to resolve:"
+
+describe.each(["workers", "my-processes", "dynamic-supervisor"])(`the port %s, on ${currentRuntimeName}`, (example) => {
+  const expected = stories[example]!
+  const onEtcd = expected.map((line) => line.startsWith("It heals") ? HEALS_ON_ETCD : line)
+
+  it("runs on gossip", async () => assertPrints(await start(example, ["gossip"]), expected))
+
+  it("runs on an etcd in memory if it has no endpoints, and says so", async () => {
+    const outcome = await start(example, ["etcd"])
+    assertPrints(outcome, onEtcd)
+    assert.include(outcome.output, "an etcd in memory")
+  })
+
+  needing(withEtcd).live("runs on an etcd server, and leaves no keys there", () =>
+    Effect.gen(function* () {
+      const { endpoints } = yield* startServers()
+      assertPrints(yield* Effect.promise(() => start(example, ["etcd"], endpoints.join())), onEtcd)
+      const read = Etcd.EtcdClient.use((client) => client.range({ prefix: "sworm" }))
+      const { count, revision } = yield* Effect.provide(read, Etcd.layerEtcdClient({ endpoints }))
+      assert.isAbove(revision, 1, "the example has written to this server")
+      assert.strictEqual(count, 0)
+    }))
+
+  it("names the backends if it is given an unknown one", async () => {
+    const { code, output } = await start(example, ["redis"])
+    assert.strictEqual(code, 2)
+    assert.include(output, "Pass memory, gossip or etcd")
+  })
 })
