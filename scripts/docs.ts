@@ -1,11 +1,12 @@
-// The site: `build` writes the pages that are made, builds docs/.vitepress/dist and looks for links that lead nowhere; `dev`
-// serves it and follows changes. `SITE_BASE` sets the path under which the site is served.
+// The site: `build` writes the generated pages, builds docs/.vitepress/dist and looks for broken links. `serve` does the same
+// and then serves the result. `dev` serves the sources and follows changes. `SITE_BASE` sets the site's path on its server.
 import { join } from "node:path"
 import process from "node:process"
 import { badSiteLinks } from "./links.ts"
 import { writePages } from "./pages.ts"
 import { type Outcome, root, run, toolRuntime } from "./run.ts"
 import { largeHeapFlags } from "./runtimes.ts"
+import { addressOf, serveSite } from "./serveSite.ts"
 import { siteBase } from "./siteBase.ts"
 
 const runTool = (path: string, args: ReadonlyArray<string>): Promise<Outcome> => {
@@ -13,14 +14,20 @@ const runTool = (path: string, args: ReadonlyArray<string>): Promise<Outcome> =>
   return run(command, [...largeHeapFlags(name), ...argsFor(join(root, "node_modules", path), args)])
 }
 
-const mode = process.argv[2] === "dev" ? "dev" : "build"
+const [command, ...options] = process.argv.slice(2)
+const folder = join(root, "docs/.vitepress/dist")
+if (command === "serve") console.log("Building the site, which takes a minute or two.")
 const api = await runTool("typedoc/bin/typedoc", ["--options", "docs/typedoc.json", "--logLevel", "Error"])
 if (api.code !== 0) process.exit(api.code)
 writePages()
-const site = await runTool("vitepress/bin/vitepress.js", [mode, "docs", ...process.argv.slice(3)])
-process.exitCode = site.code
-if (mode === "build" && site.code === 0) {
-  const bad = badSiteLinks(join(root, "docs/.vitepress/dist"), siteBase)
-  for (const link of bad) console.error(`leads nowhere: ${link}`)
-  if (bad.length > 0) process.exitCode = 1
-}
+const site = await runTool("vitepress/bin/vitepress.js", [command === "dev" ? "dev" : "build", "docs", ...options])
+if (command === "dev" || site.code !== 0) process.exit(site.code)
+
+const bad = badSiteLinks(folder, siteBase)
+for (const link of bad) console.error(`leads nowhere: ${link}`)
+if (bad.length > 0) process.exitCode = 1
+else if (command === "serve") {
+  console.log(`Read the manual at ${addressOf(await serveSite(folder, siteBase))} (press Ctrl+C to stop the server).`)
+} else {console.log(
+    'The site is in docs/.vitepress/dist, and needs a web server. To read it, run the task "docs:serve".'
+  )}

@@ -35,10 +35,16 @@ const fingerprint = () =>
 
 const otherTreeIsComplete = () => existsSync(marker) && readFileSync(marker, "utf8").trim() === fingerprint()
 
+/** The output of each installer that has failed. It is shown only if no later attempt succeeds. */
+const failures = []
+
 const run = (command, args) => {
-  console.error(`setup: ${[command, ...args].join(" ")}`)
   const shell = process.platform === "win32" && command === "npm"
-  return spawnSync(command, args, { cwd: root, stdio: ["ignore", 2, 2], shell }).status === 0
+  const options = { cwd: root, stdio: ["ignore", "pipe", "pipe"], encoding: "utf8", maxBuffer: 2 ** 28, shell }
+  const { error, status, stderr, stdout } = spawnSync(command, args, options)
+  if (status === 0) return true
+  failures.push([`$ ${[command, ...args].join(" ")}\n`, stdout, stderr, error?.message].join(""))
+  return false
 }
 
 const hasNpm = () => {
@@ -49,7 +55,7 @@ const hasNpm = () => {
 /** The runtime of this task can install packages itself, except for Node, which uses npm. */
 const installItself = () => {
   const self = realpathSync(process.execPath)
-  if ("Deno" in globalThis) return run(self, ["install", "--quiet"])
+  if ("Deno" in globalThis) return run(self, ["install"])
   if ("Bun" in globalThis) return run(self, ["install", "--ignore-scripts", "--no-save"])
   return false
 }
@@ -59,19 +65,23 @@ const onNode = !("Deno" in globalThis) && !("Bun" in globalThis)
 // .npmrc excludes tools/, for installations from the repository's URL
 const installByNpm = () => run("npm", ["ci", "--workspaces", "--include-workspace-root", "--no-audit", "--no-fund"])
 
+/** Returns whether the dependencies are installed. */
 export const setup = () => {
-  if (npmTreeIsComplete() || (!onNode && otherTreeIsComplete())) return
+  if (npmTreeIsComplete() || (!onNode && otherTreeIsComplete())) return true
   const byNpm = hasNpm()
+  console.error("Installing the dependencies into node_modules. This happens once, and can take a minute.")
   // most failures are temporary network problems
-  if (byNpm && (installByNpm() || installByNpm())) return
-  if (otherTreeIsComplete()) return
-  if (!installItself()) {
-    console.error(
-      byNpm
-        ? "setup: `npm ci` has failed twice, as it says above: if it can't reach its registry, look at the network and npm's settings"
-        : "setup: cannot install the dependencies: npm, or a working Deno or Bun, is needed"
-    )
-    process.exit(1)
+  if (byNpm && (installByNpm() || installByNpm())) return true
+  if (otherTreeIsComplete()) return true
+  if (installItself()) {
+    writeFileSync(marker, fingerprint() + "\n")
+    return true
   }
-  writeFileSync(marker, fingerprint() + "\n")
+  for (const output of failures) console.error(output)
+  console.error(
+    failures.length > 0
+      ? "The installation has failed with the output above. If the registry is unreachable, check the network and .npmrc."
+      : "Cannot install the dependencies, because npm is missing. Install npm, or run this command with Deno or Bun."
+  )
+  return false
 }

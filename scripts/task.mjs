@@ -36,6 +36,7 @@ const tasks = {
   build: ["scripts/build.ts"],
   release: ["scripts/release.ts"],
   docs: ["scripts/docs.ts", "build"],
+  "docs:serve": ["scripts/docs.ts", "serve"],
   "docs:dev": ["scripts/docs.ts", "dev"]
 }
 
@@ -66,7 +67,8 @@ if (task === undefined) {
   process.exit(1)
 }
 
-setup()
+// The output of a failed installation can be long, and `exit` would cut off what a pipe hasn't taken yet.
+if (!setup()) await new Promise(() => process.stderr.write("", () => process.exit(1)))
 const [command, ...options] = runtime()
 const [script, ...args] = task
 // `deno task demo -- --json` hands over the `--` as well

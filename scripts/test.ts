@@ -59,6 +59,11 @@ const substitute = toolRuntime().name
 const replacesNode = substitute !== "node" && runtime === undefined
 const stages = replacesNode ? withoutNode(planOf(), substitute) : planOf()
 const plan = stages.filter((stage) => !("files" in stage) || stage.files.length > 0)
+const planned = new Set(plan.flatMap((stage) => "files" in stage ? stage.files : []))
+if (planned.size < files.length) {
+  console.log(`Running ${planned.size} of ${files.length} test files. The task "test:all" runs all of them.`)
+}
+if (replacesNode) console.log(`The tests run on ${substitute}. With Node 22.18 or later, they would run on Node.`)
 const results: Array<Result & { readonly title: string; readonly seconds: number }> = []
 for (const stage of plan) {
   const [title, since] = [titleOf(stage), performance.now()]
@@ -66,16 +71,12 @@ for (const stage of plan) {
   results.push({ ...await runStage(stage, options), title, seconds: Math.round((performance.now() - since) / 1000) })
 }
 
-// the end of a long output is read first
+printCounts("Tests skipped:", results.flatMap(({ skipped }) => skipped))
+// The end of a long output is read first. `.ci/run` repeats the lines from the first "Failed (" to "Totals:".
 for (const { failures, title } of results) {
   for (const failure of new Set(failures)) console.log(`\nFailed (${title}): ${failure}`)
 }
-const planned = new Set(plan.flatMap((stage) => "files" in stage ? stage.files : []))
-const leftOut = files.filter((file) => !planned.has(file))
-printCounts('Files left out, which "npm run test:all" runs:', leftOut.map((file) => `in the ${suiteOf(file)} suite`))
-printCounts("Tests skipped:", results.flatMap(({ skipped }) => skipped))
-if (replacesNode) console.log(`\nSkipped: all runs on Node, which need 22.18 or later. The tests ran on ${substitute}.`)
-console.log()
+console.log("\nTotals:")
 for (const result of results) {
   console.log(`${String(result.seconds).padStart(6)} s  ${result.title}: ${sumOf([result])}`)
 }

@@ -1,4 +1,4 @@
-// A reporter for vitest that prints the progress every 15 seconds, for runs without a terminal.
+// A reporter for vitest that prints the progress every 15 seconds.
 import { clearInterval, setInterval } from "node:timers"
 import type { Reporter, TestCase, TestModule } from "vitest/node"
 
@@ -15,6 +15,7 @@ export default class Progress implements Reporter {
   #ended = 0
   #passed = 0
   #failed = 0
+  #endedAtLastLine = 0
   #timer: ReturnType<typeof setInterval> | undefined
 
   onTestRunStart(specifications: ReadonlyArray<unknown>): void {
@@ -43,10 +44,12 @@ export default class Progress implements Reporter {
   }
 
   #line(ms: number): string {
-    const running = [...this.#running].join(", ")
+    // If no file has ended since the last line, the names show which files are slow or hang.
+    const running = this.#ended === this.#endedAtLastLine ? [...this.#running].join(", ") : ""
+    this.#endedAtLastLine = this.#ended
     return `${
       clock(ms)
     }  ${this.#ended} of ${this.#files} files, ${this.#passed} tests passed, ${this.#failed} failed` +
-      (running === "" ? "" : `; now ${running}`)
+      (running === "" ? "" : `; still running ${running}`)
   }
 }

@@ -20,6 +20,9 @@ const caches = {
   BUN_RUNTIME_TRANSPILER_CACHE_PATH: join(reports, "compiled/bun")
 }
 
+/** vitest would write colour codes into files and pipes, too. */
+const colors: Record<string, string> = process.stdout.isTTY || "FORCE_COLOR" in process.env ? {} : { NO_COLOR: "1" }
+
 const failed = (why: string): Result => ({ passed: 0, failures: [why], skipped: [] })
 
 const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Promise<Result> => {
@@ -28,9 +31,8 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
   const file = join(reports, `result-${process.pid}.json`)
   mkdirSync(reports, { recursive: true })
   const args = runtime.argsFor(join(root, "node_modules/vitest/vitest.mjs"), [
-    ...["run", "--reporter=default", "--reporter=./scripts/test/result.ts"],
-    // in a terminal, the default reporter shows the progress
-    ...process.stdout.isTTY ? [] : ["--reporter=./scripts/test/progress.ts"],
+    "run",
+    ...["failures", "progress", "result"].map((name) => `--reporter=./scripts/test/${name}.ts`),
     // Tests of real processes keep the heap that users have.
     ...stage.title === "real" ? [] : largeHeapFlags(stage.runtime).map((flag) => `--execArgv=${flag}`),
     ...vitestArgs,
@@ -38,7 +40,7 @@ const runTests = async (stage: TestStage, vitestArgs: ReadonlyArray<string>): Pr
   ])
   const { code } = await run(runtime.command, stage.runtime === "bun" ? ["--bun", ...args] : args, {
     timeout: LIMIT_MS,
-    env: { ...caches, SWORM_RESULT: file }
+    env: { ...caches, ...colors, SWORM_RESULT: file }
   })
   if (!existsSync(file)) return failed("vitest ended without a result")
   const result = JSON.parse(readFileSync(file, "utf8")) as Result
