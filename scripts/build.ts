@@ -30,7 +30,7 @@ const renameImports = (): void => {
 const withoutClone = (readme: string): string =>
   readme
     .replace(/^## Try it\n.*?(?=^## )/ms, "")
-    .replace(/^Sworm is not on npm yet.*\n/m, "")
+    .replace(/^Sworm is not on npm yet.*?\n\n/ms, "")
     .replace(/^cat > deno\.json .*?^END$/ms, "deno add npm:@sworm/sworm npm:effect")
     .replaceAll(/"git\+file:.*" effect/g, "@sworm/sworm effect")
     .replace(
