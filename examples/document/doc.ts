@@ -1,0 +1,51 @@
+/**
+ * Declares a room that relays the updates of a Yjs document. The server and the clients both import this file. For
+ * cursors, add `presence` to the room.
+ *
+ * Bytes travel as Base64, so the default limits allow edits of about 45 KB and a document of about 750 KB. For more,
+ * raise the `maxBytes` of `Remote.expose` and the transport's `maxFrameBytes`.
+ */
+import { Result, Schema } from "effect"
+import { Rpc } from "effect/rpc"
+import * as Y from "yjs"
+import { Process } from "@sworm/sworm"
+import * as Remote from "@sworm/sworm/remote"
+import * as Room from "@sworm/sworm/room"
+
+// An update that Yjs can't read would break all later snapshots.
+const update = Schema.Uint8Array.check(
+  Schema.makeFilter((bytes) => Result.isSuccess(Result.try(() => Y.decodeUpdate(bytes))))
+)
+
+export const Doc = Room.from(
+  Process.make("Doc", {
+    state: Schema.Int, // the number of edits
+    protocol: [Rpc.make("Edit", { payload: { update } })],
+    snapshot: { every: "call", groupCommit: true }
+  }),
+  {
+    join: Rpc.make("Join", { success: Schema.Uint8Array }),
+    event: Schema.Uint8Array
+  }
+)
+export const DocApi = Remote.expose(Doc, ["Edit"], { room: true, create: true })
+
+/** Keeps a new, empty document in sync with a room. */
+export const bind = (
+  docs: Remote.PromiseClient<typeof DocApi>,
+  name: string,
+  doc: Y.Doc
+): () => void => {
+  const room = docs.join(name)
+  // Yjs ignores duplicates, so an edit with an unknown outcome can be repeated.
+  const push = async (update: Uint8Array): Promise<void> => {
+    const { error } = await room.call.Edit({ update }).result()
+    if (error === undefined) return
+    const mayHaveRun = "mayHaveRun" in error && error.mayHaveRun
+    if (mayHaveRun || Remote.isRetryable(error)) setTimeout(push, 1000, update)
+    else console.error("An edit was not saved", error)
+  }
+  doc.on("update", (update, origin) => origin === room || push(update))
+  const apply = (update: Uint8Array) => Y.applyUpdate(doc, update, room)
+  return room.listen({ snapshot: apply, event: apply })
+}
