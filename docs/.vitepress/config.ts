@@ -8,6 +8,8 @@ import { scriptOf, targetsByPage, writeRedirects } from "../../scripts/redirects
 import { siteBase } from "../../scripts/siteBase.ts"
 import { enrichGuide } from "./guides.ts"
 import { releaseTypes, typeHovers } from "./hovers.ts"
+import { searchOptions } from "./search.ts"
+import { labelCells } from "./tables.ts"
 
 type Item = DefaultTheme.SidebarItem
 
@@ -33,11 +35,11 @@ const api = (): Array<Item> => {
 
 const page = (text: string, link: string): Item => ({ text, link })
 
-/** For people who use Sworm, in the order of what they do. */
+/** For people who use Sworm, in the order of what they do. The sidebar omits the part of a title after a colon. */
 const using: Array<Item> = Object.entries(contents).map(([text, pages]) => ({
   text,
   collapsed: pages !== mainPath,
-  items: pages.map((name) => page(titleOf(name), `/${name}`))
+  items: pages.map((name) => page(titleOf(name).split(":")[0]!, `/${name}`))
 }))
 
 const toManual: Item = { text: "Using Sworm", items: [page("The manual", "/install")] }
@@ -66,35 +68,6 @@ const working: Array<Item> = [
 
 const workingPaths = ["/project/contributing", "/project/bench", "/internals/"]
 
-/**
- * Ranks the guides first, then the reference, and last the pages that use the same words for other things. It is sent to
- * the browser as text, so it uses nothing from here.
- */
-const boostOf = (id: string): number =>
-  /^\/(internals|coming-from|project\/(contributing|bench))\b/.test(id)
-    ? 0.05
-    : id.startsWith("/project/")
-    ? 0.2
-    : id.startsWith("/api/") && !id.endsWith("/Process#make")
-    ? 0.4
-    : 1
-
-/** The ids of the search index begin with the site's base, whose length has to be part of the function's text. */
-const boostDocument = new Function("id", `return (${boostOf})(id.slice(${siteBase.length - 1}))`) as typeof boostOf
-
-const asPlainCode = (code: string): string =>
-  `<pre><code>${code.trimEnd().replaceAll("&", "&#x26;").replaceAll("<", "&#x3C;")}</code></pre>`
-
-/** The search index needs only the text of an example. The pages share the renderer, so its highlighter is restored. */
-const renderForSearch: NonNullable<DefaultTheme.LocalSearchOptions["_render"]> = (source, env, markdown) => {
-  const { highlight } = markdown.options
-  try {
-    return markdown.set({ highlight: asPlainCode }).render(source, { ...env, isForSearch: true })
-  } finally {
-    markdown.set({ highlight })
-  }
-}
-
 /** A compiled page has no unused code, and Rollup's search for such code is slow in the nested calls of hovers. */
 const withoutTreeShakingOfPages: Plugin = {
   name: "pages-without-tree-shaking",
@@ -120,6 +93,7 @@ export default defineConfig({
     codeTransformers: typeHovers,
     config: (markdown) => {
       markdown.core.ruler.push("guides", enrichGuide)
+      markdown.core.ruler.push("table-labels", labelCells)
       markdown.core.ruler.before("block", "project-links", (state) => {
         state.src = withProjectLinks(`docs/${state.env.relativePath}`, state.src)
       })
@@ -129,7 +103,6 @@ export default defineConfig({
   transformPageData: ({ frontmatter, relativePath }) => {
     if (relativePath.startsWith("api/")) frontmatter["pageClass"] = "reference"
     if (/^(project|internals)\//.test(relativePath)) frontmatter["pageClass"] = "sources"
-    if (relativePath === "options.md") frontmatter["pageClass"] = "options"
   },
   // a page that still exists may have lost sections to others
   transformHead: ({ page }) => {
@@ -141,13 +114,7 @@ export default defineConfig({
     writeLlmsText(outDir, site.description)
   },
   themeConfig: {
-    search: {
-      provider: "local",
-      options: {
-        _render: renderForSearch,
-        miniSearch: { searchOptions: { boostDocument } }
-      }
-    },
+    search: { provider: "local", options: searchOptions },
     nav: [
       { text: "Manual", link: "/install" },
       { text: "Guarantees", link: "/guarantees" },

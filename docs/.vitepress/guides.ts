@@ -4,7 +4,7 @@ import { apiLinkOf } from "../../scripts/apiLinks.ts"
 import { mainPath } from "../../scripts/manual.ts"
 import { addHovers } from "./hovers.ts"
 
-type State = Parameters<Parameters<MarkdownRenderer["core"]["ruler"]["push"]>[1]>[0]
+export type State = Parameters<Parameters<MarkdownRenderer["core"]["ruler"]["push"]>[1]>[0]
 
 /** Type hovers are the most expensive part of the build, so only the home page and the main path have them. */
 const pagesWithHovers: ReadonlySet<string> = new Set(["index", ...mainPath].map((page) => `${page}.md`))

@@ -1,0 +1,51 @@
+// Configures the site's search. VitePress sends the functions of `miniSearch` to the browser as text, so these functions
+// can't use anything else from this file.
+import type { DefaultTheme } from "vitepress"
+import { siteBase } from "../../scripts/siteBase.ts"
+
+/** Ranks the guides first, then the reference, and last the pages that use the same words for other things. */
+const boostOf = (id: string): number =>
+  /^\/(internals|project\/(contributing|bench))\b/.test(id)
+    ? 0.05
+    : id.startsWith("/project/")
+    ? 0.2
+    : id.startsWith("/api/") && !id.endsWith("/Process#make")
+    ? 0.4
+    : /^\/(\w+-reference|coming-from|glossary|guarantees|options|swarm)\b/.test(id)
+    ? 0.6
+    : 1
+
+/** The ids of the search index begin with the site's base, whose length has to be part of the function's text. */
+const boostDocument = new Function("id", `return (${boostOf})(id.slice(${siteBase.length - 1}))`) as typeof boostOf
+
+/** An underscore doesn't end a word, so that `register_name` differs from "register a name". */
+const tokenize = (text: string): Array<string> => text.split(/[^\p{L}\p{N}_]+/u)
+
+/** Drops the filler words of a question, and removes English endings, so that "deleting" finds "delete". */
+const processTerm = (term: string): string | undefined => {
+  const word = term.toLowerCase()
+  const fillers = "a an and are be can do does for how i if in is it its my of on or s should t that the to what with"
+  if (fillers.split(" ").includes(word)) return undefined
+  return word.replace(/(?<=...)ie[sd]$/, "y").replace(/(?<=..[^su])s$/, "").replace(/(?<=....)(ing|ed|e)$/, "")
+}
+
+/** Only long words may have a typo. Otherwise, "Swarm" would find every page that says "Sworm". */
+const fuzzy = (term: string): number | false => term.length > 5 && 0.2
+
+const asPlainCode = (code: string): string =>
+  `<pre><code>${code.trimEnd().replaceAll("&", "&#x26;").replaceAll("<", "&#x3C;")}</code></pre>`
+
+/** The search index needs only the text of an example. The pages share the renderer, so its highlighter is restored. */
+const renderForSearch: NonNullable<DefaultTheme.LocalSearchOptions["_render"]> = (source, env, markdown) => {
+  const { highlight } = markdown.options
+  try {
+    return markdown.set({ highlight: asPlainCode }).render(source, { ...env, isForSearch: true })
+  } finally {
+    markdown.set({ highlight })
+  }
+}
+
+export const searchOptions: DefaultTheme.LocalSearchOptions = {
+  _render: renderForSearch,
+  miniSearch: { options: { tokenize, processTerm }, searchOptions: { boostDocument, fuzzy } }
+}
