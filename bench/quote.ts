@@ -116,11 +116,11 @@ const section = (name: RunName): string => {
   return [`### ${heading}`, runDetails(run), figureTable(run, rows)].join("\n\n")
 }
 
-const incidentTable = (): string => {
+const incidentSection = (): string => {
   const results = loadResults()
   const rows = Object.entries(results.incidents).map(([id, rounds]) => cellsOfRounds(id, rounds))
-  const about = `${runText(results)}, at a load average of ${loadAverages(results)}; ${results.versions}.`
-  return `${table(COLUMNS, rows)}\n\n${about}`
+  const about = `${runText(results)}, at a load average of ${loadAverages(results)}; ${results.versions}:`
+  return ["### How failures affect callers", about, table(COLUMNS, rows)].join("\n\n")
 }
 
 /** The pages that quote figures, and the text between their marks. */
@@ -128,8 +128,7 @@ export const readQuotes = (): Readonly<Record<string, string>> => {
   const machines = new Set(readmeRows.map(({ run }) => loadRun(run).machine))
   return {
     "README.md": `${readmeTable()}\n\nMeasured by \`npm run bench\`, on ${[...machines].join(",\nor on ")}.`,
-    "docs/performance.md": RUN_NAMES.map(section).join("\n\n"),
-    "docs/backends.md": incidentTable(),
+    "docs/performance.md": [...RUN_NAMES.map(section), incidentSection()].join("\n\n"),
     "bench/README.md": workloadTable()
   }
 }

@@ -2,7 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
-import { runScript, runTool } from "./run.ts"
+import { run, runScript, runTool } from "./run.ts"
+import { findRuntime } from "./runtimes.ts"
 import type { Snippet } from "./snippets.ts"
 
 const TIME_MS_MAX = 120_000
@@ -49,6 +50,13 @@ const runInVitest = async (file: string): Promise<Problems> => {
   return code === 0 ? [] : [output]
 }
 
+const runInBunTest = async (file: string): Promise<Problems> => {
+  const bun = findRuntime("bun")
+  if (bun === undefined) return ["Cannot find bun"]
+  const { code, output } = await run(bun.command, ["test", file], { capture: true, timeout: TIME_MS_MAX })
+  return code === 0 ? [] : [output]
+}
+
 /** A page's code calls a server at a relative URL, which only a browser has. It must not be a node in disguise. */
 const problemsInBrowser = ({ code }: Snippet): Problems =>
   /"@sworm\/sworm\/(?!remote|react|preact)/.test(code) ? ["it imports an adapter that no browser has"] : []
@@ -72,6 +80,9 @@ export const tryNoRun = async (
       case "vitest":
         problems.set(snippet, await runInVitest(pathOf(snippet)))
         break
+      case "bun-test":
+        problems.set(snippet, await runInBunTest(pathOf(snippet)))
+        break
       case "etcd":
         // test/etcd/manual.real.test.ts runs these, and fails for one that it doesn't know
         problems.set(snippet, [])
@@ -80,7 +91,9 @@ export const tryNoRun = async (
         problems.set(snippet, problemsInBrowser(snippet))
         break
       default:
-        problems.set(snippet, ["`no-run` needs one of the reasons layers, stays-up, vitest, etcd and browser"])
+        problems.set(snippet, [
+          "`no-run` needs one of the reasons layers, stays-up, vitest, bun-test, etcd and browser"
+        ])
     }
   }
   return problems
