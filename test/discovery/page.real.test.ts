@@ -8,7 +8,7 @@ import { root } from "../../scripts/run.ts"
 
 it("the role in docs/discovery.md matches its schema, and is bound", () => {
   const page = readFileSync(join(root, "docs/discovery.md"), "utf8")
-  const text = /^### Pods from the API$.*?^```yaml\n(.*?)^```$/ms.exec(page)?.[1] ?? ""
+  const text = /^### Kubernetes pods$.*?^```yaml\n(.*?)^```$/ms.exec(page)?.[1] ?? ""
   const [role, binding, ...others] = parseAllDocuments(text).map((one) => one.toJS())
   expect(others).toEqual([])
   new Role(role).validate()

@@ -96,7 +96,7 @@ describe("[H29] a split, one side of which has restarted more", () => {
   })
 
   it("[H29] is documented", () => {
-    const page = readFileSync(fileURLToPath(new URL("../../docs/other-setups.md", import.meta.url)), "utf8")
+    const page = readFileSync(fileURLToPath(new URL("../../docs/splits.md", import.meta.url)), "utf8")
     assert.match(page, /epoch order favours the side with more/i)
   })
 })

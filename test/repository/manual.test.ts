@@ -38,7 +38,9 @@ describe("the main path", () => {
     ["the rare methods of a client", /[.`](terminate|changes|call|putMeta|meta|deleteMeta)[(`]/],
     ["the rare placements", /Placement\.(label|ring|random)\b/]
   ])("does without %s", (_, pattern) => {
-    expect(mainPath.flatMap((page) => linesWith(pattern, page, shownOf(page)))).toEqual([])
+    // swarm.md has to name the equivalent of each Elixir function.
+    const lessons = mainPath.filter((page) => page !== "swarm")
+    expect(lessons.flatMap((page) => linesWith(pattern, page, shownOf(page)))).toEqual([])
   })
 })
 

@@ -124,7 +124,7 @@ needing(onNode).describe("the site", () => {
         // an anchor that the new page has, too
         ["/protocol#r6-move", "/internals/protocol#r6-move"],
         // a page that has lost this section, and kept that one
-        ["/concepts#what-can-be-sent", "/processes#what-can-be-sent"],
+        ["/concepts#what-can-be-sent", "/processes#serialization-what-can-be-sent"],
         ["/concepts#the-lifecycle-of-a-process", "/concepts#the-lifecycle-of-a-process"],
         ["/operate#the-command", "/command"],
         ["/concepts#glossary", "/glossary"],
@@ -173,7 +173,7 @@ needing(onNode).describe("the site", () => {
 
   it("links the names in a guide to the API reference", () => {
     assert.include(built("processes"), `href="${BASE}/api/sworm/namespaces/Process#make"`)
-    assert.include(built("essentials"), `href="${BASE}/api/sworm/namespaces/SwormClient#ensure"`)
+    assert.include(built("start"), `href="${BASE}/api/sworm/namespaces/SwormClient#ensure"`)
   })
 
   it("has type hovers on the main path, and in no other page of the manual", () => {
@@ -259,6 +259,17 @@ needing(onNode).describe("the site", () => {
     assert.deepStrictEqual(wide, [])
   }, LOOK_MS)
 
+  needing(withChromium).it("shows each cell of a table on a phone, with the heading of its column", async () => {
+    const page = await open("/migrations", { width: 390 })
+    const label = `getComputedStyle(document.querySelector(".vp-doc td:last-child"), "::before").content`
+    assert.include(await page.evaluate<string>(label), "What to do")
+    const scrolls = `[...document.querySelectorAll(".vp-doc table")].some((one) => one.scrollWidth > one.clientWidth)`
+    for (const name of manual) {
+      await page.goto(urlOf(`/${name}`))
+      assert.isFalse(await page.evaluate<boolean>(scrolls), name)
+    }
+  }, LOOK_MS)
+
   const resultsFor = async (words: string): Promise<ReadonlyArray<string>> => {
     const page = await open("/start", {})
     await page.until(isAlive)
@@ -288,6 +299,12 @@ needing(onNode).describe("the site", () => {
   }
 
   const terms = [
+    ["Swarm", "/swarm"],
+    ["register_name", "/swarm"],
+    ["webhook", "/recipes"],
+    ["enqueue", "/workflows"],
+    ["GDPR", "/state"],
+    ["How do I delete a process?", "/state"],
     ["lifecycle", "/concepts"],
     ["backpressure", "/load"],
     ["pubsub", "/names"],
@@ -310,10 +327,10 @@ needing(onNode).describe("the site", () => {
 
   const searches = [
     ["send without waiting", "/calls#cast"],
-    ["what a crash loses", "/other-setups#what-survives-what"],
+    ["what a crash loses", "/splits#data-loss"],
     ["which backend", "/backends#which-backend"],
     ["production", "/production"],
-    ["client only", "/recipes#a-node-that-only-calls"],
+    ["client only", "/recipes#a-client-only-node"],
     ["args in handler", "/processes"],
     ["docker", "/deploy#docker-compose"],
     ["counter", "/splits#a-counter"],

@@ -91,7 +91,7 @@ export const roundTripMs = ({ storeMs }: Program): number => 2 * (storeMs + FAIR
 /** A commit may wait for the commit before it. */
 export const commitMs = (program: Program): number => 2 * roundTripMs(program)
 
-/** The round trips of a start and of a move, by "Load on the database" in backends.md. */
+/** The round trips of a start and of a move, by "Load on the database" in performance.md. */
 const START_TRIPS = 6
 const MOVE_TRIPS = 6
 

@@ -124,7 +124,7 @@ export const callRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "cast-lost",
-  cites: ["supervision", "No process handled a cast"],
+  cites: ["process-reference", "No process handled a cast"],
   needs: "intact database",
   check: each(
     ["cast", "publish"],

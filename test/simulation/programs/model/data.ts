@@ -11,7 +11,7 @@ import { is, isComplete, lifeOf, overlap, ROUGH } from "./terms.ts"
 
 const HELD_BACK_WARNING: Allowance<Step> = {
   id: "warning held back until a kill",
-  cites: ["supervision", "kind of event every 5 seconds, and counts the events that it has left out."],
+  cites: ["process-reference", "kind of event every 5 seconds, and counts the events that it has left out."],
   applies: ({ run, startMs }, { faults, history }) => {
     const { endMs, isKilled } = faults.uptimeOf(run)
     return isKilled &&
@@ -155,7 +155,7 @@ export const dataRules: ReadonlyArray<Rule> = [{
   check: changesWhere("the change has taken effect", (change, facts) => change.isLoose && isWronglyKept(change, facts))
 }, {
   id: "stale-ref-acknowledged",
-  cites: ["data-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
+  cites: ["process-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
   needs: "stored turns",
   check: ({ responses, turns }) =>
     turns.filter((turn) => hasStaleChange(turn) && responses.some(({ received }) => received[0]!.by === turn.id))

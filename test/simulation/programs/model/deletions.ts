@@ -38,7 +38,7 @@ const saysItStays = (step: Step): boolean => step.detail?.includes("stays regist
 const AWAITED_RESTART: Allowance<Step> = {
   id: "send needs the code of a process that waits for its restart",
   cites: [
-    "sends",
+    "process-reference",
     "The deletion waits for that restart only if the process has to handle a send or a returned send, or restarts from its args."
   ],
   applies: (step, facts) =>
@@ -60,7 +60,7 @@ const AWAITED_RESTART: Allowance<Step> = {
 export const deletionRules: ReadonlyArray<Rule> = [{
   id: "start-returned",
   cites: [
-    "sends",
+    "process-reference",
     "If the existing receiver has run self.stop, the send waits until that process is deleted, and then starts a new one."
   ],
   needs: "stored turns",
@@ -71,7 +71,7 @@ export const deletionRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "deleted-anyway",
-  cites: ["sends", "unregister fails with Unavailable, and the process resumes."],
+  cites: ["process-reference", "unregister fails with Unavailable, and the process resumes."],
   needs: "stored turns",
   check: each(["unregister"], (refused, facts) => {
     const { id, target } = refused

@@ -95,13 +95,13 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "name is not registered yet",
     ["NotRegistered"],
-    ["calls", "No process has this name."],
+    ["troubleshooting", "No process has this name."],
     (request, facts) => facts.isUnborn(request.target, request)
   ),
   cause(
     "node has formed its own cluster",
     ["NotRegistered"],
-    ["other-setups", "Clusters that formed separately merge in the same way."],
+    ["splits", "Clusters that formed separately merge in the same way."],
     ({ run }, { faults }) => faults.hasStartedAlone(run)
   ),
   cause(
@@ -113,7 +113,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "full mailbox",
     ["MailboxFull"],
-    ["calls", "The process has too many queued messages"],
+    ["troubleshooting", "The process has too many queued messages"],
     (request, facts) =>
       facts.program.options.mailboxCapacity !== undefined &&
       (!facts.isUndisturbed(request.target, request) ||
@@ -145,7 +145,10 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "stream on a full node",
     ["MailboxFull"],
-    ["performance", "a node rejects new streams, followers of views and WebSockets of Web.layer with MailboxFull"],
+    [
+      "cluster-reference",
+      "a node rejects new streams, followers of views and WebSockets of Web.layer with MailboxFull"
+    ],
     (request, { faults }) =>
       is(request, "stream") &&
       [request.run.node, ...faults.nodesOf(request.target, request)].some((node) => faults.isFull(node, request))
@@ -153,14 +156,14 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "registration finds no room",
     ["TooManyProcesses"],
-    ["performance", "If all nodes are full, register fails with a TooManyProcesses error"],
+    ["load", "If all nodes are full, register fails with a TooManyProcesses error"],
     (request, { faults }) => faults.lacksRoom(request)
   ),
   cause(NO_ROOM.id, TIMEOUTS, NO_ROOM.cites, NO_ROOM.applies),
   cause(
     "turn has changed an old Ref",
     ["Encoding"],
-    ["data-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
+    ["process-reference", "A turn that changes the old Ref is rolled back, and fails with Encoding."],
     ({ runs }) => runs.some(hasStaleChange)
   ),
   cause(
@@ -172,7 +175,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "handler has died",
     ["Crashed"],
-    ["calls", "The handler died."],
+    ["troubleshooting", "The handler died."],
     ({ runs }) => runs.some((run) => !isComplete(run))
   ),
   cause(
@@ -187,7 +190,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "process has crashed during the handler",
     ["Crashed", "OutcomeUnknown", "Timeout"],
-    ["calls", "The process was lost during the call."],
+    ["troubleshooting", "The process was lost during the call."],
     (request, facts) =>
       request.runs.some((run) =>
         (!isComplete(run) && request.error !== "Timeout") || facts.crashesDuring(run, { ...run, endMs: request.endMs })
@@ -208,7 +211,7 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "waits for the user's code",
     TIMEOUTS,
-    ["calls", "No response arrived in time."],
+    ["troubleshooting", "No response arrived in time."],
     (request, facts) => hasReachedLimit(request, facts) && waitsForCode(request, facts)
   ),
   cause(
@@ -252,13 +255,13 @@ const ERROR_CAUSES: ReadonlyArray<Allowance<Step>> = [
   cause(
     "stream waits for a handler",
     ["OutcomeUnknown"],
-    ["data-reference", "when the store rejects the write or takes more than 30 seconds."],
+    ["process-reference", "when the store rejects the write or takes more than 30 seconds."],
     (request, facts) => is(request, "stream") && lengthOf(request) >= T.STREAM_COMMIT_MS && waitsForCode(request, facts)
   ),
   cause(
     "handoff: false",
     ["OutcomeUnknown"],
-    ["data-reference", "Calls in progress may fail with OutcomeUnknown."],
+    ["process-reference", "Calls in progress may fail with OutcomeUnknown."],
     (request, { faults, program }) =>
       !program.durable && program.options.handoff === false && faults.mayFreeze(request.target, request)
   ),
@@ -362,7 +365,7 @@ const DEFECT_CAUSES: ReadonlyArray<Allowance<Step>> = [{
     (step.isLoose || step.end > step.run.end || facts.crashesDuring(step.run, extended(step.run, 0)))
 }, {
   id: "instance has closed",
-  cites: ["data-reference", "They wait while the store is unavailable, and die on any other error."],
+  cites: ["process-reference", "They wait while the store is unavailable, and die on any other error."],
   applies: (step, facts) => is(step, ...P.ENTRY_READS) && facts.outlivesInstance(step)
 }]
 

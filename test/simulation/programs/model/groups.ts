@@ -55,7 +55,7 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
 }, {
   id: "merged after a partition",
   cites: [
-    "other-setups",
+    "splits",
     "The surviving instance gets the groups, links and aliases of both instances, and the metadata of one."
   ],
   applies: (change, { faults, program }) => {
@@ -65,12 +65,12 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   }
 }, {
   id: "outage during a partition",
-  cites: ["other-setups", "a change made during a database outage can override a later change from the other side."],
+  cites: ["splits", "a change made during a database outage can override a later change from the other side."],
   applies: (change, { faults }) =>
     faults.isSplit(change.target, change) && faults.onProcess(change.target, change, STORE_OUTAGES).length > 0
 }, {
   id: "only reachable node lost",
-  cites: ["other-setups", "is lost if every node that knows the change stops before it can reach the others."],
+  cites: ["splits", "is lost if every node that knows the change stops before it can reach the others."],
   applies: (change, { faults, history, program }) => {
     const own = faults.uptimeOf(change.run)
     const untilExit = { ...change, endMs: own.endMs }
@@ -81,7 +81,7 @@ const LOST_NAMINGS: ReadonlyArray<Allowance<Step>> = [{
   }
 }, {
   id: "all nodes lost",
-  cites: ["other-setups", 'Without "eachCall", the latest change to groups and timers can also be rolled back.'],
+  cites: ["cluster-reference", 'Without "eachCall", the latest change to groups and timers can also be rolled back.'],
   applies: (change, { faults, program }) =>
     program.backend !== "strict" && !P.storesEachTurn(program) && is(change, "join", "leave") &&
     faults.losesAllNodes(Infinity) && faults.during(since(change.startMs), [...KILLS, ...STOPPING]).length > 0
@@ -109,7 +109,7 @@ const UNKNOWN_MEMBER: Allowance<Step> = {
 export const groupRules: ReadonlyArray<Rule> = [{
   id: "naming",
   cites: [
-    "other-setups",
+    "splits",
     "with its metadata, groups, aliases and timers, survives unless the process fails permanently or all nodes are lost."
   ],
   needs: "intact database",

@@ -45,7 +45,7 @@ const LINKED_CALLER: Allowance<Step> = {
 
 export const instanceRules: ReadonlyArray<Rule> = [{
   id: "end-says-idle",
-  cites: ["processes", "The process ran self.stop."],
+  cites: ["process-reference", "The process ran self.stop."],
   needs: "stored turns",
   check: each(
     ["stop"],

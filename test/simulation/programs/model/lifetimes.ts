@@ -92,7 +92,7 @@ const OVERLAPS: ReadonlyArray<Omit<Allowance<Run>, "applies"> & { readonly expla
   }
 }, {
   id: "two instances on gossip",
-  cites: ["other-setups", "On gossip, two instances of a process can run at the same time in three situations"],
+  cites: ["splits", "On gossip, two instances of a process can run at the same time in three situations"],
   explains: (run, earlier, { faults }) => run.node !== earlier.node && faults.isSplit(run.name, run)
 }, {
   id: "node is blocked",
@@ -168,12 +168,12 @@ export const lifetimeRules: ReadonlyArray<Rule> = [{
   },
   unless: [{
     id: "two instances on gossip",
-    cites: ["other-setups", "On gossip, two instances of a process can run at the same time in three situations"],
+    cites: ["splits", "On gossip, two instances of a process can run at the same time in three situations"],
     applies: (start: Run, { faults }: Facts) => faults.isSplit(start.name, start)
   }]
 }, {
   id: "silent-finalizer",
-  cites: ["supervision", "If that time runs out, the hook fails or a finalizer dies, Sworm logs a warning."],
+  cites: ["process-reference", "If that time runs out, the hook fails or a finalizer dies, Sworm logs a warning."],
   needs: "always",
   // The rate limit holds back all lines but the first, so only one line is certain.
   check: ({ faults, history, runs }) =>

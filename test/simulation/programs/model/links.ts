@@ -56,7 +56,7 @@ const effectiveMsOf = (crash: Run, facts: Facts): number => {
 
 const SPLIT_LINK: Allowance<Run> = {
   id: "failure on a node that is cut off",
-  cites: ["data-reference", "An instance of the same process on the other side keeps running with its state and links"],
+  cites: ["splits", "An instance of the same process on the other side keeps running with its state and links"],
   applies: (run, { faults }) => faults.onNode(run.node, run, [...ISOLATING, "databaseOutage"]).length > 0
 }
 
@@ -106,7 +106,7 @@ export const linkRules: ReadonlyArray<Rule> = [{
   unless: [SPLIT_LINK]
 }, {
   id: "link-order",
-  cites: ["data-reference", "A linked process closes before the processes that it depends on."],
+  cites: ["process-reference", "A linked process closes before the processes that it depends on."],
   needs: "intact database",
   *check(facts) {
     const { faults, program, runs } = facts

@@ -18,7 +18,7 @@ const SENTENCES: Readonly<Record<Expectation, Quotation>> = {
   singleton: ["supervision", "Sworm.singleton runs the effect on one of the nodes that have the singleton's layer."],
   expiry: ["names", "is deleted if nobody calls renew(name) for that long."],
   schedule: [
-    "timers",
+    "process-reference",
     "these jobs follow the new schedule within a minute after the last old node has left"
   ],
   crowd: ["guarantees", "A timer that comes due while no node runs the process fires as soon as a node does."],

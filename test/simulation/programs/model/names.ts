@@ -78,7 +78,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   }
 }, {
   id: "healthy-instance-ended",
-  cites: ["data-reference", "A failure ends only the instance that failed."],
+  cites: ["splits", "A failure ends only the instance that failed."],
   needs: "intact database",
   *check(facts) {
     for (const end of unaskedEnds(facts).filter(({ name }) => P.leaseOf(facts.program, name) === undefined)) {
@@ -138,7 +138,7 @@ export const nameRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "replace-ends",
-  cites: ["connections", "A replacement keeps the name registered, so a monitor reports no final Down"],
+  cites: ["process-reference", "A replacement keeps the name registered, so a monitor reports no final Down"],
   needs: "intact database",
   check: each(["monitor"], (monitor, facts) => {
     if (monitor.target !== P.ADOPTED || facts.faults.during(since(monitor.startMs), DISTURBING).length > 0) return false

@@ -109,7 +109,7 @@ const isHandedOver = (atMs: number, mark: Step, facts: Facts): boolean =>
 
 const KILLED_HOLDER: Allowance<Step> = {
   id: "node killed",
-  cites: ["other-setups", "The process crashes, or its node is lost"],
+  cites: ["splits", "The process crashes, or its node is lost"],
   applies: (mark, facts) =>
     holdersOf(mark, facts).some((holder) =>
       holder.isKilled &&
@@ -123,7 +123,7 @@ const KILLED_HOLDER: Allowance<Step> = {
 /** A stalled node reports its states when it continues, so a kill during the stall prevents the report. */
 const KILLED_IN_STALL: Allowance<Step> = {
   id: "node killed during its stall",
-  cites: ["other-setups", "The only exception is a killed node"],
+  cites: ["splits", "The only exception is a killed node"],
   applies: (mark, facts) =>
     holdersOf(mark, facts).some((holder) =>
       holder.isKilled &&
@@ -137,7 +137,7 @@ const KILLED_IN_STALL: Allowance<Step> = {
 
 const WITHOUT_HANDOFF: Allowance<Step> = {
   id: "handoff: false",
-  cites: ["data-reference", "With handoff: false, every move discards the state"],
+  cites: ["process-reference", "With handoff: false, every move discards the state"],
   applies: (mark, facts) =>
     !facts.program.durable && facts.program.options.handoff === false &&
     (witnessesOf(mark, facts).some(({ reason }) => reason === "Moved") ||
@@ -160,7 +160,7 @@ const leavingHoldersOf = (mark: Step, facts: Facts): ReadonlyArray<Uptime> =>
 
 const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HANDOFF, {
   id: "crash",
-  cites: ["other-setups", "The process crashes, or its node is lost"],
+  cites: ["splits", "The process crashes, or its node is lost"],
   applies: (mark, facts) => {
     const period = lossPeriodOf(mark, facts)
     const crashes = facts.crashes.filter((crash) =>
@@ -174,16 +174,16 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
   }
 }, {
   id: "permanent failure",
-  cites: ["other-setups", "The process fails permanently, and its name is not durable"],
+  cites: ["splits", "The process fails permanently, and its name is not durable"],
   applies: ({ target }, facts) => facts.hasFailedForGood(target, Infinity)
 }, {
   id: "temporary process",
-  cites: ["other-setups", 'When a "temporary" process crashes, Sworm deletes both its registration and its state.'],
+  cites: ["splits", 'When a "temporary" process crashes, Sworm deletes both its registration and its state.'],
   applies: ({ run, target }, facts) =>
     facts.program.options.restart === "temporary" && facts.crashesOf(target).some(({ end }) => end > run.id)
 }, {
   id: "last node leaves",
-  cites: ["other-setups", "the last node that hosts the sworm leaves"],
+  cites: ["splits", "the last node that hosts the sworm leaves"],
   applies: (mark, facts) =>
     leavingHoldersOf(mark, facts).some((holder) =>
       !hasTarget(holder, facts) &&
@@ -194,7 +194,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "no node has room",
-  cites: ["performance", "emits StateLost for each state that no node has accepted."],
+  cites: ["cluster-reference", "emits StateLost for each state that no node has accepted."],
   applies: (mark, facts) =>
     !facts.program.durable &&
     leavingHoldersOf(mark, facts).some(({ endMs, leavingMs, node }) =>
@@ -206,7 +206,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "shutdown delayed",
-  cites: ["other-setups", "This row also applies if a handler delays a shutdown beyond shutdownTimeout"],
+  cites: ["splits", "This row also applies if a handler delays a shutdown beyond shutdownTimeout"],
   applies: (mark, facts) =>
     leavingHoldersOf(mark, facts).some(({ leavingMs }) => {
       const limitMs = facts.program.durable ? T.LAST_COMMIT_MS : T.STANDSTILL_MS
@@ -215,11 +215,11 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     })
 }, {
   id: "partition on gossip",
-  cites: ["other-setups", "On gossip, the network is partitioned or nodes stall for several seconds"],
+  cites: ["splits", "On gossip, the network is partitioned or nodes stall for several seconds"],
   applies: (mark, facts) => facts.faults.isSplit(mark.target, lossPeriodOf(mark, facts))
 }, {
   id: "deleted by a node that was cut off",
-  cites: ["other-setups", "If a node is cut off before it has stored a self.stop"],
+  cites: ["splits", "If a node is cut off before it has stored a self.stop"],
   applies: (mark, facts) =>
     !facts.program.durable && facts.program.backend === "strict" &&
     facts.steps("stop").some((stop) =>
@@ -232,7 +232,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
     )
 }, {
   id: "taken over during a stall",
-  cites: ["other-setups", "or if a node on a strict backend stalls until another node takes over."],
+  cites: ["splits", "or if a node on a strict backend stalls until another node takes over."],
   applies: ({ id, run, target }, facts) => {
     // Only the handlers of the stalled instance have got a response. A client would not get one without a lease.
     const outer = run.cause?.run
@@ -246,7 +246,7 @@ const STATE_LOSSES: ReadonlyArray<Allowance<Step>> = [KILLED_HOLDER, WITHOUT_HAN
 }, {
   id: "previous node out of reach",
   cites: [
-    "other-setups",
+    "splits",
     "The next instance continues from that state if it can reach the node when it starts, and no other instance has run in between."
   ],
   applies: (mark, facts) => {
@@ -279,7 +279,7 @@ const isCutOff = (turn: Run, facts: Facts): boolean => {
 
 const PARTLY_COMMITTED: Allowance<Step> = {
   id: "partly committed",
-  cites: ["load", "and so do the changes of a handler that is partially committed"],
+  cites: ["cluster-reference", "and so do the changes of a handler that is partially committed"],
   applies: ({ run }, facts) =>
     facts.mayBeSplit(run) ||
     facts.runs.some((one) => one.place === "stream" && one.name === run.name && overlap(one, run))
@@ -291,13 +291,13 @@ const unstoredLosses = (facts: Facts): ReadonlyArray<Step> => P.storesEachTurn(f
 
 export const stateRules: ReadonlyArray<Rule> = [{
   id: "state-lost",
-  cites: ["other-setups", "every change for which a caller received a response."],
+  cites: ["splits", "every change for which a caller received a response."],
   needs: "intact database",
   check: (facts) => unstoredLosses(facts).map((at) => ({ at, text: "the change is lost" })),
   unless: STATE_LOSSES
 }, {
   id: "half-turn-kept",
-  cites: ["load", "The node keeps the state as it was between two turns."],
+  cites: ["cluster-reference", "The node keeps the state as it was between two turns."],
   needs: "intact database",
   check: each(
     ["mark"],
@@ -309,7 +309,7 @@ export const stateRules: ReadonlyArray<Rule> = [{
 }, {
   id: "silent-loss",
   cites: [
-    "other-setups",
+    "splits",
     "Whenever a running process loses its state, its current node or its next node logs the loss"
   ],
   needs: "intact database",
@@ -317,7 +317,7 @@ export const stateRules: ReadonlyArray<Rule> = [{
     unstoredLosses(facts).filter((mark) => !facts.isReported(mark.target, mark.run.startMs, LOSS_REPORTS))
       .map((at) => ({ at, text: "nothing reports its loss" })),
   unless: [
-    { ...KILLED_HOLDER, cites: ["other-setups", "The only exception is a killed node"] },
+    { ...KILLED_HOLDER, cites: ["splits", "The only exception is a killed node"] },
     KILLED_IN_STALL,
     WITHOUT_HANDOFF
   ]

@@ -59,13 +59,13 @@ const LATE_TIMERS: ReadonlyArray<Allowance<Run>> = [{
 }, {
   id: "no node has room",
   cites: [
-    "performance",
+    "cluster-reference",
     "While no node has room, sleeping processes with due timers stay asleep, and their timers fire late."
   ],
   applies: (firing, { faults }) => faults.waitsForRoom(firing.name, delayOf(firing))
 }, {
   id: "deletion waits for sends",
-  cites: ["sends", "The process rejects calls, and its timers wait."],
+  cites: ["process-reference", "The process rejects calls, and its timers wait."],
   applies: (firing, facts) => {
     const { name } = firing
     const isExplainedBy = ({ endMs, startMs }: Period): boolean =>
@@ -161,7 +161,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "unstored-timer-lost",
-  cites: ["other-setups", "Setting or cancelling a timer takes effect immediately."],
+  cites: ["cluster-reference", "Setting or cancelling a timer takes effect immediately."],
   needs: "intact database",
   check: each(P.TIMER_SETS, (set, facts) => {
     // A freeze waits for handlers, but not for the forks that outlive them.
@@ -218,7 +218,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   })
 }, {
   id: "timer-unlisted",
-  cites: ["timers", "The list includes the changes that the running handler has made."],
+  cites: ["process-reference", "The list includes the changes that the running handler has made."],
   needs: "always",
   check: each(P.TIMER_CHANGES, (change, facts) => {
     const { isLoose, listed, operation, run } = change
@@ -261,7 +261,7 @@ export const timerRules: ReadonlyArray<Rule> = [{
   unless: LATE_TIMERS
 }, {
   id: "woken-without-room",
-  cites: ["performance", `Each node loads the names of at most ${MAX_UNSTARTED} of them per sworm.`],
+  cites: ["cluster-reference", `Each node loads the names of at most ${MAX_UNSTARTED} of them per sworm.`],
   needs: "intact database",
   check: ({ history }) =>
     history.faults.filter(({ woken = 0 }) => woken > MAX_UNSTARTED)

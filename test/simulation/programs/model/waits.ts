@@ -81,7 +81,7 @@ export const DISTURBED_REQUEST: Allowance<Step> = {
 export const NO_ROOM: Allowance<Step> = {
   id: "no node has room",
   cites: [
-    "performance",
+    "load",
     "A full node starts no more processes, accepts none from leaving nodes, and keeps no more snapshots for other nodes."
   ],
   applies: (request, facts) => subjectsOf(request, facts).some((name) => facts.faults.waitsForRoom(name, request))
@@ -89,7 +89,7 @@ export const NO_ROOM: Allowance<Step> = {
 
 export const RETRIED_START: Allowance<Step> = {
   id: "start is retried",
-  cites: ["supervision", "Calls to the process and changes of its name wait until their timeout meanwhile."],
+  cites: ["process-reference", "Calls to the process and changes of its name wait until their timeout meanwhile."],
   applies: (request, facts) => {
     const names = subjectsOf(request, facts)
     // A failed first start is not retried. Its caller gets the error, and no event reports it.
@@ -109,7 +109,7 @@ export const RETRIED_START: Allowance<Step> = {
 export const OWN_NAME_IN_HOOK: Allowance<Step> = {
   id: "own name in a hook",
   cites: [
-    "processes",
+    "process-reference",
     "init and the stop hook can't unregister their own process, give it an alias"
   ],
   applies: (step) => isHook(step.run) && is(step, ...P.NAMING, "unregister") && step.target === step.run.name
@@ -130,7 +130,7 @@ export const holdsUpSendOfTarget = (step: Step, facts: Facts): boolean =>
 
 export const UNDETECTED_CYCLE: Allowance<Step> = {
   id: "cycle closed by another fiber",
-  cites: ["sends", "Sworm detects these cycles only if the handler calls unregister on its own fiber."],
+  cites: ["process-reference", "Sworm detects these cycles only if the handler calls unregister on its own fiber."],
   applies: (step, facts) => {
     const isForked = step.run.steps.some((outer) =>
       is(outer, "timeout", "race", "both", "fork") && outer.id < step.id && (is(outer, "fork") || step.end < outer.end)
@@ -144,7 +144,10 @@ export const UNDETECTED_CYCLE: Allowance<Step> = {
 
 export const RETRIED_SEND: Allowance<Step> = {
   id: "send waits for its retry",
-  cites: ["sends", "If the receiver is unavailable or its mailbox is full, the send is retried after pauses"],
+  cites: [
+    "process-reference",
+    "If the receiver is unavailable or its mailbox is full, the send is retried after pauses"
+  ],
   applies: (step, facts) => {
     const names = receiversOf(step.target, step.end, facts)
     const hasPendingSend = facts.steps("send").some(({ id, run, runs }) =>
