@@ -53,7 +53,9 @@ const ofNames = (): ReadonlyArray<Limit> => [
   ],
   [
     "casts of `publish` that are queued for a member that is not running",
-    `half of the member's \`mailboxCapacity\`, and at most ${count("src/messaging/calls/caster.ts", "MAX_QUEUED")}`
+    `the member's \`mailboxCapacity\` divided by one more than the number of nodes, and at most ${
+      count("src/messaging/calls/caster.ts", "MAX_QUEUED")
+    }`
   ],
   ["the id of a timer", bytes("src/process/timers/api.ts", "MAX_ID_BYTES")],
   ["the period of a timer", `at least ${time("src/protocol/rules/claimExtras.ts", "SHORTEST_PERIOD_MS")}`],

@@ -136,10 +136,11 @@ const encode = (
 }
 
 /**
- * True if the process can move in a batch. A process that is handling a message, or has a slow `init`, would delay the
- * other processes of the batch.
+ * True if the process can move in a batch. A process that is handling a message, has queued casts or has a slow `init`
+ * would delay the other processes of the batch.
  */
 export const isBatchable = (core: Core, process: LocalProcess): boolean =>
+  !core.parts.dispatch.castQueues.hasCastsOf(process) &&
   process.isMovable && packsSynchronously(core, process) && process.lifecycle.closesImmediately &&
   !core.launcher.asyncInitTypes.has(process.type)
 

@@ -11,6 +11,7 @@ import type { RequestKind } from "../messaging/requests/table.ts"
 import { attempted, isDone } from "../util/done.ts"
 import { InvalidInput, Unavailable } from "../SwormError.ts"
 import { abandonAfter } from "../util/timeLimit.ts"
+import { repeatWhile } from "../util/loops.ts"
 import type { Core } from "./core.ts"
 
 /** An attempt returns this value to be retried, because the nodes disagree for the moment or a node was unreachable. */
@@ -93,6 +94,20 @@ export const untilAwake = (
     nextWait()?.pipe(Effect.andThen(Effect.yieldNow), Effect.andThen(awaitStart)) ?? Exit.void
   )
   return directory.isStored(sworm) ? Effect.asVoid(Effect.timeoutOption(awaitStart, MAX_PAUSE_MS)) : Exit.void
+}
+
+/**
+ * Waits until a name has neither a claim nor a closing instance, but no longer than `MAX_PAUSE_MS`. Returns whether the
+ * name is free.
+ */
+export const untilFree = (
+  { closings, parts: { directory } }: Core,
+  sworm: string,
+  name: string
+): Effect.Effect<boolean> => {
+  const isInUse = (): boolean => directory.isClaimed(sworm, name) || closings.closingNodeOf(sworm, name) !== undefined
+  const awaitFree = repeatWhile(isInUse, () => Effect.andThen(directory.changed(sworm, name), Effect.yieldNow))
+  return Effect.isSuccess(Effect.timeout(Effect.andThen(Effect.yieldNow, awaitFree), MAX_PAUSE_MS))
 }
 
 /**

@@ -110,8 +110,14 @@ export class Unregistering {
           notifyRegistrars(this.#core, [[name, tombstonePosition]]),
           () => this.#awaitDurable(sworm, [pending])
         )
-      return Effect.flatMapEager(this.#begin(pending), finish)
+      const deleted = Effect.flatMapEager(this.#awaitQueuedCasts(sworm, [name]), () => this.#begin(pending))
+      return Effect.flatMapEager(deleted, finish)
     })
+  }
+
+  /** Lets a member that is starting receive what this node has published to it, before the member is deleted. */
+  #awaitQueuedCasts(sworm: string, names: ReadonlyArray<string>): Effect.Effect<void> {
+    return this.#core.parts.dispatch.castQueues.awaitReceivers(sworm, names)
   }
 
   /** Waits until the deletions are stored, if the sworm has durable names. */
@@ -128,6 +134,7 @@ export class Unregistering {
   unregisterAll(sworm: string, names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<UnregisterOutcome>> {
     return Effect.gen({ self: this }, function* () {
       const batch = names.map((name) => this.#prepare(sworm, name))
+      yield* this.#awaitQueuedCasts(sworm, names)
       const exits = yield* beginEachWithFirstResponse(
         this.#core.parts.requests,
         grouping,

@@ -4,17 +4,24 @@
  */
 import { Deferred, Effect, Exit, Latch } from "effect"
 import { keyOf } from "../../util/keyOf.ts"
+import { repeatWhile } from "../../util/loops.ts"
 import type { Caller } from "./caller.ts"
 import type { Location } from "./locator.ts"
 import type { RoutingParts } from "./parts.ts"
 
-/** How long an empty queue remembers that its casts have expired, unless its receiver starts or is deleted earlier. */
+/** How long an empty queue remembers that its receiver is overdue, unless that receiver starts or is deleted earlier. */
 const REMEMBER_ABSENCE_MS = 600_000
+const POLL_MS = 100
 
 /** A cast that has been handed to a queue. */
 export interface QueuedCast<Cast> {
   readonly cast: Cast
+  /** From this time on, the receiver is overdue. Invariant: `overdueMs <= deadlineMs()`. */
+  readonly overdueMs: number
+  /** Returns the time at which the cast expires. */
   readonly deadlineMs: () => number
+  /** The process that has published the cast. */
+  readonly publisher?: object | undefined
   /** Says whether the cast was sent. Only a cast of `publish` has an outcome, for which a closing node waits. */
   readonly outcome?: Deferred.Deferred<boolean>
 }
@@ -24,8 +31,11 @@ export interface QueueStatus {
   readonly sworm: string
   readonly name: string
   readonly casts: { readonly size: number }
-  /** Whether a cast has expired since the receiver last ran. Invariant: `casts.size > 0 || hasExpiredCast`. */
-  readonly hasExpiredCast: boolean
+  /**
+   * Whether a cast has waited for `callTimeout` since the receiver last ran, so that senders have stopped expecting it.
+   * Invariant: `casts.size > 0 || isOverdue`.
+   */
+  readonly isOverdue: boolean
 }
 
 /** A queue that has casts of `publish`. */
@@ -36,7 +46,8 @@ export interface PublishedCasts extends QueueStatus {
 
 interface Queue<Cast> extends QueueStatus {
   readonly casts: Set<QueuedCast<Cast>>
-  hasExpiredCast: boolean
+  isOverdue: boolean
+  readonly publishers: WeakSet<object>
   /** Releases the queue's fiber from its wait for a new cast. */
   readonly wakeUp: Latch.Latch
 }
@@ -72,11 +83,11 @@ export class CastQueues<Cast> {
   /** Appends a cast to the queue of its receiver. The caller limits the length of that queue. */
   add(sworm: string, name: string, queued: QueuedCast<Cast>): void {
     const existing = this.#find(sworm, name)
-    if (existing !== undefined) {
-      existing.casts.add(queued)
-      return void existing.wakeUp.openUnsafe()
-    }
-    const queue = { sworm, name, casts: new Set([queued]), hasExpiredCast: false, wakeUp: Latch.makeUnsafe() }
+    const queue: Queue<Cast> = existing ??
+      { sworm, name, casts: new Set(), publishers: new WeakSet(), isOverdue: false, wakeUp: Latch.makeUnsafe() }
+    queue.casts.add(queued)
+    if (queued.publisher !== undefined) queue.publishers.add(queued.publisher)
+    if (existing !== undefined) return void queue.wakeUp.openUnsafe()
     this.#queues.set(keyOf(sworm, name), queue)
     this.#parts.fork(this.#serve(queue))
   }
@@ -89,6 +100,23 @@ export class CastQueues<Cast> {
     // A local handler may run and cast during this loop, so the queue stays in place until it is empty.
     for (const queued of queue.casts) this.#settle(queue, queued, route)
     this.#remove(queue)
+  }
+
+  /** Whether a process has published casts that wait for a receiver which is not overdue. */
+  hasCastsOf(publisher: object): boolean {
+    for (const { isOverdue, publishers } of this.#queues.values()) {
+      if (!isOverdue && publishers.has(publisher)) return true
+    }
+    return false
+  }
+
+  /** Waits until each of these receivers has got its casts of `publish`, or is overdue. */
+  awaitReceivers(sworm: string, names: ReadonlyArray<string>): Effect.Effect<void> {
+    if (this.#queues.size === 0) return Exit.void
+    const queues = names.flatMap((name) => this.#find(sworm, name) ?? [])
+    const isExpected = ({ casts, isOverdue }: Queue<Cast>): boolean =>
+      !isOverdue && [...casts].some(({ outcome }) => outcome !== undefined)
+    return repeatWhile(() => queues.some(isExpected), () => Effect.sleep(POLL_MS))
   }
 
   /** Lists the queues for which a closing node may have to wait. */
@@ -133,8 +161,8 @@ export class CastQueues<Cast> {
   #expire(queue: Queue<Cast>): void {
     const nowMs = this.#parts.nowMs()
     for (const queued of queue.casts) {
+      queue.isOverdue ||= queued.overdueMs <= nowMs
       if (queued.deadlineMs() > nowMs) return
-      queue.hasExpiredCast = true
       this.#drop(queue, queued)
     }
   }

@@ -46,7 +46,7 @@ export interface LocalDispatch extends Dispatch {
   /** How far each process has handled the casts of each sender. This progress moves with the process. */
   readonly casts: Pick<CallDelivery["casts"], "progress" | "absorb" | "takeEarly">
   /** The casts of this node that wait for their receivers to start. */
-  readonly castQueues: Pick<Caster["queues"], "statusOf" | "published">
+  readonly castQueues: Pick<Caster["queues"], "awaitReceivers" | "hasCastsOf" | "published" | "statusOf">
   /**
    * Takes over the responses that another instance of a process has given, so that retried calls get those responses.
    */

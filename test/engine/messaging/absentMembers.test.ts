@@ -9,7 +9,11 @@ import { TestCluster } from "../testCluster.ts"
 const Reader = Process.make("Reader", {
   state: Schema.Int,
   mailboxCapacity: 40,
-  protocol: [Rpc.make("Tell", { payload: { n: Schema.Int } }), Rpc.make("Close")]
+  protocol: [
+    Rpc.make("Tell", { payload: { n: Schema.Int } }),
+    Rpc.make("Post", { payload: { n: Schema.Int } }),
+    Rpc.make("Close")
+  ]
 })
 const [HEALTHY, ABSENT] = ["healthy@a", "absent@c"]
 
@@ -37,6 +41,7 @@ const groupOn = async (
     init: ({ name }) => Effect.as(name === ABSENT ? connect : Effect.void, 0),
     handlers: {
       Tell: ({ n }, { name }) => Effect.map(Effect.sleep(1), () => void received[name]!.push(n)),
+      Post: ({ n }) => Effect.ignore(News.use((news) => news.publish(Reader, "all", "Tell", { n }))),
       Close: (_, self) => self.stop
     }
   })
@@ -92,7 +97,7 @@ describe.each(SETUPS)("publish (durable: $durable, strict: $isStrict)", { timeou
     async (count) => {
       const { cluster, drops, loseMember, publish, received } = await groupOn(setup, ["a", "b", "c"])
       await loseMember("offline")
-      const [firstMs, ...laterMs] = await publish("b", numbers(0, count), expiryMs / 15)
+      const [firstMs, ...laterMs] = await publish("b", numbers(0, count), expiryMs / 10)
       assert.isBelow(firstMs!, 2000)
       assert.isBelow(Math.max(...laterMs), 100)
       await cluster.until("all casts have expired", () => drops.length === count)
@@ -120,13 +125,15 @@ describe.each(SETUPS)("publish (durable: $durable, strict: $isStrict)", { timeou
     }
   )
 
-  it("waits for a full queue only until a cast has expired, also in a later burst", async () => {
+  it("waits for a full queue only until the member is overdue, also in a later burst", async () => {
     const { cluster, drops, loseMember, publish } = await groupOn(setup, ["a", "b", "c"])
     await loseMember("offline")
-    assert.lengthOf((await publish("b", numbers(0, 100))).filter((millis) => millis > 2000), 1)
+    const longWaits = (await publish("b", numbers(0, 100))).filter((millis) => millis > 2000)
+    assert.lengthOf(longWaits, 1)
+    assert.isBelow(longWaits[0]!, 5000)
     await cluster.until("all casts are reported", () => drops.length === 100)
     assert.isBelow(Math.max(...await publish("b", numbers(0, 100))), 100)
-    assert.include(drops.at(-1), "20 casts are already waiting")
+    assert.include(drops.at(-1), "13 casts are already waiting")
   })
 
   it("reports the queued casts of a member that is unregistered, and frees the queue", async () => {
@@ -146,6 +153,42 @@ describe.each(SETUPS)("publish (durable: $durable, strict: $isStrict)", { timeou
     await publish("b", [1, 2])
     await cluster.get("b", (news) => news.client(Reader, ABSENT).Close())
     assert.deepStrictEqual(received[ABSENT], [1, 2])
+  })
+
+  it("from three nodes doesn't overflow the mailbox of a member that returns in time", async () => {
+    const { cluster, drops, loseMember, received, returnAfter } = await groupOn(setup, ["a", "b", "c", "d"])
+    await loseMember("slow")
+    returnAfter(4000)
+    for (const id of "abd") {
+      cluster.begin(
+        id,
+        (news) => Effect.forEach(numbers(0, 50), (n) => Effect.delay(news.publish(Reader, "all", "Tell", { n }), 100))
+      )
+    }
+    await cluster.until("each cast has arrived or is reported", () => received[ABSENT]!.length + drops.length === 150)
+    assert.deepStrictEqual(drops, [])
+  })
+
+  it("keeps its order if the publishing process moves", async () => {
+    const { cluster, loseMember, received, returnAfter } = await groupOn(setup, ["a", "b", "c"])
+    await loseMember("slow")
+    returnAfter(4000)
+    for (const n of [1, 2, 3, 4]) {
+      if (n === 3) cluster.world.leave("b")
+      await cluster.get("a", (news) => Effect.delay(news.ensure(Reader, "topic@b", {}).Post({ n }), 200))
+    }
+    await cluster.until("the topic has moved", () => cluster.whereis("a", "topic@b") === "a")
+    await cluster.until("all casts have arrived", () => received[ABSENT]!.length === 4)
+    assert.deepStrictEqual(received[ABSENT], [1, 2, 3, 4])
+  })
+
+  it("is not overtaken by a later unregister", async () => {
+    const { cluster, loseMember, publish, received, returnAfter } = await groupOn(setup, ["a", "b", "c"])
+    await loseMember("slow")
+    returnAfter(3000)
+    await publish("b", [1])
+    await cluster.get("b", (news) => news.unregister(ABSENT))
+    assert.deepStrictEqual(received[ABSENT], [1])
   })
 
   it("delays the shutdown of its node until the member has returned", async () => {

@@ -1,6 +1,6 @@
 // A program's own tests with `TestClock`: nothing that needs no time waits for the clock.
 import { assert, it } from "@effect/vitest"
-import { Effect, Layer, Schema } from "effect"
+import { Effect, Fiber, Latch, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Memory, Process, Sworm } from "@sworm/sworm"
 
@@ -22,3 +22,26 @@ it.effect("names can be registered, called and unregistered while the test's clo
       assert.strictEqual((yield* Effect.flip(eggs.client(Egg, "one").Look())).reason, "NotRegistered")
     }
   }).pipe(Effect.provide(App)))
+
+it.effect.each(["Stop", "Crash"] as const)(
+  "register waits for the stop hook after a %s while the clock stands still",
+  (tag) => {
+    const Pan = Process.make("Pan", { restart: "temporary", protocol: [Rpc.make("Stop"), Rpc.make("Crash")] })
+    class Stove extends Sworm.Service<Stove>()("Stove", { processes: [Pan] }) {}
+    const hookMayEnd = Latch.makeUnsafe()
+    const pans = Stove.toLayer(Pan, {
+      init: () => Effect.void,
+      stop: () => hookMayEnd.await,
+      handlers: { Stop: (_, self) => self.stop, Crash: () => Effect.die("too hot") }
+    })
+    return Effect.gen(function* () {
+      const stove = yield* Stove
+      const first = yield* stove.register("pan", Pan, {})
+      yield* Effect.ignore(stove.client(Pan, "pan")[tag]())
+      const registration = yield* Effect.forkChild(stove.register("pan", Pan, {}), { startImmediately: true })
+      assert.isUndefined(registration.pollUnsafe())
+      yield* hookMayEnd.open
+      assert.isAbove((yield* Fiber.join(registration)).epoch, first.epoch)
+    }).pipe(Effect.provide(Stove.layer.pipe(Layer.provide(pans), Layer.provide(Memory.layer))))
+  }
+)
