@@ -334,6 +334,8 @@ needing(onNode).describe("the site", () => {
     ["args in handler", "/processes"],
     ["docker", "/deploy#docker-compose"],
     ["counter", "/splits#a-counter"],
+    ["request reply", "/calls#call-a-process"],
+    ["send a message to all processes", "/names#broadcast"],
     ["cron", "/timers#cron-jobs"],
     ["web server", "/recipes#call-processes-from-a-web-server"]
   ] as const
