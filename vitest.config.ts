@@ -1,17 +1,30 @@
 import { readFileSync } from "node:fs"
 import { availableParallelism } from "node:os"
 import { fileURLToPath } from "node:url"
-import { defineConfig } from "vitest/config"
+import { defineConfig, type Plugin } from "vitest/config"
 import { BaseSequencer, type TestSpecification } from "vitest/node"
 
-// "@sworm/sworm" is the source of this checkout, as it is for the runtimes and for TypeScript
 const { exports } = JSON.parse(readFileSync(new URL("package.json", import.meta.url), "utf8")) as {
   exports: Record<string, string>
 }
-const alias = Object.entries(exports).map(([subpath, file]) => ({
-  find: new RegExp(`^@sworm/sworm${subpath.slice(1)}$`),
-  replacement: fileURLToPath(new URL(file, import.meta.url))
-}))
+const sources = new Map(
+  Object.entries(exports).map((
+    [subpath, file]
+  ) => [`@sworm/sworm${subpath.slice(1)}`, fileURLToPath(new URL(file, import.meta.url)).replaceAll("\\", "/")])
+)
+
+/** Matches the folders in which test/released/version.ts installs a released package. */
+const RELEASED_FOLDER = /\/released-\w+\/released\//
+
+/**
+ * Resolves "@sworm/sworm" to the source of this checkout, as the runtimes and TypeScript do. An alias would also apply to
+ * the programs beside a released package, so that a test of two versions would run this version twice.
+ */
+const ownPackage: Plugin = {
+  name: "own-package",
+  enforce: "pre",
+  resolveId: (id, importer = "") => RELEASED_FOLDER.test(importer) ? undefined : sources.get(id)
+}
 
 /** Runs the files in the order of their paths, so that a run can be repeated. By default, earlier runs decide the order. */
 class InOrder extends BaseSequencer {
@@ -21,7 +34,7 @@ class InOrder extends BaseSequencer {
 }
 
 export default defineConfig({
-  resolve: { alias },
+  plugins: [ownPackage],
   test: {
     include: ["test/**/*.test.ts"],
     // a claim that is written against the rules of `src/protocol/rules/transitions.ts` ends the test

@@ -1,18 +1,15 @@
 // A process without a state moves between a node of the latest release and a node of this version, in virtual time.
 import { describe, expect, it } from "@effect/vitest"
 import { Effect, Exit, type Layer } from "effect"
-import { join } from "node:path"
-import { pathToFileURL } from "node:url"
 import { Simulation } from "@sworm/sworm/testing"
 import * as Today from "../meters.ts"
-import { latest, sourcesOf, unpack } from "../version.ts"
+import { importWithRelease, latest } from "../version.ts"
 
 type Services = Layer.Success<ReturnType<typeof Today.layerNode>>
 
 /** Starts the process on the old node, counts once, and then starts the new node. */
 const startBoth = async () => {
-  const file = join(unpack(sourcesOf("meters.ts"), latest).released, "meters.ts")
-  const Released = await import(/* @vite-ignore */ pathToFileURL(file).href) as typeof Today
+  const Released = await importWithRelease<typeof Today>(latest, "meters.ts")
   const versionOf = (id: string) => id === "old" ? Released : Today
   const outside: Today.Outside = { saved: 0 }
   const world = new Simulation.World<Services, unknown>({
@@ -35,12 +32,12 @@ const startBoth = async () => {
 }
 
 describe(`a move without a state, with a node of ${latest},`, () => {
-  it("runs init after the stop hook on the new node, and succeeds in the other direction", async () => {
+  it("runs init after the stop hook on the new node, and on the old node when the process moves back", async () => {
     const { add, move } = await startBoth()
     await move("old", "new")
     expect(await add()).toEqual(Exit.succeed("2 on new"))
     expect((await move("new", "old"))?._tag).toBe("Success")
-    expect(await add()).toMatchObject({ value: expect.stringContaining("on old") })
+    expect(await add()).toEqual(Exit.succeed("3 on old"))
   })
 
   it("returns the process to the old node if init fails on the new one", async () => {
