@@ -1,8 +1,8 @@
 /**
- * Rejects nodes of releases before 0.3.0, which could damage the data that later releases have stored.
+ * Rejects nodes of releases before 0.4.0, which could damage the data that later releases have stored.
  *
  * Closing their connections would leave two clusters on one store, so the backends instead prevent whichever node comes
- * second from joining. An older node can still get in, since a strict store and nodes of 0.3.0 admit it. Such a node is
+ * second from joining. An older node can still get in, since a strict store and nodes of 0.4.0 admit it. Such a node is
  * drained.
  */
 import { Effect } from "effect"
@@ -14,7 +14,7 @@ import type { Transport } from "../Transport.ts"
 import { warn } from "../util/log.ts"
 import type { Port } from "../util/port.ts"
 import type { Requests } from "../messaging/requests/requests.ts"
-import { Method } from "../messaging/requests/table.ts"
+import { type Ability, Method } from "../messaging/requests/table.ts"
 
 const REQUEST_TIMEOUT_MS = 2000
 const RETRY_MS = 100
@@ -53,7 +53,7 @@ export class OlderNodes implements ReleaseChecks {
   }
 
   verdictOn(member: MemberRecord): ReleaseVerdict | undefined {
-    return this.#isCompatible(member) ? "compatible" : this.#verdicts.get(sectionId(member.id, member.boot))
+    return this.#isAccepted(member) ? "compatible" : this.#verdicts.get(sectionId(member.id, member.boot))
   }
 
   /**
@@ -61,14 +61,14 @@ export class OlderNodes implements ReleaseChecks {
    * can announce its capabilities.
    */
   readonly probe = Effect.fnUntraced({ self: this }, function* (this: OlderNodes, member: MemberRecord) {
-    for (let probeCount = 0; probeCount < 2 && !this.#isCompatible(member); probeCount++) {
+    for (let probeCount = 0; probeCount < 2 && !this.#isAccepted(member); probeCount++) {
       const reply = yield* Effect.result(
         this.#parts.requests.part.ask(member.id, PROBE, { sworm: "", name: "" }, REQUEST_TIMEOUT_MS)
       )
       const hasResponded = reply._tag === "Failure" && reply.failure.reason === "Died"
       if (!hasResponded || !this.#isConnected(member)) return "silent"
     }
-    return this.#isCompatible(member) ? "compatible" : "older"
+    return this.#isAccepted(member) ? "compatible" : "older"
   })
 
   /** Starts probing a member unless it is known to be compatible. This method is called for each change of a member. */
@@ -81,7 +81,7 @@ export class OlderNodes implements ReleaseChecks {
     )
   }
 
-  /** Probes a member until it responds. A member of an older release is then drained repeatedly until it is gone. */
+  /** Probes a member until its release is known. An older member is then drained repeatedly until it is gone. */
   readonly #probeUntilKnown = Effect.fnUntraced(
     { self: this },
     function* (this: OlderNodes, member: MemberRecord, section: SectionId) {
@@ -89,7 +89,7 @@ export class OlderNodes implements ReleaseChecks {
       while (this.#isPresent(member)) {
         const verdict = yield* this.probe(member)
         this.#verdicts.set(section, verdict)
-        if (verdict === "compatible") return
+        if (this.#isCompatible(member)) return
         if (verdict === "older") return yield* this.#drainUntilGone(member)
         yield* Effect.sleep(RECHECK_MS)
       }
@@ -107,14 +107,26 @@ export class OlderNodes implements ReleaseChecks {
     }
   })
 
+  /** Whether a member is known to run 0.4.0 or later, from the version of its connection or from its abilities. */
+  #isCompatible(member: MemberRecord): boolean {
+    return (this.#parts.transport.versionWith?.(member.id) ?? 0) >= OLDEST_COMPATIBLE_VERSION ||
+      this.#hasAnnounced(member, "version5")
+  }
+
   /**
-   * Whether a member runs 0.3.0 or later. A relayed connection has no protocol version, so a member also counts as
-   * compatible if it announces the `clock` request, which 0.3.0 introduced.
+   * Whether a member is treated as compatible. A relayed connection has no protocol version, and 0.4.0 announces the
+   * same abilities as 0.3.0, which introduced `clock`. A member with that ability is therefore accepted until a direct
+   * connection shows that the member is older.
    */
-  #isCompatible({ boot, id }: MemberRecord): boolean {
-    const { requests, transport } = this.#parts
-    return (transport.versionWith?.(id) ?? 0) >= OLDEST_COMPATIBLE_VERSION ||
-      requests.connected?.peers.bootHasAbility(sectionId(id, boot), Method.clock.number) === true
+  #isAccepted(member: MemberRecord): boolean {
+    if (this.#isCompatible(member)) return true
+    return this.#parts.transport.versionWith?.(member.id) === undefined &&
+      this.#verdicts.get(sectionId(member.id, member.boot)) !== "older" &&
+      this.#hasAnnounced(member, Method.clock.number)
+  }
+
+  #hasAnnounced({ boot, id }: MemberRecord, ability: Ability): boolean {
+    return this.#parts.requests.connected?.peers.bootHasAbility(sectionId(id, boot), ability) === true
   }
 
   /** Whether the connected peer is this boot of the node, and not a later boot with the same id. */

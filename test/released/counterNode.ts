@@ -1,4 +1,4 @@
-/** A node that hosts and serves the processes of `counters.ts`, and that a test drives. It runs on 0.3.0 and all later versions. */
+/** A node that hosts and serves the processes of `counters.ts`, and that a test drives. */
 import { Effect, Layer, Option, Ref } from "effect"
 import { HttpRouter, HttpServer } from "effect/http"
 import { parseArgs } from "node:util"

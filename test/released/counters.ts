@@ -1,4 +1,4 @@
-/** A process type that is a room in this version, and a plain process in a version without rooms. */
+/** A process type that is a plain process before a deploy, and a room afterwards. */
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process } from "@sworm/sworm"

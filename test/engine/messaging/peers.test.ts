@@ -64,7 +64,7 @@ describe("a node that has announced its abilities", () => {
 })
 
 it("the names of abilities never change, since nodes announce them", () => {
-  assert.includeMembers([...ABILITIES], ["sleepingNames"])
+  assert.includeMembers([...ABILITIES], ["sleepingNames", "version5"])
 })
 
 it.effect.each([{ reply: [3] }, { reply: [3, {}] }])(

@@ -1,10 +1,15 @@
 // A relayed connection has no protocol version, so a node recognizes the release of its peer by the abilities that the peer announces.
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { type Ask, Peers } from "../../../src/messaging/requests/peers.ts"
+import { NoAnswer } from "../../../src/messaging/requests/requests.ts"
+import { Method } from "../../../src/messaging/requests/table.ts"
 import { OlderNodes, type OlderNodesParts } from "../../../src/node/olderNodes.ts"
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
-import { importReleased, latest, releasesSince } from "../version.ts"
+import { forkInScope } from "../../../src/util/forkInScope.ts"
+import type { Version } from "../mixed.ts"
+import { importReleased, latest } from "../version.ts"
 
 const member: MemberRecord = {
   id: "a",
@@ -19,11 +24,62 @@ const member: MemberRecord = {
 const ask: Ask = () => Effect.never
 const options = { member: () => member, letsSleep: undefined }
 
-it.for(releasesSince("22978dd"))(`[U3] a relayed node of %s is accepted only if that is ${latest}`, async (release) => {
-  const released = await importReleased<{ Peers: typeof Peers }>(release, "src/messaging/requests/peers.js")
-  const peers = new Peers(ask, options)
-  peers.onAnnounced(member, new released.Peers(ask, options).own)
-  const parts = { transport: { versionWith: () => undefined }, requests: { connected: { peers } } }
-  const verdict = new OlderNodes(parts as unknown as OlderNodesParts).verdictOn(member)
-  assert.strictEqual(verdict, release === latest ? "compatible" : undefined)
+const abilitiesOf = Effect.fnUntraced(function* (version: Version) {
+  const module = version === "today"
+    ? { Peers }
+    : yield* Effect.promise(() => importReleased<{ Peers: typeof Peers }>(version, "src/messaging/requests/peers.js"))
+  return new module.Peers(ask, options).own
 })
+
+/** Watches a relayed member of a version, and records the requests that the member gets. */
+const watchRelayed = Effect.fnUntraced(function* (version: Version) {
+  const peers = new Peers(ask, options)
+  peers.onAnnounced(member, yield* abilitiesOf(version))
+  const connection: { version?: number } = {}
+  const requests: Array<number> = []
+  const reject: Ask = (node, { number }) =>
+    Effect.andThen(Effect.sync(() => requests.push(number)), Effect.fail(new NoAnswer(node, "invalid", "Died")))
+  const olderNodes = new OlderNodes({
+    transport: { versionWith: () => connection.version, peers: () => [member] },
+    requests: { connected: { peers }, part: { ask: reject } },
+    members: () => ({ member: () => member, self: () => ({ synced: true }) }),
+    fork: yield* forkInScope
+  } as unknown as OlderNodesParts)
+  olderNodes.watch(member)
+  const verdict = Effect.map(TestClock.adjust("5 seconds"), () => olderNodes.verdictOn(member))
+  return { connection, requests, verdict }
+})
+
+it.effect.each([latest, "today"] as const)(
+  "[U3] a relayed node of %s is accepted without a request",
+  (version) =>
+    Effect.gen(function* () {
+      const { requests, verdict } = yield* watchRelayed(version)
+      assert.deepStrictEqual([yield* verdict, requests], ["compatible", []])
+    })
+)
+
+it.effect("[U3] a relayed node of 0.2.0 is drained", () =>
+  Effect.gen(function* () {
+    const { requests, verdict } = yield* watchRelayed("22978dd")
+    assert.strictEqual(yield* verdict, "older")
+    assert.include(requests, Method.control.number)
+  }))
+
+it.effect("[U3] a relayed node of 0.3.0 is drained once it connects directly, and stays rejected afterwards", () =>
+  Effect.gen(function* () {
+    const { connection, requests, verdict } = yield* watchRelayed("a32353db")
+    assert.strictEqual(yield* verdict, "compatible")
+    connection.version = 3
+    assert.strictEqual(yield* verdict, "older")
+    assert.include(requests, Method.control.number)
+    delete connection.version
+    assert.strictEqual(yield* verdict, "older")
+  }))
+
+it.effect(`this version announces all abilities of ${latest}, and one by which the next release can recognize it`, () =>
+  Effect.gen(function* () {
+    const [released, current] = [yield* abilitiesOf(latest), yield* abilitiesOf("today")]
+    assert.includeMembers([...current], [...released])
+    assert.isAbove(current.length, released.length)
+  }))

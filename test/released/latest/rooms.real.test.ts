@@ -1,4 +1,4 @@
-// A deploy adds a room to a process type, while a node of 0.3.0, which has no rooms, is still in the cluster.
+// A deploy adds a room to a process type, while a node of the latest release, whose program has no room, is still in the cluster.
 import { afterAll, assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { join } from "node:path"
@@ -8,11 +8,11 @@ import { same, seeEachOther, start, survivors, type TestNode, timeout_ms, waitUn
 import { becomes, makeDatabase } from "../banks.ts"
 import type { Commands } from "../counterNode.ts"
 import { CounterApi } from "../counters.ts"
-import { sourcesOf, unpack } from "../version.ts"
+import { latest, sourcesOf, unpack } from "../version.ts"
 
 const sources = sourcesOf("counterNode.ts", "counters.ts", "roomModule.ts", "commands.ts")
 const { today } = unpack(sources)
-const { released } = unpack({ ...sources, "roomModule.ts": "export const Room = undefined" }, "a32353db")
+const { released } = unpack({ ...sources, "roomModule.ts": "export const Room = undefined" }, latest)
 
 const startNode = Effect.fnUntraced(function* (folder: string, id: string, place: string, beside?: TestNode) {
   const options = { id, place, join: beside === undefined ? [] : [beside.address()] }
@@ -47,7 +47,7 @@ const visit = Effect.fnUntraced(function* (name: string, url: () => string) {
 })
 
 it.live(
-  "calls work beside a node of 0.3.0, and clients that can't join yet get in after its upgrade",
+  "calls work beside a node without the room, and clients that can't join yet get in after its upgrade",
   () =>
     Effect.gen(function* () {
       const { place } = yield* makeDatabase("sqlite")
