@@ -386,6 +386,27 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     test: ["test/engine/handoff/outageInMove.long.test.ts", "loses no change"]
   },
   {
+    id: "parked-state-outdated",
+    what: "a node returns a parked state although a later instance has run there",
+    rule: "R6",
+    edits: edit("src/storage/snapshots/finalStates.ts", " || state.snapshot.epoch < epoch", ""),
+    test: ["test/engine/supervisor/outdatedParkedState.test.ts", "the state of a later instance"]
+  },
+  {
+    id: "resumed-stays-passive",
+    what: "a passive process doesn't wake for the calls that arrived during its failed move",
+    rule: "R6",
+    edits: edit("src/process/lifecycle.ts", "process.queued.length > 0 || ", ""),
+    test: ["test/engine/process/lifecycle/passiveResume.test.ts", "wakes for a call"]
+  },
+  {
+    id: "offer-field-inserted",
+    what: "a new field in the middle of an offer stops moves to nodes of the last release",
+    rule: "R6",
+    edits: edit("src/messaging/requests/messages/images.ts", "hasCleanup: ", "inserted: omissible(flag), hasCleanup: "),
+    test: ["test/released/fieldOrder.test.ts", "the same number and order of fields"]
+  },
+  {
     id: "released-target-has-served",
     what: "the stored state of a move is ignored once its target has released a prepared claim",
     rule: "R6",
