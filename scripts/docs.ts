@@ -28,6 +28,6 @@ for (const link of bad) console.error(`leads nowhere: ${link}`)
 if (bad.length > 0) process.exitCode = 1
 else if (command === "serve") {
   console.log(`Read the manual at ${addressOf(await serveSite(folder, siteBase))} (press Ctrl+C to stop the server).`)
-} else {console.log(
-    'The site is in docs/.vitepress/dist, and needs a web server. To read it, run the task "docs:serve".'
-  )}
+} else {
+  console.log('The site is in docs/.vitepress/dist, and needs a web server. To read it, run the task "docs:serve".')
+}

@@ -2,7 +2,7 @@
 // Plain JavaScript: runs on Node 20, Deno and Bun. Prints on stderr only, stdout belongs to the task that follows.
 import { spawnSync } from "node:child_process"
 import { createHash } from "node:crypto"
-import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs"
+import { existsSync, readdirSync, readFileSync, realpathSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import process from "node:process"
 import { fileURLToPath } from "node:url"
@@ -52,6 +52,21 @@ const hasNpm = () => {
   return spawnSync("npm", ["--version"], { cwd: root, stdio: "ignore", shell }).status === 0
 }
 
+/**
+ * Deno resolves a peer dependency on `typescript` to the alias `ts7`, which lacks the compiler API that TypeDoc and the
+ * site's type hovers need. This function points those links to the project's `typescript`, as npm and Bun resolve them.
+ */
+const relinkTypeScript = () => {
+  const [wrong, right] = ["ts7", "typescript"].map((name) => realpathSync(join(modules, name)))
+  const store = realpathSync(join(modules, ".deno"))
+  for (const name of readdirSync(store)) {
+    const link = join(store, name, "node_modules/typescript")
+    if (link === wrong || !existsSync(link) || realpathSync(link) !== wrong) continue
+    unlinkSync(link)
+    symlinkSync(right, link, "junction")
+  }
+}
+
 /** The runtime of this task can install packages itself, except for Node, which uses npm. */
 const installItself = () => {
   const self = realpathSync(process.execPath)
@@ -74,6 +89,7 @@ export const setup = () => {
   if (byNpm && (installByNpm() || installByNpm())) return true
   if (otherTreeIsComplete()) return true
   if (installItself()) {
+    if ("Deno" in globalThis) relinkTypeScript()
     writeFileSync(marker, fingerprint() + "\n")
     return true
   }

@@ -9,6 +9,7 @@ import { needing, onNode } from "../support/needs.ts"
 import { folderOfNode, withNode } from "../support/oldNodes.ts"
 import {
   blocksOf,
+  commandOf,
   counter,
   fromPackage,
   PRINTS_42,
@@ -94,6 +95,13 @@ for (const clone of ["fresh", "installed"]) {
     }, timeout_ms)
   })
 }
+
+needing(onNode).it("a clone that Deno has installed without npm can run TypeDoc", () => {
+  sh("", `git clone --quiet "file://${root}" only-deno`)
+  const deno = `PATH=/nowhere "${commandOf("deno")}" run -A`
+  sh("only-deno", `${deno} scripts/task.mjs sworm --version`)
+  assert.match(sh("only-deno", `${deno} node_modules/typedoc/bin/typedoc --version`), /^TypeDoc \d/m)
+}, timeout_ms)
 
 needing(onNode).describe("[U6] the installed package", () => {
   beforeAll(installPackage, timeout_ms)
