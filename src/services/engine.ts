@@ -51,6 +51,7 @@ import { listenersOf, type ModuleParts, onClusterChange } from "./listeners.ts"
 import { Readiness } from "./readiness.ts"
 import { IsOnlyNode, UnmetOptions } from "./unmetOptions.ts"
 import { watchMistakes } from "../util/mistakes.ts"
+import { surviveClosedOutput } from "../util/closedOutput.ts"
 import { isInRealTime } from "../util/scheduler.ts"
 import { Committer } from "../storage/commit/committer.ts"
 import { Erasure } from "../storage/commit/erasure.ts"
@@ -69,6 +70,7 @@ export const makeEngine = Effect.fnUntraced(function* <E, R>(
   options: EngineOptions,
   makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
+  surviveClosedOutput()
   yield* watchMistakes
   // The parts have their own scope, which closes only after the node has left the cluster. A closing scope starts no
   // fibers, but leaving needs timers, retries and request handlers.
