@@ -27,7 +27,7 @@
  */
 import type * as Process from "./Process.ts"
 import * as Known from "./util/knownOptions.ts"
-import { Effect, Result, Stream } from "effect"
+import { Effect, Option, Result, Stream } from "effect"
 import { SnapshotStore } from "./SnapshotStore.ts"
 import type { Collection, CollectionEntry } from "./Collection.ts"
 import { InvalidInput, SnapshotStoreError } from "./SwormError.ts"
@@ -41,9 +41,11 @@ import {
   scanEntries,
   type ScannedRow,
   scanRows,
+  scanSworms,
   stateIn
 } from "./storage/snapshots/storeScan.ts"
 import { unreadableInRecords, unreadableInRow } from "./services/inspection/unreadableParts.ts"
+import { logWarning } from "./util/log.ts"
 import { reportOptions } from "./util/mistakes.ts"
 
 /** The class of a sworm. */
@@ -80,9 +82,15 @@ export interface CheckResult {
   readonly failures: number
   /** The first 1,000 failures. */
   readonly unreadable: ReadonlyArray<UnreadableData>
+  /**
+   * The keys of up to 100 other sworms in the store. This hint is present only if the store has no data of the checked
+   * sworm, which is then either new or renamed. It doesn't count as a failure.
+   */
+  readonly otherSworms?: ReadonlyArray<string> | undefined
 }
 
 const MAX_LISTED_FAILURES = 1000
+const MAX_LISTED_SWORMS = 100
 
 const typeOf = ({ receiver }: SwormClass, name: string | undefined): HostedType | undefined =>
   declaredSworms.get(receiver)?.types.find((type) => type.name === name)
@@ -144,9 +152,25 @@ export const entries = <State, Key, Value>(
         }))
   }))
 
+/** Logs and returns the store's other sworms if the store has no data under a sworm's key. */
+const renameHint = Effect.fnUntraced(function* (
+  store: SnapshotStore,
+  key: string
+): Effect.fn.Return<Pick<CheckResult, "otherSworms">, SnapshotStoreError> {
+  if (Option.contains(yield* Stream.runHead(scanSworms(store, key)), key)) return {}
+  const otherSworms = yield* Stream.runCollect(Stream.take(scanSworms(store), MAX_LISTED_SWORMS))
+  if (otherSworms.length === 0) return {}
+  yield* logWarning(
+    `The store has no data of the sworm "${key}", but it has data of "${otherSworms.join('", "')}". ` +
+      "If you have renamed the sworm, pass its old key to Sworm.Service again, or its processes will start empty"
+  )
+  return { otherSworms }
+})
+
 /**
  * Decodes all stored data of a sworm with this program's schemas and versions, and lists the failures. Checks states,
- * collection entries, names, args, metadata, timers, pending sends and stored responses.
+ * collection entries, names, args, metadata, timers, pending sends and stored responses. If the store has no data of the
+ * sworm, the result and a warning name the store's other sworms.
  */
 export const check = (
   sworm: SwormClass,
@@ -189,5 +213,5 @@ export const check = (
     )
     yield* Stream.runForEach(unreadableInRecords(checked, prefix), (failure) =>
       Effect.sync(() => fail(failure)))
-    return result
+    return result.states > 0 ? result : { ...result, ...yield* renameHint(store, sworm.key) }
   })

@@ -122,6 +122,7 @@ export const makeSnapshots = (
         (rows) => rows.map((row) => [toText(row["name"]), row["data"] as Uint8Array] as const)
       ),
     items: (sworm, name, query) => readItems(database, snapshots, encodeRowAddress(sworm, name), query),
+    firstSworm: (from) => firstSworm(database, tables, from),
     removeRange: (range) => removeRange(database, snapshots, range),
     removeRow: (sworm, name, id) =>
       Effect.asVoid(queue.write(removalWrites, [{ ...encodeRowAddress(sworm, name), id }]))
@@ -142,6 +143,18 @@ const rangeQuery = (
       AND data IS NOT NULL ORDER BY name${isReversed === true ? " DESC" : ""} LIMIT ?`,
     params: [toBytes(sworm), toBytes(from), ...to === undefined ? [] : [toBytes(to)], limit]
   }
+}
+
+const firstSworm = (
+  { dialect, read }: Database,
+  { names, snapshots }: Tables,
+  from: string
+): Effect.Effect<string | undefined, SnapshotStoreError> => {
+  const firstOf = (rows: string): string =>
+    `SELECT * FROM (SELECT sworm FROM ${rows} AND sworm >= ${OPAQUE_BYTES_PARAM[dialect]} ORDER BY sworm LIMIT 1) v`
+  const sql = `${firstOf(`${snapshots} WHERE data IS NOT NULL`)}
+    UNION ALL ${firstOf(`${names} WHERE ended IS NULL`)} ORDER BY sworm LIMIT 1`
+  return Effect.map(read({ sql, params: [toBytes(from), toBytes(from)] }), ([row]) => row && toText(row["sworm"]))
 }
 
 const removeRange = (

@@ -40,7 +40,7 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
 
     yield* names.write(records)
     yield* names.write(records.map((record) => ({ ...record, revision: 2 })))
-    const { commit, lookUp, range, removeRange, removeRow } = transactionsOf(snapshots)!
+    const { commit, firstSworm, lookUp, range, removeRange, removeRow } = transactionsOf(snapshots)!
     const data = Uint8Array.of(1)
     yield* each((name) => {
       const record = { ...records[Number(name)]!, revision: 3 }
@@ -50,6 +50,7 @@ it.live("all statements of a store in SQLite search by an index, whatever the nu
     for (const isReversed of [false, true]) yield* range({ sworm: ITEMS, from: "new", to: "o", limit: 10, isReversed })
     yield* removeRange({ sworm: ITEMS, from: "new", to: "o", limit: 10 })
     yield* removeRow(records[0]!.sworm, "0", "0")
+    yield* firstSworm("S")
     yield* names.read("S", all)
     yield* lookUp!("S", "a1", true)
     yield* each((name) => lookUp!("S", name, true))

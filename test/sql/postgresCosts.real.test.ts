@@ -65,6 +65,7 @@ const costsIn = Effect.fnUntraced(function* (store: Store, first: number, count:
     itemsByKeys: items("S", some[0]!, { keys: some }),
     range: range({ ...page, sworm: "S" }),
     openRange: range({ ...page, sworm: "S", to: undefined }),
+    firstSworm: Effect.forEach(["A", "S", "S0"], store.firstSworm),
     get: each((name) => snapshots.get("S", name)),
     read: names.read("S", some),
     withAlias: each((name) => names.withAlias("S", name)),

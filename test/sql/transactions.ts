@@ -186,6 +186,18 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       }
     )
 
+    given("find the first sworm that has a row or a registered name", function* (program) {
+      const { commit, firstSworm, hasRecords, snapshots } = program
+      for (const sworm of ["é", "B", "removed"]) yield* commit(commitOf(1, { sworm }))
+      yield* snapshots.remove("removed", "a")
+      yield* snapshots.fenced!.fence("fenced", "a", 1)
+      // Each test begins with a registered name of "S", which has no row.
+      assert.deepStrictEqual(
+        yield* Effect.forEach(["\0", "B", "B\0", "t", "é\0"], (from) => firstSworm(from)),
+        ["B", "B", hasRecords ? "S" : "é", "é", undefined]
+      )
+    })
+
     given("obey fences, and refuse the conditional writes of others", function* ({ commit, snapshots: { fenced } }) {
       yield* commit(commitOf(1))
       yield* fenced!.fence("S", "a", 5)

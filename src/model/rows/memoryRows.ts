@@ -74,6 +74,12 @@ export class MemoryRows {
           : this.#range({ ...query, sworm: ITEMS })
         return { id: this.get(sworm, name)?.copy, items }
       }),
+    firstSworm: (from) =>
+      Effect.sync(() =>
+        [...this.#sworms.keys()].sort(compareUtf8).find((sworm) =>
+          compareUtf8(sworm, from) >= 0 && this.#range({ sworm, from: "", to: undefined, limit: 1 }).length > 0
+        )
+      ),
     removeRange: (range) =>
       Effect.sync(() => {
         const entries = this.#range(range)

@@ -87,6 +87,8 @@ export interface Transactions {
   /** `range` and `items` return entries sorted by name, and stop early at a size limit (see `pages.ts`). */
   readonly range: (range: RowRange) => Effect.Effect<ReadonlyArray<RangeEntry>, SnapshotStoreError>
   readonly items: (sworm: string, name: string, query: ItemQuery) => Effect.Effect<FoundItems, SnapshotStoreError>
+  /** Returns the first sworm id from `from` on, by UTF-8 bytes, under which the store has a row or a registered name. */
+  readonly firstSworm: (from: string) => Effect.Effect<string | undefined, SnapshotStoreError>
   /** Removes a range, and returns the greatest removed name, or `undefined` if the range was empty. */
   readonly removeRange: (range: RowRange) => Effect.Effect<string | undefined, SnapshotStoreError>
   /** Removes a process's row from the snapshot store if `id` is still the row's latest commit. */

@@ -66,6 +66,17 @@ export const scanRows = (store: SnapshotStore, sworm: string, prefix = ""): Stor
     )
   )
 
+/** Streams the ids of the sworms that have data in the store, from `from` on, with one request for each sworm. */
+export const scanSworms = (store: SnapshotStore, from: string = keyAfter(ITEMS)): StoreScan<string> => {
+  const transactions = transactionsOf(store)
+  if (transactions === undefined) return Stream.fail(new SnapshotStoreError({ detail: LISTING_UNSUPPORTED }))
+  return Stream.unfold(
+    from,
+    (next) =>
+      Effect.map(transactions.firstSworm(next), (id) => id === undefined ? undefined : [id, keyAfter(id)] as const)
+  )
+}
+
 export const findRow = (store: SnapshotStore, sworm: string, name: string): StoreRead<ScannedRow | undefined> =>
   Effect.flatMap(store.get(sworm, name), (bytes) => {
     const found = bytes && scanned([name, bytes])

@@ -39,7 +39,7 @@ const NAME_STORE_ID = "simulated"
 const makeDatabase = () => {
   const [snapshots, names] = [SnapshotStore.makeMemory(), NameStore.makeMemory(NAME_STORE_ID)]
   const { fenced, get, put, remove } = snapshots
-  const { commit, items, range, removeRange, removeRow } = transactionsOf(snapshots)!
+  const { commit, firstSworm, items, range, removeRange, removeRow } = transactionsOf(snapshots)!
   const { due, forget, list, read, withAlias, write } = names
   const lookUp: LookUp = (sworm, name, withRow) =>
     Effect.all({
@@ -57,7 +57,7 @@ const makeDatabase = () => {
   })
   return {
     ...{ get, put, remove, "fenced.fence": fenced!.fence, "fenced.put": fenced!.put },
-    ...{ lookUp, commit: commitWithRecord, range, items, removeRange, removeRow },
+    ...{ lookUp, commit: commitWithRecord, range, items, firstSworm, removeRange, removeRow },
     ...{ read, withAlias, write, list, due, forget }
   }
 }
@@ -181,6 +181,7 @@ export class Stores {
       commit: remote("commit"),
       range: remote("range"),
       items: remote("items"),
+      firstSworm: remote("firstSworm"),
       removeRange: remote("removeRange"),
       removeRow: remote("removeRow")
     }

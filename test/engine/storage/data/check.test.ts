@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { Process, Sends, States, Sworm } from "@sworm/sworm"
+import { loggingTo } from "../../../setup/support.ts"
 import { GROUPED, openDepot, upTo } from "./shelves.ts"
 
 const same = assert.deepStrictEqual
@@ -91,6 +92,21 @@ it("States.check lists each unreadable part of a name once", async () => {
     error: "till: a remembered answer"
   }
   for (const [part, failure] of Object.entries(expected)) same(await depot.run(failuresOf(part)), [failure])
+})
+
+it("States.check of a renamed sworm names the store's other sworms, and counts no failure", async () => {
+  const depot = await openDepot(program)
+  const Renamed = Sworm.Service<"Racks">()("Racks", { processes: [Till, Bell], durable: true })
+  const nothing = { states: 0, entries: 0, failures: 0, unreadable: [] }
+  const lines: Array<string> = []
+  const check = (sworm: States.SwormClass, prefix?: string) =>
+    depot.run(Effect.provide(States.check(sworm, { prefix }), loggingTo(lines)))
+  same(await check(Renamed), nothing)
+  await depot.run(Shelves.use((all) => all.ensure(Till, "till", OLD).Begin()))
+  same(await check(Shelves, "no such name"), nothing)
+  assert.isEmpty(lines)
+  same(await check(Renamed), { ...nothing, otherSworms: ["Shelves"] })
+  assert.match(lines.join(), /no data of the sworm "Racks", but it has data of "Shelves"/)
 })
 
 it("States.check passes over a cancelled timer that the record still has", async () => {
