@@ -23,7 +23,7 @@ import type { ClusterOptions, SetupOptions } from "./options.ts"
 import { discoveryOf, isStringArray } from "./peers.ts"
 import { schemaOfBackend, schemaOfStores, storesDatabase } from "./schema.ts"
 import { timeoutsForLease, TIMINGS } from "./timings.ts"
-import { layerLoneNode } from "./loneNode.ts"
+import { layerSqliteOfNode } from "./loneNode.ts"
 import type { DatabaseLocation } from "../sql/location.ts"
 
 /** The services of a node: those of its backend, and its identity. */
@@ -111,8 +111,8 @@ const layerWithPostgresStores = ({ backend }: BackendChoice, options: SetupOptio
     return Layer.provideMerge(postgresBackend, transportOf(options))
   }))
 
-const layerWithSqliteStores = ({ backend }: BackendChoice, options: SetupOptions, file: string): NodeLayer => {
-  if (backend === "alone") return Layer.provide(layerAlone(options, "checked"), layerLoneNode(file))
+const layerWithSqliteStores = ({ backend }: BackendChoice, options: SetupOptions): NodeLayer => {
+  if (backend === "alone") return layerAlone(options, "checked")
   return backend === "etcd" ? layerOnEtcd(options) : layerOnGossip(options)
 }
 
@@ -145,8 +145,8 @@ export const backendOf = (
       return Layer.provideMerge(layerAlone(options, "encoded"), SnapshotStore.layerFencedMemory)
     case "Sqlite":
       return Layer.provideMerge(
-        withStoreCheck(layerWithSqliteStores(choice, options, database.file)),
-        Sql.layerSqlite({ file: database.file })
+        withStoreCheck(layerWithSqliteStores(choice, options)),
+        layerSqliteOfNode(database.file, choice.backend === "alone")
       )
     case "Postgres":
       return withStoreCheck(layerWithPostgresStores(choice, options)).pipe(

@@ -1,11 +1,17 @@
 /**
- * Prevents a program from starting two standalone nodes on one SQLite file, as a hot reload may do. Both nodes would
- * run every process.
+ * Detects a standalone node that shares its SQLite file with another node, so that both would run every process. A
+ * second standalone node in one program, as after a hot reload, is rejected. A second program only gets a warning,
+ * because scripts and development servers work as long as they use different processes.
  */
-import { Effect, Layer } from "effect"
+import { Effect, Layer, type Scope } from "effect"
 import { realpathSync, statSync } from "node:fs"
-import { InvalidInput } from "../../src/SwormError.ts"
+import type { NameStore } from "../../src/NameStore.ts"
+import type { SnapshotStore } from "../../src/SnapshotStore.ts"
+import { InvalidInput, type SnapshotStoreError } from "../../src/SwormError.ts"
+import { info, warn } from "../../src/util/log.ts"
 import { shownFile } from "../sql/location.ts"
+import { openSqlite } from "../sql/sqlite.ts"
+import { makeStores } from "../sql/stores.ts"
 
 const FILES_IN_USE = Symbol.for("sworm/setup/filesInUse")
 
@@ -29,9 +35,9 @@ const inUseError = (file: string): InvalidInput =>
       'After a hot reload, see "Reload in a development server" in docs/recipes.md'
   })
 
-/** Reserves a file until the layer closes. The store must already have opened the file. */
-export const layerLoneNode = (file: string): Layer.Layer<never, InvalidInput> =>
-  Layer.effectDiscard(Effect.acquireRelease(
+/** Reserves a file within this program until the scope closes. The store must already have opened the file. */
+const reserveInProgram = (file: string): Effect.Effect<void, InvalidInput, Scope.Scope> =>
+  Effect.asVoid(Effect.acquireRelease(
     Effect.suspend(() => {
       const identity = identityOf(file)
       if (filesInUse().has(identity)) return Effect.fail(inUseError(file))
@@ -40,3 +46,24 @@ export const layerLoneNode = (file: string): Layer.Layer<never, InvalidInput> =>
     }),
     (identity) => Effect.sync(() => filesInUse().delete(identity))
   ))
+
+const secondProgramWarning = (file: string): string =>
+  `Another program already runs a node on "${shownFile(file)}", and the two nodes don't form a cluster. If both use ` +
+  "the same process, they read stale states, and some of their writes fail. Stop the other program first, call it " +
+  "over HTTP, or give both programs the options listen and peers. To only read states, use Setup.layerStore"
+
+/** Provides the stores of a node in a SQLite file, and checks which other nodes use that file. */
+export const layerSqliteOfNode = (
+  file: string,
+  isStandalone: boolean
+): Layer.Layer<SnapshotStore | NameStore, InvalidInput | SnapshotStoreError> =>
+  Layer.effectContext(Effect.gen(function* () {
+    const database = yield* openSqlite(file)
+    const stores = yield* makeStores(database)
+    if (isStandalone) yield* reserveInProgram(file)
+    yield* Effect.matchEffect(database.announceNode(isStandalone), {
+      onSuccess: (hasConflict) => hasConflict ? warn(secondProgramWarning(file)) : Effect.void,
+      onFailure: ({ detail }) => info(`Sworm can't check whether another program uses its database: ${detail}`)
+    })
+    return stores
+  }))

@@ -4,7 +4,7 @@ import { access, open, rename, rm } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 import process from "node:process"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
-import { FILE_MODE, openExisting } from "./sqlite.ts"
+import { FILE_MODE, LOCK_FILE_SUFFIX, openExisting } from "./sqlite.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 
@@ -63,9 +63,9 @@ export const backup = (options: BackupOptions): Effect.Effect<BackupContent, Sna
   })
 }
 
-/** True if `path` is the store's file, or one of the log and journal files that SQLite creates beside it. */
+/** True if `path` is the store's file, or one of the log, journal and lock files beside it. */
 const isFileOfStore = (store: string, path: string): boolean =>
-  ["", "-wal", "-shm", "-journal"].some((suffix) => resolve(store + suffix) === resolve(path))
+  ["", "-wal", "-shm", "-journal", LOCK_FILE_SUFFIX].some((suffix) => resolve(store + suffix) === resolve(path))
 
 /** Creates the file with restricted permissions before SQLite fills it, so that other users can never read it. */
 const createEmpty = async (path: string): Promise<void> => {

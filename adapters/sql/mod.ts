@@ -14,18 +14,14 @@
  *
  * @module sql
  */
-import { Context, Effect, Layer, type Scope } from "effect"
+import { Effect, Layer } from "effect"
 import { SqlClient } from "effect/sql"
-import { NameStore } from "../../src/NameStore.ts"
-import { SnapshotStore } from "../../src/SnapshotStore.ts"
+import type { NameStore } from "../../src/NameStore.ts"
+import type { SnapshotStore } from "../../src/SnapshotStore.ts"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
 import { fromClient } from "./client.ts"
-import type { Database } from "./database.ts"
-import { makeNames } from "./names.ts"
-import { makeSnapshots } from "./snapshots.ts"
 import { openSqlite } from "./sqlite.ts"
-import { prepareTables, tablesOf } from "./tables.ts"
-import { GroupCommit } from "./GroupCommit.ts"
+import { DEFAULT_PREFIX, makeStores } from "./stores.ts"
 import { logMistakes, reportOptions } from "../../src/util/mistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 
@@ -48,7 +44,7 @@ export const layerSqlite = (options: SqliteOptions): Layer.Layer<SnapshotStore |
   Layer.effectContext(Effect.gen(function* () {
     const { file } = reportOptions("Sql.layerSqlite", Known.sqlite, options)
     yield* logMistakes
-    return yield* makeStores(yield* openSqlite(file), "sworm_")
+    return yield* makeStores(yield* openSqlite(file))
   }))
 
 /** The options of `Sql.layer`. */
@@ -87,7 +83,7 @@ export const layer = (
   options: SqlOptions = {}
 ): Layer.Layer<SnapshotStore | NameStore, SnapshotStoreError, SqlClient.SqlClient> =>
   Layer.effectContext(Effect.gen(function* () {
-    const { prefix = "sworm_", schema } = reportOptions("Sql.layer", Known.sql, options)
+    const { prefix = DEFAULT_PREFIX, schema } = reportOptions("Sql.layer", Known.sql, options)
     if (!/^[a-z_][a-z0-9_]{0,29}$/.test(prefix)) {
       const detail = `the prefix "${prefix}" can't begin the names of tables: use up to 30 of a-z, 0-9 and _`
       return yield* new SnapshotStoreError({ detail })
@@ -99,17 +95,3 @@ export const layer = (
     }
     return yield* makeStores(database, prefix, schema)
   }))
-
-const makeStores = (
-  database: Database,
-  prefix: string,
-  schema?: string
-): Effect.Effect<Context.Context<SnapshotStore | NameStore>, SnapshotStoreError, Scope.Scope> =>
-  Effect.gen(function* () {
-    const tables = tablesOf(prefix, schema)
-    const id = yield* prepareTables(database, tables)
-    const queue = new GroupCommit(database)
-    yield* queue.run
-    const names = makeNames(database, queue, tables, id)
-    return Context.add(Context.make(SnapshotStore, makeSnapshots(database, queue, tables, names)), NameStore, names)
-  })

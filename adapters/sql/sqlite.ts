@@ -2,7 +2,7 @@
 import { Effect, type Scope } from "effect"
 import { randomUUID } from "node:crypto"
 import { existsSync, writeFileSync } from "node:fs"
-import { link, mkdir, rm, writeFile } from "node:fs/promises"
+import { link, mkdir, realpath, rm, writeFile } from "node:fs/promises"
 import { dirname, join, resolve } from "node:path"
 import { Worker } from "node:worker_threads"
 import { SnapshotStoreError } from "../../src/SwormError.ts"
@@ -38,27 +38,40 @@ type ThreadRequest =
   | { readonly open: { readonly file: string; readonly setup: ReadonlyArray<string> } }
   | { readonly read: PackedStatements }
   | { readonly write: PackedStatements & { readonly isFlushed: boolean } }
+  | { readonly announceNode: { readonly lockFile: string; readonly isStandalone: boolean } }
   | { readonly close: true }
 
 type ThreadResponse =
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly error: Failure }
 
-/** Opens the file, and creates it if it is missing. The file closes with the scope, after all pending requests. */
-export const openSqlite = (path: string): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> => {
-  const createFile = Effect.tryPromise({
-    try: () => createIfMissing(path),
-    catch: (error) => storeError(path, { message: String(error) })
-  })
-  return Effect.andThen(createFile, openExisting(path, setup, RESPONSE_MS_MAX))
+export const LOCK_FILE_SUFFIX = "-lock"
+
+export interface SqliteDatabase extends Database {
+  /**
+   * Shows other programs that a node uses this file, until the file closes. Returns `true` if another node uses the
+   * file, and one of the two is standalone. Call this function at most once.
+   *
+   * Each node locks an empty database beside the store, the _lock file_. The operating system releases that lock however
+   * the program ends, so the result depends on neither process ids nor clocks. Readers of the store, such as a backup,
+   * don't open the lock file. The lock file is never deleted, because a starting node may have just opened it.
+   */
+  readonly announceNode: (isStandalone: boolean) => Effect.Effect<boolean, SnapshotStoreError>
 }
+
+/** Opens the file, and creates it if it is missing. The file closes with the scope, after all pending requests. */
+export const openSqlite = (path: string): Effect.Effect<SqliteDatabase, SnapshotStoreError, Scope.Scope> =>
+  Effect.andThen(tryOnFile(path, createIfMissing), openExisting(path, setup, RESPONSE_MS_MAX))
+
+const tryOnFile = <A>(path: string, work: (path: string) => Promise<A>): Effect.Effect<A, SnapshotStoreError> =>
+  Effect.tryPromise({ try: () => work(path), catch: (error) => storeError(path, { message: String(error) }) })
 
 /** Opens an existing file, and runs the `setup` statements. Each request times out after `limitMs`. */
 export const openExisting = (
   path: string,
   setup: ReadonlyArray<string>,
   limitMs: number
-): Effect.Effect<Database, SnapshotStoreError, Scope.Scope> =>
+): Effect.Effect<SqliteDatabase, SnapshotStoreError, Scope.Scope> =>
   Effect.gen(function* () {
     // The path is made absolute, since SQLite gives some names a special meaning, such as ":memory:".
     const file = resolve(path)
@@ -81,7 +94,13 @@ export const openExisting = (
         request({ write: { ...packStatements(statements), isFlushed: !isVolatile } }) as Effect.Effect<
           ReadonlyArray<SqlRows>,
           SnapshotStoreError
-        >
+        >,
+      announceNode: Effect.fnUntraced(function* (isStandalone: boolean) {
+        const lockFile = (yield* tryOnFile(file, (file) => realpath(file))) + LOCK_FILE_SUFFIX
+        yield* tryOnFile(lockFile, createIfMissing)
+        const response = thread.request({ announceNode: { lockFile, isStandalone } })
+        return (yield* Effect.mapError(response, (failure) => storeError(lockFile, failure))) === true
+      })
     }
   })
 

@@ -926,7 +926,7 @@ export class TurnCommits {
       const isUnchanged = before !== undefined && this.#turns.every(({ isChange }) => !isChange) &&
         arePackedStatesEqual(packSavepoint(this.#latestImage!), before)
       return isUnchanged ? Exit.succeed(this.#turns.length) : rejectedOutcome(
-        "the store rejected the write, because another instance behind a network partition owns this process"
+        `the store rejected the write, because ${storage.outdatedReason}`
       )
     })
   }

@@ -91,6 +91,8 @@ export interface StorageOwner<P> {
   awaitRecord(process: P): Effect.Effect<CommitOutcome>
   /** Whether the process's record in the name store refers to another instance. */
   isOutdated(process: P): Effect.Effect<boolean>
+  /** Explains to a caller why another instance owns its process. */
+  readonly outdatedReason: string
 }
 
 /**

@@ -22,6 +22,7 @@ import type { LocalProcess } from "../process/localProcess.ts"
 import type { Ends } from "../registry/ends.ts"
 import { reportClaimedTimers } from "../storage/snapshots/droppedStates.ts"
 import type { SnapshotParts } from "../storage/snapshots/parts.ts"
+import { isStandalone, SECOND_PROGRAM_ADVICE } from "../storage/snapshots/storeUse.ts"
 import { keyOf } from "../util/keyOf.ts"
 import type { DurableNames } from "../storage/names/durableNames.ts"
 import { isEmptyRow, type ProcessRow } from "../protocol/rules/rows.ts"
@@ -137,9 +138,12 @@ export class OutdatedInstances {
     // A warning is logged if the row's writer is not a member. That suggests a second cluster with the same name, which
     // `StoreUse` can't detect.
     if (members.member(nodeOf(holder)) === undefined) {
+      const advice = isStandalone(this.#core.parts)
+        ? `Another program has used the same database. ${SECOND_PROGRAM_ADVICE}`
+        : `If two clusters named "${node.cluster}" use the store, give each a store of its own`
       const text =
         `The snapshot store has a newer state of "${name}", from "${nodeOf(holder)}", which is no node of this ` +
-        `cluster: changes here are not kept. If two clusters named "${node.cluster}" use the store, give each a store of its own`
+        `cluster: changes here are not kept. ${advice}`
       this.#core.reports.warnAbout({ sworm, name }, text, "unknown holder")
     }
     if (authority !== undefined || isEmptyRow(row) || this.#claimOf(sworm, name) === undefined) return

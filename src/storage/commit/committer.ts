@@ -16,6 +16,7 @@ import {
   STORED,
   type TakenSnapshot
 } from "../../process/storage.ts"
+import { isStandalone, SECOND_PROGRAM_ADVICE } from "../snapshots/storeUse.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"
 import type { SnapshotQueue } from "../../process/snapshotQueue.ts"
 import type { Claim } from "../../protocol/rules/claims.ts"
@@ -257,5 +258,11 @@ export class Committer implements StorageOwner<LocalProcess> {
 
   isOutdated(process: LocalProcess): Effect.Effect<boolean> {
     return this.#recordWriter.isOutdated(process)
+  }
+
+  get outdatedReason(): string {
+    return isStandalone(this.#parts.core.parts)
+      ? `another program that uses the same database has changed this process. ${SECOND_PROGRAM_ADVICE}`
+      : "another instance behind a network partition owns this process"
   }
 }

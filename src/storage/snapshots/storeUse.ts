@@ -16,6 +16,12 @@ const MAX_RENEWALS_IN_TESTS = 120
 /** A cluster that is locked out of the store checks at most once in this interval whether the store has become free. */
 const RECHECK_MS = 1000
 
+/** Whether a node has no network and no peers. Any other writer of its store is then a second program. */
+export const isStandalone = ({ isAlone, isOneProgram }: Core["parts"]): boolean => isOneProgram && isAlone()
+
+export const SECOND_PROGRAM_ADVICE: string =
+  "Run one program at a time on this database, or join the programs with the options listen and peers of Setup"
+
 /** Renews this cluster's heartbeat entry (the mark) in the snapshot store, and detects another cluster's entry. */
 export class StoreUse {
   readonly #core: Core

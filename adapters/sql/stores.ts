@@ -1,0 +1,26 @@
+/** Builds the snapshot store and the name store on an open database. */
+import { Context, Effect, type Scope } from "effect"
+import { NameStore } from "../../src/NameStore.ts"
+import { SnapshotStore } from "../../src/SnapshotStore.ts"
+import type { SnapshotStoreError } from "../../src/SwormError.ts"
+import type { Database } from "./database.ts"
+import { GroupCommit } from "./GroupCommit.ts"
+import { makeNames } from "./names.ts"
+import { makeSnapshots } from "./snapshots.ts"
+import { prepareTables, tablesOf } from "./tables.ts"
+
+export const DEFAULT_PREFIX = "sworm_"
+
+export const makeStores = (
+  database: Database,
+  prefix: string = DEFAULT_PREFIX,
+  schema?: string
+): Effect.Effect<Context.Context<SnapshotStore | NameStore>, SnapshotStoreError, Scope.Scope> =>
+  Effect.gen(function* () {
+    const tables = tablesOf(prefix, schema)
+    const id = yield* prepareTables(database, tables)
+    const queue = new GroupCommit(database)
+    yield* queue.run
+    const names = makeNames(database, queue, tables, id)
+    return Context.add(Context.make(SnapshotStore, makeSnapshots(database, queue, tables, names)), NameStore, names)
+  })
