@@ -8,6 +8,7 @@
  * @module
  */
 import { Context, Effect, Layer } from "effect"
+import { transportServiceKey } from "./util/serviceKeys.ts"
 
 /** Gives a node the addresses at which it looks for peers. */
 export interface Discovery {
@@ -21,7 +22,7 @@ export interface Discovery {
 }
 
 /** The service from which the gossip backend gets the addresses of peers. */
-export const Discovery: Context.Service<Discovery, Discovery> = Context.Service<Discovery>("sworm/Discovery")
+export const Discovery: Context.Service<Discovery, Discovery> = transportServiceKey<Discovery>("sworm/Discovery")
 
 /** Describes this node to a discovery that announces it to other nodes. The node's transport layer provides it. */
 export interface Self {

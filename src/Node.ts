@@ -8,6 +8,7 @@ import { type SectionId, sectionId } from "./protocol/rules/ids.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
+import { transportServiceKey } from "./util/serviceKeys.ts"
 
 /** The identity of a running node. */
 export interface Node {
@@ -30,7 +31,7 @@ export interface Node {
 }
 
 /** The service that has this node's identity. `Setup` and `WebSocketTransport.layer` provide it. */
-export const Node: Context.Service<Node, Node> = Context.Service<Node>("sworm/Node")
+export const Node: Context.Service<Node, Node> = transportServiceKey<Node>("sworm/Node")
 
 /** The options that identify a node. */
 export interface NodeOptions {

@@ -10,11 +10,12 @@ import { Dispatch } from "./Dispatch.ts"
 import * as Placement from "./Placement.ts"
 import type * as Process from "./Process.ts"
 import { Registry } from "./Registry.ts"
-import { withAdvice } from "./util/serviceKeys.ts"
+import { requireService, withAdvice } from "./util/serviceKeys.ts"
 import { makeClient } from "./messaging/calls/client.ts"
 import { warn } from "./util/log.ts"
 import { atLeast, check, type Rules } from "./util/numericOptions.ts"
 import type { ErasedImplementation, Hosted, HostedReceiver, HostedType, Message } from "./model/hosted/hosted.ts"
+import { withCheckedHooks } from "./process/codeResults.ts"
 import { compileType, copyForNode } from "./process/compile.ts"
 import { ineffectiveDeclarations } from "./process/annotations.ts"
 import { viewMessage } from "./process/views/viewMessages.ts"
@@ -238,6 +239,14 @@ interface BoundImplementation {
 const implementationKey = (sworm: string, type: string): Context.Service<BoundImplementation, BoundImplementation> =>
   Context.Service<BoundImplementation>(`sworm/Implemented/${sworm}/${type}`)
 
+const requireImplementation = (services: Context.Context<never>, sworm: string, type: string): BoundImplementation =>
+  requireService(
+    services,
+    implementationKey(sworm, type),
+    `The process type "${type}" has no implementation: write Layer.provide(${sworm}.layer, ${sworm}.toLayer(${type}, …)). ` +
+      "Layer.merge and Layer.mergeAll don't provide layers to each other"
+  )
+
 /** Maps each object that a sworm's `receiver` function has returned to the internal description that sends use. */
 const receivers = new WeakMap<Sends.Declared, HostedReceiver>()
 
@@ -364,7 +373,7 @@ export const Service = <Self>() =>
     const services = yield* Effect.context<never>()
     const types = new Map<string, HostedType>()
     for (const type of options.processes) {
-      const { context, implementation } = Context.getUnsafe(services, implementationKey(id, type.name))
+      const { context, implementation } = requireImplementation(services, id, type.name)
       const provided = Context.add(withoutSpan(context), tag, made) as Context.Context<never>
       const compiled = compileType(type, defaults, implementation, provided)
       const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
@@ -397,7 +406,7 @@ export const Service = <Self>() =>
     const given = rest.length === 1 ? rest[0] : { ...rest[1], acquire: rest[0] }
     const { sends } = type as Partial<Sends.Sending<ReadonlyArray<Sends.Declared>>>
     for (const target of sends ?? []) if (receivers.has(target)) sendsTo.add(receivers.get(target)!)
-    const implementation = sends === undefined ? given : { ...given, sends }
+    const implementation = withCheckedHooks(type.name, sends === undefined ? given : { ...given, sends })
     return Layer.effect(implementationKey(id, type.name))(
       Effect.map(Effect.context<never>(), (context) => ({ implementation, context }))
     ) as unknown as Layer.Layer<never>

@@ -3,12 +3,13 @@
  *
  * @module
  */
-import { Duration, type Schema } from "effect"
+import type { Duration, Schema } from "effect"
 import type { RpcMiddleware } from "effect/rpc"
 import type * as Process from "./Process.ts"
 import { InvalidInput } from "./SwormError.ts"
 import * as Known from "./util/knownOptions.ts"
 import { reportOptions } from "./util/mistakes.ts"
+import { millisOfOption } from "./util/durations.ts"
 
 /** A view of the states of a process type; its values have the schema `V`, and `M` is its middleware. */
 export interface ViewOf<
@@ -78,7 +79,7 @@ export const of = <T extends Process.Any, V extends Schema.Top, M extends RpcMid
   { middleware = [], recheckEvery = "15 seconds", ...others }: ViewOptions<M> = {}
 ): ViewOf<T, V, M> => {
   reportOptions(`view "${name}"`, Known.view, others)
-  if (!(Duration.toMillis(recheckEvery) > 0)) {
+  if (!(millisOfOption("recheckEvery", recheckEvery) > 0)) {
     throw new InvalidInput({ what: `recheckEvery of the view "${name}"`, detail: "give a duration above 0" })
   }
   const view = { type, name, schema, show, ...middleware.length > 0 && { middleware, recheckEvery } }

@@ -1,7 +1,8 @@
 /** The options of `Room.from`, with their defaults and checks. */
-import { Duration, type Effect, Schema } from "effect"
+import { type Duration, type Effect, Schema } from "effect"
 import type { Rpc } from "effect/rpc"
 import { SwormError, type Versions } from "../../mod.ts"
+import { millisOfOption } from "../../src/util/durations.ts"
 
 /** A `Schema.Struct` with any fields. */
 export type AnyStruct = Schema.Top & { readonly fields: Schema.Struct.Fields }
@@ -136,7 +137,7 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
       "join has middleware, so give an effect that returns the id of the user whom that middleware provides"
     )
   }
-  const graceMs = Duration.toMillis(grace)
+  const graceMs = millisOfOption("grace", grace)
   if (!(graceMs >= MIN_GRACE_MS && graceMs < Infinity)) reject("grace", "give a finite duration of at least 1 second")
   const limits = Object.entries(LIMITS).map(([option, [defaultValue, maximum]]) => {
     const value = givenLimits[option as LimitName] ?? defaultValue

@@ -6,6 +6,7 @@ import type { RegisterOptions } from "../../src/SwormClient.ts"
 import { CallError, type CallFailure, type RegisterError } from "../../src/SwormError.ts"
 import type { NotAllowed } from "../remote/errors.ts"
 import type { AllowRules } from "./allowing.ts"
+import { millisOfOption } from "../../src/util/durations.ts"
 
 /** A client's request to create a process, after `allow` has accepted it. */
 export interface CreateRequest<out Input> {
@@ -74,6 +75,6 @@ export const createProcess = (
           )
       })
     ),
-    Effect.timeoutOrElse({ duration: timeout, orElse: () => failWith("Timeout") })
+    Effect.timeoutOrElse({ duration: millisOfOption("timeout", timeout), orElse: () => failWith("Timeout") })
   )
 }

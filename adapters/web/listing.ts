@@ -7,6 +7,7 @@ import type { DurableEntry, DurableQuery } from "../../src/Registry.ts"
 import { CallError, type Unavailable } from "../../src/SwormError.ts"
 import { warn } from "../../src/util/log.ts"
 import type { AnyExposed, ListQuery, NamePage } from "../remote/exposed.ts"
+import { millisOfOption } from "../../src/util/durations.ts"
 
 /** Selects the stored names of a process type that clients can list. */
 export type ListFilter<Metadata> = Pick<DurableQuery<Metadata | undefined>, "group" | "where">
@@ -57,7 +58,7 @@ export const listNames = (
     const storedEntries = Stream.catch(sworm.stored({ after, group, prefix }), ({ message }) =>
       Stream.fromEffect(failListing(message)))
     yield* Effect.timeoutOrElse(Stream.runForEachWhile(storedEntries, addEntry), {
-      duration: timeout,
+      duration: millisOfOption("timeout", timeout),
       orElse: () =>
         Effect.sync(() => void (isComplete = false))
     })

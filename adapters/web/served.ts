@@ -24,6 +24,7 @@ import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 import { Node } from "../../src/Node.ts"
 import { about, warn } from "../../src/util/log.ts"
+import { millisOfOption } from "../../src/util/durations.ts"
 
 /** The authorization and timeout options for one exposed process type. */
 export interface ServedOptions {
@@ -83,7 +84,7 @@ export const served = <
     throw new InvalidInput({ what: `option ${option} for "${exposed.type.name}"`, detail })
   }
   const { create, list, recheckEvery = 1 } = reportOptions("Web.served", Known.served, options)
-  if (!(Duration.toMillis(recheckEvery) > 0)) rejectOption("recheckEvery", "give a duration above 0")
+  if (!(millisOfOption("recheckEvery", recheckEvery) > 0)) rejectOption("recheckEvery", "give a duration above 0")
   if (create !== undefined && !exposed.create) rejectOption("create", "give Remote.expose the option create, too")
   if (list !== undefined && !exposed.list) rejectOption("list", "give Remote.expose the option list, too")
   if (exposed.room && exposed.extension === undefined) {

@@ -5,7 +5,7 @@
  * 2. After the notice period, each connection is closed once its requests have their responses (`Leaving`).
  * 3. The server stops. Connections that are still open after `leaveTimeout` are closed by force.
  */
-import { Context, Duration, Effect, Layer, Option } from "effect"
+import { Context, type Duration, Effect, Layer, Option } from "effect"
 import { HttpServer, HttpServerResponse } from "effect/http"
 import { Dispatch } from "../../src/Dispatch.ts"
 import { InvalidInput, TransportError } from "../../src/SwormError.ts"
@@ -19,6 +19,7 @@ import { makeSockets } from "./sockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
+import { millisOfOption } from "../../src/util/durations.ts"
 
 /** The options of `Web.layerServer`. */
 export interface ServerOptions {
@@ -71,8 +72,11 @@ const makeServer = Effect.fnUntraced(function* (
 ) {
   const leaving = new Leaving()
   const filters = new Set<RequestFilter>()
-  const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(Duration.toMillis(options.idleTimeout ?? IDLE_MS)))
-  const silenceMs = Math.min(MAX_TIMER_MS, Duration.toMillis(options.silenceTimeout ?? DEFAULT_SILENCE_TIMEOUT_MS))
+  const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(millisOfOption("idleTimeout", options.idleTimeout ?? IDLE_MS)))
+  const silenceMs = Math.min(
+    MAX_TIMER_MS,
+    millisOfOption("silenceTimeout", options.silenceTimeout ?? DEFAULT_SILENCE_TIMEOUT_MS)
+  )
   if (!(silenceMs > 0)) {
     throw new InvalidInput({ what: "option silenceTimeout of Web.layerServer", detail: "give a duration above 0" })
   }
@@ -110,7 +114,7 @@ const makeServer = Effect.fnUntraced(function* (
   })
 
   const shutDown = Effect.gen(function* () {
-    if (hasLoadBalancer && Duration.toMillis(notice) > 0) {
+    if (hasLoadBalancer && millisOfOption("notice", notice) > 0) {
       leaving.announce()
       yield* Effect.sleep(notice)
     }
@@ -119,7 +123,10 @@ const makeServer = Effect.fnUntraced(function* (
     yield* stopAccepting
     leaving.announce()
     // `finish` runs a second time, because a request that was in flight may have opened a WebSocket.
-    yield* Effect.timeoutOption(Effect.all([leaving.finish, untilAllResponded, leaving.finish]), leaveTimeout)
+    yield* Effect.timeoutOption(
+      Effect.all([leaving.finish, untilAllResponded, leaving.finish]),
+      millisOfOption("leaveTimeout", leaveTimeout)
+    )
   })
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = (app, middleware) =>

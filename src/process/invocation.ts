@@ -21,6 +21,8 @@ import { type StreamingProcess, StreamWriter } from "./streamWriter.ts"
 import type { Timetable } from "./timers/timetable.ts"
 import { inHandlerSpan } from "./tracing.ts"
 import { notRun } from "./untaken.ts"
+import { handlerEffect, handlerStream } from "./codeResults.ts"
+import { whyUnknownMessage } from "../model/hosted/typeMistakes.ts"
 
 type InvocationEffect = Effect.Effect<unknown, unknown>
 
@@ -104,7 +106,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
         callError(process, "NotRegistered", "the name is adopted")
     }
     if (message === OwnTurn) return withIndexCheck(process, (payload as () => InvocationEffect)())
-    const detail = `it is a "${process.type.name}", which has no "${message.tag}" of "${message.type}"`
+    const detail = whyUnknownMessage(process.type.name, message.type, message.tag)
     return rejectInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
   // The messages of a timer are not deduplicated, since each firing counts even if it has the same payload.
@@ -112,13 +114,14 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
     return handleOnce(
       process,
       envelope,
-      () => withIndexCheck(process, handler(payload, process.self) as InvocationEffect)
+      () => withIndexCheck(process, handlerEffect(message, handler(payload, process.self)))
     )
   }
   const self = message.isRead === true
     ? process.readingSelf(stateToRead(message, process.handlers.stateForReadOnlyMessage(envelope)))
     : process.self
   const result = handler(payload, self)
-  if (message.isStream) return Exit.succeed(result)
-  return message.isRead === true ? result as InvocationEffect : withIndexCheck(process, result as InvocationEffect)
+  if (message.isStream) return Exit.succeed(handlerStream(message, result))
+  const effect = handlerEffect(message, result)
+  return message.isRead === true ? effect : withIndexCheck(process, effect)
 }

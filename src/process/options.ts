@@ -6,6 +6,7 @@ import type { SpecOptions } from "../protocol/rules/claims.ts"
 import { REMEMBER_MS } from "../protocol/rules/keyedAnswers.ts"
 import { always, atLeast, check, interval, type Rules, time } from "../util/numericOptions.ts"
 import { InvalidInput } from "../SwormError.ts"
+import { millisOfOption } from "../util/durations.ts"
 
 type RestartLimitOption = NonNullable<Process.ProcessOptions["restartLimit"]>
 
@@ -86,9 +87,9 @@ export const resolveOptions = (...optionsByPriority: ReadonlyArray<Process.TypeO
     mailboxCapacity: pick("mailboxCapacity") ?? 1024,
     handoff: pick("handoff") ?? true,
     shutdownTimeoutMs: shutdownMillis(pick("shutdownTimeout") ?? "5 seconds"),
-    idleTimeoutMs: optionalMillis(pick("idleTimeout")),
+    idleTimeoutMs: optionalMillis("idleTimeout", pick("idleTimeout")),
     reentrant: pick("reentrant") ?? false,
-    rememberKeysMs: optionalMillis(pick("rememberKeys")) ?? REMEMBER_MS,
+    rememberKeysMs: optionalMillis("rememberKeys", pick("rememberKeys")) ?? REMEMBER_MS,
     snapshot: snapshotPlan(pick("snapshot"))
   }
 }
@@ -108,10 +109,10 @@ const snapshotPlan = (snapshot: Process.ProcessOptions["snapshot"]): SnapshotPla
 }
 
 const shutdownMillis = (timeout: NonNullable<Process.ProcessOptions["shutdownTimeout"]>): number =>
-  timeout === "brutal" ? 0 : timeout === "infinite" ? Infinity : Duration.toMillis(Duration.fromInputUnsafe(timeout))
+  timeout === "brutal" ? 0 : timeout === "infinite" ? Infinity : millisOfOption("shutdownTimeout", timeout)
 
-const optionalMillis = (input: Duration.Input | undefined): number | undefined =>
-  input === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(input))
+const optionalMillis = (option: string, input: Duration.Input | undefined): number | undefined =>
+  input === undefined ? undefined : millisOfOption(option, input)
 
 /** Encodes the options of one registration for its spec, which other nodes read; `undefined` if there are none. */
 export const specOptions = (options: Process.ProcessOptions): SpecOptions | undefined => {
@@ -120,10 +121,10 @@ export const specOptions = (options: Process.ProcessOptions): SpecOptions | unde
   const overrides: SpecOptions = {
     restartLimit: restartLimit === undefined
       ? undefined
-      : { max: restartLimit.max, withinMs: Duration.toMillis(Duration.fromInputUnsafe(restartLimit.within)) },
-    startTimeoutMs: optionalMillis(startTimeout),
+      : { max: restartLimit.max, withinMs: millisOfOption("restartLimit.within", restartLimit.within) },
+    startTimeoutMs: optionalMillis("startTimeout", startTimeout),
     shutdownTimeoutMs: shutdownTimeout === undefined ? undefined : shutdownMillis(shutdownTimeout),
-    idleTimeoutMs: optionalMillis(idleTimeout),
+    idleTimeoutMs: optionalMillis("idleTimeout", idleTimeout),
     mailboxCapacity,
     handoff
   }

@@ -7,7 +7,7 @@
  * adoption. So an adoption accepts only the registration that it waits for, and is unregistered by a local write, which
  * needs neither a store nor another node.
  */
-import { Duration, Effect, Exit, Fiber, Latch, Scope } from "effect"
+import { Effect, Exit, Fiber, Latch, Scope } from "effect"
 import type { AdoptOptions, ReplaceOptions } from "../Registry.ts"
 import type { AdoptedHandlers } from "../model/hosted/hosted.ts"
 import { type AGAIN, again, retrying } from "../node/attempts.ts"
@@ -25,6 +25,7 @@ import type { Registering } from "./register.ts"
 import { endEarlierAdoption } from "./replacing.ts"
 import type { DeletionSequence } from "./deletionSequence.ts"
 import { withClosingClock } from "../util/closingClock.ts"
+import { millisOfOption } from "../util/durations.ts"
 
 /** The parts of the engine that `adopt` uses. */
 export interface AdoptingParts {
@@ -65,7 +66,7 @@ export const adopt = (
   handlers: AdoptedHandlers | undefined
 ): Effect.Effect<ProcessRef, RegisterError, Scope.Scope> =>
   Effect.uninterruptibleMask(Effect.fnUntraced(function* (interruptible) {
-    const leaseMs = lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
+    const leaseMs = lease === undefined ? undefined : millisOfOption("lease", lease)
     const registration = { sworm, name, spec: undefined, metadata, leaseMs }
     // The registration is validated first, so that an invalid `adopt` doesn't remove the adoption that it would
     // replace.

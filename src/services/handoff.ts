@@ -1,5 +1,5 @@
 /** Implements the `Handoff` service: moves on request, and maintenance commands for nodes. */
-import { Duration, Effect, Option, Schedule, Stream } from "effect"
+import { Effect, Option, Schedule, Stream } from "effect"
 import type { DrainOptions, DrainProgress, Handoff } from "../Handoff.ts"
 import { HandoffError, NotRegistered, type ProcessRef, Unavailable } from "../SwormError.ts"
 import { AGAIN, again, QUICK_REQUEST_TIMEOUT_MS, retrying } from "../node/attempts.ts"
@@ -8,6 +8,7 @@ import { inRequestSpan } from "../process/tracing.ts"
 import { type BodyOf, Method, type ReplyOf } from "../messaging/requests/table.ts"
 import * as Known from "../util/knownOptions.ts"
 import { reportOptions } from "../util/mistakes.ts"
+import { millisOfOption } from "../util/durations.ts"
 
 /** The interval between progress events during a drain. */
 const PROGRESS_MS = 200
@@ -157,7 +158,7 @@ const drain = (
   engine: EngineParts,
   { deadline, node }: DrainOptions = {}
 ): Stream.Stream<DrainProgress, Unavailable> => {
-  const millis = deadline === undefined ? 0 : Duration.toMillis(Duration.fromInputUnsafe(deadline))
+  const millis = deadline === undefined ? 0 : millisOfOption("deadline", deadline)
   const deadlineMs = deadline === undefined ? 0 : Math.ceil(Math.min(MAX_DEADLINE_MS, Math.max(1, millis)))
   return Stream.paginate<Command, DrainProgress, Unavailable>(
     "drain",

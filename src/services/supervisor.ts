@@ -1,5 +1,5 @@
 /** Implements the `Supervisor` service. */
-import { Duration, Effect, Fiber, Option } from "effect"
+import { Effect, Fiber, Option } from "effect"
 import type { Hosted } from "../model/hosted/hosted.ts"
 import { markedType } from "../protocol/rules/claimExtras.ts"
 import { nodeOf } from "../protocol/rules/ids.ts"
@@ -21,6 +21,7 @@ import { takesSnapshots } from "./durability.ts"
 import { whyCollectionsAreRefused } from "../storage/sends/requirements.ts"
 import { afterOutputGateAll, awaitOutputGate, outputGateOf } from "../registry/changes.ts"
 import { countsByNode, presentNames } from "../node/directory/presentNames.ts"
+import { millisOfOption } from "../util/durations.ts"
 
 export const supervisorOf = (engine: EngineParts): Supervisor => {
   const { changes, core, unregistering, givenUps, registering, resetting, witnesses } = engine
@@ -111,7 +112,7 @@ const registrationOf = (request: StartRequest): Registration => {
     name,
     spec: { type, args, restart: restart ?? "transient", options },
     metadata,
-    leaseMs: lease === undefined ? undefined : Duration.toMillis(Duration.fromInputUnsafe(lease))
+    leaseMs: lease === undefined ? undefined : millisOfOption("lease", lease)
   }
 }
 

@@ -23,11 +23,12 @@ import type { CallFailure } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 import { CastReceiver, type CastReceiverParts } from "./castReceiver.ts"
-import { encodeExit, encodeReply } from "./responses.ts"
+import { describeUndeclaredError, encodeExit, encodeReply } from "./responses.ts"
 import { findSendMessage } from "./sendMessages.ts"
 import { type ForkStream, OutboundStreams } from "./streams.ts"
 import { type OnceStored, UnstoredResponses } from "./unstoredAnswers.ts"
 import type { rareWarnings } from "../../util/log.ts"
+import { whyUnknownMessage } from "../../model/hosted/typeMistakes.ts"
 
 export interface DeliveryParts extends Omit<CastReceiverParts, "deliver"> {
   readonly forkStream: ForkStream
@@ -154,7 +155,8 @@ export class CallDelivery {
       ? process.type.messages.get(tag) ?? findViewMessage(process.type.declared, tag)
       : findSendMessage(type, tag)
     if (message === undefined) {
-      const detail = whyUnknownView(type, tag) ?? `it is a "${process.type.name}", which has no "${tag}" of "${type}"`
+      const viewDetail = process.type.name === type ? whyUnknownView(type, tag) : undefined
+      const detail = viewDetail ?? whyUnknownMessage(process.type.name, type, tag)
       return this.#reject(process, forwarded, "UnknownMessage", detail)
     }
     const decoded = message.payload.decode(payload)
@@ -304,7 +306,9 @@ export class CallDelivery {
     const [reason, detail, kind] = answer[0] === Frame.CALL_ERROR
       ? answer[1] as readonly [CallFailure, string, string?]
       : []
-    if (reason === "Encoding" && kind !== Frame.KEY_REUSED) this.#logUnsendable(process, message, caller, detail)
+    if (reason === "Encoding" && kind !== Frame.KEY_REUSED) {
+      this.#logUnsendable(process, message, caller, describeUndeclaredError(answer, exit) ?? detail)
+    }
     return answer
   }
 

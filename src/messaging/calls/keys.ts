@@ -4,6 +4,7 @@ import { InvalidInput } from "../../SwormError.ts"
 import { codecOf, plainCodec } from "../../model/schemas/plainCodec.ts"
 import { describe } from "../../util/describe.ts"
 import { orUndefined } from "../../util/orUndefined.ts"
+import { ARGUMENT_ORDER, isProcessType } from "../../model/hosted/typeMistakes.ts"
 
 /** Returns JSON with sorted object fields, so that equal keys produce the same name. */
 const canonicalJson = (value: unknown): string => {
@@ -33,7 +34,10 @@ export const makeKeys = (schema: Schema.Top | undefined): SwormKeys => {
   const mayCollide = hasMixedEncodings(SchemaAST.toEncoded(jsonSchema.ast))
   const nameOf = (key: unknown): string => {
     const encoded = codec.encode(key)
-    if (encoded._tag === "Failure") throw new InvalidInput({ what: "key", detail: describe(encoded) })
+    if (encoded._tag === "Failure") {
+      const detail = isProcessType(key) ? `it is a process type. ${ARGUMENT_ORDER}` : describe(encoded)
+      throw new InvalidInput({ what: "key", detail })
+    }
     return typeof encoded.value === "string" ? encoded.value : canonicalJson(encoded.value)
   }
   /**

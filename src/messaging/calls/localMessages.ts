@@ -10,7 +10,7 @@ import { CallError } from "../../SwormError.ts"
 import { describeDifference } from "../../model/schemas/arrivals.ts"
 import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
-import { decodeResponse, encodeExit, encodingError } from "./responses.ts"
+import { decodeResponse, describeUndeclaredError, encodeExit, encodingError } from "./responses.ts"
 import { notRun, wasCallUndelivered } from "../../process/untaken.ts"
 import { catchAsFailure, errorOf } from "../../util/done.ts"
 import { asRepeatable } from "./repeatable.ts"
@@ -57,7 +57,7 @@ const roundTrip = (codec: PlainCodec, value: unknown): Exit.Exit<unknown, unknow
 
 // ---- encoded
 
-const withEncoding = (direct: MessageDispatch, { resolve }: CheckFunctions): MessageDispatch => {
+const withEncoding = (direct: MessageDispatch, { resolve, warn }: CheckFunctions): MessageDispatch => {
   const sendEncoded = <A, E>(
     name: string,
     message: Message,
@@ -79,7 +79,7 @@ const withEncoding = (direct: MessageDispatch, { resolve }: CheckFunctions): Mes
         const earlierName = resolve(sworm, name)
         return Effect.flatMap(
           Effect.exit(direct.call(callee, message, payload)),
-          (exit) => roundTripResponse([name, earlierName ?? resolve(sworm, name) ?? name], message, exit)
+          (exit) => roundTripResponse([name, earlierName ?? resolve(sworm, name) ?? name], message, exit, warn)
         )
       }
       return sendEncoded(name, message, input, call)
@@ -95,23 +95,33 @@ type CalleeNames = readonly [given: string, registered: string]
 const roundTripResponse = (
   names: CalleeNames,
   message: Message,
-  exit: Exit.Exit<unknown, unknown>
+  exit: Exit.Exit<unknown, unknown>,
+  warn: CheckFunctions["warn"]
 ): Exit.Exit<unknown, unknown> => {
   if (exit._tag === "Success" && message.isStream) {
-    return Exit.succeed(roundTripElements(names, message, exit.value as Replies))
+    return Exit.succeed(roundTripElements(names, message, exit.value as Replies, warn))
   }
   if (wasCallUndelivered(exit) || (exit._tag === "Failure" && exit.cause.reasons[0]?._tag !== "Fail")) return exit
   // An error of the caller's node has the given name, and an error of the process has the registered name.
   const error = errorOf(exit)
   const name = error instanceof CallError && error.name === names[1] ? names[1] : names[0]
   const [kind, value] = encodeExit(name, message, exit)
+  const undeclaredError = describeUndeclaredError([kind, value], exit)
+  if (undeclaredError !== undefined) {
+    warn(`${message.type} ${message.tag}`, `"${name}" can't answer "${message.tag}": ${undeclaredError}`)
+  }
   const arrived = decodeResponse(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
   return message.hasKey === true ? Exit.mapError(arrived, asRepeatable) : arrived
 }
 
-const roundTripElements = (names: CalleeNames, message: Message, stream: Replies): Replies =>
+const roundTripElements = (
+  names: CalleeNames,
+  message: Message,
+  stream: Replies,
+  warn: CheckFunctions["warn"]
+): Replies =>
   stream.pipe(
-    Stream.catch((error) => Stream.fromEffect(roundTripResponse(names, message, Exit.fail(error)))),
+    Stream.catch((error) => Stream.fromEffect(roundTripResponse(names, message, Exit.fail(error), warn))),
     Stream.mapEffect((item) => {
       const arrived = roundTrip(message.success, item)
       return arrived._tag === "Success" ? arrived : Effect.fail(encodingError(names[0], arrived))

@@ -19,8 +19,11 @@ export const encodeReply = (seq: number, kind: number, value: unknown): Uint8Arr
   }
 }
 
-const responseOf = (kind: number, encoded: Exit.Exit<unknown, unknown>): Frame.EncodedResponse =>
-  encoded._tag === "Success" ? [kind, encoded.value] : [Frame.CALL_ERROR, ["Encoding", describe(encoded)]]
+const UNDECLARED_ERROR = ". The handler has failed with an error that doesn't fit its message. Catch the error, " +
+  "or add its schema to the option error of Rpc.make. The handler's node logs the original error"
+
+const responseOf = (kind: number, encoded: Exit.Exit<unknown, unknown>, advice = ""): Frame.EncodedResponse =>
+  encoded._tag === "Success" ? [kind, encoded.value] : [Frame.CALL_ERROR, ["Encoding", describe(encoded) + advice]]
 
 /** Encodes the outcome of a call by the schemas of its message. */
 export const encodeExit = (
@@ -41,7 +44,19 @@ export const encodeExit = (
     if (!error.mayHaveRun) return Frame.notRunResponse(reason, detail, code)
     return [Frame.CALL_ERROR, code === reason ? [reason, detail] : [reason, detail, code]]
   }
-  return responseOf(Frame.FAILURE, message.error.encode(error))
+  return responseOf(Frame.FAILURE, message.error.encode(error), UNDECLARED_ERROR)
+}
+
+/**
+ * Returns a text for the log if `encodeExit` has replaced a handler's error. The response itself lacks the original
+ * error, which may contain data that the caller must not see.
+ */
+export const describeUndeclaredError = (
+  [kind, value]: Frame.EncodedResponse,
+  exit: Exit.Exit<unknown, unknown>
+): string | undefined => {
+  const [, detail] = kind === Frame.CALL_ERROR ? value as readonly [CallFailure, string] : []
+  return detail?.endsWith(UNDECLARED_ERROR) ? `${detail}: ${describe(exit)}` : undefined
 }
 
 /** The error of a call whose value a schema has rejected. */

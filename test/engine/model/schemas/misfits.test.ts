@@ -118,7 +118,10 @@ describe("a value that doesn't fit its schema", () => {
       yield* logged(`"desk@b" of "Desks" can't answer "Get" to "a": reply to "Get"`)
       for (let i = 0; i < 10; i++) yield* detailOf(there.Get({ as: "reply" }))
       assert.lengthOf(log.filter((line) => line.includes(`can't answer "Get"`)), 1, "not one line for each")
-      assert.strictEqual(yield* detailOf(there.Get({ as: "error" })), `error of "Get": Expected number\n  at ["code"]`)
+      assert.match(
+        yield* detailOf(there.Get({ as: "error" })),
+        /^error of "Get": Expected number\n {2}at \["code"\]\. The handler/
+      )
       assert.match(
         yield* detailOf(there.GetAny() as Effect.Effect<unknown, SwormError.CallError>),
         /^reply to "GetAny": it can't be sent: .*symbol/
