@@ -24,6 +24,7 @@ export const clusterHealthOf = (allFindings: ReadonlyArray<Finding>): ClusterHea
   if (worst === undefined) return { level: "ok", text: "All is well", findings }
   // A logged warning may describe a problem that has already ended, so it doesn't lower the level.
   if (worst.of === "log") return { level: "ok", text: "All is well, with warnings in the log", findings }
-  const suffix = findings.length === 1 ? "" : `, and ${findings.length - 1} more`
+  const otherCount = findings.length - 1
+  const suffix = otherCount === 0 ? "" : `, and ${otherCount} more ${otherCount === 1 ? "problem" : "problems"}`
   return { level: worst.isCritical === true ? "critical" : "warning", text: `${worst.text}${suffix}`, findings }
 }

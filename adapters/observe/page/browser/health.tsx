@@ -14,7 +14,7 @@ const MAX_LISTED_NODES = 8
 
 const UnhealthyNodes = ({ nodes }: { readonly nodes: ReadonlyArray<NodeSummary> }) => (
   <>
-    Look at {nodes.slice(0, MAX_LISTED_NODES).map(({ node: { node }, status }, index) => (
+    {nodes.slice(0, MAX_LISTED_NODES).map(({ node: { node }, status }, index) => (
       <span key={node}>
         {index === 0 ? "" : ", "}
         <NodeLink node={node} /> ({status})
@@ -23,6 +23,29 @@ const UnhealthyNodes = ({ nodes }: { readonly nodes: ReadonlyArray<NodeSummary> 
     {nodes.length > MAX_LISTED_NODES ? ` and ${countOf(nodes.length - MAX_LISTED_NODES, "more node")}` : null}
   </>
 )
+
+/** Shows the worst problem, and links each unhealthy node once. */
+const Summary = ({ nodes, text }: { readonly nodes: ReadonlyArray<NodeSummary>; readonly text: string }) => {
+  const subject = nodes.find(({ node: { node }, status }) => text.startsWith(`"${node}" is ${status}`))?.node.node
+  const others = nodes.filter(({ node: { node } }) => node !== subject)
+  const lead = subject !== undefined ? ". Also look at " : text === "" ? "Look at " : ". Look at "
+  return (
+    <>
+      {subject === undefined ? text : (
+        <>
+          Node <NodeLink node={subject} />
+          {text.slice(`"${subject}"`.length)}
+        </>
+      )}
+      {others.length === 0 ? null : (
+        <>
+          {lead}
+          <UnhealthyNodes nodes={others} />
+        </>
+      )}
+    </>
+  )
+}
 
 export const Health = ({ live: { data, error } }: { readonly live: Live<OverviewResponse> }) => {
   if (error !== undefined) return <p class="health critical" role="alert">✕ {error}</p>
@@ -34,8 +57,7 @@ export const Health = ({ live: { data, error } }: { readonly live: Live<Overview
     <div class={`health ${level}`}>
       <p role="status">
         <span aria-hidden="true">{SYMBOLS[level]}</span>{" "}
-        {nodes.length === 0 ? text : reportedLevel === "ok" ? "" : `${text}. `}
-        {nodes.length === 0 ? null : <UnhealthyNodes nodes={nodes} />}
+        <Summary nodes={nodes} text={level === reportedLevel ? text : ""} />
       </p>
       {findings.length === 0 ? null : (
         <details>

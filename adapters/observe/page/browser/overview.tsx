@@ -1,11 +1,13 @@
 /** The overview: the problems of the cluster, its nodes, and charts of the last minutes. */
-import type { OverviewResponse } from "../../responses.ts"
+import type { OverviewResponse, SwormsResponse } from "../../responses.ts"
 import { Sparkline } from "./chart.tsx"
 import { Charts } from "./charts.tsx"
-import { formatBytes, formatMs, formatNumber } from "./format.ts"
+import { countOf, formatBytes, formatMs, formatNumber } from "./format.ts"
+import { useLive } from "./live.ts"
 import { type NodeSummary, summarise } from "./nodes.ts"
 import { NodeLink, Status } from "./parts.tsx"
 import { Period } from "./period.tsx"
+import { hrefOf } from "./routing.ts"
 import { type Column, Table } from "./table.tsx"
 
 const columns: ReadonlyArray<Column<NodeSummary>> = [
@@ -64,6 +66,20 @@ const columns: ReadonlyArray<Column<NodeSummary>> = [
   }
 ]
 
+/** The count is refreshed less often than the charts, because each request may make the node count the stored names. */
+const RECOUNT_MS = 15_000
+
+const SleepingHint = () => {
+  const { data: sworms = [] } = useLive<SwormsResponse>("sworms", {}, RECOUNT_MS)
+  const count = sworms.reduce((sum, { asleep = 0 }) => sum + asleep, 0)
+  return count === 0 ? null : (
+    <p class="hint">
+      {countOf(count, "process is", "processes are")} asleep, and not counted below.{" "}
+      <a href={hrefOf(["processes"])}>List the processes</a>
+    </p>
+  )
+}
+
 interface OverviewProps {
   readonly overview: OverviewResponse
   readonly minutes: number
@@ -76,6 +92,7 @@ export const Overview = ({ minutes, overview }: OverviewProps) => (
         <h2 id="cluster">Cluster</h2>
         <Period minutes={minutes} />
       </header>
+      <SleepingHint />
       <Charts overview={overview} series={overview.cluster} />
     </section>
     <section aria-labelledby="nodes">
