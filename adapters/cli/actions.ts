@@ -39,7 +39,7 @@ export const restart = makeAction(
   "restart",
   "Restarts a process as if it had crashed, resumes a paused or quarantined process, or retries its failed timers",
   "is restarted, as after a crash"
-)
+).pipe(Command.withShortDescription("Restarts a process as after a crash. A durable state is kept"))
 
 const payload = Argument.String("json").pipe(
   Argument.withDescription("The message's payload as JSON, if it has one"),
@@ -149,5 +149,5 @@ export const forget = Command.make(
   Command.withDescription(
     `Evicts a dead node that will never return, so that sleeping processes can leave memory again. ${PARTITION_WARNING}`
   ),
-  Command.withShortDescription("Evicts a dead node that will never return")
+  Command.withShortDescription("Evicts a dead node that will never return. Deletes no process")
 )

@@ -22,5 +22,6 @@ const run = Effect.fnUntraced(function* (options: BackupOptions) {
 })
 
 export const backupStore = Command.make("backup", { file, copy }, run).pipe(
-  Command.withDescription("Backs up a SQLite database while nodes are using it, and verifies the backup")
+  Command.withDescription("Backs up a SQLite database while nodes are using it, and verifies the backup"),
+  Command.withShortDescription("Backs up a SQLite database while nodes are using it")
 )

@@ -41,37 +41,25 @@ const runNodes = Command.make("run", {
 }, run).pipe(
   Command.withDescription(
     "Runs a program as several local nodes, and restarts nodes that exit. SIGHUP starts a rolling restart"
-  )
+  ),
+  Command.withShortDescription("Runs a program as several local nodes")
 )
 
 export const sworm = Command.make("sworm").pipe(
   Command.withDescription("Inspects and manages a Sworm cluster through any of its nodes"),
   Command.withSubcommands([
-    status,
-    doctor,
-    members,
-    top,
-    ls,
-    stored,
-    state,
-    exportStates,
-    workflows,
-    resume,
-    interrupt,
-    find,
-    explain,
-    events,
-    call,
-    move,
-    restart,
-    reset,
-    end,
-    cordon,
-    uncordon,
-    forget,
-    drain,
-    runNodes,
-    backupStore,
-    copy
+    { group: "Inspect the cluster", commands: [status, doctor, members, top, events] },
+    { group: "Inspect processes", commands: [ls, stored, find, explain] },
+    { group: "Manage processes", commands: [call, move, restart, reset, end] },
+    { group: "Manage workflows", commands: [workflows, resume, interrupt] },
+    { group: "Manage nodes", commands: [runNodes, cordon, uncordon, drain, forget] },
+    { group: "Manage stored data", commands: [state, exportStates, backupStore, copy] }
+  ]),
+  Command.withExamples([
+    { command: "sworm run main.ts --nodes 3 --watch", description: "Run a local cluster while you develop" },
+    { command: "sworm status --url http://127.0.0.1:4181", description: "Check the cluster through its second node" },
+    { command: "sworm stored Bank", description: "List the processes of the sworm Bank, including those that sleep" },
+    { command: `sworm call ada Deposit '{"cents":100}'`, description: "Call the process ada" },
+    { command: "sworm reset --help", description: "Show the details and flags of a subcommand" }
   ])
 )

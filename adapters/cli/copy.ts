@@ -73,5 +73,6 @@ export const copy = Command.make("copy", {
   ),
   fromPrefix: prefixFlag("from-prefix", "The prefix of the tables in the file")
 }, run).pipe(
-  Command.withDescription("Copies Sworm's data from SQLite to PostgreSQL, and verifies the copy. Stop all nodes first")
+  Command.withDescription("Copies Sworm's data from SQLite to PostgreSQL, and verifies the copy. Stop all nodes first"),
+  Command.withShortDescription("Copies Sworm's data from SQLite to PostgreSQL")
 )

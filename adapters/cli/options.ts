@@ -34,6 +34,8 @@ export interface CommonOptions {
 export interface Output {
   readonly json: unknown
   readonly text: string
+  /** Advice that follows the text. It goes to stderr, so that a pipe gets only the results. */
+  readonly hint?: string | undefined
   /** Whether the exit code is 1 although the command has run, for example because it has found a problem. */
   readonly isFailure?: boolean
 }
@@ -41,11 +43,11 @@ export interface Output {
 export const withTarget = ({ token, url }: CommonOptions) =>
   Effect.provideService(Target, { url, token: Option.getOrElse(token, () => SWORM_TOKEN)?.trim() || undefined })
 
-const print = ({ json }: CommonOptions, output: Output) =>
-  Effect.andThen(
-    Console.log(json ? JSON.stringify(output.json) : output.text),
-    output.isFailure === true ? Effect.fail(new CommandError({ code: ExitCode.refused, message: "" })) : Effect.void
-  )
+const print = Effect.fnUntraced(function* ({ json }: CommonOptions, output: Output) {
+  yield* Console.log(json ? JSON.stringify(output.json) : output.text)
+  if (!json && output.hint !== undefined) yield* Console.error(output.hint)
+  if (output.isFailure === true) return yield* new CommandError({ code: ExitCode.refused, message: "" })
+})
 
 /** The body of a command: a generator that may send requests to the node, and returns the output. */
 export type CommandBody = Effect.fn.Return<Output, CommandError, Target>

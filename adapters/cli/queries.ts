@@ -81,6 +81,18 @@ const formatSworms = (sworms: SwormsResponse): string =>
     )
     : table(["SWORM", "NAMES"], sworms.map(({ names, sworm }) => [sworm, names]))
 
+/** Says how to list the sleeping processes of these sworms, unless there are none. */
+const sleepingHint = (sworms: SwormsResponse): string | undefined => {
+  const withSleepers = sworms.filter(({ asleep, isStored }) => isStored && asleep !== 0)
+  if (withSleepers.length === 0) return undefined
+  const isCounted = withSleepers.every(({ asleep }) => asleep !== undefined)
+  const count = withSleepers.reduce((sum, { asleep = 0 }) => sum + asleep, 0)
+  const subject = !isCounted ? "More processes may be" : count === 1 ? "1 process is" : `${count} processes are`
+  const { sworm } = withSleepers[0]!
+  const argument = withSleepers.length === 1 && /^\w[\w./-]*$/.test(sworm) ? sworm : "SWORM"
+  return `${subject} asleep. To list sleeping processes, run: sworm stored ${argument}`
+}
+
 const from = Flag.Int("from").pipe(Flag.withDescription("Skips this many names"), Flag.withDefault(0))
 const limit = Flag.Int("limit").pipe(Flag.withDescription("The maximum number of results"), Flag.withDefault(100))
 
@@ -89,13 +101,12 @@ export const ls = Command.make(
   { ...commonFlags, sworm: Argument.String("sworm").pipe(Argument.optional), from, limit },
   printingOutput(function* ({ from, limit, sworm }) {
     const sworms = yield* get<SwormsResponse>("/sworms")
-    if (Option.isNone(sworm)) return { json: sworms, text: formatSworms(sworms) }
+    if (Option.isNone(sworm)) return { json: sworms, text: formatSworms(sworms), hint: sleepingHint(sworms) }
     const page = yield* get<NamesResponse>("/names", { sworm: sworm.value, from, limit })
-    const sleepingCount = sworms.find((candidate) => candidate.sworm === sworm.value)?.asleep ?? 0
-    const hint = sleepingCount === 0 ? "" : `\n${faint(`And ${sleepingCount} asleep, which sworm stored lists`)}`
-    return { json: page, text: formatNames(page) + hint }
+    const hint = sleepingHint(sworms.filter((candidate) => candidate.sworm === sworm.value))
+    return { json: page, text: formatNames(page), hint }
   })
-).pipe(Command.withDescription("Lists the sworms, or the names that are registered in one sworm"))
+).pipe(Command.withDescription("Lists the sworms, or the processes of one sworm that are in memory"))
 
 const ASLEEP = "asleep"
 
@@ -157,7 +168,10 @@ export const find = Command.make(
     }
   })
 ).pipe(
-  Command.withDescription("Finds processes whose name contains a string. Sleeping processes are matched by prefix only")
+  Command.withDescription(
+    "Finds processes whose name contains a string. Sleeping processes are matched by prefix only"
+  ),
+  Command.withShortDescription("Finds processes by a part of their name")
 )
 
 const formatIsoTime = (ms: number): string => new Date(ms).toISOString()
@@ -186,7 +200,7 @@ export const explain = Command.make(
     const found = yield* get<Explanation & Partial<Details>>("/why", { sworm, name: options.name })
     const { aliveSince, aliases, groups, history, holder, keptBy, metadata, pendingMove, status, timers, why } = found
     const lines = [
-      ["status", status],
+      ["status", status === "passive" && holder === undefined ? ASLEEP : status],
       ["node", holder?.node],
       ["why", why],
       ["epoch", holder?.epoch],
@@ -208,11 +222,13 @@ export const explain = Command.make(
       ),
       ...found.sends === undefined ? [] : sendRows(found.sends)
     ] as const
+    // The values become strings, because one number would align the whole column to the right.
+    const facts = lines.flatMap(([label, value]) => value === undefined ? [] : [[label, String(value)]])
     const events = history.map(({ atMs, what }) => [formatIsoTime(atMs), what])
     return {
       json: { sworm, ...found },
       text: [
-        table([sworm, options.name], lines.filter(([, value]) => value !== undefined)),
+        table([sworm, options.name], facts),
         ...events.length === 0 ? [] : ["", table(["WHEN", "WHAT HAPPENED"], events)]
       ].join("\n")
     }
@@ -249,4 +265,4 @@ export const events = Command.make(
         }
       )
     })))
-).pipe(Command.withDescription("Shows recent membership changes, and recent events of the node's processes"))
+).pipe(Command.withDescription("Shows recent membership changes and events of the node's processes"))

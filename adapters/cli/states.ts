@@ -112,7 +112,8 @@ export const reset = Command.make(
   Command.withDescription(
     "Starts a process that is paused or has failed permanently. If its state is unreadable, " +
       "the process discards that state and starts from its args"
-  )
+  ),
+  Command.withShortDescription("Starts a failed process again, and discards its state if unreadable")
 )
 
 /** Writes to stdout, and waits until the reader has consumed the output. */
@@ -158,5 +159,6 @@ export const exportStates = Command.make(
 ).pipe(
   Command.withDescription(
     "Prints the stored states, collections and logs of a sworm as JSON lines, without waking any process"
-  )
+  ),
+  Command.withShortDescription("Prints the stored data of a sworm as JSON lines")
 )

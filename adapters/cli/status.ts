@@ -67,7 +67,8 @@ export const status = Command.make(
 ).pipe(
   Command.withDescription(
     "Shows whether the cluster is healthy and lists its problems. Exits with code 1 if there are any"
-  )
+  ),
+  Command.withShortDescription("Shows whether the cluster is healthy, and lists its problems")
 )
 
 const findingLines = (finding: Finding): string => {

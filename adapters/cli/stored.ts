@@ -69,5 +69,6 @@ export const stored = Command.make("stored", {
 }, printingOutput(list)).pipe(
   Command.withDescription(
     "Lists or counts the durable processes of a sworm, including sleeping processes, without waking them"
-  )
+  ),
+  Command.withShortDescription("Lists the durable processes of a sworm, including sleeping ones")
 )

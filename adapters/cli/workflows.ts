@@ -133,7 +133,7 @@ export const interrupt = makeExecutionAction(
   "interrupt",
   "interrupted",
   "Interrupts one execution of a workflow, or all stuck executions, and runs their compensations"
-)
+).pipe(Command.withShortDescription("Interrupts executions, and runs their compensations"))
 
 export const workflows = Command.make("workflows", {
   ...commonFlags,
@@ -143,5 +143,6 @@ export const workflows = Command.make("workflows", {
   after: optionalFlag("after", "Only ids after this one"),
   limit: Flag.Int("limit").pipe(Flag.withDescription("The maximum number of results"), Flag.withDefault(100))
 }, printingOutput(show)).pipe(
-  Command.withDescription("Lists the workflows, the executions of one workflow, or the steps of an execution")
+  Command.withDescription("Lists the workflows, the executions of one workflow, or the steps of an execution"),
+  Command.withShortDescription("Lists workflows, their executions, or the steps of an execution")
 )

@@ -67,6 +67,8 @@ describe("names that are asleep", () => {
       assert.match(found, /\nroom-hall +Rooms +Hall +here\n[^]*\nroom-2 +Rooms +Room +asleep\n$/)
       const { status, why } = yield* read("/why?sworm=Rooms&name=tower")
       assert.match(`${status}: ${why}`, /^passive: it sleeps: .*next message wakes it$/)
+      assert.match(yield* run("explain", "tower"), /^status +asleep$/m)
+      assert.match(yield* run("explain", "room-hall"), /^status {2,7}running$/m, "the values are aligned to the left")
       assert.strictEqual(yield* inMemory, "room-hall", "nothing has woken")
     }))
 
@@ -78,8 +80,19 @@ describe("names that are asleep", () => {
         Effect.map(read("/sworms"), (all) => JSON.stringify(all).includes('"asleep":2'))
       )
       assert.include((yield* sworm(address, ["status"])).out, "1 name in 2 sworms, and 2 asleep\n")
-      assert.match((yield* sworm(address, ["ls"])).out, /NAMES +ASLEEP\n[^]*Rooms +1 +2\n/)
-      assert.match((yield* sworm(address, ["ls", "Rooms"])).out, /room-hall .*\nAnd 2 asleep/)
+      const hint = "2 processes are asleep. To list sleeping processes, run: sworm stored Rooms\n"
+      for (
+        const [args, out, err] of [
+          [[], /NAMES +ASLEEP\n[^]*Rooms +1 +2\n/, hint],
+          [["Rooms"], /room-hall .*\n$/, hint],
+          [["Rooms", "--json"], /^\{.*\}\n$/, ""],
+          [["Counters"], /^NAME .*\n$/, ""]
+        ] as const
+      ) {
+        const listed = yield* sworm(address, ["ls", ...args])
+        assert.match(listed.out, out)
+        assert.deepStrictEqual([listed.code, listed.err], [0, err])
+      }
       const metrics = yield* Effect.flatMap(ask("/metrics"), (response) => Effect.promise(() => response.text()))
       assert.include(metrics, 'sworm_sleeping_names{sworm="Rooms"} 2\n')
       assert.strictEqual(yield* rooms.count(), 1)
@@ -103,6 +116,10 @@ describe("names that are asleep", () => {
         yield* Effect.promise(() => page.until(`document.querySelector("select").getBoundingClientRect().right < 280`))
         yield* Effect.promise(() => page.evaluate(`document.querySelector("main li a").click()`))
         yield* shows(/its next message wakes it/)
+        yield* Effect.promise(() => page.evaluate(`document.querySelector("nav a").click()`))
+        yield* shows(/2 processes are asleep/)
+        yield* Effect.promise(() => page.evaluate(`document.querySelector("main .hint a").click()`))
+        yield* shows(/Asleep in Rooms\s+room-1\s+tower$/)
         assert.strictEqual(yield* inMemory, "room-hall", "nothing has woken")
         assert.deepStrictEqual(page.errors, [])
       }),
