@@ -6,6 +6,7 @@ import { Effect, RcRef, type Scope, Semaphore, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { type SqlConnection, SqlError } from "effect/sql"
 import { closingOnError, openPrimary, type PgConfig, type PgModule, type PgServer, requirePrimary } from "./dialling.ts"
+import { probeSession, sessionOf } from "./driverInternals.ts"
 import { type PostgresError, sqlStateOf } from "./PostgresError.ts"
 
 /** The SQLSTATE code of a write on a read-only server. */
@@ -37,13 +38,6 @@ export const asSqlError = (cause: PostgresError | SqlError.SqlError): SqlError.S
  */
 export const isTooManyConnections = (error: SqlError.SqlError): boolean =>
   sqlStateOf(error) === "53300" || /\(53300\)|no more connections/.test(`${error.message} ${error.reason.cause}`)
-
-/**
- * Returns the session behind a reserved connection, which the driver wraps anew for each use. If the driver hides the
- * session, the wrapper is returned, and the server's role is then checked on each use.
- */
-const sessionOf = (reserved: SqlConnection.Connection): object =>
-  (reserved as { readonly connection?: { readonly base?: object } }).connection?.base ?? reserved
 
 /** Returns an effect that reserves a connection to the current primary. */
 export const makePrimaryPool = Effect.fnUntraced(function* (
@@ -96,7 +90,7 @@ export const makePrimaryPool = Effect.fnUntraced(function* (
     checkedSessions.has(sessionOf(connection)) ? Effect.void : Effect.mapBoth(
       requirePrimary((sql) => connection.executeUnprepared(sql, [], undefined), servers.length > 1),
       { onFailure: asSqlError, onSuccess: () => checkedSessions.add(sessionOf(connection)) }
-    )
+    ).pipe(Effect.andThen(probeSession(connection)))
 
   const reserve = Effect.gen(function* () {
     if (performance.now() - (currentPool?.pendingSinceMs ?? Infinity) > NO_RESPONSE_MS_MAX) yield* dropPool(currentPool)

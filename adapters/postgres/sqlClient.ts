@@ -1,10 +1,11 @@
 /** A `SqlClient` for the addresses that the backend accepts, with a second pool for Sworm's stores. */
 import { Effect, Schedule, type Scope } from "effect"
 import { Reactivity } from "effect/reactivity"
-import { SqlClient, type SqlConnection, SqlError } from "effect/sql"
+import { SqlClient, type SqlError } from "effect/sql"
 import { InvalidInput } from "../../src/SwormError.ts"
 import { ownConnections } from "../sql/reserving.ts"
 import { loadPg, resolveServers } from "./dialling.ts"
+import { makeCommit } from "./driverInternals.ts"
 import { Logins } from "./Logins.ts"
 import type { SqlClientOptions } from "./Options.ts"
 import type { PostgresError } from "./PostgresError.ts"
@@ -54,7 +55,7 @@ export const makeSqlClient = (
       ),
       compiler: pg.makeCompiler(),
       spanAttributes: [["db.system.name", "postgresql"]],
-      commit,
+      commit: makeCommit(),
       releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`
     }))
     loginsByClient.set(client, logins)
@@ -69,16 +70,4 @@ export const makeSqlClient = (
       return { reserve, queryIfFree: storePool.queryIfFree }
     })
     return client
-  })
-
-/**
- * Commits, and fails if the transaction was rolled back instead. If a statement of the transaction has failed,
- * PostgreSQL responds to `COMMIT` with `ROLLBACK`, and reports no error.
- */
-const commit = (connection: SqlConnection.Connection): Effect.Effect<void, SqlError.SqlError> =>
-  Effect.flatMap(connection.executeRaw("COMMIT", []), (result) => {
-    if ((result as { readonly command?: string }).command !== "ROLLBACK") return Effect.void
-    const message = "the transaction was rolled back, since one of its statements has failed"
-    const reason = new SqlError.UnknownError({ cause: new Error(message), message, operation: "commit" })
-    return Effect.fail(new SqlError.SqlError({ reason }))
   })
