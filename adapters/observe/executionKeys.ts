@@ -6,8 +6,8 @@ import { type ExecutionEntry, executionEntryOf } from "../workflow/Executions.ts
 import type { WorkflowClient } from "../workflow/sworms.ts"
 
 /**
- * Computes the id that Effect gives to an execution. Effect's own function isn't imported, because its workflow module
- * needs a later version of Effect than this entry point does.
+ * Computes the id that Effect gives to an execution. Effect's own function isn't imported, so that programs without
+ * workflows don't load its module. `adapters/workflow/probes.ts` tests that Effect hashes the same string.
  */
 const idOf = (workflow: string, key: string): string =>
   createHash("sha256").update(`${workflow.length}:${workflow}:${key}`).digest("hex").slice(0, 32)

@@ -133,9 +133,7 @@ export class Branches {
               ? clock.sleep(duration)
               : this.#callbacks.sleep(fiber, Duration.toMillis(duration), clock.sleep(duration))
           )
-        return body.pipe(
-          // Effect has had supervisors since 4.1.2. Without a supervisor, no interruption is postponed.
-          "withSupervisor" in Effect ? Effect.withSupervisor(this.fibers.supervisor) : (same) => same,
+        return this.fibers.supervise(body).pipe(
           Effect.provideService(Clock.Clock, withMember(clock, "sleep", sleep)),
           Effect.provideService(
             WebCrypto.WebCrypto,

@@ -15,6 +15,7 @@ import { asShutdownStep, RunningActivities } from "./leaving.ts"
 import { type ExecuteOptions, Messenger } from "./messenger.ts"
 import { MinParkedSize } from "./parking.ts"
 import type { Pass, RegisteredWorkflow } from "./pass.ts"
+import { canPark, checkInternals } from "./probes.ts"
 import { RunningExecution } from "./running.ts"
 import { runningJobsOfBackend } from "./runningJobs.ts"
 import { type SecretPaths, secretsOfResult } from "./secrets.ts"
@@ -140,7 +141,7 @@ const makeRegister = (
       engine: parts.engine(),
       activities: new RunningActivities(),
       slots: yield* makeActivitySemaphore(workflow),
-      minParkedSize: yield* MinParkedSize,
+      minParkedSize: canPark() ? yield* MinParkedSize : Infinity,
       interruptChildren: (pass) => interruptChildren(messenger, pass)
     }
     const scope = yield* Effect.scope
@@ -184,6 +185,7 @@ export const makeEngine = Effect.fnUntraced(function* (
   clients: Clients,
   settings: HostSettings | undefined
 ): Effect.fn.Return<EngineService, never, Sworm.Backend | Scope.Scope> {
+  if (settings !== undefined) yield* checkInternals()
   const backend = yield* Effect.context<Sworm.Backend>()
   const retrier = yield* Retrier.make
   const messenger = new Messenger(clients, retrier)

@@ -1,11 +1,14 @@
 /** Tracks the fibers of a pass: the parent of each fiber, and whether all fibers are waiting for results. */
-import { Fiber, type Supervisor } from "effect"
+import { Effect, Fiber, type Supervisor } from "effect"
 import { UserFinalizers } from "./finalizers.ts"
 
 export type BranchFiber = Fiber.Fiber<unknown, unknown>
 
 /** The `blockedOn` label of a fiber that waits for a result in the journal. */
 export const AWAITS_RESULT_LABEL: object = {}
+
+/** Whether Effect can report the fibers of a body, as it can since 4.2.0. */
+export const hasSupervisors = (): boolean => "withSupervisor" in Effect
 
 /** Records which fiber has forked which while a workflow's body runs, and which of those fibers are active. */
 export class FiberTree {
@@ -17,7 +20,7 @@ export class FiberTree {
    */
   readonly #activeFibers = new Set<BranchFiber>()
 
-  readonly supervisor: Supervisor.Supervisor = {
+  readonly #supervisor: Supervisor.Supervisor = {
     onStart: (fiber, reportedParent) => {
       this.#activeFibers.add(fiber)
       // Effect reports no parent for the fibers of a race.
@@ -39,6 +42,11 @@ export class FiberTree {
       this.#activeFibers.add(fiber)
       this.finalizers.noteResumed(fiber)
     }
+  }
+
+  /** Tracks the fibers of `body`. Without supervisors, no pass is parked, and no interruption is postponed. */
+  supervise<A, E, R>(body: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
+    return hasSupervisors() ? Effect.withSupervisor(body, this.#supervisor) : body
   }
 
   /**

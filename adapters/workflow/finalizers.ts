@@ -4,8 +4,8 @@
  *
  * Effect has no public way to list the finalizers of a fiber, so this module reads the fiber's stack. Every finalizer
  * on the stack counts as the user's, unless it is known to be Effect's own bookkeeping. If a release of Effect adds
- * finalizers of its own, passes are replayed instead of parked. If its fibers have no such stack, only the finalizers
- * of the body's scope are found.
+ * finalizers of its own, passes are replayed instead of parked. If the user's finalizers can't be found this way, a probe
+ * in `probes.ts` fails, and no pass is parked.
  */
 import { Context, Effect, type Fiber, Scope } from "effect"
 
@@ -27,14 +27,18 @@ const finalizersOf = (fiber: StackedFiber): ReadonlyArray<StackFrame> =>
 const sourceCodeOf = ({ onExit }: StackFrame): string => String(onExit)
 
 /**
- * Returns the source code of Effect's own finalizers, which restore services, end spans, and cancel the losers of a
- * race.
+ * Returns the source code of Effect's own finalizers, which restore services, end spans, close the iterators of loops,
+ * and cancel the losers of a race.
  */
 const findBuiltInFinalizers = (): ReadonlySet<string> => {
   const sources = new Set<string>()
   const probe = Effect.withFiber((fiber) => {
     const collect = Effect.sync(() => finalizersOf(fiber).forEach((frame) => sources.add(sourceCodeOf(frame))))
-    return Effect.all([Effect.raceAll([collect]), Effect.raceAllFirst([collect])])
+    return Effect.all([
+      Effect.raceAll([collect]),
+      Effect.raceAllFirst([collect]),
+      Effect.forEach(new Set([collect]), (item) => item)
+    ])
   })
   const service = Context.Service<boolean>("sworm/workflow/Probe")
   Effect.runFork(Effect.useSpan("probe", () => Effect.withSpan(Effect.provideService(probe, service, true), "probe")))

@@ -10,6 +10,7 @@ import { orElseIfNotRegistered, type Retrier, type RetryableFailure } from "./re
 import { BACKLOG_ADVICE, Item, type ItemListed, LEASE_MS, Queues, type QueueSworm } from "./queueItem.ts"
 import { messageOf, stringify } from "./values.ts"
 import { deferredKey, stepStartKey } from "./entries.ts"
+import { hasJobToken } from "./probes.ts"
 import { DURABLE_QUEUE_PREFIX } from "./runningJobs.ts"
 import { currentPass } from "./steps.ts"
 import { beforeNewStep } from "./undoing.ts"
@@ -168,7 +169,8 @@ const jobKey = (queue: string, id: string): string => deferredKey(`${queue}/${id
 const makeOffer = (queues: QueuesClient, retrier: Retrier): QueueStoreService["offer"] =>
   Effect.fnUntraced(function* ({ deduplicate, delay, element: value, id, name }) {
     const pass = yield* currentPass
-    const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE_PREFIX)
+    const isJob = pass !== undefined && name.startsWith(DURABLE_QUEUE_PREFIX) &&
+      (yield* hasJobToken(value, `${name}/${id}`))
     const key = jobKey(name, id)
     // A job is not offered if its result is already in the journal. Nor is a job offered after an interrupt, since a
     // worker would start the job after the compensations. The interrupt then takes effect when the workflow waits for

@@ -23,6 +23,10 @@ export const executionOf = (element: unknown): Parent | undefined =>
     Option.map(decodeJob(element), ({ token }) => ({ workflow: token.workflowName, id: token.executionId }))
   )
 
+/** Returns the name of the deferred that receives the result for an element of a `DurableQueue`. */
+export const deferredNameOfJob = (element: unknown): string | undefined =>
+  Option.getOrUndefined(decodeJob(element))?.token.deferredName
+
 interface RunningJob {
   readonly element: unknown
   /** This latch is open while the job waits for a sworm that this node has closed, and therefore can't finish here. */

@@ -49,6 +49,13 @@ const mayHaveSecret = (root: SchemaAST.AST): boolean => {
   return false
 }
 
+let isRedactedRecognized: boolean | undefined
+
+/** Tests, on first use, that the search of a schema finds both kinds of `Redacted` schemas by their id. */
+export const recognizesRedacted = (): boolean =>
+  isRedactedRecognized ??= REDACTED_ID !== undefined &&
+    [Schema.Redacted(Schema.String), Schema.RedactedFromValue(Schema.String)].every(({ ast }) => mayHaveSecret(ast))
+
 /**
  * Returns the fields of a class schema, or `undefined` for any other schema or a class with a further transformation.
  */
@@ -59,6 +66,7 @@ const fieldsOfClass = (ast: SchemaAST.AST): SchemaAST.AST | undefined => {
 }
 
 const findPaths = (ast: SchemaAST.AST): SecretPaths => {
+  if (!recognizesRedacted()) return WHOLE_VALUE
   if (!mayHaveSecret(ast)) return []
   const fields = fieldsOfClass(ast)
   if (fields !== undefined) return pathsOf(fields)

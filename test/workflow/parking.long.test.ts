@@ -105,6 +105,8 @@ describe("a large pass", () => {
     ["a permit", withPermit(signal(0))],
     ["a permit around concurrent branches", withPermit(both(signal(0)))],
     ["a permit in one branch", both(withPermit(signal(0)))],
+    ["a permit around a loop over a Set", withPermit(Effect.forEach(new Set([0]), signal))],
+    ["a permit within a loop over a Set", Effect.forEach(new Set([0]), (at) => withPermit(signal(at)))],
     ["a permit around a race", withPermit(race(50))],
     [
       "a permit within a race",
@@ -138,6 +140,11 @@ describe("a large pass", () => {
     ],
     ["a service and log annotations", Effect.annotateLogs(signal(0), "step", "wait")],
     ["a compensation", Workflow.withCompensation(signal(0), () => Effect.void) as Step],
+    ["a loop over a Map", Effect.forEach(new Map([[0, 0]]), ([at]) => signal(at))],
+    ["Effect.all of a Set", Effect.all(new Set([signal(0)]))],
+    ["Effect.findFirst", Effect.findFirst([0], (at) => Effect.as(signal(at), true))],
+    ["Effect.firstSuccessOf", Effect.firstSuccessOf([signal(0), signal(1)])],
+    ["Effect.partition of a Set", Effect.partition(new Set([0]), signal)],
     ["a race", Effect.race(signal(0), signal(1))],
     ["no finalizer any more", Effect.andThen(withPermit(ensuring(Effect.yieldNow)), signal(0))]
   ])("is parked within %s", async (_, body) => {
