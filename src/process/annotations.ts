@@ -2,8 +2,9 @@
 import { Context, type Effect, PrimaryKey } from "effect"
 // An import from the index would add all of effect/cluster to a program.
 import * as ClusterSchema from "effect/cluster/ClusterSchema"
-import { type Rpc, RpcSchema } from "effect/rpc"
+import { Rpc, RpcSchema } from "effect/rpc"
 import { KeyPerCaller, Reads, SamePayload } from "../Process.ts"
+import { Probe } from "../util/probe.ts"
 
 /** The annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
 const ignoredAnnotations = [
@@ -27,6 +28,11 @@ export const isUninterruptible = ({ annotations }: Rpc.AnyWithProps): boolean =>
 /** Whether the payload has a primary key. */
 const hasPrimaryKey = ({ payloadSchema }: Rpc.AnyWithProps): boolean =>
   PrimaryKey.symbol in ((payloadSchema as { readonly prototype?: object }).prototype ?? {})
+
+/** Tests that `hasPrimaryKey` finds the option `primaryKey` of `Rpc.make`. */
+export const primaryKeyProbe: Probe = /* @__PURE__ */ new Probe(() =>
+  hasPrimaryKey(Rpc.make("Probe", { payload: {}, primaryKey: () => "key" }))
+)
 
 /** Whether the message has an idempotency key, so that its handler runs only once for each key. */
 export const isKeyed = (rpc: Rpc.AnyWithProps): boolean =>

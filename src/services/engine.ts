@@ -44,7 +44,7 @@ import { MarksAtStart, OwnBackend, requireOneBackend } from "../storage/snapshot
 import { SnapshotStore } from "../SnapshotStore.ts"
 import { makeSupervision } from "../supervisor/parts.ts"
 import { Transport } from "../Transport.ts"
-import { repairFiberResources } from "../util/denoInternals.ts"
+import { checkInternals } from "./probes.ts"
 import { warn } from "../util/log.ts"
 import { SettingsCheck } from "./settingsCheck.ts"
 import { listenersOf, type ModuleParts, onClusterChange } from "./listeners.ts"
@@ -88,7 +88,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   options: EngineOptions,
   makeBackend: MakeBackend<E, R>
 ): Effect.fn.Return<EngineParts, E, R | Node | Transport | Scope.Scope> {
-  repairFiberResources()
+  yield* checkInternals()
   const { maxFrameBytes } = yield* Transport
   const nameStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore))
   const snapshotStore = Option.getOrUndefined(yield* Effect.serviceOption(SnapshotStore))

@@ -2,7 +2,8 @@
  * Errors that cross nodes as data, and that are printed like any other error, even if they have a field `name` with the
  * name of a process.
  */
-import { type Cause, Schema } from "effect"
+import { Cause, Schema } from "effect"
+import { Probe } from "./probe.ts"
 
 export type ErrorClass<Self, Tag extends string, Fields extends Schema.Struct.Fields> = Schema.Class<
   Self,
@@ -87,3 +88,13 @@ const isPrinting = (): boolean => {
   errorClass.stackTraceLimit = 1
   return stack?.includes("causePrettyError") === true
 }
+
+/** Tests that `isPrinting` recognizes Effect's printer. */
+export const errorPrinterProbe: Probe = /* @__PURE__ */ new Probe(() => {
+  // No version of Effect would pass in a program that is minified, has turned stack traces off, or has frozen `Error`.
+  const readOwnStack = (): string | undefined => new Error().stack
+  if (readOwnStack()?.includes("readOwnStack") !== true || Object.isFrozen(Error)) return true
+  const error = Object.assign(new Error(), { _tag: "Tag", name: "process" })
+  defineLazyProperty(error, "name", nameGetterOf(error))
+  return Cause.prettyErrors(Cause.fail(error))[0]?.name === "Tag"
+})

@@ -1,5 +1,6 @@
 /** Service keys whose error says which layer is missing: types can't catch every layer that a program forgets. */
-import { Context, type Effect, Effectable, Exit } from "effect"
+import { Context, Effect, Effectable, Exit } from "effect"
+import { Probe } from "./probe.ts"
 
 /** Returns a service, or throws an error that ends with `advice`. */
 export const requireService = <I, S>(services: Context.Context<never>, key: Context.Service<I, S>, advice: string): S =>
@@ -32,3 +33,9 @@ const TRANSPORT_ADVICE = "It comes with the transport: provide WebSocketTranspor
 /** Creates the key of a service that `WebSocketTransport.layer` provides. */
 export const transportServiceKey = <S>(key: string): Context.Service<S, S> =>
   withAdvice(Context.Service<S>(key), TRANSPORT_ADVICE)
+
+/** Tests that Effect evaluates a service key by the method that `withAdvice` replaces. */
+export const serviceLookupProbe: Probe = /* @__PURE__ */ new Probe(() => {
+  const lookup = Effect.catchDefect(backendServiceKey<never>("sworm/Probe"), Effect.succeed)
+  return String(Effect.runSync(lookup)).includes(BACKEND_ADVICE)
+})

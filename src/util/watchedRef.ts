@@ -1,4 +1,5 @@
-import { MutableRef, Ref } from "effect"
+import { Effect, MutableRef, Ref } from "effect"
+import { Probe } from "./probe.ts"
 
 /** Receives the writes to a `Ref`. The watcher is an object, because a callback would cost each process a closure. */
 interface RefWatcher {
@@ -42,3 +43,12 @@ export const watchedRef = (value: unknown, watcher: RefWatcher): Ref.Ref<unknown
 /** Sets any `Ref`, without calling its watcher. */
 export const setUnwatched = ({ ref }: Ref.Ref<unknown>, value: unknown): void =>
   void (ref instanceof WatchedCell ? ref.value = value : MutableRef.set(ref, value))
+
+/** Tests that Effect's functions read a watched `Ref` through its cell, and that each write reaches the watcher. */
+export const refWritesProbe: Probe = /* @__PURE__ */ new Probe(() => {
+  const written: Array<unknown> = []
+  const ref = watchedRef("first", { onWrite: (_, value) => void written.push(value) })
+  setUnwatched(ref, "unwatched")
+  Effect.runSync(Effect.all([Ref.set(ref, 1), Ref.update(ref, () => 2), Ref.modify(ref, () => [undefined, 3])]))
+  return written.join() === "1,2,3" && Effect.runSync(Ref.get(ref)) === "unwatched"
+})

@@ -1,6 +1,6 @@
 /** Runs the client side of a message's middleware around a call, as effect's `RpcClient` does. */
-import { Effect, Exit } from "effect"
-import { RpcClient, RpcMessage } from "effect/rpc"
+import { Effect, Exit, Layer, Scope } from "effect"
+import { RpcClient, RpcMessage, RpcMiddleware } from "effect/rpc"
 import type { CallOptions } from "../../Dispatch.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
 import { CallError } from "../../SwormError.ts"
@@ -9,8 +9,17 @@ import { clientMiddlewareOf, type SendRequest } from "../../util/effectInternals
 import { warn } from "../../util/log.ts"
 import { errorForCaller } from "../../process/untaken.ts"
 import { asMayHaveRun } from "../../util/mayHaveRun.ts"
+import { Probe } from "../../util/probe.ts"
 
 type CallFunction = (payload: unknown) => Effect.Effect<unknown, unknown>
+
+/** Tests that `clientMiddlewareOf` finds what `RpcMiddleware.layerClient` provides. */
+export const clientMiddlewareProbe: Probe = /* @__PURE__ */ new Probe(() => {
+  class Probed extends RpcMiddleware.Service<Probed>()("sworm/Probe") {}
+  const layer = RpcMiddleware.layerClient(Probed, () => Effect.never)
+  const services = Effect.runSync(Layer.buildWithScope(layer, Scope.makeUnsafe()))
+  return typeof clientMiddlewareOf(services, Probed) === "function"
+})
 
 const warnedMessages = new WeakSet<Message>()
 
@@ -33,6 +42,11 @@ export const withClientMiddleware = (
 ): CallFunction => {
   const { middleware, rpc, tag } = message
   if (middleware === undefined || options?.clientMiddleware === false) return call
+  if (options?.clientMiddleware === true && !clientMiddlewareProbe.passes) {
+    // The middleware may add credentials or encrypt the payload, so the call is not sent without it.
+    const detail = "Sworm can't find client middleware in this version of Effect: upgrade Sworm"
+    return () => Effect.fail(new CallError({ name, reason: "Crashed", detail }))
+  }
   return (payload) =>
     Effect.withFiber((fiber) => {
       const found = middleware.map((service) => clientMiddlewareOf(fiber.context, service))

@@ -5,7 +5,7 @@
  *
  * Also checks that a schema doesn't silently alter a state or a payload that an operator has typed.
  */
-import { type Exit, Function, Option, Redacted, Result, SchemaAST } from "effect"
+import { type Exit, Function, Option, Redacted, Result, Schema, SchemaAST } from "effect"
 import type { PlainCodec } from "../hosted/hosted.ts"
 import { isLog, type LogValue } from "../../protocol/rules/logs.ts"
 import { tagVersion, untagVersion } from "../../protocol/wire/versionTag.ts"
@@ -25,6 +25,7 @@ import {
   unescapeKey
 } from "./taggedJson.ts"
 import { REDACTED_SCHEMA_ID } from "../../util/effectInternals.ts"
+import { Probe } from "../../util/probe.ts"
 
 const REDACTED_KEY = "~redacted"
 const LOG_PLACEHOLDER_KEY = "~log"
@@ -71,12 +72,21 @@ const hasSecret = (value: unknown): boolean =>
 const suspendedSchemas = (item: unknown): ReadonlyArray<unknown> =>
   SchemaAST.isAST(item) && item._tag === "Suspend" ? [item.thunk()] : []
 
-const mayHaveSecret = (schema: SchemaAST.AST): boolean =>
+const declaresSecret = (schema: SchemaAST.AST): boolean =>
   someReachableObject(
     schema,
     (node) => node["id"] === REDACTED_SCHEMA_ID || HIDDEN_ANNOTATION in node,
     suspendedSchemas
   )
+
+/** Tests that the search of a schema finds both kinds of `Redacted` schemas. */
+export const redactedSchemaProbe: Probe = /* @__PURE__ */ new Probe(() =>
+  [Schema.Redacted(Schema.String), Schema.RedactedFromValue(Schema.String)].every((secret) =>
+    declaresSecret(Schema.Struct({ secret }).ast)
+  )
+)
+
+const mayHaveSecret = (schema: SchemaAST.AST): boolean => !redactedSchemaProbe.passes || declaresSecret(schema)
 
 /**
  * Whether a schema node has a user's transformation, which may put a secret anywhere in the encoded value. The

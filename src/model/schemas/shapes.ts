@@ -1,6 +1,7 @@
 /** Describes the encoded form of a schema as plain data, so that nodes can compare their schemas. */
 import { Schema, SchemaAST } from "effect"
 import { type Field, hashOf, type Shape, unknown } from "../../protocol/rules/shapes.ts"
+import { Probe } from "../../util/probe.ts"
 
 /** A schema with more AST nodes than this is sent to other nodes only as a hash. */
 const MAX_PARTS = 300
@@ -88,7 +89,7 @@ const unionOf = (shapes: ReadonlyArray<Shape>): Shape => {
   return remaining.length === 1 ? remaining[0]! : { is: "union", of: remaining }
 }
 
-/** Returns the names of a schema's checks, which are stable across releases of Effect. Custom checks have no name. */
+/** Returns the names of a schema's checks, from Effect's annotations. Custom checks have no name. */
 const rulesOf = ({ checks }: SchemaAST.AST): ReadonlyArray<string> =>
   (checks ?? []).flatMap((check) => check._tag === "FilterGroup" ? check.checks : [check]).flatMap(
     ({ annotations }) => {
@@ -103,3 +104,8 @@ const rulesOf = ({ checks }: SchemaAST.AST): ReadonlyArray<string> =>
       return [payload === null || payload === undefined ? name : `${name} ${JSON.stringify(payload)}`]
     }
   )
+
+/** Tests that Effect names its checks as it does on the nodes with which this node compares its schemas. */
+export const checkNamesProbe: Probe = /* @__PURE__ */ new Probe(() =>
+  rulesOf(Schema.Number.check(Schema.isFinite(), Schema.isInt()).ast).join() === "isInt"
+)

@@ -3,8 +3,8 @@
  * or killed, and its clock can jump or drift.
  */
 import { Clock, Context, Duration, Effect, Logger, Random, Scheduler } from "effect"
+import { WebCrypto } from "effect/crypto/WebCrypto"
 import { seededRandom } from "../../protocol/rules/random.ts"
-import { WebCrypto } from "../../util/effectInternals.ts"
 
 const standardScheduler = new Scheduler.MixedScheduler()
 
@@ -151,7 +151,7 @@ export class Machine {
   get context(): Context.Context<never> {
     const context = Context.make(Scheduler.Scheduler, this.#scheduler).pipe(
       Context.add(Clock.Clock, this.#clock),
-      Context.add(WebCrypto, this.#crypto),
+      Context.add(WebCrypto, this.#crypto as typeof WebCrypto.Service),
       Context.add(Random.Random, {
         nextIntUnsafe: () => Math.floor(this.#random() * 0x7fffffff),
         nextDoubleUnsafe: this.#random

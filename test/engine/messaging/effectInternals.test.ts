@@ -5,13 +5,15 @@ import * as counted from "../../../src/util/effectInternals.ts"
 
 type Internals = typeof counted
 
-/** Loads the file once more, while Effect's schedulers decide by `shouldYield`. */
+/** Loads the file once more, and runs its probe while Effect's schedulers decide by `shouldYield`. */
 const loadWith = async (query: string, shouldYield: () => boolean): Promise<Internals> => {
+  const internals: Internals = await import(/* @vite-ignore */ `../../../src/util/effectInternals.ts?${query}`)
   const { prototype } = Scheduler.MixedScheduler
   const before = prototype.shouldYield
   prototype.shouldYield = shouldYield
   try {
-    return await import(/* @vite-ignore */ `../../../src/util/effectInternals.ts?${query}`)
+    void internals.stepCounterProbe.passes
+    return internals
   } finally {
     prototype.shouldYield = before
   }
@@ -25,9 +27,9 @@ const { countProcess } = counted
 const ENOUGH = 100_000
 
 describe("the probe", () => {
-  it("accepts the installed Effect", () => assert.isTrue(counted.countsSteps))
+  it("accepts the installed Effect", () => assert.isTrue(counted.stepCounterProbe.passes))
 
-  it("refuses an Effect that ignores the counter", () => assert.isFalse(fallback.countsSteps))
+  it("refuses an Effect that ignores the counter", () => assert.isFalse(fallback.stepCounterProbe.passes))
 
   it.effect("decides whether the counter is written", () =>
     Effect.withFiber((fiber) => {
