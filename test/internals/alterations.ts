@@ -1,0 +1,147 @@
+/** Changes that a release of Effect could make to its internals, and what `program.ts` must do after each change. */
+
+/** Replaces a pattern in the modules of Effect whose paths begin with `module`. */
+export type Edit = readonly [module: string, pattern: RegExp, replacement: string]
+
+export interface Alteration {
+  readonly title: string
+  readonly edits: ReadonlyArray<Edit>
+  /** The probes that must fail. */
+  readonly probes: ReadonlyArray<string>
+  /** How the program's outcome differs from its usual outcome. */
+  readonly outcome?: object | "no start"
+}
+
+const RUNTIME = "internal/effect.js"
+
+export const ALTERATIONS: ReadonlyArray<Alteration> = [
+  {
+    title: "renames the stack of a fiber, a waiting workflow releases its permit",
+    edits: [["", /\b_stack\b/g, "_frames"]],
+    probes: ["finalizers"],
+    outcome: { passes: 2 }
+  },
+  {
+    title: "renames the finalizer of a frame, a waiting workflow releases its permit",
+    edits: [[RUNTIME, /this\.onExit\b/g, "this.finalize"]],
+    probes: ["finalizers"],
+    outcome: { passes: 2 }
+  },
+  {
+    title: "wraps a step in no finalizer, a waiting workflow releases its permit",
+    edits: [["workflow/DurableDeferred.js", /wrapActivityResult\((engine\.deferredResult\(\w+\)), \w+\)/g, "$1"]],
+    probes: ["finalizers"],
+    outcome: { passes: 2 }
+  },
+  {
+    title: "has no supervisors, workflows replay",
+    edits: [["Effect.js", /withSupervisor: /g, "supervised: "]],
+    probes: ["supervisors"],
+    outcome: { passes: 2 }
+  },
+  {
+    title: "changes the id of the Redacted schema, secrets stay hidden",
+    edits: [["", /effect\/schema\/Redacted/g, "effect/Secret"]],
+    probes: ["Redacted schema"]
+  },
+  {
+    title: "gives the Redacted schema no id, secrets stay hidden",
+    edits: [["Schema.js", /id: "effect\/schema\/Redacted",/g, ""]],
+    probes: ["Redacted schema", "journal secrets"]
+  },
+  {
+    title: "renames the interruptible flag, cleanups still count",
+    edits: [["", /\b(this|fiber\d*|parent\w*)\.interruptible\b/g, "$1.canInterrupt"]],
+    probes: ["interruptible flag"]
+  },
+  {
+    title: "changes the key of client middleware, a call that needs the middleware is not sent",
+    edits: [["rpc/", /\/Client`/g, "/ClientSide`"]],
+    probes: ["client middleware"],
+    outcome: { signed: "CallError" }
+  },
+  {
+    title: "renames the step counter, calls work",
+    edits: [["", /currentOpCount/g, "steps"]],
+    probes: ["step counter"]
+  },
+  {
+    title: "wraps the effects that a generator yields, calls work",
+    edits: [["", /new SingleShotGen\(this\)/g, "new SingleShotGen(suspend(() => this))"]],
+    probes: ["effect iterator"]
+  },
+  {
+    title: "shares the prototype of exits, other effects don't count as exits",
+    edits: [["Exit.js", /= exitVoid;/g, "= Object.assign({}, Object.getPrototypeOf(exitVoid), exitVoid);"]],
+    probes: ["exit prototype"]
+  },
+  {
+    title: "caches the span elsewhere, the span is found",
+    edits: [["", /([cC]ache\d*)\.span\b/g, "$1.parent"], [RUNTIME, /\bspan:/g, "parent:"]],
+    probes: ["span cache"]
+  },
+  {
+    title: "renames the map of a context, calls work",
+    edits: [["", /mapUnsafe/g, "serviceMap"]],
+    probes: ["context map"]
+  },
+  {
+    title: "renames a check, the node runs",
+    edits: [["", /effect\/schema\/isInt"/g, 'effect/schema/integer"']],
+    probes: ["check names"]
+  },
+  {
+    title: "looks services up in its run loop, the node runs",
+    edits: [[
+      RUNTIME,
+      /current\[evaluate\]\(this\)/g,
+      "(ServiceTypeId in current ? ServiceProto : current)[evaluate].call(current, this)"
+    ]],
+    probes: ["service lookup"]
+  },
+  {
+    title: "renames its error printer, the node runs",
+    edits: [["", /\bcausePrettyError\b/g, "printError"]],
+    probes: ["error printer"]
+  },
+  {
+    title: "derives the ids of executions differently, workflows run",
+    edits: [["workflow/Workflow.js", /_tag\.length\}:/g, "_tag.length}/"]],
+    probes: ["execution ids"]
+  },
+  {
+    title: "names the deferreds of jobs differently, a job runs once",
+    edits: [["workflow/DurableQueue.js", /deferred\.name\}\//g, "deferred.name}#"]],
+    probes: ["job tokens"]
+  },
+  {
+    title: "stores the value of a Ref elsewhere, the node doesn't start",
+    edits: [["", /\.current\b/g, ".content"]],
+    probes: ["Ref writes"],
+    outcome: "no start"
+  },
+  {
+    title: "puts a primary key on each payload instead of its class, the node doesn't start",
+    edits: [["rpc/Rpc.js", /(\[symbol\d*\])\(\) \{/g, "$1 = () => {"]],
+    probes: ["primary keys"],
+    outcome: "no start"
+  },
+  {
+    title: "interrupts fibers without their method, the workflow engine doesn't start",
+    edits: [[RUNTIME, /(\w+)\.interruptUnsafe\(/g, "FiberImpl.prototype.interruptUnsafe.call($1, "]],
+    probes: ["interruptions"],
+    outcome: "no start"
+  },
+  {
+    title: "renames the steps of races, the workflow engine doesn't start",
+    edits: [["workflow/", /`raceAll\//g, "`race/"]],
+    probes: ["step names"],
+    outcome: "no start"
+  },
+  {
+    title: "hashes ids without the WebCrypto service, the workflow engine doesn't start",
+    edits: [["workflow/", /webCryptoDigest\(\w+/g, "webCryptoDigest(globalThis.crypto"]],
+    probes: ["id hashing"],
+    outcome: "no start"
+  }
+]
