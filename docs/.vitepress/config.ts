@@ -57,6 +57,7 @@ const working: Array<Item> = [
       page("Requests between nodes", "/internals/requests"),
       page("Stored formats", "/internals/formats"),
       page("Decisions", "/internals/decisions"),
+      page("Reliances on internals", "/internals/reliances"),
       page("How Sworm is tested", "/internals/testing"),
       page("Generated programs", "/internals/programs"),
       page("Writing an adapter", "/internals/adapter"),

@@ -332,5 +332,12 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     rule: "lives",
     edits: edit("src/storage/names/waking.ts", 'woken !== "absent" || hasWaited', "true"),
     test: [rules, "doesn't share a look-up"]
+  },
+  {
+    id: "deletion-not-frozen",
+    what: "a process handles calls while the store deletes it",
+    rule: "R2",
+    edits: edit("src/registry/ends.ts", 'if (isFrozenForDeletion) yield* process.lifecycle.freeze("end")', ""),
+    test: ["test/engine/storage/lives/callsDuringDeletion.test.ts", "fails without running"]
   }
 ]
