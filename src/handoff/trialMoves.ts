@@ -15,6 +15,8 @@ export class TypeTrials {
   #state: Trials.TrialState = {}
   /** The process of the trial in progress. */
   #process: LocalProcess | undefined
+  /** The time at which the start of that process began, or `Infinity` until then. */
+  #beganMs = Infinity
   #lastFailure: FailedStart | undefined
   #isCheckingRecovery = false
 
@@ -30,8 +32,13 @@ export class TypeTrials {
 
   #currentState(): Trials.TrialState {
     const process = this.#process
-    if (process !== undefined && (process.status === "closed" || process.deferredStart?.observer === undefined)) {
+    if (process === undefined) return this.#state
+    const { startTimeoutMs } = process.options
+    if (process.status === "closed" || process.deferredStart?.observer === undefined) {
       this.#apply({ _tag: "Abandoned" })
+    } else if (process.nowMs() - this.#beganMs > startTimeoutMs) {
+      // No timeout ends an uninterruptible step, such as the first step of `Effect.acquireRelease`.
+      process.arrival.onStartEnded(`its start has not ended within ${startTimeoutMs} ms`)
     }
     return this.#state
   }
@@ -58,16 +65,16 @@ export class TypeTrials {
     }
     const { name, sworm, type } = this.#process = process
     this.#apply({ _tag: "Accepted" })
-    let beganMs = 0
+    this.#beganMs = Infinity
     process.arrival.observeStart({
       limitMs: Trials.trialLimitMs(this.#state, withinMs, type.implementation?.acquire !== undefined),
       onBegan: () => {
-        beganMs = process.nowMs()
+        this.#beganMs = process.nowMs()
         this.#apply({ _tag: "Began", withinMs })
       },
       onEnded: (failure) => {
         if (failure === undefined) return this.#apply({ _tag: "Succeeded" })
-        this.#apply({ _tag: "Failed", tookMs: process.nowMs() - beganMs })
+        this.#apply({ _tag: "Failed", tookMs: process.nowMs() - this.#beganMs })
         this.#lastFailure = { sworm, name, detail: failure }
         const text = `"${name}" of "${sworm}" could not start on this node, so rebalancing leaves the other processes`
         const retry = `of the type "${type.name}" where they are, and tries one of them later`

@@ -1,7 +1,7 @@
 /** Tests that rebalancing risks one process of a type if the old instances have to close first. */
 import { Process, Sworm } from "@sworm/sworm"
 import * as Observe from "@sworm/sworm/observe"
-import { Effect, Layer, Schema } from "effect"
+import { Effect, Latch, Layer, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import { describe, expect, it } from "vitest"
 import { MIN_RECOVERY_WAIT_MS } from "../../../src/protocol/rules/trialMoves.ts"
@@ -128,6 +128,15 @@ describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout:
     const load: Load = (node, name) => [...tried.add(name)][position] === name ? fails(node, name) : Effect.void
     const { isReady, untilMoved } = await addNode(where === "everywhere" ? load : onNewNode(load))
     await untilMoved(SIZE - 1, withinMs)
+    expect(isReady()).toBe(true)
+  })
+
+  it("if the trial hangs and can't be interrupted, the others move", async () => {
+    const device = Latch.makeUnsafe()
+    let trial: string | undefined
+    const connect: Load = (_, name) => (trial ??= name) === name ? Effect.uninterruptible(device.await) : Effect.void
+    const { isReady, untilMoved } = await addNode(connect, { refresher: "acquire" })
+    await untilMoved(SIZE, MIN_RECOVERY_WAIT_MS + 2 * MINUTE).finally(() => device.openUnsafe())
     expect(isReady()).toBe(true)
   })
 
