@@ -66,8 +66,10 @@ export class TypeTrials {
     const { name, sworm, type } = this.#process = process
     this.#apply({ _tag: "Accepted" })
     this.#beganMs = Infinity
+    const { dispatch: { timeoutMs: callTimeoutMs = 0 }, options: { handoffTimeoutMs } } = this.#core.parts
+    const hasAcquire = type.implementation?.acquire !== undefined
     process.arrival.observeStart({
-      limitMs: Trials.trialLimitMs(this.#state, withinMs, type.implementation?.acquire !== undefined),
+      limitMs: Trials.trialLimitMs(this.#state, withinMs, hasAcquire, { callTimeoutMs, handoffTimeoutMs }),
       onBegan: () => {
         this.#beganMs = process.nowMs()
         this.#apply({ _tag: "Began", withinMs })

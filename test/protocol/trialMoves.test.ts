@@ -42,7 +42,8 @@ it.each<[string, number, History]>([
   ["one process has returned", 2000, returned()],
   ["three processes have returned", 32_000, times(3, returned())],
   ["many processes have returned", 5 * MINUTE, times(600, returned())],
-  ["a process has returned from a start of 10 seconds", 100_000, returned(10_000)],
+  ["a process has returned from a start of 10 seconds", 20_000, returned(10_000)],
+  ["two processes have returned from such starts", 80_000, times(2, returned(10_000))],
   ["a success lies between two failures", 2000, [...returned(), ...success, ...returned()]],
   ["one process stays down", 5 * MINUTE, down()],
   ["the second process stays down", 10 * MINUTE, [...returned(), ...down()]],
@@ -67,10 +68,13 @@ it.each<[string, boolean, History]>([
   expect(Trials.isStalled(...replay(history))).toBe(expected)
 })
 
-it.each<[string, number, History, boolean]>([
-  ["the first trial", 16_000, [], false],
-  ["a trial after a failure", Infinity, returned(), false],
-  ["a trial with `acquire`", Infinity, [], true]
-])("%s has a time limit of %d ms", (_, expected, history, hasAcquire) => {
-  expect(Trials.trialLimitMs(replay(history)[0], Trials.expectedStartMs(10_000, 3000), hasAcquire)).toBe(expected)
+it.each<[string, number, History, number, boolean]>([
+  ["the first trial of a quick type", 17_000, [], 500, false],
+  ["the first trial of a slow type", 22_000, [], 6000, false],
+  ["a trial after a failure", Infinity, returned(), 500, false],
+  ["a trial with `acquire`", Infinity, [], 500, true]
+])("%s has a time limit of %d ms", (_, expected, history, slowestStartMs, hasAcquire) => {
+  const timeouts = { callTimeoutMs: 20_000, handoffTimeoutMs: 10_000 }
+  const withinMs = Trials.expectedStartMs(timeouts.handoffTimeoutMs, slowestStartMs)
+  expect(Trials.trialLimitMs(replay(history)[0], withinMs, hasAcquire, timeouts)).toBe(expected)
 })

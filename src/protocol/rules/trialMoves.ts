@@ -9,8 +9,10 @@ const EVIDENCE_MS = 60_000
 const MIN_PAUSE_MS = 2000
 const MAX_PAUSE_MS = 300_000
 const PAUSE_GROWTH = 4
-/** Calls wait during a start, so the pause is at least this many times as long as the start that has failed. */
-const PAUSE_PER_START = 10
+/** Calls wait during a start, so the first pause is at least this many times as long as the start that has failed. */
+const PAUSE_PER_START = 2
+/** The time that is reserved for moving a trial to the target and back. */
+const RETURN_MS = 2000
 /** How long a process that stays down delays the next trial. The wait ends because the process itself may be broken. */
 export const MIN_RECOVERY_WAIT_MS = 300_000
 const MAX_RECOVERY_WAIT_MS = 3_600_000
@@ -79,7 +81,7 @@ const isRecent = (atMs: number | undefined, nowMs: number): boolean => atMs !== 
 
 const pauseAfter = ({ count, hasRecovered, tookMs }: FailedTrials): number =>
   hasRecovered
-    ? Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS * PAUSE_GROWTH ** (count - 1), PAUSE_PER_START * tookMs))
+    ? Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_PER_START * tookMs) * PAUSE_GROWTH ** (count - 1))
     : Math.min(MAX_RECOVERY_WAIT_MS, MIN_RECOVERY_WAIT_MS * 2 ** (count - 1))
 
 export type Admission = "accept" | "trial" | "postpone"
@@ -100,9 +102,18 @@ export const expectedStartMs = (handoffTimeoutMs: number, slowestStartMs: number
   Math.ceil(handoffTimeoutMs + 2 * slowestStartMs)
 
 /**
- * The time after which a trial's start is interrupted, so that the process returns before its calls time out. Only the
- * first trial has this limit, because a new version may simply start more slowly. `acquire` has no such limit, because
- * it may have to wait for the resource of the old instance.
+ * The time after which a trial's start is interrupted, so that the process returns before its calls time out. That time
+ * is as late as possible, because a healthy start may be much slower than any that the source has seen. For the same
+ * reason, only the first trial has this limit. `acquire` has no such limit, because it may have to wait for the resource
+ * of the old instance.
  */
-export const trialLimitMs = ({ failed }: TrialState, withinMs: number, hasAcquire: boolean): number =>
-  failed === undefined && !hasAcquire ? withinMs : Infinity
+export const trialLimitMs = (
+  { failed }: TrialState,
+  withinMs: number,
+  hasAcquire: boolean,
+  { callTimeoutMs, handoffTimeoutMs }: { readonly callTimeoutMs: number; readonly handoffTimeoutMs: number }
+): number => {
+  if (failed !== undefined || hasAcquire) return Infinity
+  const startOnSourceMs = Math.max(0, withinMs - handoffTimeoutMs)
+  return Math.max(withinMs, callTimeoutMs - RETURN_MS - startOnSourceMs)
+}

@@ -157,9 +157,16 @@ describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout:
     await untilMoved(SIZE, 20_000)
   })
 
+  it("if `init` has become slow, but ends within `callTimeout`, no call fails and all processes move", async () => {
+    const { countDown, isReady, untilMoved } = await addNode(takes(15_000))
+    await untilMoved(1, 1000)
+    expect([await countDown(), isReady()]).toEqual([0, true])
+    await untilMoved(SIZE, 20_000)
+  })
+
   it("if `init` is slow only there, the second trial succeeds", async () => {
     const { isReady, untilMoved } = await addNode(onNewNode(takes(25_000)))
-    await untilMoved(SIZE - 1, 3 * MINUTE)
+    await untilMoved(SIZE - 1, 2 * MINUTE)
     expect(isReady()).toBe(true)
   })
 
