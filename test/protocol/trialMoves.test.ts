@@ -45,8 +45,8 @@ it.each<[string, number, History]>([
   ["a process has returned from a start of 10 seconds", 20_000, returned(10_000)],
   ["two processes have returned from such starts", 80_000, times(2, returned(10_000))],
   ["a success lies between two failures", 2000, [...returned(), ...success, ...returned()]],
-  ["one process stays down", 5 * MINUTE, down()],
-  ["the second process stays down", 10 * MINUTE, [...returned(), ...down()]],
+  ["one process stays down", 3 * MINUTE, down()],
+  ["the second process stays down", 6 * MINUTE, [...returned(), ...down()]],
   ["many processes stay down", 60 * MINUTE, times(600, down())]
 ])("if %s, the next trial waits %i ms", (_, pauseMs, history) => {
   const decisions = [pauseMs - 1, pauseMs].map((ms) => Trials.admission(...replay([...history, ms])))

@@ -13,8 +13,11 @@ const PAUSE_GROWTH = 4
 const PAUSE_PER_START = 2
 /** The time that is reserved for moving a trial to the target and back. */
 const RETURN_MS = 2000
-/** How long a process that stays down delays the next trial. The wait ends because the process itself may be broken. */
-export const MIN_RECOVERY_WAIT_MS = 300_000
+/**
+ * How long a process that stays down delays the next trial. Only that trial can tell an outage from one broken process,
+ * and a new node is not ready meanwhile, so the wait has to end before a deploy tool gives up on a good rollout.
+ */
+export const MIN_RECOVERY_WAIT_MS = 180_000
 const MAX_RECOVERY_WAIT_MS = 3_600_000
 
 interface FailedTrials {

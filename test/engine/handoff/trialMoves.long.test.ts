@@ -90,8 +90,13 @@ describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout:
     await untilUnready()
     await cluster.always("the node is not ready", () => isReady() === false, 2.5 * MINUTE)
     expect([await countDown(), app.closed.size]).toEqual([1, 1])
-    app.load = works
-    await untilMoved(SIZE - 1, 2.5 * MINUTE)
+    // The first trial may still be paused when the next trial lets the others move.
+    const [trial] = app.closed
+    let hasRestarted = false
+    app.load = (_, name) => Effect.sync(() => void (hasRestarted ||= name === trial))
+    const deadlineMs = cluster.nowMs + 2.5 * MINUTE
+    await cluster.until("the trial has restarted", () => hasRestarted, deadlineMs - cluster.nowMs)
+    await untilMoved(SIZE - 1, deadlineMs - cluster.nowMs)
     expect([await countDown(), isReady()]).toEqual([0, true])
   })
 
@@ -121,7 +126,7 @@ describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout:
 
   it.each([
     ["first", "on the new node", 0, 5000],
-    ["first", "everywhere", 0, MIN_RECOVERY_WAIT_MS + MINUTE],
+    ["first", "everywhere", 0, 4 * MINUTE],
     ["second", "everywhere", 1, 5000]
   ])("if only the %s process fails %s, the others move", async (_, where, position, withinMs) => {
     const tried = new Set<string>()
