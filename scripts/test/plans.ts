@@ -27,6 +27,7 @@ export const ciList: ReadonlyArray<string> = [
   "test/simulation/hashes.",
   "test/simulation/programs/",
   // tests of the engine that take too long for `npm test`
+  "test/engine/handoff/trialMoves.",
   "test/engine/load/busySleepers.",
   "test/engine/load/busyStore.",
   "test/engine/registry/endedNames.",
