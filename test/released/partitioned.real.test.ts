@@ -65,9 +65,8 @@ describe.each([false, true])(`a rolling upgrade from ${latest} (strict: %s)`, (i
   it.each([[["a"]], [["c"]], [IDS]])("loses no more than that release alone if %j are isolated", async (isolated) => {
     const alone = await lostNames(isStrict, isolated, await importLatest())
     const upgraded = await lostNames(isStrict, isolated, current)
-    expect(alone).not.toEqual([])
     expect(alone).toEqual(expect.arrayContaining(upgraded))
-    // If no side has a quorum, the upgraded nodes keep their states.
-    if (isolated === IDS) expect(upgraded.length).toBeLessThan(alone.length)
-  }, 120_000)
+    // A state is lost only if a majority takes its process over. On a strict backend, an isolated node keeps its lease.
+    expect(alone.length > 0).toBe(!isStrict && isolated.length < IDS.length)
+  })
 })
