@@ -11,7 +11,6 @@ import {
   effectIteratorProbe,
   exitPrototypeProbe,
   interruptibleProbe,
-  spanCacheProbe,
   stepCounterProbe
 } from "../util/effectInternals.ts"
 import { warn } from "../util/log.ts"
@@ -57,7 +56,6 @@ export const NODE_RELIANCES: Readonly<Record<string, Reliance>> = {
   "step counter": { probe: stepCounterProbe, consequence: "Calls are slower, and long loops yield less often" },
   "effect iterator": { probe: effectIteratorProbe, consequence: "Calls and lookups are slower" },
   "exit prototype": { probe: exitPrototypeProbe, consequence: "Lookups are slower" },
-  "span cache": { probe: spanCacheProbe, consequence: "Calls are slower" },
   "context map": { probe: contextMapProbe, consequence: "Processes may use more memory" },
   "check names": {
     probe: checkNamesProbe,

@@ -6,14 +6,20 @@ import { orUndefined } from "./orUndefined.ts"
  */
 export class Probe {
   readonly #test: () => boolean
-  #result: boolean | undefined
+  readonly #fallBack: (() => void) | undefined
 
-  constructor(test: () => boolean) {
+  /** `fallBack` runs if the test fails. It serves the paths that are too hot to read `passes` on each call. */
+  constructor(test: () => boolean, fallBack?: () => void) {
     this.#test = test
+    this.#fallBack = fallBack
   }
 
   /** Whether the assumption holds. A test that throws has failed. */
   get passes(): boolean {
-    return this.#result ??= orUndefined(this.#test) === true
+    const value = orUndefined(this.#test) === true
+    // The result replaces this getter, so that hot paths read only a constant field.
+    Object.defineProperty(this, "passes", { value })
+    if (!value) this.#fallBack?.()
+    return value
   }
 }

@@ -76,11 +76,6 @@ export const ALTERATIONS: ReadonlyArray<Alteration> = [
     probes: ["exit prototype"]
   },
   {
-    title: "caches the span elsewhere, the span is found",
-    edits: [["", /([cC]ache\d*)\.span\b/g, "$1.parent"], [RUNTIME, /\bspan:/g, "parent:"]],
-    probes: ["span cache"]
-  },
-  {
     title: "renames the map of a context, calls work",
     edits: [["", /mapUnsafe/g, "serviceMap"]],
     probes: ["context map"]

@@ -16,7 +16,6 @@ const USUAL = {
   count: 2,
   signed: "sent",
   showsSecret: false,
-  span: "Span",
   keepsCleanup: true,
   takesEffectForExit: false
 }

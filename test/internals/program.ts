@@ -9,7 +9,7 @@ import { MinParkedSize } from "../../adapters/workflow/parking.ts"
 import { secretsOfPayload, withoutSecrets } from "../../adapters/workflow/secrets.ts"
 import { mask } from "../../src/model/schemas/masking.ts"
 import { plainCodec } from "../../src/model/schemas/plainCodec.ts"
-import { isExit, isUninterruptible, spanOf } from "../../src/util/effectInternals.ts"
+import { isExit, isUninterruptible } from "../../src/util/effectInternals.ts"
 
 class Signed extends RpcMiddleware.Service<Signed>()("Signed") {}
 const Counter = Process.make("Counter", {
@@ -75,7 +75,6 @@ const showSecrets = Effect.sync(() => {
 })
 
 const readFibers = Effect.all({
-  span: Effect.withSpan(Effect.map(Effect.fiber, (fiber) => spanOf(fiber)?._tag), "span"),
   keepsCleanup: Effect.uninterruptible(Effect.sync(isUninterruptible)),
   takesEffectForExit: Effect.sync(() => isExit(Effect.sync(() => {})))
 })
