@@ -54,7 +54,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
     "untilLiving tables": "The first is internal, and the second only counts entries for metrics."
   }],
   ["Registry.StoredNames", "stored", {
-    "page all members skipped found": "The simulations reach them through the client of a sworm."
+    "page all members skipped isWoken hasQueuedCasts found": "The simulations reach them through the client of a sworm."
   }],
   ["Supervisor.Supervisor", `supervisor|${CLIENT}`],
   ["Handoff.Handoff", "handoff", { "moves finishWork": NO_MODEL }],
