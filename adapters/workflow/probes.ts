@@ -128,7 +128,7 @@ const seesWaitsForHashes = (): boolean =>
   [makeWorkflow().executionId({}), Activity.idempotencyKey(NAME)].map(observe)
     .every(({ hasEnded, hashed }) => hasEnded || hashed !== undefined)
 
-interface Reliance {
+interface WorkflowReliance {
   readonly probe: () => boolean
   /** What happens if the probe fails. */
   readonly consequence: string
@@ -137,7 +137,7 @@ interface Reliance {
 }
 
 /** The internals on which the workflow engine relies, by the names that the log shows. */
-export const WORKFLOW_RELIANCES: Readonly<Record<string, Reliance>> = {
+export const WORKFLOW_RELIANCES: Readonly<Record<string, WorkflowReliance>> = {
   "interruptions": { probe: postponesInterruptions, consequence: "Compensations could be skipped", isRequired: true },
   "step names": { probe: hasKnownStepNames, consequence: "Replays could repeat finished steps", isRequired: true },
   "id hashing": { probe: seesWaitsForHashes, consequence: "Replays could change a race's winner", isRequired: true },

@@ -13,7 +13,8 @@ export const sections = (): ReadonlyArray<string> => [
   "[`Setup.layer` and `Setup.start`](./setup.md) take the following options. `signals` applies only to `Setup.start` and\n" +
   "`Setup.startWithoutDatabase`.",
   tableOf("adapters/setup/options.ts", ["SetupOptions", "SetupStartOptions"]),
-  "They also take [the options of their layers](./service-layers.md#compose-the-layers-yourself), such as `cluster`, `labels` and `expect`.",
+  "They also take [the options of their layers](./service-layers.md#compose-the-layers-yourself), " +
+  "such as `cluster`, `labels` and `expect`.",
 
   "## Process.make",
   "`Process.make(name, options)` declares a [process type](./processes.md). Below, a [turn](./concepts.md) is one\n" +

@@ -43,7 +43,7 @@ export class TypeTrials {
     return this.#state
   }
 
-  #admission(): Trials.Admission {
+  #admission(): Trials.TrialAdmission {
     return Trials.admission(this.#currentState(), this.#core.parts.nowMs())
   }
 

@@ -25,7 +25,7 @@ export const CLOSE_MS = 2000
 /** How long the response of a handler that has called `stop` waits until a database has accepted the deletion. */
 const OUTCOME_TIMEOUT_MS = 10_000
 
-type Tombstone = Extract<Parameters<Core["names"]["apply"]>[2], { readonly _tag: "End" }>
+type TombstoneWrite = Extract<Parameters<Core["names"]["apply"]>[2], { readonly _tag: "End" }>
 
 /**
  * Limits a tombstone to the registrations of one registry entry (claim), instead of all known registrations of the
@@ -55,15 +55,15 @@ interface OwnDeletion extends Pick<TombstoneScope, "isFailure"> {
   readonly remove?: ((claim: Claim | undefined) => void) | undefined
 }
 
-type Stores = Pick<DurableParts, "durable" | "storedEnds">
+type NameStores = Pick<DurableParts, "durable" | "storedEnds">
 
 export class DeletionSequence {
   readonly #core: Core
-  readonly #stores: Stores
+  readonly #stores: NameStores
   /** The instances whose deletion has begun. A durable instance has an effect that waits for its outcome. */
   readonly #outcomes = new WeakMap<LocalProcess, Effect.Effect<boolean> | undefined>()
 
-  constructor(core: Core, stores: Stores) {
+  constructor(core: Core, stores: NameStores) {
     this.#core = core
     this.#stores = stores
   }
@@ -79,7 +79,7 @@ export class DeletionSequence {
   }
 
   /** Runs steps 2 to 4, and returns the version of the tombstone. */
-  delete(sworm: string, name: string, tombstone: Tombstone, { remove, stopReason }: Removal = {}): number {
+  delete(sworm: string, name: string, tombstone: TombstoneWrite, { remove, stopReason }: Removal = {}): number {
     const { closings, launcher, names, parts: { processes } } = this.#core
     countProcess()
     const process = processes.get(sworm, name)
@@ -152,7 +152,7 @@ export class DeletionSequence {
     return Effect.timeoutOrElse(outcome, { duration: OUTCOME_TIMEOUT_MS, orElse: () => Effect.succeed(false) })
   }
 
-  #confirm(process: LocalProcess, { isStored }: Tombstone, version: number): Effect.Effect<boolean> {
+  #confirm(process: LocalProcess, { isStored }: TombstoneWrite, version: number): Effect.Effect<boolean> {
     const { epoch, name, sworm } = process
     if (isStored !== true && this.#core.parts.authority !== undefined) {
       const finalEpoch = this.#stores.storedEnds.finalEpoch(sworm, name, epoch)
@@ -173,7 +173,7 @@ export class DeletionSequence {
    * Returns the tombstone for all known registrations of a name whose process is deleted (failure history H26 in protocol.md). With
    * `ended`, the tombstone covers only the registrations of that one registry entry.
    */
-  tombstoneOf(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): Tombstone {
+  tombstoneOf(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): TombstoneWrite {
     const { authority, directory } = this.#core.parts
     const [onlyClaim, isStored] = [ended?.claim, ended?.isStored]
     const view = directory.view(sworm, name)

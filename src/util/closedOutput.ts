@@ -7,18 +7,18 @@
  * signals is left alone, so `node report.ts | head` still ends when `head` does.
  */
 
-interface OutputStream {
+interface StandardStream {
   readonly on: (event: "error", listener: (error: { readonly code?: string }) => void) => unknown
   readonly listenerCount: (event: "error") => number
 }
 
 const IS_WATCHED = Symbol.for("sworm/isOutputWatched")
 
-interface ProcessGlobal {
-  readonly stdout?: OutputStream
-  readonly stderr?: OutputStream
+interface ProcessWithOutput {
+  readonly stdout?: StandardStream
+  readonly stderr?: StandardStream
   readonly on: (event: "newListener", listener: (event: string) => void) => unknown
-  readonly off: ProcessGlobal["on"]
+  readonly off: ProcessWithOutput["on"]
   /** The stand-in for `process` in a browser bundle may lack this method. */
   readonly listenerCount?: (event: string) => number
   /** This flag is stored on `process`, since a hot reload may evaluate this module again. */
@@ -30,7 +30,7 @@ const END_SIGNALS: ReadonlyArray<string> = ["SIGINT", "SIGTERM", "SIGHUP"]
 /** The codes of a write to a closed pipe, socket and terminal. */
 const CLOSED_CODES: ReadonlyArray<string | undefined> = ["EPIPE", "ECONNRESET", "EIO"]
 
-const ignoreClosing = (stream: OutputStream | undefined, onFirstError?: () => void): void => {
+const ignoreClosing = (stream: StandardStream | undefined, onFirstError?: () => void): void => {
   let hasFailed = false
   stream?.on("error", (error) => {
     // If the program has its own listener, that listener decides what happens.
@@ -43,7 +43,7 @@ const ignoreClosing = (stream: OutputStream | undefined, onFirstError?: () => vo
 
 /** Ignores writes to a closed stdout or stderr, from the moment when the program listens for a signal to shut down. */
 export const surviveClosedOutput = (): void => {
-  const { process } = globalThis as { readonly process?: ProcessGlobal }
+  const { process } = globalThis as { readonly process?: ProcessWithOutput }
   if (process?.listenerCount === undefined || process[IS_WATCHED]) return
   process[IS_WATCHED] = true
   const protect = (): void => {

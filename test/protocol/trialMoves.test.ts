@@ -23,7 +23,7 @@ const down = (tookMs = 0): History => [...starting, { _tag: "Failed", tookMs }]
 const returned = (tookMs = 0): History => [...down(tookMs), { _tag: "Recovered" }]
 const times = (count: number, history: History): History => Array.from({ length: count }, () => history).flat()
 
-it.each<[string, Trials.Admission, History]>([
+it.each<[string, Trials.TrialAdmission, History]>([
   ["at first", "trial", []],
   ["while the old instance of the trial closes", "postpone", [accepted]],
   ["while the trial starts", "postpone", [...starting, 10 * MINUTE]],

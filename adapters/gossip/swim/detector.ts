@@ -8,7 +8,7 @@
  */
 import { LocalHealth } from "./localHealth.ts"
 import { isGone, type MemberRecord, type Update } from "../../../src/protocol/rules/members.ts"
-import { PendingProbes, type Probe } from "./probes.ts"
+import { type MemberProbe, PendingProbes } from "./probes.ts"
 import type { Roster } from "./roster.ts"
 import { type MemberSuspicion, Suspicions } from "./suspicions.ts"
 import type { ProbeOutcome, SwimConfig, SwimMessage } from "./messages.ts"
@@ -131,7 +131,11 @@ export class Detector {
     else if (this.#roster.living(target) !== undefined) this.#probe(target, now, { id: requester, seq })
   }
 
-  #probe(target: string, now: number, requestedBy: Probe["requestedBy"]): readonly [seq: number, probe: Probe] {
+  #probe(
+    target: string,
+    now: number,
+    requestedBy: MemberProbe["requestedBy"]
+  ): readonly [seq: number, probe: MemberProbe] {
     const intervalMs = this.#config.probeIntervalMs * this.#health.factor
     const timeoutMs = this.#config.probeTimeoutMs * this.#health.factor
     const failAfterMs = requestedBy === undefined ? Math.max(intervalMs, 2 * timeoutMs) : timeoutMs
@@ -140,7 +144,7 @@ export class Detector {
     return [seq, probe]
   }
 
-  #advanceProbe(seq: number, probe: Probe, now: number): void {
+  #advanceProbe(seq: number, probe: MemberProbe, now: number): void {
     if (probe.needsResend) {
       probe.needsResend = false
       this.#parts.send(probe.target, { _tag: "Ping", seq, updates: [] })
@@ -162,7 +166,7 @@ export class Detector {
     }
   }
 
-  #probeIndirectly(seq: number, probe: Probe, now: number): void {
+  #probeIndirectly(seq: number, probe: MemberProbe, now: number): void {
     probe.isIndirect = true
     probe.failAt = Math.max(probe.failAt, now + this.#config.probeTimeoutMs)
     const helpers = this.#roster.helpers(probe.target)
@@ -181,7 +185,7 @@ export class Detector {
     this.#suspicions.retract(from, this.#roster.self.id)
   }
 
-  #reportToRequester(seq: number, probe: Probe, outcome: ProbeOutcome): void {
+  #reportToRequester(seq: number, probe: MemberProbe, outcome: ProbeOutcome): void {
     this.#probes.end(seq)
     this.#parts.send(probe.requestedBy!.id, { _tag: "Nack", seq: probe.requestedBy!.seq, outcome })
   }

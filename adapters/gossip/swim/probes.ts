@@ -4,7 +4,7 @@
  */
 import type { MemberRecord } from "../../../src/protocol/rules/members.ts"
 
-export interface Probe {
+export interface MemberProbe {
   readonly target: string
   /** When this node asks other members to probe the target. */
   indirectAt: number
@@ -25,7 +25,7 @@ export interface Probe {
 
 export class PendingProbes {
   readonly #random: () => number
-  readonly #probesBySeq = new Map<number, Probe>()
+  readonly #probesBySeq = new Map<number, MemberProbe>()
   #remainingInRound: Array<string> = []
   #lastSeq = 0
 
@@ -37,13 +37,13 @@ export class PendingProbes {
   begin(
     target: string,
     now: number,
-    { requestedBy, failAfterMs, timeoutMs }: Pick<Probe, "requestedBy"> & {
+    { requestedBy, failAfterMs, timeoutMs }: Pick<MemberProbe, "requestedBy"> & {
       readonly failAfterMs: number
       readonly timeoutMs: number
     }
-  ): readonly [seq: number, probe: Probe] {
+  ): readonly [seq: number, probe: MemberProbe] {
     const seq = ++this.#lastSeq
-    const probe: Probe = {
+    const probe: MemberProbe = {
       target,
       indirectAt: now + timeoutMs,
       failAt: now + failAfterMs,
@@ -58,7 +58,7 @@ export class PendingProbes {
     return [seq, probe]
   }
 
-  get(seq: number): Probe | undefined {
+  get(seq: number): MemberProbe | undefined {
     return this.#probesBySeq.get(seq)
   }
 
@@ -67,7 +67,7 @@ export class PendingProbes {
   }
 
   /** Iterates over the pending probes. Probes may be added and removed during the iteration. */
-  [Symbol.iterator](): Iterator<readonly [seq: number, probe: Probe]> {
+  [Symbol.iterator](): Iterator<readonly [seq: number, probe: MemberProbe]> {
     return this.#probesBySeq[Symbol.iterator]()
   }
 

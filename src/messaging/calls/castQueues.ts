@@ -44,7 +44,7 @@ export interface PublishedCasts extends QueueStatus {
   readonly awaitSettled: Effect.Effect<unknown>
 }
 
-interface Queue<Cast> extends QueueStatus {
+interface CastQueue<Cast> extends QueueStatus {
   readonly casts: Set<QueuedCast<Cast>>
   isOverdue: boolean
   readonly publishers: WeakSet<object>
@@ -53,19 +53,19 @@ interface Queue<Cast> extends QueueStatus {
 }
 
 /** Sends a cast to one process, and returns whether the cast has left. */
-export type Route<Cast> = (cast: Cast) => boolean
+export type CastRoute<Cast> = (cast: Cast) => boolean
 
 interface CastQueuesParts<Cast> extends Pick<RoutingParts, "directory" | "nowMs"> {
   readonly fork: (effect: Effect.Effect<void>) => void
   readonly caller: Pick<Caller, "awaitChange">
   /** Returns `undefined` if no instance can receive a cast now. */
-  readonly routeTo: (sworm: string, name: string, location: Location | undefined) => Route<Cast> | undefined
+  readonly routeTo: (sworm: string, name: string, location: Location | undefined) => CastRoute<Cast> | undefined
   readonly drop: (cast: Cast, why?: string) => void
 }
 
 export class CastQueues<Cast> {
   readonly #parts: CastQueuesParts<Cast>
-  readonly #queues = new Map<string, Queue<Cast>>()
+  readonly #queues = new Map<string, CastQueue<Cast>>()
 
   constructor(parts: CastQueuesParts<Cast>) {
     this.#parts = parts
@@ -83,7 +83,7 @@ export class CastQueues<Cast> {
   /** Appends a cast to the queue of its receiver. The caller limits the length of that queue. */
   add(sworm: string, name: string, queued: QueuedCast<Cast>): void {
     const existing = this.#find(sworm, name)
-    const queue: Queue<Cast> = existing ??
+    const queue: CastQueue<Cast> = existing ??
       { sworm, name, casts: new Set(), publishers: new WeakSet(), isOverdue: false, wakeUp: Latch.makeUnsafe() }
     queue.casts.add(queued)
     if (queued.publisher !== undefined) queue.publishers.add(queued.publisher)
@@ -114,7 +114,7 @@ export class CastQueues<Cast> {
   awaitReceivers(sworm: string, names: ReadonlyArray<string>): Effect.Effect<void> {
     if (this.#queues.size === 0) return Exit.void
     const queues = names.flatMap((name) => this.#find(sworm, name) ?? [])
-    const isExpected = ({ casts, isOverdue }: Queue<Cast>): boolean =>
+    const isExpected = ({ casts, isOverdue }: CastQueue<Cast>): boolean =>
       !isOverdue && [...casts].some(({ outcome }) => outcome !== undefined)
     return repeatWhile(() => queues.some(isExpected), () => Effect.sleep(POLL_MS))
   }
@@ -132,12 +132,12 @@ export class CastQueues<Cast> {
     for (const queue of this.#queues.values()) this.#abandon(queue, "this node has stopped before the process ran")
   }
 
-  #find(sworm: string, name: string): Queue<Cast> | undefined {
+  #find(sworm: string, name: string): CastQueue<Cast> | undefined {
     return this.#queues.size === 0 ? undefined : this.#queues.get(keyOf(sworm, name))
   }
 
   /** Looks for the receiver, and expires casts, until the queue has been removed. */
-  readonly #serve = Effect.fnUntraced({ self: this }, function* (this: CastQueues<Cast>, queue: Queue<Cast>) {
+  readonly #serve = Effect.fnUntraced({ self: this }, function* (this: CastQueues<Cast>, queue: CastQueue<Cast>) {
     const { caller, directory } = this.#parts
     const { name, sworm } = queue
     for (let failedLookups = 0; this.#find(sworm, name) === queue; failedLookups++) {
@@ -150,7 +150,7 @@ export class CastQueues<Cast> {
     }
   })
 
-  #awaitCastOrChange(queue: Queue<Cast>): Effect.Effect<void> {
+  #awaitCastOrChange(queue: CastQueue<Cast>): Effect.Effect<void> {
     queue.wakeUp.closeUnsafe()
     const woken = Effect.raceFirst(queue.wakeUp.await, this.#parts.directory.changed(queue.sworm, queue.name))
     const forget = () => Effect.sync(() => void (queue.casts.size === 0 && this.#remove(queue)))
@@ -158,7 +158,7 @@ export class CastQueues<Cast> {
   }
 
   /** Drops the expired casts at the head of a queue. */
-  #expire(queue: Queue<Cast>): void {
+  #expire(queue: CastQueue<Cast>): void {
     const nowMs = this.#parts.nowMs()
     for (const queued of queue.casts) {
       queue.isOverdue ||= queued.overdueMs <= nowMs
@@ -167,22 +167,22 @@ export class CastQueues<Cast> {
     }
   }
 
-  #abandon(queue: Queue<Cast>, why: string): void {
+  #abandon(queue: CastQueue<Cast>, why: string): void {
     this.#remove(queue)
     for (const queued of queue.casts) this.#drop(queue, queued, why)
   }
 
-  #drop(queue: Queue<Cast>, queued: QueuedCast<Cast>, why?: string): void {
+  #drop(queue: CastQueue<Cast>, queued: QueuedCast<Cast>, why?: string): void {
     this.#settle(queue, queued, (cast) => (this.#parts.drop(cast, why), false))
   }
 
-  #settle(queue: Queue<Cast>, queued: QueuedCast<Cast>, route: Route<Cast>): void {
+  #settle(queue: CastQueue<Cast>, queued: QueuedCast<Cast>, route: CastRoute<Cast>): void {
     queue.casts.delete(queued)
     const isSent = route(queued.cast)
     if (queued.outcome !== undefined) Deferred.doneUnsafe(queued.outcome, Exit.succeed(isSent))
   }
 
-  #remove(queue: Queue<Cast>): void {
+  #remove(queue: CastQueue<Cast>): void {
     if (this.#find(queue.sworm, queue.name) === queue) this.#queues.delete(keyOf(queue.sworm, queue.name))
     queue.wakeUp.openUnsafe()
   }

@@ -87,10 +87,10 @@ const pauseAfter = ({ count, hasRecovered, tookMs }: FailedTrials): number =>
     ? Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_PER_START * tookMs) * PAUSE_GROWTH ** (count - 1))
     : Math.min(MAX_RECOVERY_WAIT_MS, MIN_RECOVERY_WAIT_MS * 2 ** (count - 1))
 
-export type Admission = "accept" | "trial" | "postpone"
+export type TrialAdmission = "accept" | "trial" | "postpone"
 
 /** Decides on an offer of rebalancing whose old instance closes first. */
-export const admission = ({ current, failed, provenAtMs }: TrialState, nowMs: number): Admission => {
+export const admission = ({ current, failed, provenAtMs }: TrialState, nowMs: number): TrialAdmission => {
   if (isRecent(provenAtMs, nowMs)) return "accept"
   const isPausing = failed !== undefined && nowMs - failed.atMs < pauseAfter(failed)
   return current !== undefined || isPausing ? "postpone" : "trial"
