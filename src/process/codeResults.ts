@@ -37,13 +37,22 @@ export const handlerStream = ({ tag, type }: Message, result: unknown): unknown 
 
 const HOOKS = ["acquire", "init", "run", "stop", "beginHandoff", "returned"] as const
 
-/** Returns an implementation whose hooks die if they return no effect. Only `stop` may return nothing. */
+/** If one of these hooks returns nothing, the engine continues as it would without the hook. */
+const MAY_RETURN_NOTHING: ReadonlyArray<string> = ["stop", "beginHandoff"]
+
+/** Lets another object inherit from an implementation. The getters of a class need the instance for private fields. */
+const asPrototype = (implementation: object): object =>
+  Object.getPrototypeOf(implementation) === Object.prototype
+    ? implementation
+    : new Proxy(implementation, { get: (instance, key) => Reflect.get(instance, key) })
+
+/** Returns an implementation whose hooks die if they return no effect. */
 export const withCheckedHooks = (type: string, implementation: ErasedImplementation): ErasedImplementation => {
   const hooks = HOOKS.filter((hook) => typeof implementation[hook] === "function").map((hook) => [
     hook,
     (...args: ReadonlyArray<unknown>): unknown => {
       const result: unknown = Reflect.apply(implementation[hook]!, implementation, args)
-      if (Effect.isEffect(result) || (hook === "stop" && Predicate.isNullish(result))) return result
+      if (Effect.isEffect(result) || (MAY_RETURN_NOTHING.includes(hook) && Predicate.isNullish(result))) return result
       const defect = dieOfResult(`The ${hook} function of "${type}"`, result)
       // An async `stop` may be saving data, so the shutdown waits for it, up to `shutdownTimeout`.
       const isAwaited = hook === "stop" && Predicate.isPromiseLike(result)
@@ -51,5 +60,5 @@ export const withCheckedHooks = (type: string, implementation: ErasedImplementat
     }
   ])
   // The other members are inherited instead of copied, since an implementation may be an instance of a class.
-  return Object.setPrototypeOf(Object.fromEntries(hooks), implementation)
+  return Object.setPrototypeOf(Object.fromEntries(hooks), asPrototype(implementation))
 }

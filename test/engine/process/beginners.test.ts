@@ -1,6 +1,6 @@
 // The messages for mistakes that the compiler finds. Bun and `deno run` don't check types, so these programs do run.
 import { expect } from "@effect/vitest"
-import { Cause, Context, Effect, Layer, Schema, type Scope, Stream } from "effect"
+import { Cause, Context, Effect, Exit, Layer, Ref, Schema, Scope, Stream } from "effect"
 import { Rpc } from "effect/rpc"
 import { Handoff, Membership, Memory, Node, Process, Sworm, View } from "@sworm/sworm"
 import * as Gossip from "../../../adapters/gossip/mod.ts"
@@ -138,13 +138,14 @@ for (const [title, program, error, log] of mistakes) {
 }
 
 itVirtual(
-  "an instance of a class works as an implementation, and its stop hook may return nothing",
+  "an instance with private fields works as an implementation, and its stop hook may return nothing",
   () =>
     Effect.gen(function* () {
       const lines: Array<string> = []
       class Implementation {
+        readonly #handlers = handlers
         get handlers() {
-          return handlers
+          return this.#handlers
         }
         init() {
           return Effect.succeed(0)
@@ -167,3 +168,25 @@ itVirtual("a shutdown waits for an async stop hook", () =>
     yield* onOneNode(ping, { stop: () => run(Effect.sleep("1 second")).then(() => isSaved = true) })
     expect(isSaved).toBe(true)
   }))
+
+itVirtual(
+  "a process whose beginHandoff returns nothing keeps its state when its node leaves",
+  () =>
+    Effect.gen(function* () {
+      const givenStates: Array<unknown> = []
+      const implemented = implementations({
+        init: ({ handoff }: { handoff: unknown }) => Effect.as(Effect.sync(() => givenStates.push(handoff)), 0),
+        beginHandoff: () => {},
+        ...withHandler({ Ping: (_: void, { state }: Process.Self<number>) => Ref.set(state, 7) })
+      })
+      const node = (id: string, seeds: ReadonlyArray<string>) =>
+        Bank.layer.pipe(Layer.provide(implemented), Layer.provideMerge(Memory.layerNode({ id, seeds })), Layer.fresh)
+      const leaving = yield* Scope.fork(yield* Effect.scope)
+      yield* Effect.provide(Bank.use(ping), yield* Layer.buildWithScope(node("a", []), leaving))
+      const staying = yield* Layer.build(node("b", ["a"]))
+      yield* Context.get(staying, Membership.Membership).awaitSynced
+      yield* Scope.close(leaving, Exit.void)
+      yield* Effect.provide(Bank.use(ping), staying)
+      expect(givenStates).toEqual([undefined, 7])
+    }).pipe(Effect.scoped, Effect.provide(VirtualNetwork.layer()))
+)
