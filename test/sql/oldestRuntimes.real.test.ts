@@ -25,6 +25,8 @@ for (
   const [name, need, install, ...flags] of [
     ["Bun 1.2.0", onX64, fromNpm("@oven/bun-linux-x64", "1.2.0", "bin/bun")],
     ["Deno 2.2.0", onX64, fromNpm("@deno/linux-x64-glibc", "2.2.0", "deno"), "run", "-A"],
+    // This version appends details to the message of a locked database.
+    ["Deno 2.2.15", onX64, fromNpm("@deno/linux-x64-glibc", "2.2.15", "deno"), "run", "-A"],
     ["Node 22.13.0", withNode("22.13.0"), () => join(folderOfNode("22.13.0"), "node")]
   ] as const
 ) {
