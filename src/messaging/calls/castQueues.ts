@@ -138,19 +138,29 @@ export class CastQueues<Cast> {
 
   /** Looks for the receiver, and expires casts, until the queue has been removed. */
   readonly #serve = Effect.fnUntraced({ self: this }, function* (this: CastQueues<Cast>, queue: CastQueue<Cast>) {
-    const { caller, directory } = this.#parts
-    const { name, sworm } = queue
-    for (let failedLookups = 0; this.#find(sworm, name) === queue; failedLookups++) {
-      const location = directory.find(sworm, name) ?? (yield* directory.locate(sworm, name))
-      if (location === undefined) return this.#abandon(queue, "its process has been deleted")
-      this.flush(sworm, name, location === "moving" ? undefined : location)
-      if (this.#find(sworm, name) !== queue) return
-      this.#expire(queue)
-      yield* queue.casts.size > 0 ? caller.awaitChange(sworm, name, failedLookups) : this.#awaitCastOrChange(queue)
+    for (let failedLookups = 0; this.#find(queue.sworm, queue.name) === queue; failedLookups++) {
+      yield* queue.casts.size > 0 ? this.#sendOrWait(queue, failedLookups) : this.#rememberAbsence(queue)
+      // A local process that has just written its claim serves after one yield.
+      yield* Effect.yieldNow
     }
   })
 
-  #awaitCastOrChange(queue: CastQueue<Cast>): Effect.Effect<void> {
+  readonly #sendOrWait = Effect.fnUntraced(
+    { self: this },
+    function* (this: CastQueues<Cast>, queue: CastQueue<Cast>, failedLookups: number) {
+      const { caller, directory } = this.#parts
+      const { name, sworm } = queue
+      const location = directory.find(sworm, name) ?? (yield* directory.locate(sworm, name))
+      if (location === undefined) return this.#abandon(queue, "its process has been deleted")
+      this.flush(sworm, name, location === "moving" ? undefined : location)
+      this.#expire(queue)
+      if (queue.casts.size > 0) yield* caller.awaitChange(sworm, name, failedLookups)
+    }
+  )
+
+  /** Keeps an empty queue while its receiver waits for a start. No lookup is made, since it would wake the receiver. */
+  #rememberAbsence(queue: CastQueue<Cast>): Effect.Effect<void> {
+    if (this.#parts.directory.awaitsStart?.(queue.sworm, queue.name) !== true) return Exit.succeed(this.#remove(queue))
     queue.wakeUp.closeUnsafe()
     const woken = Effect.raceFirst(queue.wakeUp.await, this.#parts.directory.changed(queue.sworm, queue.name))
     const forget = () => Effect.sync(() => void (queue.casts.size === 0 && this.#remove(queue)))

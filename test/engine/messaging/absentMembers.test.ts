@@ -226,6 +226,18 @@ describe.each(SETUPS)("publish (durable: $durable, strict: $isStrict)", { timeou
 
   if (!setup.durable) return
 
+  it("lets a local member sleep that has started only after its casts expired", async () => {
+    const { cluster, device, drops, publish } = await groupOn(setup, ["a"], { idleTimeout: 1000 })
+    const isAsleep = (): boolean => cluster.whereis("a", ABSENT) === undefined
+    await cluster.until("the member sleeps", isAsleep)
+    device.status = "offline"
+    await publish("a", [1])
+    await cluster.until("the cast has expired", () => drops.length === 1)
+    device.status = "online"
+    await cluster.until("the member has started", () => !isAsleep())
+    await cluster.untilLasting("the member sleeps again", isAsleep, 5000)
+  })
+
   it("doesn't wait for a sleeping member that fails to wake, and delivers once the member starts", async () => {
     const { cluster, device, drops, publish, received } = await groupOn(setup, ["a", "b", "c"], { idleTimeout: 1000 })
     await cluster.until("the member sleeps", () => cluster.whereis("b", ABSENT) === undefined)
