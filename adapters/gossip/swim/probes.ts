@@ -71,7 +71,7 @@ export class PendingProbes {
     return this.#probesBySeq[Symbol.iterator]()
   }
 
-  *of(target: string): Generator<readonly [seq: number, probe: Probe]> {
+  *of(target: string): Generator<readonly [seq: number, probe: MemberProbe]> {
     for (const entry of this.#probesBySeq) if (entry[1].target === target) yield entry
   }
 
