@@ -16,6 +16,7 @@ import {
 import type { Headers } from "effect/http"
 import { type RpcMessage, RpcSchema } from "effect/rpc"
 import type { EncodedExit, FromServer, RequestId } from "../remote/frames.ts"
+import { logDefects } from "./defects.ts"
 
 /** Handles the requests for one tag. */
 export interface CallHandler {
@@ -101,7 +102,7 @@ export class RunningRequest {
   start(message: RpcMessage.RequestEncoded, services: Context.Context<never>, isTraced: boolean): void {
     const { payload } = message
     const handlerEffect = Effect.interruptible(Effect.suspend(() => this.handler.run(payload, this)))
-    let effect = Effect.flatMap(Effect.exit(handlerEffect), (exit) => this.#finish(this.#failure ?? exit))
+    let effect = Effect.flatMap(Effect.exit(handlerEffect), (exit) => this.#finish(exit))
     const parent = clientSpanOf(message)
     if (isTraced) effect = withServerSpan(effect, this.handler.method, parent)
     // A server without a tracer passes the client's span on to the node of the process.
@@ -150,13 +151,22 @@ export class RunningRequest {
     this.fiber.interruptUnsafe()
   }
 
-  #finish(exit: Exit.Exit<unknown, object>): Effect.Effect<unknown, object> {
+  #finish(handlerExit: Exit.Exit<unknown, object>): Effect.Effect<unknown, object> {
+    const exit = this.#failure ?? handlerExit
     // If the reply can't be converted to JSON, sending it dies, and the client gets that defect instead.
-    const sendResponse = Effect.catchDefect(this.#sendExit(exit), (defect) => this.#sendExit(Exit.die(defect)))
+    const sendResponse = Effect.catchDefect(
+      this.#afterLogging(handlerExit, this.#sendExit(exit)),
+      (defect) => this.#afterLogging(Exit.die(defect), this.#sendExit(Exit.die(defect)))
+    )
     return Effect.flatMap(Effect.exit(sendResponse), () => {
       this.connection.finished(this)
       return exit._tag === "Success" ? exit : Effect.andThen(ErrorReporter.report(exit.cause), exit)
     })
+  }
+
+  /** Logs the defects of an exit, if it has any, and then sends a response. */
+  #afterLogging(exit: Exit.Exit<unknown, object>, send: Effect.Effect<void>): Effect.Effect<void> {
+    return exit._tag === "Success" ? send : Effect.andThen(logDefects(`"${this.handler.method}"`, exit.cause), send)
   }
 
   #sendExit(exit: Exit.Exit<unknown, object>): Effect.Effect<void> {

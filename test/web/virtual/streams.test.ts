@@ -1,6 +1,7 @@
 // What a server keeps for an open stream, and what it sends to a client that speaks the protocol itself.
 import { assert } from "@effect/vitest"
 import { Effect, ErrorReporter, Fiber, Metric } from "effect"
+import { vi } from "vitest"
 import { itVirtual } from "../../support/virtualTime.ts"
 import { asking, startFeeds } from "../routes.ts"
 import { office } from "./desks.ts"
@@ -72,7 +73,9 @@ itVirtual("A stream whose right is withdrawn ends without an acknowledgement", (
 itVirtual("A defect ends only its own request, and is reported", () => {
   const reported: Array<unknown> = []
   return Effect.gen(function* () {
-    const { received, send } = rawClient((yield* office("websocket")).wire, request("Notes", null))
+    const { desks, wire } = yield* office("websocket")
+    vi.spyOn(desks, "keyOf").mockReturnValueOnce(Effect.die("a bug"))
+    const { received, send } = rawClient(wire, request("Notes", { name: "a", payload: null }))
     yield* until(() => received.length === 1)
     assert.include(received[0], '"cause":[{"_tag":"Die"')
     assert.lengthOf(reported, 1)
@@ -81,3 +84,13 @@ itVirtual("A defect ends only its own request, and is reported", () => {
     assert.strictEqual(received[1], '{"_tag":"Exit","requestId":"1","exit":{"_tag":"Success","value":[]}}')
   }).pipe(Effect.provide(ErrorReporter.layer([ErrorReporter.make(({ cause }) => void reported.push(cause))])))
 })
+
+itVirtual(
+  "A request whose payload is null fails with an error, so a client can't fill the log with defects",
+  () =>
+    Effect.gen(function* () {
+      const { received } = rawClient((yield* office("websocket")).wire, request("Notes", null))
+      yield* until(() => received.length === 1)
+      assert.include(received[0], '"cause":[{"_tag":"Fail"')
+    })
+)
