@@ -47,6 +47,7 @@ import { holderOf } from "./util/continuityOf.ts"
 import { SeenTokens } from "./util/seenTokens.ts"
 import { storageKey } from "./util/storageKey.ts"
 import { FencedStoreError, StaleToken } from "./SwormError.ts"
+import { sharedByCopies } from "./util/sharedByCopies.ts"
 
 export { FencedStoreError, StaleToken } from "./SwormError.ts"
 
@@ -109,7 +110,10 @@ export interface Fenced<A> {
 }
 
 /** Returns the cache of the fencing tokens that a process has last read from or written to the store, by key. */
-const seenTokensOf = Function.memoize((_holder: object) => new SeenTokens<FencingToken | undefined>())
+const seenTokensOf = /* @__PURE__ */ sharedByCopies(
+  "seenTokensOf",
+  () => Function.memoize((_holder: object) => new SeenTokens<FencingToken | undefined>())
+)
 
 const toStoreError = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, FencedStoreError> =>
   Effect.mapError(effect, (error) => new FencedStoreError({ detail: textOf(error) }))
@@ -133,7 +137,7 @@ export const make = <A>(
     // `holderOf` returns `undefined` for a token that was copied or made by hand. Such a token has no cache of seen
     // tokens.
     const process = holderOf(self.token)
-    const seenTokens = process && seenTokensOf(process)
+    const seenTokens = process && seenTokensOf()(process)
     const put = (written: Written): Effect.Effect<Written, StaleToken | FencedStoreError> =>
       Effect.flatMap(store.write(storedKey, written), (after) => {
         if (!isSame(after.token, written.token)) {

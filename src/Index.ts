@@ -84,13 +84,13 @@ export const of = <T extends Process.Any, const Key extends IndexKey>(
   name: string,
   keyOf: (state: T["state"]["Type"]) => Key | undefined
 ): Index<Key> => {
-  const others = declaredIndexes.get(type.views) ?? []
+  const others = declaredIndexes().get(type.views) ?? []
   if (!/^\P{Cc}{1,100}$/u.test(name) || others.some((other) => other.name === name)) {
     const detail = "give it a name of 1 to 100 printable characters that no other index of the type has"
     throw new InvalidInput({ what: `index "${name}" of "${type.name}"`, detail })
   }
   const index = { name, keyOf, typeName: type.name }
-  declaredIndexes.set(type.views, [...others, index])
+  declaredIndexes().set(type.views, [...others, index])
   return index
 }
 

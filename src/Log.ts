@@ -149,7 +149,7 @@ const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log
  */
 export const of = <T extends Process.Any>(type: T, field: LogFields<T["state"]["Type"]>): LogOf<T["state"]["Type"]> => {
   type Self = LogOwner<T["state"]["Type"]>
-  typesWithLogs.add(type.views)
+  typesWithLogs().add(type.views)
   const logIn = (state: unknown): Log | undefined => (state as Readonly<Record<string, Log>> | undefined)?.[field]
   const get = (self: Self): Log => logIn(Ref.getUnsafe(self.state))!
   const set = (self: Self, log: Log): Effect.Effect<void> =>

@@ -93,7 +93,7 @@ const MAX_LISTED_FAILURES = 1000
 const MAX_LISTED_SWORMS = 100
 
 const typeOf = ({ receiver }: SwormClass, name: string | undefined): HostedType | undefined =>
-  declaredSworms.get(receiver)?.types.find((type) => type.name === name)
+  declaredSworms().get(receiver)?.types.find((type) => type.name === name)
 
 const unreadableError = ({ key }: SwormClass, name: string, why: string): SnapshotStoreError =>
   new SnapshotStoreError({
@@ -198,7 +198,7 @@ export const check = (
     }
 
     const { prefix } = reportOptions("States.check", Known.states, options)
-    const checked = { ...declaredSworms.get(sworm.receiver)!, id: sworm.key, store }
+    const checked = { ...declaredSworms().get(sworm.receiver)!, id: sworm.key, store }
     yield* Stream.runForEach(
       scanRows(store, sworm.key, prefix),
       Effect.fnUntraced(function* ({ name, row }) {

@@ -36,6 +36,7 @@ import { errorForMistakes, reportMistake, warnOfMistake } from "./util/mistakes.
 import { mistakesIn } from "./util/optionMistakes.ts"
 import { plainCodec } from "./model/schemas/plainCodec.ts"
 import { declaredSworms } from "./model/hosted/collections.ts"
+import { sharedByCopies } from "./util/sharedByCopies.ts"
 
 /** The services that a sworm needs. A backend provides them. */
 export type Backend = Registry | Supervisor | Dispatch
@@ -248,7 +249,7 @@ const requireImplementation = (services: Context.Context<never>, sworm: string, 
   )
 
 /** Maps each object that a sworm's `receiver` function has returned to the internal description that sends use. */
-const receivers = new WeakMap<Sends.Declared, HostedReceiver>()
+const receivers = /* @__PURE__ */ sharedByCopies("receivers", () => new WeakMap<Sends.Declared, HostedReceiver>())
 
 const DUPLICATE_EFFECT_PACKAGE =
   "The program and Sworm use two copies of the package effect, whose schemas and services may not fit " +
@@ -345,7 +346,7 @@ export const Service = <Self>() =>
   }
   const receiver = (type: Process.Any): Sends.Declared => {
     const made = { sworm: id, type }
-    receivers.set(made, receiverOf(type))
+    receivers().set(made, receiverOf(type))
     return made
   }
   const client = Effect.gen(function* () {
@@ -378,7 +379,9 @@ export const Service = <Self>() =>
       const compiled = compileType(type, defaults, implementation, provided)
       const views = [...type.views.values()].map((view) => viewMessage(type.name, view))
       for (const message of [...compiled.messages.values(), ...views]) yield* warnOfDeclaration(message, provided)
-      const declared = implementation.sends?.map((target) => receivers.get(target) ?? receiverOf(target as Process.Any))
+      const declared = implementation.sends?.map((target) =>
+        receivers().get(target) ?? receiverOf(target as Process.Any)
+      )
       types.set(type.name, declared === undefined ? compiled : { ...compiled, receivers: declared })
     }
     yield* Effect.forEach(unusedOptions(id, defaults, [...types.values()]), warnOfMistake, { discard: true })
@@ -405,13 +408,13 @@ export const Service = <Self>() =>
     report(mistakesOfImplementation(type, rest.length === 1 ? rest[0] : rest[1]))
     const given = rest.length === 1 ? rest[0] : { ...rest[1], acquire: rest[0] }
     const { sends } = type as Partial<Sends.Sending<ReadonlyArray<Sends.Declared>>>
-    for (const target of sends ?? []) if (receivers.has(target)) sendsTo.add(receivers.get(target)!)
+    for (const target of sends ?? []) if (receivers().has(target)) sendsTo.add(receivers().get(target)!)
     const implementation = withCheckedHooks(type.name, sends === undefined ? given : { ...given, sends })
     return Layer.effect(implementationKey(id, type.name))(
       Effect.map(Effect.context<never>(), (context) => ({ implementation, context }))
     ) as unknown as Layer.Layer<never>
   }
-  declaredSworms.set(receiver, {
+  declaredSworms().set(receiver, {
     types: clientTypes,
     keyOf: keys.keyOf,
     metadata: metadata && plainCodec(metadata),

@@ -280,11 +280,6 @@ export class CallError extends CallErrorBase {
     }
   }
 
-  /** Makes `instanceof` also match the errors of another copy of Sworm, as in a server that bundles each route separately. */
-  static override [Symbol.hasInstance](value: unknown): boolean {
-    return isInstanceOf(this, value)
-  }
-
   /** Compares the fields and the message. By default, Effect would also compare `code` and `mayHaveRun`. */
   [Equal.symbol](that: unknown): boolean {
     return that instanceof CallError && this.message === that.message && Equal.equals({ ...this }, { ...that })

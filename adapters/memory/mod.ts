@@ -19,6 +19,7 @@ import * as Gossip from "../gossip/mod.ts"
 import { pickKnownOptions } from "../../src/util/optionMistakes.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
+import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 /** The options of `Memory.layerNode`. */
 export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
@@ -41,7 +42,10 @@ export interface MemoryOptions extends Node.NodeOptions, Gossip.GossipOptions {
 /** The services of a node: the backend, and the node's identity. */
 export type Services = Gossip.Services | Node.Node
 
-const nameStoreByNetwork = new WeakMap<VirtualNetwork.VirtualNetwork, NameStore.NameStore>()
+const nameStoreByNetwork = /* @__PURE__ */ sharedByCopies(
+  "memory/nameStoreByNetwork",
+  () => new WeakMap<VirtualNetwork.VirtualNetwork, NameStore.NameStore>()
+)
 
 /**
  * Provides the program's own name store if there is one. Otherwise all nodes of a network share one store in memory.
@@ -52,8 +56,8 @@ const NameStoreLayer: Layer.Layer<NameStore.NameStore, never, VirtualNetwork.Vir
   Effect.gen(function* () {
     const network = yield* VirtualNetwork.VirtualNetwork
     const providedStore = Option.getOrUndefined(yield* Effect.serviceOption(NameStore.NameStore))
-    const store = providedStore ?? nameStoreByNetwork.get(network) ?? NameStore.makeMemory()
-    if (providedStore === undefined) nameStoreByNetwork.set(network, store)
+    const store = providedStore ?? nameStoreByNetwork().get(network) ?? NameStore.makeMemory()
+    if (providedStore === undefined) nameStoreByNetwork().set(network, store)
     return store
   })
 )

@@ -12,6 +12,7 @@ import { type ConditionFinding, conditionsOf, type NodeObstacles } from "./condi
 import { type ExecutionScan, makeExecutionScan } from "./executionScan.ts"
 import { failingCalls } from "./failingCalls.ts"
 import { stuckExecutions } from "./stuckExecutions.ts"
+import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 const CHECK_EVERY_MS = 10_000
 const CHECKS_PER_MINUTE = 60_000 / CHECK_EVERY_MS
@@ -66,7 +67,7 @@ const checkPeriodically = Effect.fnUntraced(
 )
 
 /** The monitor of each node. A program may put `Observe.layer` on top of `Setup`, and both must share one monitor. */
-const watches = new WeakMap<Inside, NodeWatch>()
+const watches = /* @__PURE__ */ sharedByCopies("observe/watches", () => new WeakMap<Inside, NodeWatch>())
 
 /**
  * Returns the monitor of this node. If no monitor is running yet, this effect starts one that stops when the scope
@@ -76,7 +77,7 @@ export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | 
   const membership = yield* inspectedMembership
   const { id } = yield* membership.self
   const nodeInternals = lookInside(membership)
-  const existingWatch = nodeInternals && watches.get(nodeInternals)
+  const existingWatch = nodeInternals && watches().get(nodeInternals)
   if (existingWatch !== undefined) return existingWatch
   const executions = yield* makeExecutionScan
   const watch: NodeWatch = {
@@ -88,11 +89,11 @@ export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | 
     })
   }
   if (nodeInternals === undefined) return watch
-  watches.set(nodeInternals, watch)
+  watches().set(nodeInternals, watch)
   nodeInternals.observeCalls(watch.calls)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      watches.delete(nodeInternals)
+      watches().delete(nodeInternals)
       nodeInternals.observeCalls(undefined)
       nodeInternals.setObstacles([])
     })

@@ -272,7 +272,7 @@ export const connectionsOf = (
       makeDedicatedConnections
     )
   }
-  const logins = loginsByClient.get(client)
+  const logins = loginsByClient().get(client)
   return logins === undefined ? sharePoolOf(client) : makeDedicatedConnections(logins)
 }
 

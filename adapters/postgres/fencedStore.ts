@@ -8,6 +8,7 @@ import type { PgRow, ServerConnection } from "./connections.ts"
 import { keyParam } from "./encoding.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import type { StoreTables } from "./tables.ts"
+import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 /** Identifies an instance among the instances with the same epoch. The id is JSON, because `text` can't hold NUL. */
 const instanceIdOf = ({ boot, node }: FencingToken): string => toAsciiJson([node, boot])
@@ -25,7 +26,7 @@ const ROW_ID_SQL = "sha256($1::text::bytea)"
  * The sequence number of this program's latest write, which is stored in the column `turn`. A write that has timed out
  * may reach the table after later writes of the same instance, and the number prevents it from overwriting them.
  */
-let writeCount = 0
+const writes = /* @__PURE__ */ sharedByCopies("postgres/fencedWrites", () => ({ count: 0 }))
 
 /** Creates the store. Each request waits for `prepared`, which completes when the tables exist. */
 export const makeFencedStore = (
@@ -56,7 +57,7 @@ export const makeFencedStore = (
         keyParam(key),
         String(token.epoch),
         instanceIdOf(token),
-        String(++writeCount),
+        String(++writes().count),
         value === undefined ? null : toAsciiJson(value),
         // The column `key` exists only for people who read the table.
         toAsciiJson(key).slice(1, -1)

@@ -11,9 +11,13 @@ import type { SqlClientOptions } from "./Options.ts"
 import type { PostgresError } from "./PostgresError.ts"
 import { isTooManyConnections, makePrimaryPool } from "./primaryPool.ts"
 import { StorePool } from "./StorePool.ts"
+import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 /** Maps each client of `layerSqlClient` to the `Logins` with which the backend opens its dedicated connections. */
-export const loginsByClient: WeakMap<SqlClient.SqlClient, Logins> = new WeakMap()
+export const loginsByClient: () => WeakMap<SqlClient.SqlClient, Logins> = /* @__PURE__ */ sharedByCopies(
+  "postgres/loginsByClient",
+  () => new WeakMap()
+)
 
 /** How long the stores share the program's pool after the server has rejected a login for lack of connections. */
 const POOL_SHARING_MS = 10 * 60_000
@@ -58,8 +62,8 @@ export const makeSqlClient = (
       commit: makeCommit(),
       releaseSavepoint: (name) => `RELEASE SAVEPOINT ${name}`
     }))
-    loginsByClient.set(client, logins)
-    ownConnections.set(client, (reserveShared) => {
+    loginsByClient().set(client, logins)
+    ownConnections().set(client, (reserveShared) => {
       const reserveDedicated = Effect.catchIf(
         Effect.retry(storePool.reserve, { times: 1 }),
         (error: SqlError.SqlError) => isProgramPoolUsed && isTooManyConnections(error),

@@ -118,9 +118,11 @@ interface DeclaredRoom {
 
 /**
  * The declared rooms. The key is the `views` object of a room's process type, because that object stays the same when
- * `Sends.from` copies the type.
+ * `Sends.from` copies the type. All copies of Sworm in a program share the map.
  */
-const declaredRooms = new WeakMap<object, DeclaredRoom>()
+const declaredRooms = (): WeakMap<object, DeclaredRoom> =>
+  (globalThis as Record<symbol, WeakMap<object, DeclaredRoom>>)[Symbol.for("sworm/room/declaredRooms")] ??=
+    new WeakMap()
 
 const invalidInputError = (what: string, detail: string): SwormError.InvalidInput =>
   new SwormError.InvalidInput({ what, detail })
@@ -193,12 +195,12 @@ export const from = <
 ): RoomType<T, Join, Data["Type"], Event["Type"], Presence["Type"], OwnerServices> => {
   const settings = settingsOf(type.name, options)
   const reservedMessage = type.protocol.find(({ _tag }) => _tag.startsWith(HIDDEN))
-  if (reservedMessage !== undefined || declaredRooms.has(type.views)) {
+  if (reservedMessage !== undefined || declaredRooms().has(type.views)) {
     const detail = `Room.from takes a type once, and reserves the tags that begin with "${HIDDEN}"`
     throw invalidInputError(`process type "${type.name}"`, detail)
   }
   const declaredRoom: DeclaredRoom = { settings, messages: messagesOf(settings) }
-  declaredRooms.set(type.views, declaredRoom)
+  declaredRooms().set(type.views, declaredRoom)
   const onHost = <A, E>(operation: (host: RoomHost) => Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.suspend(() =>
       declaredRoom.host === undefined
@@ -298,7 +300,7 @@ export const handlers = <T extends AnyRoom, RConnect = never, RSnapshot = never,
   type: T,
   hooks: Hooks<NoInfer<T>, RConnect, RSnapshot, RClose> & NoInfer<ConnectRule<TypesOf<T>["data"]>>
 ): HiddenHandlers<RConnect | RSnapshot | TypesOf<T>["ownerServices"], RClose> => {
-  const declaredRoom = declaredRooms.get(type.views)
+  const declaredRoom = declaredRooms().get(type.views)
   if (declaredRoom === undefined) {
     throw invalidInputError(`process type "${type.name}"`, "Room.handlers takes the result of Room.from")
   }

@@ -4,6 +4,7 @@
  */
 import { constants } from "node:os"
 import process from "node:process"
+import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 type EndSignal = "SIGTERM" | "SIGINT"
 
@@ -64,12 +65,7 @@ const stopListening = (): void => {
   for (const [signal, listener] of listeners) process.off(signal, listener)
 }
 
-/**
- * Calls `close` when the program receives SIGTERM or SIGINT, and returns a function that unregisters `close`. Call that
- * function only after the node has closed, because the package signal-exit ends the program if it finds no other
- * listener.
- */
-export const closeOnSignals = (close: () => Promise<void>): () => void => {
+const addNode = (close: () => Promise<void>): () => void => {
   if (nodeCloseFunctions.size === 0) startListening()
   nodeCloseFunctions.add(close)
   return () => {
@@ -79,7 +75,20 @@ export const closeOnSignals = (close: () => Promise<void>): () => void => {
 }
 
 /**
+ * One copy of Sworm listens for the nodes of all copies. Each copy would otherwise mistake the other's listener for the
+ * application's own, and none would exit.
+ */
+const firstCopy = /* @__PURE__ */ sharedByCopies("setup/signals", () => ({ addNode, shutdown: () => shutdownPromise }))
+
+/**
+ * Calls `close` when the program receives SIGTERM or SIGINT, and returns a function that unregisters `close`. Call that
+ * function only after the node has closed, because the package signal-exit ends the program if it finds no other
+ * listener.
+ */
+export const closeOnSignals = (close: () => Promise<void>): () => void => firstCopy().addNode(close)
+
+/**
  * Waits until the shutdown that the last signal has started has closed all nodes. Unless the application has its own
  * listener for that signal, the program exits before this promise resolves.
  */
-export const awaitShutdown = (): Promise<void> => shutdownPromise ?? Promise.resolve()
+export const awaitShutdown = (): Promise<void> => firstCopy().shutdown() ?? Promise.resolve()

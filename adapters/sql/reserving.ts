@@ -7,6 +7,7 @@ import type { SqlClient, SqlConnection, SqlError } from "effect/sql"
 import { warn } from "../../src/util/log.ts"
 import { RateLimit } from "../../src/util/rateLimit.ts"
 import type { SqlRows } from "./database.ts"
+import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
 type Params = ReadonlyArray<unknown>
 
@@ -36,7 +37,8 @@ export interface StoreConnections {
  * Maps a client to the function that creates its dedicated connections for the stores. That function gets `shared`,
  * which reserves a connection of the program's pool, as the fallback for when the server rejects dedicated connections.
  */
-export const ownConnections: WeakMap<SqlClient.SqlClient, (shared: Reserve) => StoreConnections> = new WeakMap()
+export const ownConnections: () => WeakMap<SqlClient.SqlClient, (shared: Reserve) => StoreConnections> =
+  /* @__PURE__ */ sharedByCopies("sql/ownConnections", () => new WeakMap())
 
 /**
  * Wraps a connection of the program's own pool for the stores. Statements are not prepared on such a connection, since
@@ -63,7 +65,7 @@ const POOL_WAIT_WARNING =
 
 export const storeConnectionsOf = (client: SqlClient.SqlClient): Effect.Effect<StoreConnections> =>
   Effect.map(Effect.context<never>(), (context) => {
-    const makeOwnConnections = ownConnections.get(client)
+    const makeOwnConnections = ownConnections().get(client)
     const advice = makeOwnConnections === undefined
       ? "give Sql.layer a client of its own, or use Postgres.layerSqlClient"
       : "the server has refused further connections, so raise its limit, or lower maxConnections"

@@ -112,13 +112,15 @@ class RunningJobs {
 
 /**
  * The engine and the queues find their shared `RunningJobs` through the backend, since their layers don't depend on
- * each other.
+ * each other. All copies of Sworm in a program share the map.
  */
-const runningJobsByRegistry = new WeakMap<object, RunningJobs>()
+const runningJobsByRegistry = (): WeakMap<object, RunningJobs> =>
+  (globalThis as Record<symbol, WeakMap<object, RunningJobs>>)[Symbol.for("sworm/workflow/runningJobs")] ??=
+    new WeakMap()
 
 export const runningJobsOfBackend = (backend: Context.Context<Sworm.Backend>): RunningJobs => {
   const registry = Context.get(backend, Registry.Registry)
-  const jobs = runningJobsByRegistry.get(registry) ?? new RunningJobs(backend)
-  runningJobsByRegistry.set(registry, jobs)
+  const jobs = runningJobsByRegistry().get(registry) ?? new RunningJobs(backend)
+  runningJobsByRegistry().set(registry, jobs)
   return jobs
 }

@@ -20,7 +20,7 @@ import {
 import { defectsOf, nameError, stackLocationOf } from "./failures.ts"
 import type { BranchFiber } from "./fibers.ts"
 import { holdingSuspension } from "./holding.ts"
-import { type Instance, Pass, whySuspended } from "./pass.ts"
+import { type Instance, type Pass, whySuspended } from "./pass.ts"
 import { CurrentPass } from "./retry.ts"
 import { secretsOfResult, withoutSecrets } from "./secrets.ts"
 import { append, hasRoom } from "./turns.ts"
@@ -38,10 +38,8 @@ import { annotateWith, warn } from "./warn.ts"
 
 const IsInActivity = Context.Reference<boolean>("sworm/workflow/IsInActivity", { defaultValue: () => false })
 
-export const currentPass: Effect.Effect<Pass | undefined> = Effect.map(
-  CurrentPass,
-  (pass) => pass instanceof Pass ? pass : undefined
-)
+/** Only a `Pass` sets `CurrentPass`. That pass may belong to another copy of Sworm, so its class isn't tested. */
+export const currentPass: Context.Reference<Pass | undefined> = CurrentPass as Context.Reference<Pass | undefined>
 
 const inPass = <A, R>(
   key: string,
@@ -65,8 +63,7 @@ export const markingResultReceived = <A, R>(step: Effect.Effect<A, never, R>): E
  */
 export const notingStepFinalizer = <A, E, R>(step: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.withFiber((fiber) => {
-    const pass = fiber.getRef(CurrentPass)
-    if (pass instanceof Pass) pass.branches.fibers.finalizers.enterStep(fiber)
+    fiber.getRef(currentPass)?.branches.fibers.finalizers.enterStep(fiber)
     return step
   })
 

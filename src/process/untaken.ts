@@ -6,6 +6,7 @@ import { Exit } from "effect"
 import { CallError, type CallFailure, Overloaded, Repeatable, StoreUnavailable } from "../SwormError.ts"
 import { errorOf } from "../util/done.ts"
 import { asMayHaveRun } from "../util/mayHaveRun.ts"
+import { isDirectInstanceOf } from "../util/registeredClasses.ts"
 
 type CallOutcome = Exit.Exit<unknown, unknown>
 
@@ -40,7 +41,7 @@ export const wasCallUndelivered = (exit: CallOutcome): boolean => isUndeliveredC
 export const errorForCaller = (error: unknown): unknown => {
   if (!(error instanceof Repeatable)) return asMayHaveRun(error)
   const { code, detail, name, reason } = error
-  if (error.constructor === Repeatable) return new CallError({ name, reason, detail, code })
+  if (isDirectInstanceOf(Repeatable, error)) return new CallError({ name, reason, detail, code })
   return error instanceof StoreUnavailable ? new StoreUnavailable({ name, reason, detail }) : asMayHaveRun(error)
 }
 

@@ -3,6 +3,7 @@
  * compare tokens, so the token's visible fields are only epoch, node and boot, and the process is a private field.
  */
 import type { Effect } from "effect"
+import { sharedByCopies } from "./sharedByCopies.ts"
 
 export interface TokenHolder {
   /**
@@ -37,12 +38,15 @@ class TokenOfProcess extends ReturnOverride {
   }
 }
 
+/** Only the class that has added a private field can read that field, so all copies of Sworm use one class. */
+const tokenClass = /* @__PURE__ */ sharedByCopies("tokenClass", () => TokenOfProcess)
+
 export const withContinuityOf = <Token extends object>(process: TokenHolder, token: Token): Token => {
-  new TokenOfProcess(token, process)
+  new (tokenClass())(token, process)
   return token
 }
 
-export const continuityOf = (token: object): number | undefined => TokenOfProcess.processOf(token)?.continuity
+export const continuityOf = (token: object): number | undefined => tokenClass().processOf(token)?.continuity
 
 /** Returns the process that a fencing token belongs to, or `undefined` for a token that was copied or made by hand. */
-export const holderOf = (token: object): TokenHolder | undefined => TokenOfProcess.processOf(token)
+export const holderOf = (token: object): TokenHolder | undefined => tokenClass().processOf(token)

@@ -6,7 +6,7 @@ interface KnownDifference extends SettingDifference {
   readonly nodes: ReadonlyArray<string>
 }
 
-export const differences: unique symbol = Symbol("sworm/differences")
+export const differences: unique symbol = Symbol.for("sworm/differences")
 
 /**
  * A `Membership` service that can list the settings that differ between nodes. A node's own service has this method,

@@ -3,17 +3,18 @@
  * name can use that process.
  */
 import type { ProcessRef, RegisterError, Unavailable } from "../SwormError.ts"
+import { sharedByCopies } from "./sharedByCopies.ts"
 
-const holders = new WeakMap<RegisterError, ProcessRef>()
+const holders = /* @__PURE__ */ sharedByCopies("holders", () => new WeakMap<RegisterError, ProcessRef>())
 
 /**
  * Attaches the process that holds a name to the error of a registration, if the registration can't tell whether it has
  * started that process itself.
  */
 export const withHolder = (error: Unavailable, holder: ProcessRef): Unavailable => {
-  holders.set(error, holder)
+  holders().set(error, holder)
   return error
 }
 
 export const holderOf = (error: RegisterError): ProcessRef | undefined =>
-  error._tag === "NameTaken" ? error.ref : holders.get(error)
+  error._tag === "NameTaken" ? error.ref : holders().get(error)

@@ -7,6 +7,7 @@ import { asLine } from "../protocol/wire/text.ts"
 import { variable } from "./environment.ts"
 import { forkInScope } from "./forkInScope.ts"
 import { RateLimit } from "./rateLimit.ts"
+import { sharedByCopies } from "./sharedByCopies.ts"
 
 export interface Warning {
   readonly atMs: number
@@ -14,10 +15,10 @@ export interface Warning {
 }
 
 const MAX_WARNINGS = 100
-const warnings: Array<Warning> = []
+const warnings: () => Array<Warning> = /* @__PURE__ */ sharedByCopies("warnings", () => [])
 
 /** The latest warnings of this program, oldest first, for the dashboard and the command-line tool. */
-export const lastWarnings = (): ReadonlyArray<Warning> => warnings
+export const lastWarnings = (): ReadonlyArray<Warning> => warnings()
 
 /**
  * Escapes an error for the log. Returns the error itself if nothing needs escaping, and otherwise a copy in which only
@@ -57,8 +58,8 @@ export const logWarning = (text: string, cause?: Cause.Cause<unknown>): Effect.E
 
 export const warn = (text: string, cause?: Cause.Cause<unknown>): Effect.Effect<void> =>
   Effect.clockWith((clock) => {
-    warnings.push({ atMs: clock.currentTimeMillisUnsafe(), text: asLine(text) })
-    if (warnings.length > MAX_WARNINGS) warnings.shift()
+    warnings().push({ atMs: clock.currentTimeMillisUnsafe(), text: asLine(text) })
+    if (warnings().length > MAX_WARNINGS) warnings().shift()
     return logWarning(text, cause)
   })
 
@@ -87,15 +88,18 @@ export interface Notice {
   readonly advice: string
 }
 
-const notices = new Set<Notice>()
+const notices = /* @__PURE__ */ sharedByCopies("notices", () => new Set<Notice>())
 
 export const currentNotices = (): ReadonlyArray<
   Notice
-> => [...new Map(Array.from(notices, (notice) => [notice.text, notice])).values()]
+> => [...new Map(Array.from(notices(), (notice) => [notice.text, notice])).values()]
 
 /** Shows a notice until the scope closes. */
 export const showNoticeInScope = (notice: Notice): Effect.Effect<void, never, Scope.Scope> =>
-  Effect.acquireRelease(Effect.sync(() => void notices.add(notice)), () => Effect.sync(() => notices.delete(notice)))
+  Effect.acquireRelease(
+    Effect.sync(() => void notices().add(notice)),
+    () => Effect.sync(() => notices().delete(notice))
+  )
 
 /**
  * Logs an internal error that the program survives. In tests (with `SWORM_STRICT`), the error is thrown and fails the

@@ -9,32 +9,36 @@ import { isInRealTime } from "./scheduler.ts"
 import { InvalidInput } from "../SwormError.ts"
 import { logWarning } from "./log.ts"
 import { mistakesIn, type OptionShape } from "./optionMistakes.ts"
+import { sharedByCopies } from "./sharedByCopies.ts"
 
 const MAX_MISTAKES = 100
 
-const mistakes = new Set<string>()
-const unloggedMistakes: Array<string> = []
+const mistakes = /* @__PURE__ */ sharedByCopies("mistakes", () => new Set<string>())
+const unloggedMistakes: () => Array<string> = /* @__PURE__ */ sharedByCopies("unloggedMistakes", () => [])
 /** For each running node of this program, a function that runs an effect with that node's logger. */
-const nodeRunners = new Set<(effect: Effect.Effect<void>) => unknown>()
+const nodeRunners = /* @__PURE__ */ sharedByCopies(
+  "nodeRunners",
+  () => new Set<(effect: Effect.Effect<void>) => unknown>()
+)
 
-export const currentMistakes = (): ReadonlyArray<string> => [...mistakes]
+export const currentMistakes = (): ReadonlyArray<string> => [...mistakes()]
 
 /** Logs the mistakes in the program's setup that were found before there was a logger. */
 export const logMistakes: Effect.Effect<void> = Effect.suspend(() =>
-  Effect.forEach(unloggedMistakes.splice(0), (text) => logWarning(text), { discard: true })
+  Effect.forEach(unloggedMistakes().splice(0), (text) => logWarning(text), { discard: true })
 )
 
 /** Records a mistake in the program's setup, and returns whether the mistake is new. */
 const recordMistake = (text: string): boolean => {
-  if (mistakes.has(text) || mistakes.size >= MAX_MISTAKES) return false
-  mistakes.add(text)
+  if (mistakes().has(text) || mistakes().size >= MAX_MISTAKES) return false
+  mistakes().add(text)
   return true
 }
 
 export const reportMistake = (text: string): void => {
   if (!recordMistake(text)) return
-  unloggedMistakes.push(text)
-  Array.from(nodeRunners).at(-1)?.(logMistakes)
+  unloggedMistakes().push(text)
+  Array.from(nodeRunners()).at(-1)?.(logMistakes)
 }
 
 /** Records a mistake in the user's program, and logs it as a warning with the calling fiber's logger. */
@@ -64,11 +68,11 @@ export const watchMistakes: Effect.Effect<void, never, Scope.Scope> = /* @__PURE
   // its entry would keep the whole simulation in memory, and would divert later mistakes from the real log.
   if (!isInRealTime(context) && !isTestClock(yield* Clock.Clock)) return yield* logMistakes
   const run = Effect.runForkWith(context)
-  nodeRunners.add(run)
+  nodeRunners().add(run)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
-      nodeRunners.delete(run)
-      if (nodeRunners.size === 0) mistakes.clear()
+      nodeRunners().delete(run)
+      if (nodeRunners().size === 0) mistakes().clear()
     })
   )
   yield* logMistakes

@@ -4,6 +4,7 @@
  */
 import { Cause, Schema } from "effect"
 import { Probe } from "./probe.ts"
+import { isInstanceOf, registerClass } from "./registeredClasses.ts"
 
 export type ErrorClass<Self, Tag extends string, Fields extends Schema.Struct.Fields> = Schema.Class<
   Self,
@@ -34,6 +35,11 @@ export const TaggedError = <Self>() =>
       if (Object.hasOwn(this, "name")) defineLazyProperty(this, "name", nameGetterOf(this))
     }
 
+    /** Makes `instanceof` also match the errors of another copy of Sworm. The direct subclass is Sworm's public class. */
+    static override [Symbol.hasInstance](value: unknown): boolean {
+      return isInstanceOf(Object.getPrototypeOf(this) === Readable ? Readable : this, value)
+    }
+
     override toString(): string {
       return `${tag}: ${this.message}`
     }
@@ -42,6 +48,7 @@ export const TaggedError = <Self>() =>
       return this.stack ?? this.toString()
     }
   }
+  registerClass(Readable, tag)
   return Readable as unknown as ErrorClass<Self, Tag, Fields>
 }
 

@@ -22,3 +22,7 @@ export const isInstanceOf = (constructor: object, value: unknown): boolean => {
     ? Function.prototype[Symbol.hasInstance].call(constructor, value)
     : Predicate.hasProperty(value, symbol)
 }
+
+/** Whether a value is an instance of a registered class itself, in any copy of Sworm, and not of a subclass. */
+export const isDirectInstanceOf = (constructor: object, value: object): boolean =>
+  Object.hasOwn(Object.getPrototypeOf(value), symbols.get(constructor)!)

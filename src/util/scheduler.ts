@@ -7,6 +7,7 @@
  * node pauses now and then.
  */
 import { Clock, Context, Effect, Scheduler } from "effect"
+import { sharedByCopies } from "./sharedByCopies.ts"
 
 /**
  * The longest time for which tasks run in consecutive iterations of the event loop without a pause for I/O. A pause
@@ -65,7 +66,7 @@ export class TaskQueue {
 const { Deno, setImmediate } = globalThis as { readonly Deno?: unknown } & Partial<Pick<EventLoop, "setImmediate">>
 
 /** All nodes of a program share one scheduler, since a pause only helps if all nodes pause together. */
-let sharedScheduler: Scheduler.Scheduler | undefined
+const shared = /* @__PURE__ */ sharedByCopies("scheduler", (): { scheduler?: Scheduler.Scheduler } => ({}))
 
 const isDefault = <A>(context: Context.Context<never>, reference: Context.Reference<A>): boolean =>
   Context.get(context, reference) === Context.get(Context.empty(), reference)
@@ -81,7 +82,7 @@ const replacementScheduler = (context: Context.Context<never>): Scheduler.Schedu
   // Early releases of Deno 2 have no global `setImmediate`, and Effect yields with timers there.
   if (Deno === undefined || setImmediate === undefined) return undefined
   if (!isDefault(context, Scheduler.Scheduler) || !isInRealTime(context)) return undefined
-  return sharedScheduler ??= new Scheduler.MixedScheduler(
+  return shared().scheduler ??= new Scheduler.MixedScheduler(
     "async",
     new TaskQueue({
       nowMs: () => performance.now(),

@@ -39,7 +39,7 @@ const startGate = Effect.fnUntraced(function* ({ server, url }: TestDatabase, ad
 /** The connections of a backend and a pool of stores, which share their logins as in a node. */
 const connectNode = Effect.fnUntraced(function* (url: string) {
   const client = Context.get(yield* Layer.build(ownClient({ url })), SqlClient.SqlClient)
-  const pool = yield* StorePool.make(loginsByClient.get(client)!)
+  const pool = yield* StorePool.make(loginsByClient().get(client)!)
   const askPool = Effect.scoped(Effect.flatMap(pool.reserve, (loan) => loan.query(PID.sql, [])))
   return { ...yield* connectionsOf(client), pool, askPool }
 })

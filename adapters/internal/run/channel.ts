@@ -8,6 +8,7 @@ import type { ChildProcess } from "node:child_process"
 import process from "node:process"
 import { variable } from "../../../src/util/environment.ts"
 import { orUndefined } from "../../../src/util/orUndefined.ts"
+import { sharedByCopies } from "../../../src/util/sharedByCopies.ts"
 
 const LISTENING_MESSAGE = "sworm:listens"
 const STOPPED_LISTENING_MESSAGE = "sworm:stops-listening"
@@ -56,10 +57,9 @@ const onMessage = (message: unknown): void => {
 const isChildOfCommand = (): boolean => process.send !== undefined && variable("SWORM_RUN_PID") === `${process.ppid}`
 
 /**
- * The number of open scopes of `listenToCommand`. They share one listener, so that one shutdown request raises only one
- * signal.
+ * The listener that all open scopes of `listenToCommand` share, so that one shutdown request raises only one signal.
  */
-let openScopeCount = 0
+const listener = /* @__PURE__ */ sharedByCopies("run/listener", () => ({ openScopeCount: 0, onMessage }))
 
 /**
  * Listens for the shutdown request of `sworm run` while the scope is open, if that command has started this program.
@@ -68,15 +68,15 @@ let openScopeCount = 0
 export const listenToCommand: Effect.Effect<void, never, Scope.Scope> = Effect.suspend(() =>
   !isChildOfCommand() ? Effect.void : Effect.acquireRelease(
     Effect.sync(() => {
-      if (++openScopeCount > 1) return
-      process.on("message", onMessage)
+      if (++listener().openScopeCount > 1) return
+      process.on("message", listener().onMessage)
       send(process, LISTENING_MESSAGE)
     }),
     () =>
       Effect.sync(() => {
-        if (--openScopeCount > 0) return
+        if (--listener().openScopeCount > 0) return
         send(process, STOPPED_LISTENING_MESSAGE)
-        process.off("message", onMessage)
+        process.off("message", listener().onMessage)
         // The IPC channel is unreferenced so that the program can exit, even if the program has its own listener for a
         // process manager such as pm2.
         process.channel?.unref()

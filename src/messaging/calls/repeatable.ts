@@ -3,6 +3,7 @@
  */
 import { CallError, Repeatable, StoreUnavailable } from "../../SwormError.ts"
 import { HALF_DONE_DETAIL } from "../../process/envelope.ts"
+import { isDirectInstanceOf } from "../../util/registeredClasses.ts"
 
 /** A `StoreUnavailable` that is also an instance of `Repeatable`. */
 class KeyedStoreUnavailable extends StoreUnavailable {
@@ -20,7 +21,7 @@ export const asRepeatable = (error: unknown): unknown => {
   // same error.
   if (!(error instanceof CallError) || error.detail === HALF_DONE_DETAIL) return error
   if (error instanceof StoreUnavailable) return new KeyedStoreUnavailable(error)
-  if (error.constructor !== CallError) return error
+  if (!isDirectInstanceOf(CallError, error)) return error
   const { reason } = error
   return reason === "OutcomeUnknown" || reason === "Timeout" ? new Repeatable(error) : error
 }

@@ -6,6 +6,7 @@ import { type Effect, Function } from "effect"
 import type { RangeEntry, RowRange } from "../rows/transactions.ts"
 import type { HostedReceiver, HostedType, PlainCodec } from "./hosted.ts"
 import type { SelfInternals } from "./ownCode.ts"
+import { sharedByCopies } from "../../util/sharedByCopies.ts"
 
 /**
  * The state of one scan through a collection, which all pages that are reached through `next` share. The state records
@@ -49,14 +50,17 @@ export interface DeclaredCollection {
   readonly keys: "text" | "integer"
 }
 
-const collectionsByViews = Function.memoize((_views: object) => new Map<string, DeclaredCollection>())
+const collectionsByViews = /* @__PURE__ */ sharedByCopies(
+  "collectionsByViews",
+  () => Function.memoize((_views: object) => new Map<string, DeclaredCollection>())
+)
 
 /**
  * Returns the collections of a process type. The type's `views` map is the key, because copies of a type share that
  * map.
  */
 export const collectionsOf = ({ views }: { readonly views: object }): Map<string, DeclaredCollection> =>
-  collectionsByViews(views)
+  collectionsByViews()(views)
 
 export const hasCollections = ({ declared }: HostedType): boolean => collectionsOf(declared).size > 0
 
@@ -74,4 +78,7 @@ export interface DeclaredSworm {
  * The schemas of each class that `Sworm.Service` has created. The key is the class's `receiver` property, which
  * subclasses inherit.
  */
-export const declaredSworms: WeakMap<object, DeclaredSworm> = new WeakMap()
+export const declaredSworms: () => WeakMap<object, DeclaredSworm> = /* @__PURE__ */ sharedByCopies(
+  "declaredSworms",
+  () => new WeakMap()
+)

@@ -2,6 +2,7 @@
 import { type IndexField, whyNoKey } from "../../protocol/rules/indexes.ts"
 import { textOf } from "../../protocol/wire/failures.ts"
 import type { HostedType } from "./hosted.ts"
+import { sharedByCopies } from "../../util/sharedByCopies.ts"
 
 export interface DeclaredIndex {
   readonly name: string
@@ -9,12 +10,15 @@ export interface DeclaredIndex {
 }
 
 /** The indexes of each process type. The type's `views` map is the key, because copies of a type share that map. */
-export const declaredIndexes: WeakMap<object, ReadonlyArray<DeclaredIndex>> = new WeakMap()
+export const declaredIndexes: () => WeakMap<object, ReadonlyArray<DeclaredIndex>> = /* @__PURE__ */ sharedByCopies(
+  "declaredIndexes",
+  () => new WeakMap()
+)
 
 const NO_INDEXES: ReadonlyArray<never> = []
 
 export const indexesOf = ({ declared }: HostedType): ReadonlyArray<DeclaredIndex> =>
-  declaredIndexes.get(declared.views) ?? NO_INDEXES
+  declaredIndexes().get(declared.views) ?? NO_INDEXES
 
 /**
  * Returns the index key of a state, `undefined` if the state is not indexed, or a string that says why the key is

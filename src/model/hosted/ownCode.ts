@@ -1,6 +1,7 @@
 /** Declares the internals of a running process, which `Process`, `Collection` and `Log` reach through its `self`. */
 import type { Effect } from "effect"
 import type { CallError, SnapshotStoreError } from "../../SwormError.ts"
+import { sharedByCopies } from "../../util/sharedByCopies.ts"
 
 /**
  * Access to the stored parts of a process's logs. A part is a batch of entries under a key of its own in the snapshot
@@ -57,4 +58,4 @@ export interface BusyTimers {
  * The process types that have a `Log`. The type's `views` map is the key, because `Sends.from` copies a type but shares
  * that map.
  */
-export const typesWithLogs: WeakSet<object> = new WeakSet()
+export const typesWithLogs: () => WeakSet<object> = /* @__PURE__ */ sharedByCopies("typesWithLogs", () => new WeakSet())

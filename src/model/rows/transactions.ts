@@ -6,6 +6,7 @@
 import type { Effect } from "effect"
 import type { NameStore, StoredName, WrittenName } from "../../NameStore.ts"
 import type { SnapshotStoreError } from "../../SwormError.ts"
+import { sharedByCopies } from "../../util/sharedByCopies.ts"
 
 /**
  * The sworm id under which items are stored. An item is an additional value in the snapshot store that belongs to a
@@ -102,16 +103,19 @@ interface WritingStore {
   readonly fenced?: { readonly put: unknown } | undefined
 }
 
-const transactionsByStore = new WeakMap<object, () => Transactions | undefined>()
+const transactionsByStore = /* @__PURE__ */ sharedByCopies(
+  "transactionsByStore",
+  () => new WeakMap<object, () => Transactions | undefined>()
+)
 
 export const withTransactions = <Store extends WritingStore>(store: Store, transactions: Transactions): Store => {
   const [{ put, remove }, fencedPut, write] = [store, store.fenced?.put, transactions.names?.write]
   const isIntact = (): boolean =>
     store.put === put && store.remove === remove && store.fenced?.put === fencedPut &&
     transactions.names?.write === write
-  transactionsByStore.set(store, () => isIntact() ? transactions : undefined)
+  transactionsByStore().set(store, () => isIntact() ? transactions : undefined)
   return store
 }
 
 export const transactionsOf = (store: object | undefined): Transactions | undefined =>
-  store && transactionsByStore.get(store)?.()
+  store && transactionsByStore().get(store)?.()

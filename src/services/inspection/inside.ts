@@ -116,7 +116,7 @@ export interface Inside extends ConditionRequests {
   readonly find: (text: string, sworm: string | undefined, limits: FindLimits) => Effect.Effect<FoundNames>
 }
 
-export const inside: unique symbol = Symbol("sworm/inside")
+export const inside: unique symbol = Symbol.for("sworm/inside")
 
 /**
  * A `Membership` service that also gives access to the node's internals, as the node's own service and its copies do.

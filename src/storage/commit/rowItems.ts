@@ -102,7 +102,7 @@ export const splitImage = (
   taken: TakenSnapshot
 ): SplitImage => {
   const answers = responseItemsOf(rows, process, base, taken.state)
-  const { keys, logs, writes } = typesWithLogs.has(process.type.declared.views)
+  const { keys, logs, writes } = typesWithLogs().has(process.type.declared.views)
     ? logWritesOf(base, taken.image)
     : NO_LOGS
   const entries = collectionWritesOf(process, taken.image)

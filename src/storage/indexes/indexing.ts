@@ -12,17 +12,15 @@ import type { DurableParts } from "../names/parts.ts"
 import type { SnapshotParts } from "../snapshots/parts.ts"
 import { readBuilds, voidBuild } from "./builds.ts"
 import { HostedIndex } from "./hostedIndex.ts"
+import { sharedByCopies } from "../../util/sharedByCopies.ts"
 
 type IndexesByClient = WeakMap<object, ReadonlyArray<HostedIndex>>
-
-const HOSTED_INDEXES_KEY = Symbol.for("sworm/hostedIndexes")
 
 /**
  * Returns the indexes of each hosted sworm, by its client. The map is global, since a route that is bundled with its
  * own copy of Sworm may use the client.
  */
-export const hostedIndexes = (): IndexesByClient =>
-  (globalThis as { [HOSTED_INDEXES_KEY]?: IndexesByClient })[HOSTED_INDEXES_KEY] ??= new WeakMap()
+export const hostedIndexes: () => IndexesByClient = /* @__PURE__ */ sharedByCopies("hostedIndexes", () => new WeakMap())
 
 type IndexingParts = Pick<SnapshotParts, "rows" | "sharing"> & Pick<DurableParts, "durable" | "waking">
 

@@ -59,7 +59,7 @@ type FeatureOf = (type: HostedType) => string | undefined
 
 const collectionOrIndexOf: FeatureOf = (type) =>
   hasCollections(type) ? "a collection" : indexesOf(type).length > 0 ? "an index" : undefined
-const logOf: FeatureOf = (type) => typesWithLogs.has(type.declared.views) ? "a log" : undefined
+const logOf: FeatureOf = (type) => typesWithLogs().has(type.declared.views) ? "a log" : undefined
 
 const whyFeatureIsUnavailable = (
   { id, names, types }: Hosted,

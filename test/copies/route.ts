@@ -1,0 +1,13 @@
+/** The modules that a bundler would put into one route: Sworm, and the program's declarations. */
+export * from "@sworm/sworm"
+export * as Remote from "@sworm/sworm/remote"
+export * as Web from "@sworm/sworm/web"
+export { watchNode } from "../../adapters/observe/nodeWatch.ts"
+export { closeOnSignals } from "../../adapters/setup/signals.ts"
+export { exitPrototypeProbe } from "../../src/util/effectInternals.ts"
+export { dispatchOf } from "../../src/messaging/calls/client.ts"
+export { continuityOf } from "../../src/util/continuityOf.ts"
+export { lastWarnings, warn } from "../../src/util/log.ts"
+export { isDirectInstanceOf } from "../../src/util/registeredClasses.ts"
+export { makeChat } from "../room/chat.ts"
+export * as rooms from "../web/rooms.ts"

@@ -1,0 +1,117 @@
+/** What copies of Sworm don't need to share, grouped by the reason. */
+type NamesByReason = Readonly<Record<string, ReadonlyArray<string>>>
+
+export const UNSHARED_STATE: NamesByReason = {
+  "It is a cache or a buffer, which each copy can fill for itself.": [
+    "adapters/observe/happened.ts descriptionCache",
+    "adapters/room/host.ts sortedConnectionsOf",
+    "adapters/sql/snapshots.ts lastSworm",
+    "adapters/web/sockets.ts lastText",
+    "adapters/web/sockets.ts lastFrame",
+    "adapters/workflow/finalizers.ts builtInFinalizerSources",
+    "adapters/workflow/probes.ts passes",
+    "adapters/workflow/probes.ts hasSeenJobToken",
+    "adapters/workflow/secrets.ts isRedactedRecognized",
+    "adapters/workflow/secrets.ts pathCache",
+    "adapters/workflow/values.ts codecs",
+    "src/SwormError.ts cachedSchema",
+    "src/model/schemas/lookalikes.ts warningOf",
+    "src/model/schemas/masking.ts mayHaveUntraceableSecret",
+    "src/model/schemas/plainSchema.ts reorderUnions",
+    "src/model/schemas/unionMembers.ts fieldsOf",
+    "src/model/schemas/unknownFields.ts structsOf",
+    "src/model/schemas/unknownFields.ts structOf",
+    "src/process/image/formats.ts encodedParts",
+    "src/process/views/viewCodecs.ts codecOf",
+    "src/process/views/viewMessages.ts messagesByView",
+    "src/protocol/rules/ids.ts parsedSections",
+    "src/protocol/wire/codec.ts idlePacker",
+    "src/protocol/wire/entries.ts lastName",
+    "src/protocol/wire/entries.ts lastNameKey",
+    "src/protocol/wire/slabs.ts slab",
+    "src/protocol/wire/slabs.ts usedBytes",
+    "src/util/clocks.ts originMs",
+    "src/util/environment.ts lastRss",
+    "src/util/keyOf.ts last"
+  ],
+  "It only prevents a repeated warning, so each copy may warn once.": [
+    "adapters/postgres/driverInternals.ts reportedNames",
+    "adapters/remote/mistakes.ts printedWarnings",
+    "adapters/web/defects.ts loggedRequests",
+    "adapters/workflow/probes.ts loggedWarnings",
+    "src/messaging/calls/clientMiddleware.ts warnedMessages",
+    "src/services/probes.ts reportedNames"
+  ],
+  "Only a node's engine uses it, and one copy builds the whole engine.": [
+    "src/handoff/refusals.ts declinedMove",
+    "src/handoff/refusals.ts declinedDuringRun",
+    "src/handoff/refusals.ts forcedToLeave",
+    "src/messaging/calls/caller.ts NAME_ABSENT",
+    "src/node/directory/processNotes.ts lastId",
+    "src/process/codeMistakes.ts turnCounts",
+    "src/process/handlers.ts lastHandlerId",
+    "src/process/handlers.ts nextHandlers",
+    "src/process/handlers.ts nextEffect",
+    "src/process/handlers.ts USE_WORKING_STATE",
+    "src/process/keyedCalls.ts missingKeysByProcess",
+    "src/process/mailbox.ts batchingProcess",
+    "src/process/ownTurns.ts RECALLED",
+    "src/process/processImage.ts NOT_STARTED",
+    "src/process/processImage.ts STATE_CHANGED",
+    "src/process/processSnapshots.ts NO_TURNS",
+    "src/process/timers/queue.ts processesWithTimerAhead",
+    "src/process/timers/retries.ts attemptsByProcess",
+    "src/process/tracing.ts borrowedSpans",
+    "src/protocol/rules/collections.ts NO_GENERATIONS",
+    "src/storage/commit/rowItems.ts blockRefs",
+    "src/storage/sends/senders.ts recordIds"
+  ],
+  "Only the server, client, store or backend that writes it also reads it.": [
+    "adapters/gossip/replication/replication.ts NO_VERSIONS",
+    "adapters/internal/httpServer/server.ts closeListeners",
+    "adapters/internal/httpServer/upgrades.ts HAS_UPGRADE",
+    "adapters/remote/sending.ts lastRequestId",
+    "adapters/room/clients.ts usedStores",
+    "adapters/room/feeds.ts #feedsOfMemo",
+    "adapters/sql/GroupRead.ts OMITTED",
+    "adapters/sql/errors.ts databaseErrorCodes",
+    "adapters/web/allowing.ts TIMED_OUT",
+    "adapters/websocket/deathProofs.ts exitListeners"
+  ],
+  "All copies call the functions of the first copy, which use it.": [
+    "adapters/setup/signals.ts nodeCloseFunctions",
+    "adapters/setup/signals.ts firstSignalAtMs",
+    "adapters/setup/signals.ts shutdownPromise"
+  ],
+  "It maps this copy's classes to the symbols that all copies share.": [
+    "src/util/registeredClasses.ts symbols"
+  ]
+}
+
+export const UNSHARED_CLASSES: NamesByReason = {
+  "The test only selects a fast path, and another copy's effect runs as any other effect.": [
+    "FiberlessContinuation",
+    "FiberlessRequest",
+    "Immediate",
+    "Success"
+  ],
+  "Only a node's engine creates and tests the instances.": [
+    "PatchedBytes",
+    "QuorumLostDuringStart",
+    "StateWithAnswers",
+    "StreamWriter",
+    "WatchedCell"
+  ],
+  "The instances don't leave the function, collection or adapter that creates them.": [
+    "BadFrame",
+    "CommandError",
+    "ComputedResult",
+    "DamagedFile",
+    "DialFailure",
+    "ErrorResponse",
+    "FailedHttpAttempt",
+    "InvalidEntryError",
+    "PackedEntries",
+    "UnreadableAddress"
+  ]
+}
