@@ -15,16 +15,16 @@ const MAX_MISTAKES = 100
 
 const mistakes = /* @__PURE__ */ sharedByCopies("mistakes", () => new Set<string>())
 const unloggedMistakes: () => Array<string> = /* @__PURE__ */ sharedByCopies("unloggedMistakes", () => [])
-/** For each running node of this program, a function that runs an effect with that node's logger. */
+/** For each running node of this program, a function that runs `logMistakes` with that node's logger. */
 const nodeRunners = /* @__PURE__ */ sharedByCopies(
   "nodeRunners",
-  () => new Set<(effect: Effect.Effect<void>) => unknown>()
+  () => new Set<() => unknown>()
 )
 
 export const currentMistakes = (): ReadonlyArray<string> => [...mistakes()]
 
 /** Logs the mistakes in the program's setup that were found before there was a logger. */
-export const logMistakes: Effect.Effect<void> = Effect.suspend(() =>
+export const logMistakes: Effect.Effect<void> = /* @__PURE__ */ Effect.suspend(() =>
   Effect.forEach(unloggedMistakes().splice(0), (text) => logWarning(text), { discard: true })
 )
 
@@ -38,7 +38,7 @@ const recordMistake = (text: string): boolean => {
 export const reportMistake = (text: string): void => {
   if (!recordMistake(text)) return
   unloggedMistakes().push(text)
-  Array.from(nodeRunners()).at(-1)?.(logMistakes)
+  Array.from(nodeRunners()).at(-1)?.()
 }
 
 /** Records a mistake in the user's program, and logs it as a warning with the calling fiber's logger. */
@@ -67,7 +67,7 @@ export const watchMistakes: Effect.Effect<void, never, Scope.Scope> = /* @__PURE
   // A simulated node only logs the pending mistakes, and is not added to `nodeRunners`. Such a node may never close, so
   // its entry would keep the whole simulation in memory, and would divert later mistakes from the real log.
   if (!isInRealTime(context) && !isTestClock(yield* Clock.Clock)) return yield* logMistakes
-  const run = Effect.runForkWith(context)
+  const run = (): unknown => Effect.runForkWith(context)(logMistakes)
   nodeRunners().add(run)
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
