@@ -8,6 +8,7 @@ import type { NodeTimes } from "../../src/services/inspection/callTimes.ts"
 import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor } from "../../src/Supervisor.ts"
 import { openStream } from "../../src/util/openStream.ts"
+import { STREAM_HEADERS } from "../internal/httpServer/streamHeaders.ts"
 import { makeDiagnosis } from "./diagnosis.ts"
 import { type EventFeed, makeEventFeed } from "./events.ts"
 import { type Health, live, ready, started } from "./health.ts"
@@ -40,14 +41,14 @@ export const json = (body: unknown, status = 200): HttpServerResponse.HttpServer
     headers: { "cache-control": "no-store" }
   })
 
-/** Creates a streamed response. Its headers prevent proxies from caching it, and nginx from buffering it. */
+/** Creates a streamed response. Its headers prevent proxies from caching or buffering it. */
 export const streamResponse = (
   lines: Stream.Stream<string>,
   contentType: string
 ): HttpServerResponse.HttpServerResponse =>
   HttpServerResponse.stream(Stream.encodeText(lines), {
     contentType,
-    headers: { "cache-control": "no-store", "x-accel-buffering": "no" }
+    headers: STREAM_HEADERS
   })
 
 const probeHandler = <R>(health: Effect.Effect<Health, never, R>) =>
