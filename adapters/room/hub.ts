@@ -8,8 +8,10 @@ import { Cause, type Context, Deferred, type Duration, Effect, Exit, type Fiber,
 import { RpcClient } from "effect/rpc"
 import { SwormError } from "../../mod.ts"
 import type { ExtensionHandlers, ExtensionHost, PushedStream } from "../web/extensions.ts"
+import { type HubFrame, HubMember, NO_FRAME } from "./hubMember.ts"
 import { roomConnections, slowClients } from "./metrics.ts"
 import type { RoomSettings } from "./options.ts"
+import { POSITION_INTERVAL_MS, PositionLag } from "./positions.ts"
 import * as Protocol from "./protocol.ts"
 
 /** The minimum time between two presence updates to the clients. */
@@ -21,11 +23,6 @@ const UNREACHABLE_NOTICE_DELAY_MS = 1000
 const MAX_REOPEN_MS = 1000
 /** The time between two checks that the alias by which clients have joined still belongs to their room. */
 const ALIAS_CHECK_INTERVAL_MS = 1000
-/**
- * No further frame is added to a write once the write has this many characters. The web server would split a larger
- * message into parts, which is slower.
- */
-const MAX_WRITE_LENGTH = 6000
 /** The estimated memory use of a frame, in addition to its text. */
 const FRAME_OVERHEAD_BYTES = 128
 const CONCURRENT_RECHECKS = 64
@@ -43,90 +40,6 @@ interface RoomClient {
   "~Feed"(request: Protocol.FeedRequest): Stream.Stream<Protocol.FeedItem, unknown>
   "~Claim"(request: Protocol.ClaimRequest): Effect.Effect<void, unknown>
 }
-
-interface Frame {
-  readonly text: string
-  /** The entry of the room's log that this frame carries. A frame without an entry goes to all clients. */
-  readonly entry: Protocol.RoomEntry | undefined
-  /**
-   * The estimated memory use of this frame and all earlier frames, in bytes. The difference of two offsets shows how
-   * far a client lags behind.
-   */
-  readonly offset: number
-  next: Frame | undefined
-}
-
-/** A web client that is connected to the room through this server, with its position in the list of frames. */
-class HubMember {
-  readonly id: number
-  readonly owner: string
-  readonly stream: PushedStream
-  readonly end: (outcome: Effect.Effect<void, unknown>) => void
-  readonly #welcomeSeq: number
-  /** The last frame that the client has been sent, or that was not for the client. */
-  #position: Frame
-  /**
-   * The status of the client's stream. It begins as `"writing"`, so that no frame is sent before the response to the
-   * client's join.
-   */
-  #status: "idle" | "writing" | "closing" | "ended" = "writing"
-
-  constructor(welcome: Protocol.Welcome, position: Frame, stream: PushedStream, end: HubMember["end"]) {
-    this.id = welcome.id
-    this.owner = welcome.owner
-    this.#welcomeSeq = welcome.seq
-    this.#position = position
-    this.stream = stream
-    this.end = end
-  }
-
-  get offset(): number {
-    return this.#position.offset
-  }
-
-  write(text: string, isLast = false): void {
-    this.#status = isLast ? "closing" : "writing"
-    this.stream.write(text, this.#onWritten)
-  }
-
-  readonly #onWritten = (): void => {
-    if (this.#status === "closing") return this.end(Effect.void)
-    if (this.#status === "ended") return
-    this.#status = "idle"
-    this.deliver()
-  }
-
-  /**
-   * Stops sending to this client, and drops its position in the list of frames. A pending write can retain this object
-   * while its socket is open, and the position would retain all later frames.
-   */
-  release(): void {
-    this.#status = "ended"
-    this.#position = NO_FRAME
-  }
-
-  /** Writes the new frames for this client, unless a write is pending. */
-  deliver(): void {
-    let text = ""
-    for (let frame = this.#position.next; frame !== undefined; frame = frame.next) {
-      const { entry } = frame
-      if (entry === undefined || this.#receives(entry)) {
-        if (this.#status !== "idle" || text.length >= MAX_WRITE_LENGTH) break
-        text = text === "" ? frame.text : `${text},${frame.text}`
-        if (entry?.closed !== undefined) return this.write(text, true)
-      }
-      this.#position = frame
-    }
-    if (text !== "") this.write(text)
-  }
-
-  #receives(entry: Protocol.RoomEntry): boolean {
-    if (entry.seq <= this.#welcomeSeq) return false
-    return entry.closed === undefined ? Protocol.isInAudience(entry, this.id) : entry.closed.id === this.id
-  }
-}
-
-const NO_FRAME: Frame = { text: "", entry: undefined, offset: 0, next: undefined }
 
 /** Runs an effect whenever a latch has been opened, with a pause after each run. */
 const runOnSignal = (signal: Latch.Latch, pauseMs: number, run: () => Effect.Effect<unknown>): Effect.Effect<never> =>
@@ -150,12 +63,13 @@ class Hub {
   readonly #presenceChangeLatch = Latch.makeUnsafe()
   readonly #socketReportLatch = Latch.makeUnsafe()
   readonly #feedBreakLatch = Latch.makeUnsafe()
+  readonly #positionLag: PositionLag
   /**
    * The registered name of the room whose events this hub reads. It differs from `#name` if that name is an alias, and
    * is `undefined` until the first feed is open.
    */
   #roomName: string | undefined
-  #lastFrame: Frame = { ...NO_FRAME }
+  #lastFrame: HubFrame = { ...NO_FRAME }
   /** The position of the last entry in the room's log. It is `undefined` until the first feed is open. */
   #logPosition: number | undefined
   /**
@@ -172,6 +86,7 @@ class Hub {
     this.#name = name
     this.#room = room
     this.#settings = settings
+    this.#positionLag = new PositionLag(settings)
     this.#services = host.services
     this.#onEnd = onEnd
     this.#fiber = Effect.runForkWith(host.services)(Effect.andThen(Effect.yieldNow, this.#run(host.recheckEvery)))
@@ -186,6 +101,7 @@ class Hub {
         PRESENCE_INTERVAL_MS,
         () => Effect.sync(() => this.#sendPresenceChanges())
       ),
+      runOnSignal(this.#positionLag.dueLatch, POSITION_INTERVAL_MS, () => Effect.sync(() => this.#sendPosition())),
       runOnSignal(this.#socketReportLatch, SOCKET_REPORT_INTERVAL_MS, () => this.#reportSockets()),
       runOnSignal(
         this.#feedBreakLatch,
@@ -266,6 +182,7 @@ class Hub {
     this.#logPosition = seq
     if (event !== undefined) this.#appendFrame(Protocol.eventFrame(entry), entry)
     if (closed !== undefined) this.#appendFrame(`{"closed":"${closed.reason}"}`, entry)
+    this.#positionLag.add(entry)
     return true
   }
 
@@ -286,6 +203,14 @@ class Hub {
       slowClients.updateUnsafe(1, this.#services)
       member.end(this.#resumeError("the client has fallen more than maxLagBytes behind"))
     }
+  }
+
+  /** Sends the position as a log entry, so that it follows all earlier events, and skips the clients that joined later. */
+  #sendPosition(): void {
+    const entry = { seq: this.#logPosition! }
+    this.#positionLag.reset()
+    this.#appendFrame(JSON.stringify(entry), entry)
+    this.#deliver()
   }
 
   #sendUnreachable(): void {
@@ -445,7 +370,7 @@ class Hub {
 
 interface JoinedClient {
   readonly welcome: Protocol.Welcome
-  readonly position: Frame
+  readonly position: HubFrame
   readonly stream: PushedStream
 }
 

@@ -104,6 +104,8 @@ export type ClientFrame =
   /** Confirms that the client has joined. This frame either follows the replayed events, or contains a snapshot. */
   | { readonly id: number; readonly seq: number; readonly snapshot?: unknown }
   | { readonly seq: number; readonly event: unknown }
+  /** Advances the client's position past log entries that were not for this client. */
+  | { readonly seq: number }
   /**
    * The presence values that have changed, by connection id, with `null` for a closed connection. If `all` is set,
    * these values replace all earlier values.
@@ -122,6 +124,9 @@ const ID_BYTES = 9
 /** Returns the size of a log entry's `to` and `except` lists in bytes, which can far exceed the size of its event. */
 export const audienceBytes = ({ except, to }: Audience): number =>
   ID_BYTES * ((to?.length ?? 0) + (except?.length ?? 0))
+
+/** Returns the size with which a log entry counts towards `maxReplayBytes`. */
+export const replayBytes = (entry: RoomEntry): number => bytesIn(entry.event ?? "") + audienceBytes(entry)
 
 export const eventFrame = ({ event, seq }: RoomEntry): string => `{"seq":${seq},"event":${event}}`
 

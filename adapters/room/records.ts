@@ -6,7 +6,7 @@
 import { Effect, HashMap, Iterable, Random, Schema } from "effect"
 import { Collection, Process } from "../../mod.ts"
 import type { RoomSettings } from "./options.ts"
-import { audienceBytes, bytesIn, CloseReason, positionBefore, RoomEntry } from "./protocol.ts"
+import { CloseReason, positionBefore, replayBytes, RoomEntry } from "./protocol.ts"
 
 /** The `self` of a handler, of a hook or of `run`. */
 export type RoomSelf = Collection.CollectionOwner<unknown>
@@ -49,6 +49,11 @@ interface EntrySummary {
   readonly seq: number
   readonly previous: number
   readonly bytes: number
+  /**
+   * The whole entry, once a replay has read it. Clients tend to resume together, and share that read. The replay limits
+   * bound this memory, and a room without resumes keeps no events in memory.
+   */
+  entry?: RoomEntry | undefined
 }
 
 /**
@@ -86,21 +91,23 @@ const PAGE_ENTRIES = 1000
 
 type Table<Value> = Collection.Collection<unknown, number, Value>
 
-const readAll = Effect.fnUntraced(function* <Value>(table: Table<Value>, self: RoomSelf, after?: number) {
-  const all: Array<Collection.CollectionEntry<number, Value>> = []
-  let next: Collection.ListOptions<number> | undefined = { after, limit: PAGE_ENTRIES }
-  while (next !== undefined) {
-    const page: Collection.CollectionPage<number, Value> = yield* table.list(self, next)
-    all.push(...page.entries)
-    next = page.next
+const readAll = Effect.fnUntraced(
+  function* <Value>(table: Table<Value>, self: RoomSelf, range: Collection.ListOptions<number> = {}) {
+    const all: Array<Collection.CollectionEntry<number, Value>> = []
+    let next: Collection.ListOptions<number> | undefined = { ...range, limit: PAGE_ENTRIES }
+    while (next !== undefined) {
+      const page: Collection.CollectionPage<number, Value> = yield* table.list(self, next)
+      all.push(...page.entries)
+      next = page.next
+    }
+    return all
   }
-  return all
-})
+)
 
 const summaryOf = (entry: RoomEntry): EntrySummary => ({
   seq: entry.seq,
   previous: positionBefore(entry),
-  bytes: bytesIn(entry.event ?? "") + audienceBytes(entry)
+  bytes: replayBytes(entry)
 })
 
 const MAX_FIRST_POSITION = 2 ** 40
@@ -258,8 +265,33 @@ export class RoomRecords {
   entriesAfter(self: RoomSelf, after: number): Effect.Effect<ReadonlyArray<RoomEntry> | undefined> {
     return Effect.flatMap(this.read(self), ({ head, log }) => {
       if (after === head) return Effect.succeed([])
-      if (!log.some(({ previous }) => previous === after)) return Effect.undefined
-      return Effect.map(readAll(this.#log, self, after), (entries) => entries.map(({ value }) => value))
+      const start = log.findIndex(({ previous }) => previous === after)
+      return start < 0 ? Effect.undefined : this.#entriesOf(self, log.slice(start))
+    })
+  }
+
+  /**
+   * Returns the entries for consecutive summaries, or `undefined` if the store lacks one. Only the entries that no earlier
+   * replay has read are read from the store.
+   */
+  #entriesOf(
+    self: RoomSelf,
+    summaries: ReadonlyArray<EntrySummary>
+  ): Effect.Effect<ReadonlyArray<RoomEntry> | undefined> {
+    return Effect.gen({ self: this }, function* () {
+      const rows = new Map<number, RoomEntry>()
+      for (const summary of summaries) {
+        if (summary.entry !== undefined) continue
+        if (!rows.has(summary.seq)) {
+          const before = summaries.find(({ entry, seq }) => seq > summary.seq && entry !== undefined)?.seq
+          for (const { key, value } of yield* readAll(this.#log, self, { after: summary.previous, before })) {
+            rows.set(key, value)
+          }
+        }
+        summary.entry = rows.get(summary.seq)
+        if (summary.entry === undefined) return undefined
+      }
+      return summaries.map(({ entry }) => entry!)
     })
   }
 

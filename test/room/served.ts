@@ -15,7 +15,7 @@ export const serveChat = Effect.fnUntraced(function* (limits: Room.RoomLimits = 
   const node = yield* Layer.build(
     chat.layer.pipe(
       Layer.provide(Memory.layerTest),
-      Layer.provide([SnapshotStore.layerFencedMemory, NameStore.layerMemory]),
+      Layer.provideMerge([SnapshotStore.layerFencedMemory, NameStore.layerMemory]),
       Layer.provide(Logger.layer([logger]))
     )
   )
@@ -61,5 +61,6 @@ export const serveChat = Effect.fnUntraced(function* (limits: Room.RoomLimits = 
       room.Audit(),
       ({ hooks }) => hooks.length >= count ? Effect.succeed(hooks) : Effect.delay(untilHooks(count), 100)
     )
-  return { ...chat, chats, connect, join, logs, newServer, raw, room, untilHooks, wire }
+  const store = Context.get(node, SnapshotStore.SnapshotStore)
+  return { ...chat, chats, connect, join, logs, newServer, raw, room, store, untilHooks, wire }
 })

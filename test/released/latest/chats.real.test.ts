@@ -120,6 +120,20 @@ const servesClient = Effect.fnUntraced(function* (client: Version, server: Versi
   }
 })
 
+const skipsEvents = Effect.fnUntraced(function* (client: Version) {
+  const node = yield* startNode("today", "server", yield* makeDatabase("sqlite"))
+  yield* node.ask("take", ROOM)
+  const [ada, bob] = [yield* visit(client, "ada", node), yield* visit(client, "bob", node)]
+  // Together, these events exceed `maxReplayBytes`, so Bob's first position leaves the log.
+  const texts = [..."abcde"].map((letter) => letter.repeat(60_000))
+  for (const text of texts) yield* ada.call.Say({ text, to: [ada.id] })
+  yield* ada.sees(...texts.map((text) => `ada: ${text}`))
+  yield* bob.disconnect
+  yield* ada.call.Say({ text: "missed" })
+  yield* bob.routeTo(node)
+  yield* bob.sees("ada: missed")
+})
+
 const upgradesRolling = Effect.fnUntraced(function* () {
   const database = yield* makeDatabase("sqlite")
   const old = yield* startNode(latest, "old", database)
@@ -152,6 +166,7 @@ describe.concurrent("rooms", () => {
     needing(withPostgres).live(`${stored} in PostgreSQL`, () => opensStore(release, "postgres"), timeout_ms)
     it.live(`${stored} in SQLite`, () => opensStore(release, "sqlite"), timeout_ms)
     it.live(`of this version serve the web client of ${release}`, () => servesClient(release, "today"), timeout_ms)
+    it.live(`advance the web client of ${release} past the events for others`, () => skipsEvents(release), timeout_ms)
     it.live(`of ${release} serve the web client of this version`, () => servesClient("today", release), timeout_ms)
   }
   it.live(`[U3] lose no connection or event in a rolling upgrade from ${latest}`, () => upgradesRolling(), timeout_ms)

@@ -1,0 +1,94 @@
+/** Sends one client its frames from the list that all clients of a hub share. */
+import { Effect } from "effect"
+import type { PushedStream } from "../web/extensions.ts"
+import * as Protocol from "./protocol.ts"
+
+/**
+ * No further frame is added to a write once the write has this many characters. The web server would split a larger
+ * message into parts, which is slower.
+ */
+const MAX_WRITE_LENGTH = 6000
+
+export interface HubFrame {
+  readonly text: string
+  /** The entry of the room's log that this frame carries. A frame without an entry goes to all clients. */
+  readonly entry: Protocol.RoomEntry | undefined
+  /**
+   * The estimated memory use of this frame and all earlier frames, in bytes. The difference of two offsets shows how
+   * far a client lags behind.
+   */
+  readonly offset: number
+  next: HubFrame | undefined
+}
+
+/** A web client that is connected to the room through this server, with its position in the list of frames. */
+export class HubMember {
+  readonly id: number
+  readonly owner: string
+  readonly stream: PushedStream
+  readonly end: (outcome: Effect.Effect<void, unknown>) => void
+  readonly #welcomeSeq: number
+  /** The last frame that the client has been sent, or that was not for the client. */
+  #position: HubFrame
+  /**
+   * The status of the client's stream. It begins as `"writing"`, so that no frame is sent before the response to the
+   * client's join.
+   */
+  #status: "idle" | "writing" | "closing" | "ended" = "writing"
+
+  constructor(welcome: Protocol.Welcome, position: HubFrame, stream: PushedStream, end: HubMember["end"]) {
+    this.id = welcome.id
+    this.owner = welcome.owner
+    this.#welcomeSeq = welcome.seq
+    this.#position = position
+    this.stream = stream
+    this.end = end
+  }
+
+  get offset(): number {
+    return this.#position.offset
+  }
+
+  write(text: string, isLast = false): void {
+    this.#status = isLast ? "closing" : "writing"
+    this.stream.write(text, this.#onWritten)
+  }
+
+  readonly #onWritten = (): void => {
+    if (this.#status === "closing") return this.end(Effect.void)
+    if (this.#status === "ended") return
+    this.#status = "idle"
+    this.deliver()
+  }
+
+  /**
+   * Stops sending to this client, and drops its position in the list of frames. A pending write can retain this object
+   * while its socket is open, and the position would retain all later frames.
+   */
+  release(): void {
+    this.#status = "ended"
+    this.#position = NO_FRAME
+  }
+
+  /** Writes the new frames for this client, unless a write is pending. */
+  deliver(): void {
+    let text = ""
+    for (let frame = this.#position.next; frame !== undefined; frame = frame.next) {
+      const { entry } = frame
+      if (entry === undefined || this.#receives(entry)) {
+        if (this.#status !== "idle" || text.length >= MAX_WRITE_LENGTH) break
+        text = text === "" ? frame.text : `${text},${frame.text}`
+        if (entry?.closed !== undefined) return this.write(text, true)
+      }
+      this.#position = frame
+    }
+    if (text !== "") this.write(text)
+  }
+
+  #receives(entry: Protocol.RoomEntry): boolean {
+    if (entry.seq <= this.#welcomeSeq) return false
+    return entry.closed === undefined ? Protocol.isInAudience(entry, this.id) : entry.closed.id === this.id
+  }
+}
+
+export const NO_FRAME: HubFrame = { text: "", entry: undefined, offset: 0, next: undefined }
