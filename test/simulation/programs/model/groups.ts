@@ -143,7 +143,10 @@ export const groupRules: ReadonlyArray<Rule> = [{
   unless: [UNKNOWN_MEMBER]
 }, {
   id: "subscriber-missed",
-  cites: ["names", "publish casts a message to every member, and returns the number of recipients."],
+  cites: [
+    "names",
+    "publish sends a message to all processes in a group as a cast, and returns the number of recipients."
+  ],
   needs: "intact database",
   check: each(["publish"], (publish, facts) => {
     const { count = Infinity, startMs } = publish
