@@ -21,7 +21,7 @@ import type { ClaimId, SectionId } from "../protocol/rules/ids.ts"
 import { type Order, withOrder } from "../protocol/rules/rows.ts"
 import type { Ledger } from "../protocol/rules/sends.ts"
 import { includesAllStates, includesState, type SnapshotId } from "../protocol/rules/snapshots.ts"
-import { areSameTimers } from "../protocol/rules/timers.ts"
+import { areSameTimers, withoutBusy } from "../protocol/rules/timers.ts"
 import { areSame } from "../protocol/wire/patches.ts"
 import { about, warn } from "../util/log.ts"
 import * as Plain from "../util/plain.ts"
@@ -408,7 +408,20 @@ export class ProcessSnapshots {
 
   get #needsFirstState(): boolean {
     const { image, type } = this.#process
-    return indexesOf(type).length > 0 || (type.hasState && !areSameTimers(image.timers, image.history.committedTimers))
+    if (indexesOf(type).length > 0) return true
+    // The busy mark is listed among the timers, but sends no message.
+    return type.hasState && image.timers.length > 0 &&
+      !areSameTimers(withoutBusy(image.timers), withoutBusy(image.history.committedTimers))
+  }
+
+  /**
+   * Called when the transaction of the registration has stored the first state under the current epoch. That state needs
+   * no further write, unless the process has replicas.
+   */
+  storedWithRegistration(): void {
+    if (this.packed === undefined || this.plan.hasOwnReplicas === true) return
+    this.#lastSnapshotId = { epoch: this.#process.epoch, seq: this.#seq }
+    this.#confirmedRewriteCount = this.#rewriteRequestCount
   }
 
   /**

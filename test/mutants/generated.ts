@@ -145,8 +145,8 @@ export const generatedMutants: ReadonlyArray<Mutant> = [
     ...ofPrograms,
     edits: edit(
       "src/process/processSnapshots.ts",
-      "!areSameTimers(image.timers, image.history.committedTimers)",
-      "false"
+      "image.timers.length > 0 &&\n      !areSameTimers",
+      "image.timers.length < 0 && !areSameTimers"
     )
   }
 ]

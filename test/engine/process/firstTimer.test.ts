@@ -79,7 +79,7 @@ describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
   })
 
   it.each(DURABLE)(
-    "costs at most two commits for each of 10 or 100 registrations (%s)",
+    "costs one commit for each of 10 or 100 registrations (%s)",
     async (_, storage, options) => {
       for (const count of [10, 100]) {
         const { cluster, register } = await shopOn(storage, options)
@@ -89,8 +89,7 @@ describe("a timer of the first init", { timeout: TIMEOUT_MS }, () => {
         cluster.world.stores.observe(({ method }) => void (method.includes("commit") && commits++))
         for (let n = 0; n < count; n++) await register(`order ${n}@c`)
         await cluster.pass(1000)
-        assert.isAtLeast(commits, count)
-        assert.isAtMost(commits, 2 * count)
+        assert.strictEqual(commits, count)
       }
     }
   )
