@@ -81,6 +81,9 @@ needing(onNode, withEtcd).describe("the manual's examples on etcd", () => {
       // Node loads Sworm's sources faster than vitest transforms them
       const config = "export default { test: { server: { deps: { external: [/mod.ts$/] } } } }"
       writeFileSync(join(cwd, "vitest.config.mjs"), config)
-      assertThreePass(["node", join(root, "node_modules/vitest/vitest.mjs"), "run", "--testTimeout=30000"], cwd)
+      assertThreePass(
+        ["node", join(root, "node_modules/vitest/vitest.mjs"), "run", "backends", "--testTimeout=30000"],
+        cwd
+      )
     }))
 })
