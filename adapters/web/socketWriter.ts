@@ -21,6 +21,12 @@ const PING_INTERVAL_BYTES = 24 * 1024
 const STALLED_CLOSE_MS = 30_000
 
 /**
+ * The caller of a close stops waiting much earlier, and the close continues without it. One sleeping client would otherwise
+ * delay the server's shutdown, and the handoff that follows.
+ */
+const STALLED_CALLER_MS = 2000
+
+/**
  * Whether `send` is known to support the option `fin`. Bun has its own `ws`, and a version that ignored the option would
  * send each fragment as a message.
  */
@@ -76,6 +82,13 @@ const CAN_WRITE_RAW_FRAMES = versions["bun"] === undefined
 
 type OnWritten = (cause?: unknown) => void
 
+/** A close that waits for the client to reach the last ping. */
+interface WaitingClose {
+  readonly finish: () => void
+  readonly releaseCaller: () => void
+  timers: ReadonlyArray<ReturnType<typeof setTimeout>>
+}
+
 /** Sends the messages of one WebSocket, and closes the socket once the client has caught up with them. */
 export class SocketWriter {
   readonly #socket: WebSocket
@@ -87,12 +100,14 @@ export class SocketWriter {
    */
   #lastPing = 0
   #lastPong = 0
-  /** The close that waits for the client to reach the last ping. */
-  #waitingClose: { readonly finish: () => void; timer?: ReturnType<typeof setTimeout> } | undefined
+  #waitingClose: WaitingClose | undefined
+  /** The functions that finish the waiting closes of all of the server's sockets. */
+  readonly #waitingCloses: Set<() => void>
 
-  constructor(socket: WebSocket, stream: Duplex) {
+  constructor(socket: WebSocket, stream: Duplex, waitingCloses: Set<() => void>) {
     this.#socket = socket
     this.#stream = stream
+    this.#waitingCloses = waitingCloses
   }
 
   get #isOpen(): boolean {
@@ -169,7 +184,7 @@ export class SocketWriter {
     if (!Number.isInteger(ping) || ping <= this.#lastPong || ping > this.#lastPing) return
     this.#lastPong = ping
     if (ping === this.#lastPing) this.#waitingClose?.finish()
-    else this.#restartCloseTimer()
+    else this.#restartCloseTimers()
   }
 
   /**
@@ -180,33 +195,47 @@ export class SocketWriter {
     const socket = this.#socket
     if (!this.#isOpen) return done?.()
     if (this.#lastPong === this.#lastPing || socket.isPaused) return this.#sendClose(code, reason, done)
+    const releaseCaller = (): void => {
+      const caller = done
+      done = undefined
+      if (!this.#callWhenFlushed(caller)) caller?.()
+    }
     const finish = (): void => {
-      clearTimeout(this.#waitingClose?.timer)
+      this.#waitingClose?.timers.forEach((timer) => clearTimeout(timer))
       this.#waitingClose = undefined
+      this.#waitingCloses.delete(finish)
       socket.off("close", finish)
       this.#sendClose(code, reason, done)
     }
-    this.#waitingClose = { finish }
+    this.#waitingClose = { finish, releaseCaller, timers: [] }
+    this.#waitingCloses.add(finish)
     socket.on("close", finish)
-    this.#restartCloseTimer()
+    this.#restartCloseTimers()
   }
 
-  #restartCloseTimer(): void {
-    const waitingClose = this.#waitingClose
-    if (waitingClose === undefined) return
-    clearTimeout(waitingClose.timer)
-    waitingClose.timer = setTimeout(waitingClose.finish, STALLED_CLOSE_MS)
+  #restartCloseTimers(): void {
+    if (this.#waitingClose === undefined) return
+    const { finish, releaseCaller, timers } = this.#waitingClose
+    timers.forEach((timer) => clearTimeout(timer))
+    this.#waitingClose.timers = [setTimeout(releaseCaller, STALLED_CALLER_MS), setTimeout(finish, STALLED_CLOSE_MS)]
+  }
+
+  /**
+   * If messages are still buffered, returns `true` and calls `done` once they are flushed, because the server may destroy
+   * the connection afterwards. Only a write reports when it is flushed, so a ping is written for that purpose. The
+   * client's code never sees the ping.
+   */
+  #callWhenFlushed(done: OnWritten | undefined): boolean {
+    const socket = this.#socket
+    const mustWait = done !== undefined && socket.readyState === socket.OPEN && socket.bufferedAmount > 0
+    if (mustWait) socket.ping("", false, done)
+    return mustWait
   }
 
   #sendClose(code: number, reason: string | undefined, done: OnWritten | undefined): void {
-    const socket = this.#socket
-    // If messages are still buffered, `done` waits until they are flushed, because the server may destroy the
-    // connection afterwards. Only a write reports when it is flushed, so a ping is written for that purpose. The
-    // client's code never sees the ping.
-    const waitsForFlush = done !== undefined && this.#isOpen && socket.bufferedAmount > 0
+    const waitsForFlush = this.#callWhenFlushed(done)
     try {
-      if (waitsForFlush) socket.ping("", false, done)
-      socket.close(code, reason)
+      this.#socket.close(code, reason)
     } catch (cause) {
       return done?.(cause)
     }

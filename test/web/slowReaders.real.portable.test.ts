@@ -40,9 +40,9 @@ const slowLinkTo = Effect.fnUntraced(function* (port: number, maxBytes: number) 
 /** `untilRead` sends the message "last", and waits for the client's response. */
 type Send = (writer: DirectWriter, untilRead: Effect.Effect<unknown, unknown>) => Effect.Effect<unknown, unknown>
 
-/** Connects a client over a slow link to a route that runs `send` and closes its socket. The server then stops. */
-const download = Effect.fnUntraced(
-  function* (send: Send, maxBytes = Infinity) {
+/** Serves a route that runs `send` and closes its socket. The server then stops. */
+const serveOnce = Effect.fnUntraced(
+  function* (send: Send, silenceTimeout = SILENCE_MS) {
     const [listening, sent] = [Deferred.makeUnsafe<number>(), Deferred.makeUnsafe<unknown, unknown>()]
     const route = HttpRouter.add("GET", "/", (request) =>
       Effect.gen(function* () {
@@ -57,17 +57,25 @@ const download = Effect.fnUntraced(
         return HttpServerResponse.empty()
       }))
     const app = HttpRouter.serve(route, { disableLogger: true, disableListenLog: true }).pipe(
-      Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0", silenceTimeout: SILENCE_MS }))
+      Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0", silenceTimeout }))
     )
     const server = yield* Effect.forkScoped(Effect.scoped(Effect.gen(function* () {
       const { address } = Context.get(yield* Layer.build(app), HttpServer.HttpServer)
       yield* Deferred.succeed(listening, (address as { readonly port: number }).port)
       yield* Deferred.await(sent)
     })))
+    return { server, port: yield* Deferred.await(listening) }
+  }
+)
+
+/** Connects a client to `serveOnce` over a slow link. */
+const download = Effect.fnUntraced(
+  function* (send: Send, maxBytes = Infinity) {
+    const { port, server } = yield* serveOnce(send)
     const messages: Array<string | Buffer> = []
     let code: number | undefined
     const client: WebSocket = new WebSocket(
-      `ws://127.0.0.1:${yield* slowLinkTo(yield* Deferred.await(listening), maxBytes)}`
+      `ws://127.0.0.1:${yield* slowLinkTo(port, maxBytes)}`
     )
       .on("message", (data, isBinary) => {
         if (String(data) === "last") client.send("read")
@@ -118,6 +126,21 @@ describe.concurrent("A client on a slow link", () => {
       download(({ write }) => write(largeText)),
       (received) => assert.deepStrictEqual(received, { code: 4000, messages: [largeText] })
     ))
+
+  it.live("doesn't hold up a close and the shutdown if it falls asleep, and is still sent the route's close code", () =>
+    Effect.gen(function* () {
+      const { port, server } = yield* serveOnce(({ write }) => write("x".repeat(30_000)), 60_000)
+      const chunks: Array<Buffer> = []
+      // This client responds to no ping.
+      const client = connect(port, "127.0.0.1").on("data", (chunk: Buffer) => chunks.push(chunk))
+      client.write(
+        "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" +
+          "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+      )
+      yield* Effect.timeout(Fiber.join(server), "10 seconds")
+      yield* waitUntil("the socket closes", () => client.destroyed)
+      assert.strictEqual(Buffer.concat(chunks).subarray(-2).readUInt16BE(), 4000)
+    }))
 
   it.live("is disconnected if it vanishes during a download", () =>
     Effect.map(
