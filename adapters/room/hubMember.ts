@@ -21,6 +21,9 @@ export interface HubFrame {
   next: HubFrame | undefined
 }
 
+const isOnlyPosition = ({ entry }: HubFrame): boolean =>
+  entry !== undefined && entry.event === undefined && entry.closed === undefined
+
 /** A web client that is connected to the room through this server, with its position in the list of frames. */
 export class HubMember {
   readonly id: number
@@ -30,6 +33,11 @@ export class HubMember {
   readonly #welcomeSeq: number
   /** The last frame that the client has been sent, or that was not for the client. */
   #position: HubFrame
+  /**
+   * The latest frame with only a log position that the client has passed during a write, or `""`. Waiting at such a frame
+   * would make all later events for others count as this client's lag.
+   */
+  #deferredText = ""
   /**
    * The status of the client's stream. It begins as `"writing"`, so that no frame is sent before the response to the
    * client's join.
@@ -73,11 +81,17 @@ export class HubMember {
   /** Writes the new frames for this client, unless a write is pending. */
   deliver(): void {
     let text = ""
+    if (this.#status === "idle") {
+      text = this.#deferredText
+      this.#deferredText = ""
+    }
     for (let frame = this.#position.next; frame !== undefined; frame = frame.next) {
       const { entry } = frame
       if (entry === undefined || this.#receives(entry)) {
-        if (this.#status !== "idle" || text.length >= MAX_WRITE_LENGTH) break
-        text = text === "" ? frame.text : `${text},${frame.text}`
+        if (this.#status === "idle" && text.length < MAX_WRITE_LENGTH) {
+          text = text === "" ? frame.text : `${text},${frame.text}`
+        } else if (isOnlyPosition(frame)) this.#deferredText = frame.text
+        else break
         if (entry?.closed !== undefined) return this.write(text, true)
       }
       this.#position = frame

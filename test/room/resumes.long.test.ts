@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { vi } from "vitest"
 import { transactionsOf } from "../../src/model/rows/transactions.ts"
 import { itVirtual } from "../support/virtualTime.ts"
-import { protocols, until, type Wire } from "../web/virtual/wire.ts"
+import { protocols, until, Wire } from "../web/virtual/wire.ts"
 import { serveChat } from "./served.ts"
 
 const linesOf = (count: number, length = 0) => Array.from({ length: count }, (_, at) => String(at).padStart(length))
@@ -73,3 +73,23 @@ for (const protocol of protocols) {
     )
   }
 }
+
+itVirtual(
+  "Events for others don't count as the lag of a client that is busy with a download",
+  () =>
+    Effect.gen(function* () {
+      const { join, room, wire } = yield* serveChat({ maxLagBytes: 20_000, maxReplayBytes: 20_000 })
+      const slowWire = yield* Wire.make(wire.server!)
+      const [ada, bob] = [yield* join("ada"), yield* join("bob", slowWire)]
+      const download = "x".repeat(5000)
+      slowWire.bytesPerSecond = 1000
+      yield* room.Say({ lines: [download], to: [bob.id] })
+      for (const line of linesOf(50, 1000)) yield* Effect.delay(room.Say({ lines: [line], to: [ada.id] }), 80)
+      yield* Effect.sleep("10 seconds")
+      // The client has received the position after its download, so this resume needs no snapshot either.
+      slowWire.cut()
+      yield* room.Say({ lines: ["last"] })
+      yield* until(() => bob.seen.length > 2)
+      assert.deepStrictEqual(bob.seen, ["snapshot 0", download, "last"])
+    })
+)
