@@ -71,14 +71,14 @@ export class Facts {
   }
 
   /** The `stop` hook that has closed the instance of a run. */
-  closingOf(run: Run): Run | undefined {
+  closingOf(run: Run, isCandidate: (hook: Run) => boolean = () => true): Run | undefined {
     // The hook of an instance that has not closed in time can begin after the next instance has started.
     const isOfEarlierInstance = ({ self }: Run): boolean =>
       (isTurn(run) || run.place === "run") && self !== run.self &&
       this.runs.some((earlier) => earlier.id < run.id && earlier.self === self)
     return this.runs.find((hook) =>
       hook.place === "stop" && hook.name === run.name && hook.node === run.node && hook.id >= run.id &&
-      this.faults.uptimeOf(hook) === this.faults.uptimeOf(run) && !isOfEarlierInstance(hook)
+      this.faults.uptimeOf(hook) === this.faults.uptimeOf(run) && !isOfEarlierInstance(hook) && isCandidate(hook)
     )
   }
 

@@ -52,7 +52,8 @@ export const instanceRules: ReadonlyArray<Rule> = [{
     ({ isLoose, run }, facts) =>
       facts.isUndisturbed(run.name, extended(run, T.promptMs(facts.program))) && !isLoose && isTurn(run) &&
       run.outcome === "ok" && !facts.survives(run) && !facts.mayFailWithNested(run) &&
-      facts.closingOf(run)?.reason === "Idle" &&
+      // If an instance doesn't close in time, the next process with its name can run a hook first.
+      facts.closingOf(run, ({ state }) => state.life === run.state.life)?.reason === "Idle" &&
       "the stop hook has got the reason Idle"
   )
 }, {
