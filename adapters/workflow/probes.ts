@@ -27,7 +27,7 @@ const makeWorkflow = () => Workflow.make(NAME, { payload: {}, idempotencyKey: ()
 const makeRace = (branch: Body): Body =>
   DurableDeferred.raceAll({ name: NAME, success: Schema.Unknown, error: Schema.Unknown, effects: [branch] })
 
-/** What the engine has seen of a body by the time of its first wait. */
+/** The engine's observations of a body, up to its first wait. */
 interface Observation {
   /** The name of the last activity or deferred that the body has requested. */
   stepName?: string
@@ -130,7 +130,7 @@ const seesWaitsForHashes = (): boolean =>
 
 interface WorkflowReliance {
   readonly probe: () => boolean
-  /** What happens if the probe fails. */
+  /** The consequence of a failed probe. */
   readonly consequence: string
   /** Whether executions could go wrong if a node ran them without this internal. */
   readonly isRequired?: true

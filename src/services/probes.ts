@@ -21,7 +21,7 @@ import { refWritesProbe } from "../util/watchedRef.ts"
 
 interface Reliance {
   readonly probe: Probe
-  /** What happens if the probe fails. */
+  /** The consequence of a failed probe. */
   readonly consequence: string
   /** The software whose internals are probed, if that is not Effect. */
   readonly on?: "Deno"

@@ -48,7 +48,7 @@ export const encodeExit = (
 }
 
 /**
- * Returns a text for the log if `encodeExit` has replaced a handler's error. The response itself lacks the original
+ * Returns a log message if `encodeExit` has replaced a handler's error. The response itself lacks the original
  * error, which may contain data that the caller must not see.
  */
 export const describeUndeclaredError = (

@@ -29,7 +29,7 @@ interface FailedTrials {
   readonly hasRecovered: boolean
 }
 
-/** What a node knows about the rebalancing of one process type to itself. The initial state is `{}`. */
+/** The state of the trial moves of one process type to this node. The initial state is `{}`. */
 export interface TrialState {
   /** The trial in progress. `overdueAtMs` is `Infinity` until the old instance has closed. */
   readonly current?: { readonly overdueAtMs: number } | undefined
