@@ -1,5 +1,6 @@
 /** Combines the process types at one path, and builds the handlers for their requests. */
 import { Context, Duration, Effect, Option, type Schema, type Scope, Tracer } from "effect"
+import type { Rpc } from "effect/rpc"
 import type * as Process from "../../src/Process.ts"
 import type * as Sworm from "../../src/Sworm.ts"
 import { dispatchOf, rejectsConnection } from "../../src/messaging/calls/client.ts"
@@ -10,20 +11,22 @@ import { withTypePrefix } from "../remote/frames.ts"
 import { CallTurns } from "../remote/callOrder.ts"
 import type { Allow } from "./allowing.ts"
 import { type CalledSworm, type CallRules, makeHandlers } from "./calls.ts"
-import { Connections } from "./connections.ts"
+import { CallWindows } from "./callWindows.ts"
+import { Connections, type RateLimitedHandler } from "./connections.ts"
 import type { Create } from "./creating.ts"
 import type { ServedExtension } from "./extensions.ts"
 import { CurrentLeaving } from "./leaving.ts"
 import type { ListFilter } from "./listing.ts"
 import { makeLookupLimit } from "./lookups.ts"
+import { ClientRateLimits, type RateBudget, type RateLimitOptions } from "./rateLimits.ts"
 import { CurrentNodes } from "./readiness.ts"
-import type { CallHandler } from "./runningRequest.ts"
 import { afterInScope, Alarms } from "../../src/util/alarms.ts"
 import { exactMs } from "../../src/util/clocks.ts"
+import { forkInScope } from "../../src/util/forkInScope.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 import { Node } from "../../src/Node.ts"
-import { about, warn } from "../../src/util/log.ts"
+import { about, rareWarnings, warn } from "../../src/util/log.ts"
 import { millisOfOption } from "../../src/util/durations.ts"
 
 /** The authorization and timeout options for one exposed process type. */
@@ -112,6 +115,17 @@ export interface ServedCalls {
 interface CallOptionsOfPath {
   readonly headers?: ReadonlyArray<string> | undefined
   readonly lookupsPerSecond?: number | undefined
+  readonly rateLimit?: RateLimitOptions | undefined
+}
+
+/**
+ * Returns the rate limit towards which a message counts. Streams have none, because a client reopens all its views and
+ * rooms together when it reconnects. A room's `leave` has none, because a client never sends it again.
+ */
+const budgetOf = ({ extension }: AnyExposed, rpc: Rpc.AnyWithProps): RateBudget | undefined => {
+  if (streamSchemaOf(rpc) !== undefined) return undefined
+  if (!extension?.messages.includes(rpc)) return "calls"
+  return rpc._tag === "presence" ? "presence updates" : undefined
 }
 
 /**
@@ -121,11 +135,16 @@ interface CallOptionsOfPath {
 export const serveCalls = <Self>(
   types: ReadonlyArray<Served<Self>>,
   isShared: boolean,
-  { headers = ["authorization"], lookupsPerSecond = 1000 }: CallOptionsOfPath
+  { headers = ["authorization"], lookupsPerSecond = 1000, rateLimit }: CallOptionsOfPath
 ): Effect.Effect<ServedCalls, never, Self | Scope.Scope> =>
   Effect.gen(function* () {
     const awaitLookup = makeLookupLimit(lookupsPerSecond)
-    const handlers = new Map<string, CallHandler>()
+    const nowMs = exactMs(yield* Effect.clockWith(Effect.succeed))
+    const warnRarely = rareWarnings(nowMs, yield* forkInScope)
+    const rateLimits = rateLimit === undefined
+      ? undefined
+      : new ClientRateLimits(rateLimit, (text) => warnRarely("rateLimit", text))
+    const handlers = new Map<string, RateLimitedHandler>()
     const maxBytesByTag = new Map<unknown, number>()
     const streamTags = new Set<string>()
     const node = Option.getOrUndefined(yield* Effect.serviceOption(Node))?.id
@@ -137,7 +156,8 @@ export const serveCalls = <Self>(
       const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
       const id = Context.isKey(sworm) ? sworm.key : ""
       const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
-      const rules = { ...options, awaitLookup, recheckEvery, services, warnAbout, turns: new CallTurns() } as CallRules
+      const [turns, windows] = [new CallTurns(), new CallWindows(nowMs)]
+      const rules = { ...options, awaitLookup, recheckEvery, services, warnAbout, turns, windows } as CallRules
       const client = (yield* sworm) as CalledSworm
       // The sworm's node is added to the readiness check here, because the sworm's layer may not expose that node to
       // the server.
@@ -148,16 +168,16 @@ export const serveCalls = <Self>(
         const isStream = streamSchemaOf(rpc) !== undefined
         const outlivesClient = extension?.outlivingClient.includes(rpc) === true
         for (const tag of [clientTag, qualifiedTag]) {
-          handlers.set(tag, { method: clientTag, isStream, outlivesClient, run })
+          handlers.set(tag, { method: clientTag, isStream, outlivesClient, budget: budgetOf(exposed, rpc), run })
           maxBytesByTag.set(tag, exposed.maxBytes)
           if (isStream) streamTags.add(tag)
         }
       }
     }
 
-    const nowMs = exactMs(yield* Effect.clockWith(Effect.succeed))
     const connections = new Connections({
       handlers,
+      rateLimits,
       messageHeaders,
       services,
       isTraced: (yield* Tracer.Tracer) !== Tracer.Tracer.defaultValue(),

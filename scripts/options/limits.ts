@@ -193,6 +193,14 @@ const ofViews = (): ReadonlyArray<Limit> => [
   ],
   ["concurrent calls on one connection", count("adapters/web/connections.ts", "MAX_RUNNING")],
   [
+    "calls of one page at one process",
+    `${count("adapters/web/callWindows.ts", "WINDOW_SIZE")}; further calls [wait](./web-reference.md#the-call-window)`
+  ],
+  [
+    "recently active clients that `rateLimit` tracks",
+    `${count("adapters/web/rateLimits.ts", "MAX_BUCKETS")}; then the oldest count is reset`
+  ],
+  [
     "how long a web client waits for a silent server",
     `${time("adapters/remote/frames.ts", "HEARTBEAT_MS", valueIn("adapters/remote/webSocket.ts", "SILENT_TICKS"))}; ` +
     `a heartbeat comes every ${time("adapters/remote/frames.ts", "HEARTBEAT_MS")}`

@@ -147,6 +147,8 @@ export const sections = (): ReadonlyArray<string> => [
   "## Web",
   "`Web.layer` and `Web.layerAll` take the options of a path:",
   tableOf("adapters/web/layer.ts", ["PathOptions"]),
+  "The option `rateLimit` has these fields:",
+  tableOf("adapters/web/rateLimits.ts", ["RateLimitOptions"]),
   "`Web.layer` and `Web.served` take the options of a process type:",
   tableOf("adapters/web/served.ts", ["ServedOptions", "NameOptions"]),
   "`Web.layerServer` takes:",

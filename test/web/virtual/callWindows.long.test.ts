@@ -1,0 +1,158 @@
+// A page's calls to one process wait in the web server, so that they leave room in the mailbox for other clients.
+import { assert } from "@effect/vitest"
+import { Clock, Effect, Fiber } from "effect"
+import * as Remote from "@sworm/sworm/remote"
+import type * as Web from "@sworm/sworm/web"
+import { CallTurns } from "../../../adapters/remote/callOrder.ts"
+import { CallWindows } from "../../../adapters/web/callWindows.ts"
+import { serveChat } from "../../room/served.ts"
+import { itVirtual } from "../../support/virtualTime.ts"
+import { office, reading, reasonOf } from "./desks.ts"
+import { until } from "./wire.ts"
+
+const WINDOW = 64
+
+const numbers = (length: number): Array<string> => Array.from({ length }, (_, index) => `${index}`)
+
+const secondsSince = (startMs: number): Effect.Effect<number> =>
+  Effect.map(Clock.currentTimeMillis, (nowMs) => Math.round((nowMs - startMs) / 1000))
+
+/** Starts concurrent calls, whose fiber returns the result of each call. */
+const burst = <A, E>(count: number, call: (text: string) => Effect.Effect<A, E>) =>
+  Effect.forkScoped(Effect.forEach(numbers(count), (text) => Effect.result(call(text)), { concurrency: "unbounded" }))
+
+/** The sockets of `Wire` have no headers, so this client sends its origin with each message. */
+const officeWithPage = (options: Partial<Web.LayerOptions> = {}) =>
+  office("websocket", { headers: ["origin"], ...options }, { headers: { origin: "http://server.test" } })
+
+for (const count of [90, 900]) {
+  itVirtual(
+    `another client waits for one window of a page's ${count} calls, which all run in order`,
+    () =>
+      Effect.gen(function* () {
+        const { handled, note, remote } = yield* officeWithPage()
+        const calls = yield* burst(count, (text) => remote("a").Note({ text, ms: text === "0" ? 500 : 1 }))
+        yield* until(() => handled.length > 0)
+        yield* note("other")
+        yield* Fiber.join(calls)
+        assert.deepStrictEqual(handled, numbers(count).toSpliced(WINDOW, 0, "other"))
+      })
+  )
+}
+
+itVirtual("a backend's plain calls all enter the mailbox", () =>
+  Effect.gen(function* () {
+    const { handled, note, remote } = yield* office("websocket")
+    yield* burst(90, (text) => remote("a").Note({ text, ms: text === "0" ? 500 : 0 }))
+    yield* until(() => handled.length > 0)
+    yield* note("other")
+    assert.strictEqual(handled.indexOf("other"), 90)
+  }))
+
+itVirtual("calls through a room's connection have a window, even without an origin", () =>
+  Effect.gen(function* () {
+    const { join, room } = yield* serveChat()
+    const { call, seen } = yield* join("ada")
+    const blocker = yield* Effect.forkScoped(room.Say({ lines: [], hangs: true }), { startImmediately: true })
+    yield* burst(70, (text) => call.Say({ lines: [text] }))
+    yield* Effect.forkScoped(Effect.delay(room.Say({ lines: ["other"] }), 100))
+    yield* Effect.delay(Fiber.interrupt(blocker), 200)
+    yield* until(() => seen.includes("69") && seen.includes("other"))
+    assert.deepStrictEqual(seen.slice(1), numbers(70).toSpliced(WINDOW, 0, "other"))
+  }))
+
+itVirtual(
+  "a full window delays no call to another process, and admits a call each second",
+  () =>
+    Effect.gen(function* () {
+      const { handled, remote } = yield* officeWithPage()
+      const startMs = yield* Clock.currentTimeMillis
+      const secondsAfter = (effect: Effect.Effect<unknown, unknown>) => Effect.andThen(effect, secondsSince(startMs))
+      yield* burst(WINDOW, (text) => remote("a").Note({ text, ms: 60_000 }))
+      yield* until(() => handled.length > 0)
+      const waits = [remote("a").Notes(), remote("a").Notes(), remote("b").Notes()]
+      assert.deepStrictEqual(yield* Effect.forEach(waits, secondsAfter, { concurrency: "unbounded" }), [1, 2, 0])
+    })
+)
+
+itVirtual("streams don't overtake waiting calls, and take no slot", () =>
+  Effect.gen(function* () {
+    const { handled, remote } = yield* officeWithPage()
+    const startMs = yield* Clock.currentTimeMillis
+    yield* burst(70, (text) => remote("a").Note({ text, ms: text === "0" ? 200 : 0 }))
+    yield* until(() => handled.length > 0)
+    yield* Effect.forEach(numbers(70), () => reading(remote("a").Ticks({ ms: 60_000 })))
+    yield* until(() => handled.length === 140)
+    yield* remote("a").Notes()
+    assert.deepStrictEqual([handled.indexOf("ticks"), yield* secondsSince(startMs)], [70, 0])
+  }))
+
+for (const [timeout, timeoutMs] of [[2000, 2000], [undefined, 5000]] as const) {
+  itVirtual(
+    `with the timeout ${timeout}, calls to a stuck process all fail within ${timeoutMs} ms`,
+    () =>
+      Effect.gen(function* () {
+        const { handled, remote } = yield* officeWithPage({ timeout })
+        yield* remote("a").Notes()
+        const startMs = yield* Clock.currentTimeMillis
+        const results = yield* Fiber.join(yield* burst(200, (text) => remote("a").Note({ text, ms: 60_000 })))
+        assert.strictEqual(yield* secondsSince(startMs), timeoutMs / 1000)
+        for (const result of results.slice(WINDOW + 5)) {
+          assert(result._tag === "Failure")
+          assert.deepStrictEqual([reasonOf(result.failure), Remote.isRetryable(result.failure)], ["Timeout", true])
+        }
+        yield* remote("a").Note({ text: "later" })
+        assert.isEmpty(handled.filter((text) => Number(text) >= WINDOW + 5))
+      })
+  )
+}
+
+itVirtual(
+  "a page that always has more calls than fit their timeout keeps its process busy with calls that succeed",
+  () =>
+    Effect.gen(function* () {
+      const { handled, remote } = yield* officeWithPage({ timeout: 2000 })
+      let successes = 0
+      yield* burst(200, (text) =>
+        Effect.matchEffect(remote("a").Note({ text, ms: 20 }), {
+          onFailure: () => Effect.sleep(500),
+          onSuccess: () => Effect.sync(() => successes++)
+        }).pipe(Effect.forever, Effect.delay(7 * Number(text))))
+      yield* until(() => handled.length >= 500)
+      assert.isAbove(successes, 0.9 * handled.length)
+    })
+)
+
+itVirtual("the wait for an earlier call's `allow` doesn't count towards the timeout", () =>
+  Effect.gen(function* () {
+    let checks = 0
+    const allow = () => Effect.delay(Effect.succeed(true), checks++ === 0 ? 3000 : 0)
+    const { handled, remote } = yield* officeWithPage({ allow, timeout: 1000 })
+    yield* Fiber.join(yield* burst(70, (text) => remote("a").Note({ text, ms: 1 })))
+    assert.deepStrictEqual(handled, numbers(70))
+  }))
+
+itVirtual(
+  "cancelled calls don't begin, free only their own slots, and leave no window behind",
+  () =>
+    Effect.gen(function* () {
+      const [turns, windows] = [new CallTurns(), new CallWindows(() => 0)]
+      const begun: Array<string> = []
+      const call = (text: string) =>
+        windows.use("key", (enter) =>
+          turns.use("key", (turn) =>
+            Effect.map(enter(turn, 5000), () => begun.push(text))).pipe(
+              Effect.andThen(Effect.never)
+            ))
+      const fibers = yield* Effect.forEach(numbers(WINDOW + 4), (text) =>
+        Effect.forkScoped(call(text)))
+      yield* until(() => begun.length === WINDOW)
+      for (const index of [WINDOW + 1, WINDOW, 0]) {
+        yield* Fiber.interrupt(fibers[index]!)
+      }
+      yield* until(() => begun.length > WINDOW)
+      assert.deepStrictEqual(begun.slice(WINDOW), [`${WINDOW + 2}`])
+      yield* Fiber.interruptAll(fibers)
+      assert.strictEqual(windows.size, 0)
+    })
+)
