@@ -11,7 +11,7 @@ export const logDefects = (what: string, { reasons }: Cause.Cause<unknown>): Eff
   return warn(`The web server failed to serve ${what} because of a defect`, Cause.fromReasons(defects))
 }
 
-/** A defect in a route of `Web.layer` also passes through `fetchHandler`, which must not log that defect again. */
+/** A defect in a route of `Web.layer` also passes through `hostRoutes`, which must not log that defect again. */
 const loggedRequests = new WeakSet<object>()
 
 /** Effect lets a route respond by dying with the response, which is not a bug. */

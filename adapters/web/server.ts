@@ -15,7 +15,7 @@ import { type HttpRequest, type HttpResponse, notServingResponse, rejectionRespo
 import { CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { CurrentNodes, ServedNodes } from "./readiness.ts"
-import { makeSockets } from "./sockets.ts"
+import { ServerSockets } from "./sockets.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
@@ -65,6 +65,13 @@ const DEFAULT_SILENCE_TIMEOUT_MS = 20_000
 /** The longest delay that `setTimeout` supports, less a margin. */
 const MAX_TIMER_MS = 2 ** 31 - 10_000
 
+/** Returns the option `silenceTimeout` of the function `caller` in milliseconds, and throws if the option is invalid. */
+export const silenceMsOf = (caller: string, { silenceTimeout }: ServerOptions): number => {
+  const silenceMs = millisOfOption("silenceTimeout", silenceTimeout ?? DEFAULT_SILENCE_TIMEOUT_MS)
+  if (silenceMs > 0) return Math.min(MAX_TIMER_MS, silenceMs)
+  throw new InvalidInput({ what: `option silenceTimeout of ${caller}`, detail: "give a duration above 0" })
+}
+
 const makeServer = Effect.fnUntraced(function* (
   { leaveTimeout = "30 seconds", maxConnections = 10_000, notice = "5 seconds", readyPath = "/ready", ...options }:
     ServerOptions,
@@ -73,13 +80,7 @@ const makeServer = Effect.fnUntraced(function* (
   const leaving = new Leaving()
   const filters = new Set<RequestFilter>()
   const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(millisOfOption("idleTimeout", options.idleTimeout ?? IDLE_MS)))
-  const silenceMs = Math.min(
-    MAX_TIMER_MS,
-    millisOfOption("silenceTimeout", options.silenceTimeout ?? DEFAULT_SILENCE_TIMEOUT_MS)
-  )
-  if (!(silenceMs > 0)) {
-    throw new InvalidInput({ what: "option silenceTimeout of Web.layerServer", detail: "give a duration above 0" })
-  }
+  const silenceMs = silenceMsOf("Web.layerServer", options)
   const nodes = new ServedNodes()
   // The node in the server's own context, if any, is added to the readiness check, because routes that don't come from
   // `Web.layer` depend on that node too.
@@ -110,7 +111,7 @@ const makeServer = Effect.fnUntraced(function* (
     receiveMs: { head: Math.max(IDLE_MS, idleMs), all: Math.max(RECEIVE_TIMEOUT_MS, idleMs) },
     screen: screenRequest,
     isLeaving: () => leaving.isLeaving,
-    webSockets: makeSockets(options.maxMessageBytes, silenceMs)
+    webSockets: new ServerSockets(options.maxMessageBytes, silenceMs)
   })
 
   const shutDown = Effect.gen(function* () {

@@ -5,7 +5,7 @@
  * anything.
  */
 import type { Socket as NetSocket } from "node:net"
-import type { WebSocket } from "ws"
+import type { RawSocket } from "./rawSocket.ts"
 
 /** Each socket is checked this many times within the silence timeout. */
 const CHECKS_PER_TIMEOUT = 4
@@ -27,10 +27,10 @@ interface WatchedSocket {
 /** Checks the WebSockets of one server for signs of life, and terminates the silent sockets. */
 export class SilenceWatch {
   readonly #stepMs: number
-  readonly #sockets = new Map<WebSocket, WatchedSocket>()
+  readonly #sockets = new Map<RawSocket, WatchedSocket>()
   /** All sockets share these listeners, which saves two closures for each client. */
-  readonly #onReceive: (this: WebSocket) => void
-  readonly #onClose: (this: WebSocket) => void
+  readonly #onReceive: (this: RawSocket) => void
+  readonly #onClose: (this: RawSocket) => void
   /** Invariant: the timer runs exactly while there are sockets. */
   #timer: ReturnType<typeof setInterval> | undefined
   #lastAddedGroup = 0
@@ -40,7 +40,7 @@ export class SilenceWatch {
   constructor(limitMs: number) {
     this.#stepMs = limitMs / CHECKS_PER_TIMEOUT / GROUP_COUNT
     const sockets = this.#sockets
-    const remove = (socket: WebSocket): void => this.#remove(socket)
+    const remove = (socket: RawSocket): void => this.#remove(socket)
     this.#onReceive = function () {
       const watched = sockets.get(this)
       if (watched !== undefined) watched.hasReceived = true
@@ -50,8 +50,13 @@ export class SilenceWatch {
     }
   }
 
+  /** The sockets that have not closed yet. */
+  get sockets(): ReadonlyArray<RawSocket> {
+    return [...this.#sockets.keys()]
+  }
+
   /** Watches a socket until it closes. */
-  add(socket: WebSocket, stream: WatchedSocket["stream"]): void {
+  add(socket: RawSocket, stream: WatchedSocket["stream"]): void {
     const group = this.#lastAddedGroup = (this.#lastAddedGroup + 1) % GROUP_COUNT
     this.#sockets.set(socket, { stream, group, bytesRead: stream.bytesRead, hasReceived: true, silentChecks: 0 })
     socket.on("message", this.#onReceive)
@@ -60,7 +65,7 @@ export class SilenceWatch {
     this.#timer ??= setInterval(() => this.#checkNextGroup(), this.#stepMs)
   }
 
-  #remove(socket: WebSocket): void {
+  #remove(socket: RawSocket): void {
     this.#sockets.delete(socket)
     if (this.#sockets.size > 0) return
     clearInterval(this.#timer)
@@ -75,7 +80,7 @@ export class SilenceWatch {
   }
 }
 
-const check = (socket: WebSocket, watched: WatchedSocket): void => {
+const check = (socket: RawSocket, watched: WatchedSocket): void => {
   const { bytesRead } = watched.stream
   // A socket that the server has paused counts as alive, because the client's pong isn't read until the server has
   // caught up with the earlier messages.

@@ -59,6 +59,7 @@ const sources: Readonly<Record<string, string>> = {
   web: `adapters/web/layer.ts#PathOptions ${SERVED}`,
   webPath: "adapters/web/layer.ts#PathOptions",
   served: SERVED,
+  webHandlers: "adapters/web/handlers.ts#HandlersOptions",
   webServer: "adapters/web/server.ts#ServerOptions",
   expose: "adapters/remote/exposed.ts#ExposeOptions",
   connect: "adapters/remote/link.ts#ConnectOptions",

@@ -153,6 +153,8 @@ export const sections = (): ReadonlyArray<string> => [
   tableOf("adapters/web/served.ts", ["ServedOptions", "NameOptions"]),
   "`Web.layerServer` takes:",
   tableOf("adapters/web/server.ts", ["ServerOptions"]),
+  "`Web.handlers` takes:",
+  tableOf("adapters/web/handlers.ts", ["HandlersOptions"]),
   "`Remote.expose` takes:",
   tableOf("adapters/remote/exposed.ts", ["ExposeOptions"]),
   "`Remote.connect` and `Remote.client` take:",

@@ -51,6 +51,7 @@ export const fileSystem: OptionShape = {directory: {}}
 export const web: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}, rateLimit: {fields: {perSecond: {}, presencePerSecond: {}, key: {}}}, allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}
 export const webPath: OptionShape = {path: {}, origins: {}, headers: {}, lookupsPerSecond: {}, rateLimit: {fields: {perSecond: {}, presencePerSecond: {}, key: {}}}}
 export const served: OptionShape = {allow: {}, recheckEvery: {}, timeout: {}, create: {}, list: {}}
+export const webHandlers: OptionShape = {leaveTimeout: {}, silenceTimeout: {}, maxMessageBytes: {}, maxConnections: {}}
 export const webServer: OptionShape = {listen: {}, readyPath: {}, notice: {}, leaveTimeout: {}, idleTimeout: {}, silenceTimeout: {}, maxMessageBytes: {}, maxConnections: {}}
 export const expose: OptionShape = {views: {}, create: {}, list: {}, room: {}, maxBytes: {}}
 export const connect: OptionShape = {url: {}, protocol: {words: ["http", "websocket"]}, headers: {}, connectTimeout: {}, webSocket: {}}

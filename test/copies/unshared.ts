@@ -68,7 +68,7 @@ export const UNSHARED_STATE: NamesByReason = {
   ],
   "Only the server, client, store or backend that writes it also reads it.": [
     "adapters/gossip/replication/replication.ts NO_VERSIONS",
-    "adapters/internal/httpServer/server.ts closeListeners",
+    "adapters/internal/httpServer/serving.ts closeListeners",
     "adapters/internal/httpServer/upgrades.ts HAS_UPGRADE",
     "adapters/remote/sending.ts lastRequestId",
     "adapters/room/clients.ts usedStores",

@@ -139,7 +139,7 @@ const unsimulatedSets: Exemptions = {
   "postgres postgresOnClient postgresClient etcd etcdClient sql sqlite backup fileSystem":
     "They need real databases or files.",
   "webSockets dns kubernetes consul multicast etcdSource setup start": "They need a real network.",
-  "web webPath served webServer expose connect promiseCall observe": "They need real HTTP.",
+  "web webPath served webHandlers webServer expose connect promiseCall observe": "They need real HTTP.",
   "node backend": 'The set "memory" includes them.',
   "network": "A world makes its own network.",
   "spread placement": PURE

@@ -3,8 +3,8 @@
  * `observe`. `@effect/platform-node` is not used, since it requires a newer Node than Sworm does.
  * `test/web/contract.real.portable.test.ts` compares the two servers.
  */
-import { Context, Effect, Fiber, Scope } from "effect"
-import { HttpEffect, HttpServer, HttpServerError, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { Effect, type Scope } from "effect"
+import { HttpServer, HttpServerResponse } from "effect/http"
 import { NetAddress } from "effect/net"
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import type { AddressInfo } from "node:net"
@@ -12,23 +12,26 @@ import type { Duplex } from "node:stream"
 import type { TransportError } from "../../../src/SwormError.ts"
 import type { Address } from "../../websocket/address.ts"
 import { openPort } from "../../websocket/listening.ts"
-import { makeRequest } from "./request.ts"
 import { IncomingBody } from "./incomingBody.ts"
-import { type AppResponse, respond } from "./response.ts"
+import type { AppResponse } from "./response.ts"
+import {
+  type AppRequest,
+  FINALIZER_TIMEOUT_MS,
+  makeAppRunner,
+  type RequestHost,
+  type RunApp,
+  serveRequest,
+  serveUpgrade
+} from "./serving.ts"
 import { ActiveRequests } from "./underWay.ts"
-import { onlyWebSockets, rejectionResponseOf, type WebSocketAcceptor } from "./upgrades.ts"
+import { onlyWebSockets, type WebSocketAcceptor } from "./upgrades.ts"
 import { withClosingClock } from "../../../src/util/closingClock.ts"
-
-type AppRequest = HttpServerRequest.HttpServerRequest
 
 /**
  * How long an idle connection stays open. Load balancers reuse idle connections for 60 seconds. The server waits
  * longer, because a request fails if the server closes its connection at the same moment.
  */
 export const IDLE_MS = 75_000
-
-/** How long interrupted handlers get for their finalizers when the server stops. */
-const FINALIZER_TIMEOUT_MS = 1000
 
 /** The maximum time for which a closing port stays open while connections are still arriving. */
 const MAX_BACKLOG_WAIT_MS = 1000
@@ -60,34 +63,7 @@ export interface OpenPort {
   readonly untilAllResponded: Effect.Effect<void>
 }
 
-type SendResponse = (response: AppResponse) => Effect.Effect<unknown>
-
-/** Runs an app for a request. */
-type RunApp = (request: AppRequest, reply: SendResponse) => Fiber.Fiber<unknown>
-
 const unavailableResponse = HttpServerResponse.empty({ status: 503 })
-const switchingProtocolsResponse = HttpServerResponse.empty({ status: 101 })
-
-/** Ignores the errors of a socket. A client may reset its connection at any time, which must not crash the program. */
-const ignoreError = (): void => {}
-
-const abort = (fiber: Fiber.Fiber<unknown>): void =>
-  fiber.interruptUnsafe(undefined, HttpServerError.ClientAbort.annotation)
-
-/** The listeners that `whenClosed` has registered for each connection. */
-const closeListeners = new WeakMap<Duplex, Set<() => void>>()
-
-/**
- * Calls `onClose` when a response is complete or its client has disconnected. A response that is queued behind another
- * emits no event for a disconnect, so the socket is also watched.
- */
-const whenClosed = ({ socket }: IncomingMessage, outgoing: ServerResponse, onClose: () => void): void => {
-  const listeners = closeListeners.get(socket) ?? new Set()
-  if (!closeListeners.has(socket)) socket.once("close", () => listeners.forEach((listener) => listener()))
-  const close = (): void => void (listeners.delete(close) && onClose())
-  closeListeners.set(socket, listeners.add(close))
-  outgoing.once("close", close)
-}
 
 /**
  * Closes the port after a turn of the event loop in which no connection has arrived. The kernel resets the connections
@@ -125,47 +101,15 @@ export const openServer = Effect.fnUntraced(function* (
     return runApp === undefined ? Effect.runFork(reply(unavailableResponse)) : runApp(screeningResult, reply)
   }
 
-  const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void => {
-    incoming.on("error", ignoreError)
-    const markResponded = requestsInFlight.begin()
-    const body = new IncomingBody(incoming, sendContinue)
-    const isHead = incoming.method === "HEAD"
-    const fiber = handle(
-      makeRequest(incoming, body),
-      (response) => respond({ outgoing, body, isHead, isLast: isLeaving() }, response)
-    )
-    whenClosed(incoming, outgoing, () => {
-      markResponded()
-      if (!outgoing.writableEnded) abort(fiber)
-    })
-  }
+  const host: RequestHost = { run: handle, requests: requestsInFlight, isLeaving }
+
+  const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void =>
+    serveRequest(host, incoming, outgoing, new IncomingBody(incoming, sendContinue))
 
   const onUpgrade = (incoming: IncomingMessage, stream: Duplex, head: Uint8Array): void => {
-    stream.on("error", ignoreError)
     upgradedStreams.add(stream)
-    const markResponded = requestsInFlight.begin()
-    const scope = Scope.makeUnsafe()
-    const body = new IncomingBody(incoming)
-    let isOpen = false
-    const onOpen = (): void => {
-      isOpen = true
-      markResponded()
-    }
-    const socket = webSockets!.accept({ incoming, stream, head, scope, onOpen })
-    const fiber = handle(makeRequest(incoming, body, socket), (response) => {
-      if (isOpen) return Effect.succeed(switchingProtocolsResponse)
-      if (stream.destroyed || stream.writableEnded) return Effect.void
-      return respond({ outgoing: rejectionResponseOf(incoming, stream), body, isHead: false, isLast: true }, response)
-    })
-    fiber.addObserver((exit) => Effect.runFork(Scope.close(scope, exit)))
-    // The server allows half-open sockets, so a socket must be destroyed explicitly if its client leaves before the
-    // handshake.
-    stream.on("end", () => isOpen || stream.destroy())
-    stream.on("close", () => {
-      upgradedStreams.delete(stream)
-      markResponded()
-      if (!stream.writableEnded) abort(fiber)
-    })
+    stream.on("close", () => upgradedStreams.delete(stream))
+    serveUpgrade(host, webSockets!, { incoming, stream, head })
   }
 
   const server = createServer(webSockets === undefined ? {} : onlyWebSockets, onRequest)
@@ -192,30 +136,15 @@ export const openServer = Effect.fnUntraced(function* (
     }).pipe(Effect.timeoutOption(FINALIZER_TIMEOUT_MS), withClosingClock))
 
   const serve: Parameters<typeof HttpServer.make>[0]["serve"] = Effect.fnUntraced(function* (app, middleware) {
-    const context = yield* Effect.context<never>()
-    const runningFibers = new Set<Fiber.Fiber<unknown>>()
-    const replies = new WeakMap<object, SendResponse>()
-    const handleRequest = HttpEffect.toHandled(
-      app,
-      ({ source }, response) => replies.get(source)!(response),
-      middleware
-    )
+    const { interruptAll, run } = yield* makeAppRunner(app, middleware)
     // This app becomes the server's current app, and replaces any app that was served earlier.
-    const run: RunApp = runApp = (request, reply) => {
-      replies.set(request.source, reply)
-      const fiber = Effect.runForkWith(Context.add(context, HttpServerRequest.HttpServerRequest, request))(
-        handleRequest
-      )
-      runningFibers.add(fiber)
-      fiber.addObserver(() => runningFibers.delete(fiber))
-      return fiber
-    }
+    runApp = run
     yield* Effect.addFinalizer(() => {
       if (runApp === run) {
         runApp = undefined
         webSockets?.closeAll()
       }
-      return withClosingClock(Effect.timeoutOption(Fiber.interruptAll([...runningFibers]), FINALIZER_TIMEOUT_MS))
+      return interruptAll
     })
   })
 

@@ -31,7 +31,7 @@ export interface WebSocketAcceptor {
   readonly closeAll: () => void
 }
 
-const asksForWebSocket = ({ headers, method }: IncomingMessage): boolean =>
+export const asksForWebSocket = ({ headers, method }: IncomingMessage): boolean =>
   method === "GET" && headers.upgrade?.toLowerCase() === "websocket"
 
 const HAS_UPGRADE = Symbol("hasUpgrade")

@@ -1,0 +1,93 @@
+/** Serves routes inside a server that the program already has, and drains their requests when the scope closes. */
+import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
+import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { makeAppRunner, type RequestHost } from "../internal/httpServer/serving.ts"
+import { ActiveRequests } from "../internal/httpServer/underWay.ts"
+import { encodedCallError } from "../remote/frames.ts"
+import { type HttpResponse, notServingResponse } from "./access.ts"
+import { CurrentLeaving, Leaving } from "./leaving.ts"
+import type { ServerSockets } from "./sockets.ts"
+import { statusByReason } from "./statuses.ts"
+import { withClosingClock } from "../../src/util/closingClock.ts"
+import { loggingDefects } from "./defects.ts"
+
+const DEFAULT_LEAVE_TIMEOUT_MS = 5000
+
+/** The time for writing the last responses and close frames, before the remaining connections are cut. */
+const LAST_WRITES_MS = 100
+
+const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
+  encodedCallError("", "OutcomeUnknown", "this server has closed before the answer came"),
+  { status: statusByReason.OutcomeUnknown }
+)
+
+/**
+ * Ends a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
+ * call.
+ */
+const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpResponse => {
+  const { body } = response
+  if (body._tag !== "Stream") return response
+  const chunks = Stream.takeWhile(body.stream, () => !closeLatch.isOpen())
+  return HttpServerResponse.setBody(response, HttpBody.stream(chunks, body.contentType, body.contentLength))
+}
+
+/** The ways in which a request can reach the routes. */
+export interface HostedRoutes extends RequestHost {
+  readonly fetch: (request: Request) => Promise<Response>
+}
+
+interface HostingOptions {
+  readonly leaveMs?: number | undefined
+  readonly sockets?: ServerSockets
+}
+
+/** Builds routes, and serves them until the scope closes. Later requests get status 503. */
+export const hostRoutes = <E, R>(
+  routes: Layer.Layer<never, E, R>,
+  { leaveMs = DEFAULT_LEAVE_TIMEOUT_MS, sockets }: HostingOptions = {}
+): Effect.Effect<HostedRoutes, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
+  Effect.gen(function* () {
+    const [leaving, requests, closeLatch] = [new Leaving(), new ActiveRequests(), Latch.makeUnsafe()]
+    const app = yield* Effect.provideService(
+      HttpRouter.toHttpEffect(routes as Layer.Layer<never>),
+      CurrentLeaving,
+      leaving
+    )
+
+    const serve = Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) =>
+      leaving.isLeaving ? Effect.succeed(notServingResponse(request)) : Effect.map(
+        Effect.interruptible(
+          Effect.raceFirst(loggingDefects(request, app), Effect.as(closeLatch.await, CLOSED_RESPONSE))
+        ),
+        (response) =>
+          untilClosed(response, closeLatch)
+      ))
+    const { interruptAll, run } = yield* makeAppRunner(serve)
+    // Rejected requests are not counted, because the user's server stays open, and clients that retry would prolong the drain.
+    const begin = (): () => void =>
+      leaving.isLeaving ? () => {} : requests.begin()
+
+    const shutDown = Effect.gen(function* () {
+      leaving.announce()
+      if (!requests.isIdle || sockets?.isEmpty === false) {
+        // `finish` runs a second time, because a request that was in flight may have opened a WebSocket.
+        yield* Effect.timeoutOption(Effect.all([leaving.finish, requests.untilIdle, leaving.finish]), leaveMs)
+      }
+      sockets?.closeAll()
+      closeLatch.openUnsafe()
+      if (sockets === undefined) return
+      if (!requests.isIdle || !sockets.isEmpty) yield* Effect.sleep(LAST_WRITES_MS)
+      // A connection whose client doesn't read would keep the user's server from closing.
+      yield* interruptAll
+      sockets.terminateAll()
+    })
+    yield* Effect.addFinalizer(() => withClosingClock(shutDown))
+
+    // The scope of a request lasts until its body has been sent, so a streamed response counts as in flight.
+    const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
+      Effect.andThen(Effect.acquireRelease(Effect.sync(begin), (end) => Effect.sync(end)), serve)
+    )
+    // The wrapper drops the second argument that servers pass, which Effect would mistake for a context.
+    return { fetch: (request) => handle(request), run, requests: { begin }, isLeaving: () => leaving.isLeaving }
+  })

@@ -1,0 +1,143 @@
+/** Upgrades the requests of `Deno.serve` and `Bun.serve` to WebSockets. */
+import { Effect, Scope } from "effect"
+import { Headers, HttpServerRequest, HttpServerResponse } from "effect/http"
+import type { Socket } from "effect/socket"
+import { abort, type RequestHost } from "../internal/httpServer/serving.ts"
+import { type HttpRequest, rejectionResponse } from "./access.ts"
+import { NativeSocket, type RuntimeSocket } from "./nativeSocket.ts"
+import { ABNORMAL_CLOSURE } from "./rawSocket.ts"
+import type { ServerSockets } from "./sockets.ts"
+
+/** The option `websocket` of `Bun.serve`. Its functions handle the sockets that have `socket.data.sworm`. */
+export interface BunSocketHandlers {
+  /** The largest message that any of the routes accepts. */
+  readonly maxPayloadLength: number
+  /** Bun drops messages above this limit, so the limit is lifted. Sworm limits the unsent bytes itself. */
+  readonly backpressureLimit: number
+  /** Bun's own timeout is disabled, because `silenceTimeout` applies. */
+  readonly idleTimeout: number
+  /** Starts serving a socket. */
+  readonly open: (socket: object) => void
+  /** Passes a message to the socket's route. */
+  readonly message: (socket: object, data: string | Uint8Array) => void
+  /** Resumes the writers of a socket. */
+  readonly drain: (socket: object) => void
+  /** Records that the client is alive. */
+  readonly pong: (socket: object) => void
+  /** Ends the socket's streams. */
+  readonly close: (socket: object, code: number, reason: string) => void
+}
+
+interface BunSocket extends RuntimeSocket {
+  readonly data: { readonly sworm: NativeSocket }
+}
+
+interface BunServer {
+  upgrade(request: Request, options: Pick<BunSocket, "data">): boolean
+}
+
+interface DenoUpgrades {
+  upgradeWebSocket(
+    request: Request,
+    options: { idleTimeout: number }
+  ): { socket: WebSocket & RuntimeSocket; response: Response }
+}
+
+const ownerOf = (socket: object): NativeSocket => (socket as BunSocket).data.sworm
+
+export const bunSocketHandlers = (maxPayloadLength: number): BunSocketHandlers => ({
+  maxPayloadLength,
+  backpressureLimit: 2 ** 31 - 1,
+  idleTimeout: 0,
+  open: (socket) => ownerOf(socket).onOpen(socket as BunSocket),
+  message: (socket, data) => ownerOf(socket).onMessage(data),
+  drain: (socket) => ownerOf(socket).onDrain(),
+  pong: (socket) => void ownerOf(socket).emit("pong"),
+  close: (socket, code, reason) => ownerOf(socket).onClose(code, reason)
+})
+
+/** Performs a handshake, and returns the response for the server. Throws if the request can't be upgraded. */
+type NativeUpgrade = (request: Request, socket: NativeSocket) => Response
+
+const isBunServer = (server: unknown): server is BunServer => typeof Object(server).upgrade === "function"
+
+const bunUpgrade = (server: BunServer): NativeUpgrade => (request, sworm) => {
+  if (!server.upgrade(request, { data: { sworm } })) throw new Error("the request is invalid, or is not Bun's original")
+  // Bun ignores this response, but frameworks such as Hono expect one.
+  return new Response(null)
+}
+
+const denoUpgrade = (deno: DenoUpgrades, silenceMs: number): NativeUpgrade => (request, owner) => {
+  const { response, socket } = deno.upgradeWebSocket(request, { idleTimeout: Math.ceil(silenceMs / 1000) })
+  socket.binaryType = "arraybuffer"
+  socket.onopen = () => owner.onOpen(socket)
+  socket.onmessage = ({ data }) => owner.onMessage(typeof data === "string" ? data : new Uint8Array(data))
+  socket.onerror = () => owner.onClose(ABNORMAL_CLOSURE)
+  socket.onclose = ({ code, reason }) => owner.onClose(code, reason)
+  return response
+}
+
+/** Returns this runtime's way to upgrade a `Request`, if it has one. `server` is the second argument of `fetch`. */
+export const nativeUpgradeOf = (server: unknown, silenceMs: number): NativeUpgrade | undefined => {
+  const { Deno: deno } = globalThis as { readonly Deno?: DenoUpgrades }
+  return isBunServer(server) ? bunUpgrade(server) : deno && denoUpgrade(deno, silenceMs)
+}
+
+/** Lets a request open a socket, as well as the modified copies that routers and middleware make of that request. */
+const withSocket = (request: HttpRequest, socket: Effect.Effect<Socket.Socket>): HttpRequest => {
+  const [modify, failToUpgrade] = [request.modify.bind(request), request.upgradeWith.bind(request)]
+  const overrides: Pick<HttpRequest, "modify" | "upgradeWith"> = {
+    modify: (changes) => withSocket(modify(changes), socket),
+    upgradeWith: (options) =>
+      Object.keys(Headers.fromInput(options.headers)).length === 0 ? socket : failToUpgrade(options)
+  }
+  return Object.defineProperty(Object.assign(request, overrides), "upgrade", { value: socket })
+}
+
+/** Deno reports nothing if a middleware discards the response of a handshake, so the wait for the socket is limited. */
+const OPEN_TIMEOUT_MS = 10_000
+
+/** Serves a request for a WebSocket. The routes either open the socket, or reject the request with a response. */
+export const serveNativeUpgrade = (
+  { requests, run }: RequestHost,
+  sockets: ServerSockets,
+  request: Request,
+  upgrade: NativeUpgrade
+): Promise<Response> =>
+  new Promise((respond) => {
+    // The routes get a copy, because Deno and Bun invalidate a request when they upgrade it.
+    const copy = HttpServerRequest.fromWeb(new Request(request.url, { headers: request.headers }))
+    const markResponded = requests.begin()
+    const scope = Scope.makeUnsafe()
+    let hasBegunHandshake = false
+    const accept = sockets.acceptWith(scope, (maxBytes, onOpen, onFailure) => {
+      hasBegunHandshake = true
+      const socket = new NativeSocket(maxBytes)
+      const timer = setTimeout(() => socket.terminate(), OPEN_TIMEOUT_MS)
+      socket.once("open", () => {
+        clearTimeout(timer)
+        markResponded()
+        onOpen(socket)
+      })
+      socket.once("close", () => {
+        clearTimeout(timer)
+        onFailure()
+        // The route's reader sees the close first. The interruption ends a route that doesn't read.
+        setTimeout(() => abort(fiber))
+      })
+      try {
+        respond(upgrade(request, socket))
+      } catch (cause) {
+        respond(HttpServerResponse.toWeb(rejectionResponse(400, `the server can't open the WebSocket: ${cause}`)))
+        socket.terminate()
+      }
+    })
+    const fiber = run(
+      withSocket(copy, accept),
+      (response) => Effect.sync(() => hasBegunHandshake || respond(HttpServerResponse.toWeb(response)))
+    )
+    fiber.addObserver((exit) => {
+      markResponded()
+      Effect.runFork(Scope.close(scope, exit))
+    })
+  })
