@@ -7,7 +7,14 @@ import { compiled, plainCodec } from "../model/schemas/plainCodec.ts"
 import { orderedSchema } from "../model/schemas/plainSchema.ts"
 import { captureContext } from "../util/asyncContext.ts"
 import { withScheduler } from "../util/scheduler.ts"
-import { callerIdentityEffect, isKeyed, isRead, isUninterruptible, needsSamePayload } from "./annotations.ts"
+import {
+  callerIdentityEffect,
+  isKeyed,
+  isRead,
+  isUninterruptible,
+  needsSamePayload,
+  preconditionOf
+} from "./annotations.ts"
 import { enforcedOptions, resolveOptions } from "./options.ts"
 import { versionedCodec } from "../model/schemas/versionedCodec.ts"
 import { flattenContext } from "../util/effectInternals.ts"
@@ -31,6 +38,7 @@ const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
     error: plainCodec(errors.length === 1 ? errors[0]! : Schema.Union(errors), `error of "${_tag}": `),
     isStream,
     middleware: middleware.length === 0 ? undefined : middleware,
+    precondition: preconditionOf(rpc),
     isRead: isRead(rpc),
     hasKey: isKeyed(rpc),
     keyCaller: callerIdentityEffect(rpc),

@@ -1,10 +1,10 @@
 /**
- * Calls the handler of a message, within its span, its turn, its middleware and the check of its idempotency key, in
- * this order.
+ * Calls the handler of a message, within its span, its turn, its middleware, the check of its idempotency key and its
+ * precondition, in this order.
  */
 import { Context, Effect, Exit, type Ref, Scope, Stream, Tracer } from "effect"
 import { hasCollections } from "../model/hosted/collections.ts"
-import type { Message } from "../model/hosted/hosted.ts"
+import type { ErasedImplementation, Message } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { hasTracer } from "../util/traceContext.ts"
@@ -12,7 +12,7 @@ import { checkForMutation, stateToRead } from "./codeMistakes.ts"
 import { callError, type Envelope, isRead, NO_CHAIN, rejectInTurn } from "./envelope.ts"
 import { withIndexCheck } from "./indexedTurn.ts"
 import { handleOnce, type KeyedProcess } from "./keyedCalls.ts"
-import { runInMiddleware } from "./middleware.ts"
+import { afterPrecondition, runInMiddleware } from "./middleware.ts"
 import type { OwnerOf } from "./owner.ts"
 import { OwnTurn } from "./ownTurns.ts"
 import type { ProcessCode } from "./processCode.ts"
@@ -117,6 +117,17 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
       () => withIndexCheck(process, handlerEffect(message, handler(payload, process.self)))
     )
   }
+  // The usual message has no precondition, and needs no closure.
+  if (message.precondition === undefined) return callUnkeyedHandler(process, envelope, handler)
+  return afterPrecondition(process, message, () => callUnkeyedHandler(process, envelope, handler))
+}
+
+const callUnkeyedHandler = (
+  process: InvokedProcess,
+  envelope: Envelope,
+  handler: NonNullable<ErasedImplementation["handlers"][string]>
+): InvocationEffect => {
+  const { message, payload } = envelope
   const self = message.isRead === true
     ? process.readingSelf(stateToRead(message, process.handlers.stateForReadOnlyMessage(envelope)))
     : process.self

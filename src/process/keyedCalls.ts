@@ -31,6 +31,7 @@ import { polling } from "../util/loops.ts"
 import type { ProcessBasics } from "./basics.ts"
 import { callError, type Envelope, HALF_DONE_DETAIL, rejectInTurn } from "./envelope.ts"
 import { decodeSpilled } from "./image/formats.ts"
+import { afterPrecondition } from "./middleware.ts"
 import { ProcessEntries } from "./processEntries.ts"
 import { CurrentWriter } from "./processImage.ts"
 import { notRun } from "./untaken.ts"
@@ -52,6 +53,7 @@ interface StoredResponses {
 export interface KeyedProcess extends ProcessBasics {
   /** The node limits the total size of the responses, since a move transfers them in one request with the state. */
   readonly owner: { readonly maxAnswerBytes: number }
+  readonly self: object
 }
 
 /** Deletes the expired responses of a process, and returns whether any responses remain. */
@@ -68,7 +70,7 @@ const idOfKeyed = ({ message, payload }: Envelope): string | undefined =>
 export const handleOnce = (process: KeyedProcess, envelope: Envelope, handle: () => KeyedResult): KeyedResult => {
   const { keyCaller, tag } = envelope.message
   const id = idOfKeyed(envelope)
-  if (id === undefined) return handle()
+  if (id === undefined) return afterPrecondition(process, envelope.message, handle)
   if (keyCaller === undefined) return handleForCaller(process, envelope, id, undefined, handle)
   return Effect.flatMap(Effect.exit(keyCaller as Effect.Effect<unknown>), (callerExit) => {
     if (callerExit._tag === "Success" && typeof callerExit.value === "string") {
@@ -115,7 +117,8 @@ const handleForCaller = (
   }
   const responseInMemory = replayResponse(process.image.parts.answers)
   if (responseInMemory !== undefined) return responseInMemory
-  const runFirstTime = (): KeyedResult => handleFirstCallOfKey(process, envelope, id, origin, handle)
+  const runFirstTime = (): KeyedResult =>
+    afterPrecondition(process, message, () => handleFirstCallOfKey(process, envelope, id, origin, handle))
   const storedLookup = storedResponsesOf(process)?.find(id, caller)
   return storedLookup === undefined
     ? runFirstTime()

@@ -6,6 +6,7 @@ import type { EnterContext } from "../../util/asyncContext.ts"
 import type * as Process from "../../Process.ts"
 import type { RestartLimit } from "../../protocol/rules/restarts.ts"
 import type { Declared } from "../../Sends.ts"
+import type { PreconditionCheck } from "./ownCode.ts"
 
 /** Converts values to plain data and back. A failure is a string that describes what doesn't match the schema. */
 export interface PlainConversion {
@@ -40,6 +41,8 @@ export interface Message {
   readonly isStream: boolean
   /** The middleware that wraps the handler. The last middleware is the outermost. */
   readonly middleware?: ReadonlyArray<RpcMiddleware.AnyService> | undefined
+  /** The check that must succeed before the handler runs (`Process.Precondition`). */
+  readonly precondition?: PreconditionCheck | undefined
   /** Whether the handler only reads the state, so that it can run concurrently with other messages. */
   readonly isRead?: boolean | undefined
   /** Whether the payload has an idempotency key (`primaryKey`), so that the handler runs only once for each key. */
