@@ -1,13 +1,14 @@
-/** Declares and implements rooms: `Room.from`, `Room.handlers`, and the middleware that identifies a caller. */
-import { Context, Effect, Layer, type Schema } from "effect"
-import { type Rpc, RpcMiddleware } from "effect/rpc"
+/** Declares and implements rooms: `Room.from` and `Room.handlers`. */
+import { Effect, type Schema } from "effect"
+import type { Rpc } from "effect/rpc"
 import { type Process, type Sworm, SwormError } from "../../mod.ts"
 import type { Extensible, Extension } from "../remote/exposed.ts"
 import type { ServedExtension } from "../web/extensions.ts"
 import { extendClient, type RoomClients } from "./clients.ts"
-import { NotConnected } from "./errors.ts"
+import type { NotConnected } from "./errors.ts"
 import { type AnyHooks, RoomHost } from "./host.ts"
 import { serveRooms } from "./hub.ts"
+import { ConnectionSecret, withMemberCheck } from "./middleware.ts"
 import { type AnyStruct, type RoomLimits, type RoomSchemas, type RoomSettings, settingsOf } from "./options.ts"
 import {
   type Audience,
@@ -18,40 +19,6 @@ import {
   type RoomMessages
 } from "./protocol.ts"
 import type { RoomConnection } from "./records.ts"
-
-// ---- the caller
-
-const ConnectionSecretBase: Context.ServiceClass<ConnectionSecret, "sworm/room/ConnectionSecret", string> = Context
-  .Service<ConnectionSecret, string>()(
-    "sworm/room/ConnectionSecret"
-  )
-
-/**
- * The secret of the connection from which the current message claims to come. `Connected` provides this service, and
- * `caller` needs it.
- */
-export class ConnectionSecret extends ConnectionSecretBase {}
-
-const ConnectedBase: RpcMiddleware.ServiceClass<
-  Connected,
-  "sworm/room/Connected",
-  ConnectionSecret,
-  typeof NotConnected,
-  never,
-  never,
-  false
-> = RpcMiddleware.Service<Connected, { provides: ConnectionSecret }>()("sworm/room/Connected", { error: NotConnected })
-
-/**
- * The middleware of a message whose handler uses `caller`. It adds `NotConnected` to the message's errors. Provide
- * `Room.layer` to the layer of the process type.
- */
-export class Connected extends ConnectedBase {}
-
-/** Implements the middleware `Connected`. */
-export const layer: Layer.Layer<Connected> = Layer.succeed(Connected)((handler, { headers }) =>
-  Effect.provideService(handler, ConnectionSecret, headers[CONNECTION_HEADER] ?? "")
-)
 
 // ---- the declaration
 
@@ -75,8 +42,8 @@ export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices
   /** Returns the open connections, the oldest first. The list includes connections that are in their grace period. */
   readonly connections: (self: RoomOwner) => Effect.Effect<ReadonlyArray<RoomConnection<Data>>>
   /**
-   * Returns the connection from which the current message came. The message needs the middleware `Room.Connected`. If
-   * the room has an `owner`, the message also needs the middleware of `join`.
+   * Returns the connection from which the current message came. The message needs the middleware `Room.Member` or
+   * `Room.Connected`. If the room has an `owner`, the message also needs the middleware of `join`.
    */
   readonly caller: (
     self: RoomOwner
@@ -200,7 +167,6 @@ export const from = <
     throw invalidInputError(`process type "${type.name}"`, detail)
   }
   const declaredRoom: DeclaredRoom = { settings, messages: messagesOf(settings) }
-  declaredRooms().set(type.views, declaredRoom)
   const onHost = <A, E>(operation: (host: RoomHost) => Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.suspend(() =>
       declaredRoom.host === undefined
@@ -214,7 +180,9 @@ export const from = <
     caller: (self) => Effect.flatMap(ConnectionSecret, (token) => onHost((host) => host.caller(self as never, token))),
     kick: (self, id) => onHost((host) => host.kick(self as never, id))
   }
-  return { ...type, protocol: [...type.protocol, ...declaredRoom.messages.hidden], ...room } as never
+  const protocol = type.protocol.map((rpc) => withMemberCheck(rpc as Rpc.AnyWithProps, settings.join, room.caller))
+  declaredRooms().set(type.views, declaredRoom)
+  return { ...type, protocol: [...protocol, ...declaredRoom.messages.hidden], ...room } as never
 }
 
 // ---- the implementation

@@ -20,15 +20,12 @@ export type {
 } from "./clients.ts"
 export {
   type AnyRoom,
-  Connected,
-  ConnectionSecret,
   type ConnectRule,
   from,
   handlers,
   type HiddenHandlers,
   type HiddenMessages,
   type Hooks,
-  layer,
   type OwnerRule,
   type Room,
   type RoomOwner,
@@ -36,6 +33,7 @@ export {
   type TypesOf
 } from "./definition.ts"
 export { Kicked, NotConnected, RoomFull } from "./errors.ts"
+export { Connected, ConnectionSecret, layer, Member } from "./middleware.ts"
 export type { AnyStruct, RoomLimits, RoomSchemas } from "./options.ts"
 export type { Audience, CloseReason } from "./protocol.ts"
 export type { RoomConnection } from "./records.ts"

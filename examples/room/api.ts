@@ -13,7 +13,7 @@ export type Line = typeof Line.Type
 export const append = (lines: ReadonlyArray<Line>, line: Line): ReadonlyArray<Line> => [...lines, line].slice(-100)
 
 // The page chooses the id, so a line that the page sends again is said once.
-const Say = Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id }).middleware(Room.Connected)
+const Say = Rpc.make("Say", { payload: said, primaryKey: ({ id }) => id }).middleware(Room.Member)
 
 export const Chat = Room.from(Process.make("Chat", { state: Schema.Array(Line), protocol: [Say] }), {
   join: Rpc.make("Join", { payload: { who }, success: Schema.Array(Line) }),

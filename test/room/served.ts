@@ -7,18 +7,24 @@ import * as Web from "@sworm/sworm/web"
 import { type Protocol, serverOf, until, Wire } from "../web/virtual/wire.ts"
 import { allowAll, makeChat, record } from "./chat.ts"
 
-export const serveChat = Effect.fnUntraced(function* (limits: Room.RoomLimits = {}, allow: Web.Allow = allowAll) {
-  const chat = makeChat(limits)
-  const { ChatApi, Chats } = chat
+/** Builds a sworm on a node with stores in memory, and collects the node's warnings and errors. */
+export const startNode = Effect.fnUntraced(function* <A, E, R>(sworm: Layer.Layer<A, E, R>) {
   const logs: Array<string> = []
   const logger = Logger.make(({ logLevel, message }) => void (logLevel === "Info" || logs.push(String(message))))
   const node = yield* Layer.build(
-    chat.layer.pipe(
+    sworm.pipe(
       Layer.provide(Memory.layerTest),
       Layer.provideMerge([SnapshotStore.layerFencedMemory, NameStore.layerMemory]),
       Layer.provide(Logger.layer([logger]))
     )
   )
+  return { logs, node }
+})
+
+export const serveChat = Effect.fnUntraced(function* (limits: Room.RoomLimits = {}, allow: Web.Allow = allowAll) {
+  const chat = makeChat(limits)
+  const { ChatApi, Chats } = chat
+  const { logs, node } = yield* startNode(chat.layer)
   const chats = Context.get(node, Chats)
   yield* chats.register("r", chat.Chat, {})
   const newServer = Effect.provideContext(serverOf(Web.layer(Chats, ChatApi, { path: "/rooms", allow })), node)

@@ -1,0 +1,90 @@
+/** The middleware that ties a message to the connection from which it was sent. */
+import { Context, Effect, Layer } from "effect"
+import { type Rpc, RpcMiddleware } from "effect/rpc"
+import { Process, SwormError } from "../../mod.ts"
+import { NotConnected } from "./errors.ts"
+import { CONNECTION_HEADER } from "./protocol.ts"
+
+const ConnectionSecretBase: Context.ServiceClass<ConnectionSecret, "sworm/room/ConnectionSecret", string> = Context
+  .Service<ConnectionSecret, string>()(
+    "sworm/room/ConnectionSecret"
+  )
+
+/**
+ * The secret of the connection from which the current message claims to come. `Member` and `Connected` provide this
+ * service, and `caller` needs it.
+ */
+export class ConnectionSecret extends ConnectionSecretBase {}
+
+const ConnectedBase: RpcMiddleware.ServiceClass<
+  Connected,
+  "sworm/room/Connected",
+  ConnectionSecret,
+  typeof NotConnected,
+  never,
+  never,
+  false
+> = RpcMiddleware.Service<Connected, { provides: ConnectionSecret }>()("sworm/room/Connected", { error: NotConnected })
+
+/**
+ * The middleware of a message that also serves callers without a connection, such as spectators. **It rejects nobody**:
+ * it only lets the handler use `caller`, which fails with `NotConnected`. To require a connection, use `Member`. Provide
+ * `Room.layer` to the layer of the process type.
+ */
+export class Connected extends ConnectedBase {}
+
+const MemberBase: RpcMiddleware.ServiceClass<
+  Member,
+  "sworm/room/Member",
+  ConnectionSecret,
+  typeof NotConnected,
+  never,
+  never,
+  false
+> = RpcMiddleware.Service<Member, { provides: ConnectionSecret }>()("sworm/room/Member", { error: NotConnected })
+
+/**
+ * The middleware of a message that only an open connection may send. Any other caller, such as a client that was kicked
+ * or rejected, gets `NotConnected`, and the handler doesn't run. The handler can use `caller`.
+ *
+ * The message also needs the middleware of `join`, in any order. Provide `Room.layer` to the layer of the process type.
+ */
+export class Member extends MemberBase {}
+
+/** Implements the middleware `Member` and `Connected`. */
+export const layer: Layer.Layer<Connected | Member> = /* @__PURE__ */ Layer.syncContext(() => {
+  const provideSecret: Connected["Service"] = (handler, { headers }) =>
+    Effect.provideService(handler, ConnectionSecret, headers[CONNECTION_HEADER] ?? "")
+  return Context.add(
+    Context.make(Connected, provideSecret),
+    Member,
+    (handler, options) =>
+      Context.get(options.rpc.annotations, Process.Precondition) === undefined
+        ? Effect.die(
+          "Room.Member protects only the messages in the protocol of a room. Remove it from join, views and other types"
+        )
+        : provideSecret(handler, options)
+  )
+})
+
+/** Compares keys, since the class of a middleware may come from another copy of Sworm. */
+const hasMiddleware = ({ middlewares }: Rpc.AnyWithProps, { key }: { readonly key: string }): boolean =>
+  [...middlewares].some((middleware) => middleware.key === key)
+
+/**
+ * Makes `findCaller` the precondition of a message that has `Member`. The middleware can't run that check itself: `owner`
+ * needs the services of all other middleware, and a retry with an idempotency key must get its response even after a kick.
+ */
+export const withMemberCheck = (
+  rpc: Rpc.AnyWithProps,
+  join: Rpc.AnyWithProps,
+  findCaller: (self: never) => Effect.Effect<unknown, NotConnected, ConnectionSecret>
+): Rpc.Any => {
+  if (!hasMiddleware(rpc, Member)) return rpc
+  for (const middleware of join.middlewares) {
+    if (hasMiddleware(rpc, middleware)) continue
+    const detail = `Room.Member needs the middleware of join. Add "${middleware.key}"`
+    throw new SwormError.InvalidInput({ what: `message "${rpc._tag}"`, detail })
+  }
+  return (rpc as Rpc.Any as Rpc.Rpc<string>).annotate(Process.Precondition, findCaller as never)
+}
