@@ -24,6 +24,13 @@ export interface HubFrame {
 const isOnlyPosition = ({ entry }: HubFrame): boolean =>
   entry !== undefined && entry.event === undefined && entry.closed === undefined
 
+/** A client whose join the room has accepted. */
+export interface JoinedClient {
+  readonly welcome: Protocol.Welcome
+  readonly position: HubFrame
+  readonly stream: PushedStream
+}
+
 /** A web client that is connected to the room through this server, with its position in the list of frames. */
 export class HubMember {
   readonly id: number
@@ -44,7 +51,7 @@ export class HubMember {
    */
   #status: "idle" | "writing" | "closing" | "ended" = "writing"
 
-  constructor(welcome: Protocol.Welcome, position: HubFrame, stream: PushedStream, end: HubMember["end"]) {
+  constructor({ position, stream, welcome }: JoinedClient, end: HubMember["end"]) {
     this.id = welcome.id
     this.owner = welcome.owner
     this.#welcomeSeq = welcome.seq
