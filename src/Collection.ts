@@ -190,7 +190,9 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
           : entries.reject(`"${name}" was declared for another process type`)
       ),
       (error) =>
-        error instanceof InvalidEntryError ? entries.reject(`in "${name}", ${error.message}`) : Effect.die(error)
+        error instanceof InvalidEntryError
+          ? entries.reject(`in ${declared.description ?? `"${name}"`}, ${error.message}`)
+          : Effect.die(error)
     )
   }
   const getAll = (self: object, keys: ReadonlyArray<EntryKey>) =>
@@ -247,4 +249,16 @@ export const of = <T extends Process.Any, S extends Schema.Top, const Keys exten
     clear: (self) => withEntries(self, (entries) => entries.write(name))
   }
   return collection as never
+}
+
+/**
+ * Makes errors describe a collection's entries instead of naming the collection, which a module hides from its users.
+ *
+ * @internal
+ */
+export const describeAs = (
+  { name, type }: Pick<Collection<unknown, never, never>, "name" | "type">,
+  description: string
+): void => {
+  collectionsOf(type).get(name)!.description = description
 }

@@ -734,6 +734,10 @@ export class ProcessMemo implements Memo<unknown> {
     return this.#isConfirmed ? this.#image.stored?.image.memo : undefined
   }
 
+  latest(): unknown {
+    return this.#image.parts.memo
+  }
+
   set(value: unknown): boolean {
     const turn = this.#turn
     if (turn !== undefined) this.#image.write(turn, "memo", () => this.#setValue(value))

@@ -40,7 +40,8 @@ export interface EntryAccess {
     sizeOf: (entry: A) => number,
     decode: (entry: A, index: number) => B
   ): Effect.Effect<Array<B>>
-  reject(detail: string): Effect.Effect<never>
+  /** Fails the current message, and logs that the process can't do `operation`. */
+  reject(detail: string, operation?: string): Effect.Effect<never>
 }
 
 export type CollectingInternals = SelfInternals & { readonly entries: EntryAccess }
@@ -48,6 +49,8 @@ export type CollectingInternals = SelfInternals & { readonly entries: EntryAcces
 export interface DeclaredCollection {
   readonly codec: PlainCodec
   readonly keys: "text" | "integer"
+  /** Replaces the name of a hidden collection in errors. */
+  description?: string
 }
 
 const collectionsByViews = /* @__PURE__ */ sharedByCopies(
