@@ -10,6 +10,7 @@ import { type AnyHooks, RoomHost } from "./host.ts"
 import { serveRooms } from "./hub.ts"
 import { ConnectionSecret, withMemberCheck } from "./middleware.ts"
 import { type AnyStruct, type RoomLimits, type RoomSchemas, type RoomSettings, settingsOf } from "./options.ts"
+import { isSizeLimitDetail } from "./outputs.ts"
 import {
   type Audience,
   type CloseReason,
@@ -29,7 +30,7 @@ export type RoomOwner = Pick<Process.Self<unknown, never>, "name" | "stop">
  * The operations that `Room.from` adds to a process type. `emit` and `kick` are part of the current turn, so use them in
  * a handler, in a hook of the room, or in `Process.commit`. `OwnerServices` are the services that `owner` needs.
  */
-export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices>
+export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices, Signal = never>
   extends Extensible<RoomClients<Join, Event, Presence, Omit<Presence, keyof Data>>> {
   /** Carries the types of the room to `Room.handlers`. It doesn't exist at run time. */
   readonly "~room"?: { readonly join: Join; readonly data: Data; readonly ownerServices: OwnerServices }
@@ -39,6 +40,12 @@ export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices
    * events that follow it.
    */
   readonly emit: (self: RoomOwner, event: Event, audience?: Audience) => Effect.Effect<void>
+  /**
+   * Sends a signal to the clients that are online, or to some of them. A signal is not stored and needs no turn, so `run`
+   * can send it directly. It leaves immediately, even if its turn is rolled back later. It arrives at most once, and is
+   * never replayed. The room needs the option `signal`.
+   */
+  readonly signal: (self: RoomOwner, signal: Signal, audience?: Audience) => Effect.Effect<void>
   /** Returns the open connections, the oldest first. The list includes connections that are in their grace period. */
   readonly connections: (self: RoomOwner) => Effect.Effect<ReadonlyArray<RoomConnection<Data>>>
   /**
@@ -68,10 +75,18 @@ export type HiddenMessages<Join> = Join extends Rpc.Rpc<infer _T, infer _P, infe
 export type OwnerRule<Join> = [Rpc.Middleware<Join>] extends [never] ? unknown : { readonly owner: unknown }
 
 /** The result of `Room.from`: the process type `T`, with the hidden messages and the operations of a room. */
-export type RoomType<T extends Process.Any, Join extends Rpc.Any, Data, Event, Presence, OwnerServices> =
+export type RoomType<
+  T extends Process.Any,
+  Join extends Rpc.Any,
+  Data,
+  Event,
+  Presence,
+  OwnerServices,
+  Signal = never
+> =
   & Process.ProcessType<T["name"], T["args"], T["state"], T["protocol"][number] | HiddenMessages<Join>>
   & Omit<T, keyof Process.Any>
-  & Room<Join, Data, Event, Presence, OwnerServices>
+  & Room<Join, Data, Event, Presence, OwnerServices, Signal>
 
 interface DeclaredRoom {
   readonly settings: RoomSettings
@@ -117,6 +132,7 @@ const extensionOf = (
     headers: [CONNECTION_HEADER],
     // A page that is closing sends `leave`, and then closes its socket without waiting for the response.
     outlivingClient: [messages.exposed.leave],
+    isPublicDetail: isSizeLimitDetail,
     serve: (host) => serveRooms(settings, host),
     client: (client) => extendClient(settings, messages, client)
   }
@@ -155,11 +171,12 @@ export const from = <
   Event extends Schema.Top,
   Data extends AnyStruct = Schema.Struct<Record<never, never>>,
   Presence extends AnyStruct = never,
-  OwnerServices = never
+  OwnerServices = never,
+  Signal extends Schema.Top = never
 >(
   type: T,
-  options: RoomSchemas<Join, Data, Event, Presence, OwnerServices> & RoomLimits & NoInfer<OwnerRule<Join>>
-): RoomType<T, Join, Data["Type"], Event["Type"], Presence["Type"], OwnerServices> => {
+  options: RoomSchemas<Join, Data, Event, Presence, OwnerServices, Signal> & RoomLimits & NoInfer<OwnerRule<Join>>
+): RoomType<T, Join, Data["Type"], Event["Type"], Presence["Type"], OwnerServices, Signal["Type"]> => {
   const settings = settingsOf(type.name, options)
   const reservedMessage = type.protocol.find(({ _tag }) => _tag.startsWith(HIDDEN))
   if (reservedMessage !== undefined || declaredRooms().has(type.views)) {
@@ -173,9 +190,10 @@ export const from = <
         ? Effect.die(invalidInputError(`room "${type.name}"`, "spread Room.handlers into the handlers of its layer"))
         : operation(declaredRoom.host)
     )
-  const room: Room<Join, unknown, unknown, unknown, never> = {
+  const room: Room<Join, unknown, unknown, unknown, never, unknown> = {
     "~extend": (tags, isEnabled) => extensionOf(declaredRoom, tags, isEnabled),
     emit: (self, event, audience) => onHost((host) => host.emit(self as never, event, audience)),
+    signal: (self, signal, audience) => onHost((host) => host.signal(self as never, signal, audience)),
     connections: (self) => onHost((host) => host.connections(self as never)),
     caller: (self) => Effect.flatMap(ConnectionSecret, (token) => onHost((host) => host.caller(self as never, token))),
     kick: (self, id) => onHost((host) => host.kick(self as never, id))

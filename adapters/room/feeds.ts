@@ -1,12 +1,20 @@
 /**
- * Publishes the stored log entries and the presence of a room to the web servers. Each server reads one stream, which
+ * Publishes the stored log entries, the signals and the presence of a room to the web servers. Each server reads one stream, which
  * is called its _feed_. Feeds and presence are only in memory: after a move, the servers reopen their feeds, and the
  * clients resend their presence.
  */
 import { type Cause, type Context, Effect, Function, Metric, Queue, Stream } from "effect"
 import { Process } from "../../mod.ts"
-import { roomCloses, roomEvents } from "./metrics.ts"
-import { audienceBytes, type FeedItem, positionBefore, type RoomEntry } from "./protocol.ts"
+import { countDroppedSignals, roomCloses, roomEvents } from "./metrics.ts"
+import {
+  type Audience,
+  audienceBytes,
+  type FeedItem,
+  positionBefore,
+  type RoomEntry,
+  type SignalStamp,
+  sortedAudience
+} from "./protocol.ts"
 import type { RoomImage, RoomSelf } from "./records.ts"
 
 /**
@@ -14,12 +22,25 @@ import type { RoomImage, RoomSelf } from "./records.ts"
  * the last entry that it has read.
  */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024
+/** Signals are dropped for a web server that has this many unread bytes, so that signals never end its stream. */
+const MAX_UNREAD_BYTES_FOR_SIGNALS = MAX_UNREAD_BYTES / 4
 /** The estimated memory use of a queued item, in addition to its text. */
 const ITEM_OVERHEAD_BYTES = 128
 
-const estimatedBytesOf = (item: FeedItem): number =>
-  ITEM_OVERHEAD_BYTES +
-  ("presence" in item ? item.presence.length : "event" in item ? item.event!.length + audienceBytes(item) : 0)
+const estimatedBytesOf = (item: FeedItem): number => {
+  if ("event" in item) return ITEM_OVERHEAD_BYTES + item.event!.length + audienceBytes(item)
+  if ("signal" in item) return ITEM_OVERHEAD_BYTES + item.signal.length + audienceBytes(item)
+  return ITEM_OVERHEAD_BYTES + ("presence" in item ? item.presence.length : 0)
+}
+
+/** Returns the connections whose close is not stored yet, and which the web servers therefore still serve. */
+const unpublishedCloses = (roomData: RoomImage | undefined): ReadonlyArray<number> => {
+  const ids: Array<number> = []
+  for (let appended = roomData?.appended; appended?.isPublished === false; appended = appended.previous) {
+    if (appended.entry.closed !== undefined) ids.push(appended.entry.closed.id)
+  }
+  return ids
+}
 
 export class Feed {
   /**
@@ -28,6 +49,7 @@ export class Feed {
    */
   claimed: ReadonlyArray<number> = []
   version = 0
+  readonly acceptsSignals: boolean
   readonly #queue = Effect.runSync(Queue.unbounded<FeedItem, Cause.Done>())
   #unreadBytes = 0
 
@@ -35,6 +57,14 @@ export class Feed {
     for (const item of items) this.#unreadBytes -= estimatedBytesOf(item)
     return items
   })
+
+  constructor(acceptsSignals: boolean) {
+    this.acceptsSignals = acceptsSignals
+  }
+
+  get isCongested(): boolean {
+    return this.#unreadBytes > MAX_UNREAD_BYTES_FOR_SIGNALS
+  }
 
   push(item: FeedItem): void {
     if ((this.#unreadBytes += estimatedBytesOf(item)) > MAX_UNREAD_BYTES) this.end()
@@ -53,6 +83,7 @@ export class Feeds {
   #services: Context.Context<never> | undefined
   /** The position of the last log entry that has been published to the web servers. */
   #publishedPosition: number | undefined
+  #signalCount = 0
 
   /**
    * Returns the streams through which a room publishes to the web servers. From the first call on, each log entry is
@@ -81,6 +112,23 @@ export class Feeds {
     if (version < (this.#presence.get(id)?.version ?? 0)) return
     this.#presence.set(id, { version, json })
     this.#push({ peer: id, presence: json })
+  }
+
+  lastSignalStamp(self: RoomSelf): SignalStamp {
+    return [(self as Process.Self<unknown, never>).epoch, this.#signalCount]
+  }
+
+  /** Sends a signal immediately. The signal overtakes the uncommitted turns, so it excludes the connections that they close. */
+  signal(self: RoomSelf, json: string, { except, to }: Audience): void {
+    const closedIds = unpublishedCloses(Process.memo<RoomImage>(self).latest())
+    const audience = sortedAudience({ to, except: closedIds.length === 0 ? except : closedIds.concat(except ?? []) })
+    this.#signalCount++
+    const item = { signal: json, stamp: this.lastSignalStamp(self), ...audience }
+    for (const feed of this.open.values()) {
+      if (!feed.acceptsSignals) continue
+      if (feed.isCongested) countDroppedSignals("SlowServer", 1, this.#services!)
+      else feed.push(item)
+    }
   }
 
   #push(item: FeedItem): void {

@@ -9,6 +9,7 @@ import { type CloseHook, Closer, type ClosingSelf, scheduleSweepWithinMs } from 
 import { NotConnected, RoomFull } from "./errors.ts"
 import { Feed, Feeds } from "./feeds.ts"
 import type { AnyStruct, RoomSettings } from "./options.ts"
+import { checkAudience, encoderOf, type OutputEncoder } from "./outputs.ts"
 import * as Protocol from "./protocol.ts"
 import {
   connectionOf,
@@ -32,8 +33,6 @@ export interface AnyHooks {
     self: RoomSelf
   ) => Effect.Effect<void>
 }
-
-type Encoder = (self: RoomSelf, value: unknown) => Effect.Effect<string>
 
 /** A join that is in progress. `id` is the joining connection for as long as `connect` or `snapshot` runs. */
 interface JoinInProgress {
@@ -82,24 +81,21 @@ export class RoomHost {
   readonly #records: RoomRecords
   readonly #owner: Effect.Effect<string>
   readonly #ownPresence: AnyStruct
-  readonly #encodeEvent: Encoder
-  readonly #encodeSnapshot: Encoder
+  readonly #encodeEvent: OutputEncoder
+  readonly #encodeSignal: OutputEncoder
+  readonly #encodeSnapshot: OutputEncoder
   readonly #encodePresence: ReturnType<typeof conversionOf>
   readonly #encodeOwnPresence: ReturnType<typeof conversionOf>
   readonly #closerOf: (feeds: Feeds) => Closer
 
   constructor(type: Process.Any, settings: RoomSettings, { ownPresence }: Protocol.RoomMessages) {
     const records = this.#records = new RoomRecords(type, settings)
-    const encoderOf = (convert: ReturnType<typeof conversionOf>): Encoder => (self, value) =>
-      Effect.matchEffect(convert(self.name, value), {
-        onSuccess: (encoded) => Effect.succeed(JSON.stringify(encoded ?? null)),
-        onFailure: ({ detail }) => records.reject(self, detail)
-      })
     this.#settings = settings
     this.#owner = settings.owner ?? Effect.succeed("")
     this.#ownPresence = ownPresence
-    this.#encodeEvent = encoderOf(conversionOf("encode", settings.event, "event: "))
-    this.#encodeSnapshot = encoderOf(conversionOf("encode", settings.join.successSchema, "snapshot: "))
+    this.#encodeEvent = encoderOf("event", settings.event, settings.maxEventBytes)
+    this.#encodeSignal = encoderOf("signal", settings.signal, settings.maxEventBytes)
+    this.#encodeSnapshot = encoderOf("snapshot", settings.join.successSchema)
     this.#encodePresence = conversionOf("encode", settings.presence ?? ownPresence, "presence: ")
     this.#encodeOwnPresence = conversionOf("encode", ownPresence, "presence: ")
     this.#closerOf = Function.memoize((feeds: Feeds) => new Closer(records, feeds, settings.graceMs))
@@ -107,27 +103,23 @@ export class RoomHost {
 
   // ---- operations
 
-  emit(self: RoomSelf, event: unknown, { except, to }: Protocol.Audience = {}): Effect.Effect<void> {
+  emit(self: RoomSelf, event: unknown, audience: Protocol.Audience = {}): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      const { maxEventBytes } = this.#settings
       const json = yield* this.#encodeEvent(self, event)
-      const bytes = Protocol.bytesIn(json)
-      if (bytes > maxEventBytes) {
-        return yield* this.#records.reject(
-          self,
-          `an event has ${bytes} bytes, and maxEventBytes allows ${maxEventBytes}`
-        )
-      }
       // An event that no connection can receive is not stored.
-      if (HashMap.isEmpty((yield* this.#records.read(self)).open) || to?.length === 0) return
+      if (HashMap.isEmpty((yield* this.#records.read(self)).open) || audience.to?.length === 0) return
+      yield* checkAudience(self, "event", json, audience)
       yield* Feeds.of(self)
-      // The entry needs its own lists of receivers, because the event is published after the turn, and the caller could
-      // change the lists before then.
-      yield* this.#records.append(self, {
-        event: json,
-        ...to && { to: Protocol.sortedIds(to) },
-        ...except && { except: Protocol.sortedIds(except) }
-      })
+      yield* this.#records.append(self, { event: json, ...Protocol.sortedAudience(audience) })
+    })
+  }
+
+  signal(self: RoomSelf, signal: unknown, audience: Protocol.Audience = {}): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function* () {
+      const json = yield* this.#encodeSignal(self, signal)
+      yield* checkAudience(self, "signal", json, audience)
+      const feeds = yield* Feeds.of(self)
+      if (audience.to?.length !== 0) feeds.signal(self, json, audience)
     })
   }
 
@@ -210,7 +202,25 @@ export class RoomHost {
       ...connect && { connect: (joining) => inJoin(joining.id, connect(joining, self)) },
       snapshot: (connection) => inJoin(connection.id, snapshot(connection, self))
     }
-    return Effect.tap(this.#join(self, request, hooks), ({ id }) => join.isKicked ? this.kick(self, id) : Effect.void)
+    return Effect.flatMap(
+      this.#join(self, request, hooks),
+      (welcome) =>
+        join.isKicked
+          ? Effect.zipWith(
+            this.kick(self, welcome.id),
+            this.#signalsFromNow(self),
+            (_, signals) => ({ ...welcome, ...signals })
+          )
+          : Effect.succeed(welcome)
+    )
+  }
+
+  /** Returns the field of a welcome that hides all earlier signals from its client. */
+  #signalsFromNow(self: RoomSelf): Effect.Effect<Pick<Protocol.Welcome, "signalsAfter">> {
+    return Effect.map(
+      Feeds.of(self),
+      (feeds) => this.#settings.signal === undefined ? {} : { signalsAfter: feeds.lastSignalStamp(self) }
+    )
   }
 
   /** Opens or resumes a connection, and returns the frames that bring its client up to date. */
@@ -223,6 +233,8 @@ export class RoomHost {
       const record = resumedRecord ?? (yield* this.#connect(self, key, input, hooks))
       const { id } = record
       yield* closer.joined(self, id)
+      // The client's signals begin before its snapshot is taken, so that no signal from `run` falls between the two.
+      const signals = yield* this.#signalsFromNow(self)
       // Missed events are replayed only to a client that resumes the same connection, from a position within that
       // connection's lifetime. The client chooses `after`, and must not get events from before it connected. A client
       // whose user has changed has the state of another connection, and needs a snapshot.
@@ -245,7 +257,8 @@ export class RoomHost {
         id,
         seq,
         owner,
-        frames: [...events.map(Protocol.eventFrame), `{"id":${id},"seq":${seq}${snapshot}}`].join()
+        frames: [...events.map(Protocol.eventFrame), `{"id":${id},"seq":${seq}${snapshot}}`].join(),
+        ...signals
       }
     })
   }
@@ -256,7 +269,7 @@ export class RoomHost {
       // A missing payload is rejected here if the schema of `join` requires a payload. The request's own schema makes
       // the payload optional, so that a `join` without a payload can omit it.
       if (payload === undefined && Option.isNone(join.payloadSchema.makeOption(undefined as never))) {
-        return yield* this.#records.reject(self, "the payload of join is missing")
+        return yield* Process.rejectTurn(self, "admit a client", "the payload of join is missing")
       }
       if (HashMap.size((yield* this.#records.read(self)).open) >= maxConnections) {
         return yield* new RoomFull({ name: self.name, maxConnections })
@@ -298,9 +311,12 @@ export class RoomHost {
     })
   }
 
-  #openFeed(self: ClosingSelf, { after, feed: id }: Protocol.FeedRequest): Stream.Stream<Protocol.FeedItem, unknown> {
+  #openFeed(
+    self: ClosingSelf,
+    { after, feed: id, signals = false }: Protocol.FeedRequest
+  ): Stream.Stream<Protocol.FeedItem, unknown> {
     return Stream.unwrap(Effect.gen({ self: this }, function* () {
-      const [feeds, feed] = [yield* Feeds.of(self), new Feed()]
+      const [feeds, feed] = [yield* Feeds.of(self), new Feed(signals)]
       const updateGracePeriods = this.#closerOf(feeds).review(self)
       const close = Effect.suspend(() => {
         feeds.open.delete(id)

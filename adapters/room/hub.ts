@@ -13,6 +13,13 @@ import { recheckMembers } from "./hubRechecks.ts"
 import type { RoomSettings } from "./options.ts"
 import type * as Protocol from "./protocol.ts"
 
+/** Rewrites the error for a reply that exceeds a frame between nodes, since the user knows that reply as the snapshot. */
+const namingSnapshot = (error: unknown): unknown => {
+  if (!(error instanceof SwormError.CallError && error.detail.startsWith("the reply is larger"))) return error
+  const { detail, mayHaveRun, name, reason } = error
+  return new SwormError.CallError({ name, reason, mayHaveRun, detail: detail.replace("the reply", "the snapshot") })
+}
+
 class Hub {
   readonly #name: string
   readonly #room: RoomClient
@@ -67,11 +74,15 @@ class Hub {
   #join(request: Protocol.JoinRequest, stream: PushedStream): Effect.Effect<void, unknown> {
     // The client's position in the list of frames is taken before the room handles the join. The room's stream is
     // already open, so every event after the join comes after this position.
-    const [position, head] = [this.#members.lastFrame, this.#feed.logPosition!]
+    const [position, signalPosition, head] = [
+      this.#members.lastFrame,
+      this.#members.lastSignal,
+      this.#feed.logPosition!
+    ]
     return Effect.flatMap(this.#requestJoin(request), (welcome) => {
       if (welcome.room !== this.#feed.roomName) this.#fail(this.#feed.otherRoomError())
       else if (welcome.seq < head) return resumeError(this.#name, "an outdated instance of the room has responded")
-      return this.#failure ?? this.#admit({ welcome, position, stream })
+      return this.#failure ?? this.#admit({ welcome, position, signalPosition, stream })
     })
   }
 
@@ -85,7 +96,7 @@ class Hub {
       this.#room["~Join"](request),
       (error) => after !== undefined && error instanceof SwormError.CallError && error.reason === "Encoding",
       () => this.#room["~Join"](withoutPosition)
-    )
+    ).pipe(Effect.mapError(namingSnapshot))
   }
 
   /**

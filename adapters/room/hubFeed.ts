@@ -99,7 +99,12 @@ export class HubFeed {
     return Effect.gen({ self: this }, function* () {
       for (let failures = 0;; failures++) {
         const feed = String(yield* Random.nextInt)
-        const items = this.#room["~Feed"]({ feed, ...this.#logPosition !== undefined && { after: this.#logPosition } })
+        for (const member of this.#members.all) member.onNewFeed()
+        const items = this.#room["~Feed"]({
+          feed,
+          ...this.#logPosition !== undefined && { after: this.#logPosition },
+          signals: true
+        })
         let hasGap = false
         const exit = yield* Effect.exit(Stream.runForEachArray(items, (chunk) => {
           failures = 0
@@ -123,7 +128,8 @@ export class HubFeed {
   #handleFeedItem(item: Protocol.FeedItem, feed: string): boolean {
     if ("seq" in item) return this.#handleLogEntry(item)
     if ("gap" in item) return false
-    if ("peer" in item) this.#presence.set(item.peer, item.presence)
+    if ("signal" in item) this.#members.appendSignal(item)
+    else if ("peer" in item) this.#presence.set(item.peer, item.presence)
     else {
       if (item.room !== (this.#roomName ??= item.room)) return false
       if (this.#logPosition !== undefined) this.#members.append(REACHABLE_FRAME)

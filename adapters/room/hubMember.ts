@@ -1,6 +1,7 @@
-/** Sends one client its frames from the list that all clients of a hub share. */
+/** Sends one client its frames from the lists that all clients of a hub share. */
 import { Effect } from "effect"
 import type { PushedStream } from "../web/extensions.ts"
+import { isSignalFor, NO_SIGNAL, type SignalLink } from "./hubSignals.ts"
 import * as Protocol from "./protocol.ts"
 
 /**
@@ -24,10 +25,13 @@ export interface HubFrame {
 const isOnlyPosition = ({ entry }: HubFrame): boolean =>
   entry !== undefined && entry.event === undefined && entry.closed === undefined
 
+const joinFrames = (first: string, second: string): string => first === "" ? second : `${first},${second}`
+
 /** A client whose join the room has accepted. */
 export interface JoinedClient {
   readonly welcome: Protocol.Welcome
   readonly position: HubFrame
+  readonly signalPosition: SignalLink
   readonly stream: PushedStream
 }
 
@@ -40,6 +44,9 @@ export class HubMember {
   readonly #welcomeSeq: number
   /** The last frame that the client has been sent, or that was not for the client. */
   #position: HubFrame
+  /** The last signal that the client has been sent, that was dropped, or that was not for the client. */
+  #signalPosition: SignalLink
+  #signalsAfter: Protocol.SignalStamp | undefined
   /**
    * The latest frame with only a log position that the client has passed during a write, or `""`. Waiting at such a frame
    * would make all later events for others count as this client's lag.
@@ -51,17 +58,23 @@ export class HubMember {
    */
   #status: "idle" | "writing" | "closing" | "ended" = "writing"
 
-  constructor({ position, stream, welcome }: JoinedClient, end: HubMember["end"]) {
+  constructor({ position, signalPosition, stream, welcome }: JoinedClient, end: HubMember["end"]) {
     this.id = welcome.id
     this.owner = welcome.owner
     this.#welcomeSeq = welcome.seq
     this.#position = position
+    this.#signalPosition = signalPosition
+    this.#signalsAfter = welcome.signalsAfter
     this.stream = stream
     this.end = end
   }
 
   get offset(): number {
     return this.#position.offset
+  }
+
+  get signalOffset(): number {
+    return this.#signalPosition.offset
   }
 
   write(text: string, isLast = false): void {
@@ -83,6 +96,7 @@ export class HubMember {
   release(): void {
     this.#status = "ended"
     this.#position = NO_FRAME
+    this.#signalPosition = NO_SIGNAL
   }
 
   /** Writes the new frames for this client, unless a write is pending. */
@@ -95,15 +109,54 @@ export class HubMember {
     for (let frame = this.#position.next; frame !== undefined; frame = frame.next) {
       const { entry } = frame
       if (entry === undefined || this.#receives(entry)) {
-        if (this.#status === "idle" && text.length < MAX_WRITE_LENGTH) {
-          text = text === "" ? frame.text : `${text},${frame.text}`
-        } else if (isOnlyPosition(frame)) this.#deferredText = frame.text
+        text = this.#withSignals(text, frame.offset)
+        if (this.#canExtend(text)) text = joinFrames(text, frame.text)
+        else if (isOnlyPosition(frame)) this.#deferredText = frame.text
         else break
         if (entry?.closed !== undefined) return this.write(text, true)
       }
       this.#position = frame
     }
+    text = this.#withSignals(text, Infinity)
     if (text !== "") this.write(text)
+  }
+
+  #canExtend(text: string): boolean {
+    return this.#status === "idle" && text.length < MAX_WRITE_LENGTH
+  }
+
+  /** Extends a write by this client's signals that precede the frame at `frameOffset`, as far as they fit. */
+  #withSignals(text: string, frameOffset: number): string {
+    for (
+      let frame = this.#signalPosition.next;
+      frame !== undefined && frame.frameOffset < frameOffset;
+      frame = frame.next
+    ) {
+      if (isSignalFor(frame, this.id, this.#signalsAfter)) {
+        if (!this.#canExtend(text)) break
+        text = joinFrames(text, frame.text)
+      }
+      this.#signalPosition = frame
+    }
+    return text
+  }
+
+  /** Skips the waiting signals, and returns how many of them were for this client. */
+  dropSignals(): number {
+    let count = 0
+    for (let frame = this.#signalPosition.next; frame !== undefined; frame = frame.next) {
+      if (isSignalFor(frame, this.id, this.#signalsAfter)) count++
+      this.#signalPosition = frame
+    }
+    return count
+  }
+
+  /**
+   * Accepts signals with any stamp. A feed that is opened after a client has joined carries only later signals, but its
+   * stamps can be lower, for example after a backup was restored.
+   */
+  onNewFeed(): void {
+    this.#signalsAfter = undefined
   }
 
   #receives(entry: Protocol.RoomEntry): boolean {

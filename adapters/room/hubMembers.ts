@@ -6,12 +6,18 @@
 import { type Context, Latch } from "effect"
 import { resumeError } from "./hubBasics.ts"
 import { type HubFrame, type HubMember, NO_FRAME } from "./hubMember.ts"
-import { roomConnections, slowClients } from "./metrics.ts"
+import { NO_SIGNAL, type SignalFrame, type SignalLink } from "./hubSignals.ts"
+import { countDroppedSignals, roomConnections, slowClients } from "./metrics.ts"
 import type { RoomSettings } from "./options.ts"
 import * as Protocol from "./protocol.ts"
 
 /** The estimated memory use of a frame, in addition to its text. */
 const FRAME_OVERHEAD_BYTES = 128
+/** A client loses its waiting signals when it is behind by this share of `maxLagBytes`, counting all kinds of frames. */
+const SIGNAL_LAG_SHARE = 1 / 4
+
+const frameBytes = (text: string, audience: Protocol.Audience): number =>
+  text.length + FRAME_OVERHEAD_BYTES + Protocol.audienceBytes(audience)
 
 export class HubMembers {
   /** This latch is open while the room needs a new report of which sockets this server has. */
@@ -22,6 +28,7 @@ export class HubMembers {
   /** The clients that are connected through this server, by the ids of their connections. */
   readonly #members = new Map<number, HubMember>()
   #lastFrame: HubFrame = { ...NO_FRAME }
+  #lastSignal: SignalLink = { ...NO_SIGNAL }
 
   constructor(name: string, settings: RoomSettings, services: Context.Context<never>) {
     this.#name = name
@@ -35,6 +42,10 @@ export class HubMembers {
 
   get lastFrame(): HubFrame {
     return this.#lastFrame
+  }
+
+  get lastSignal(): SignalLink {
+    return this.#lastSignal
   }
 
   add(member: HubMember): void {
@@ -55,18 +66,35 @@ export class HubMembers {
     this.#lastFrame = this.#lastFrame.next = {
       text,
       entry,
-      offset: this.#lastFrame.offset + text.length + FRAME_OVERHEAD_BYTES + Protocol.audienceBytes(entry ?? {}),
+      offset: this.#lastFrame.offset + frameBytes(text, entry ?? {}),
       next: undefined
     }
   }
 
+  appendSignal(signal: Protocol.RoomSignal): void {
+    const text = `{"signal":${signal.signal}}`
+    const frame: SignalFrame = {
+      text,
+      signal,
+      offset: this.#lastSignal.offset + frameBytes(text, signal),
+      frameOffset: this.#lastFrame.offset,
+      next: undefined
+    }
+    this.#lastSignal = this.#lastSignal.next = frame
+  }
+
   deliver(): void {
-    const lowestOffset = this.#lastFrame.offset - this.#settings.maxLagBytes
+    const { maxLagBytes } = this.#settings
+    let droppedCount = 0
     for (const member of this.#members.values()) {
       member.deliver()
-      if (member.offset >= lowestOffset || this.#members.get(member.id) !== member) continue
+      const lagBytes = this.#lastFrame.offset - member.offset
+      const signalLagBytes = this.#lastSignal.offset - member.signalOffset
+      if (lagBytes + signalLagBytes > SIGNAL_LAG_SHARE * maxLagBytes) droppedCount += member.dropSignals()
+      if (lagBytes <= maxLagBytes || this.#members.get(member.id) !== member) continue
       slowClients.updateUnsafe(1, this.#services)
       member.end(resumeError(this.#name, "the client has fallen more than maxLagBytes behind"))
     }
+    countDroppedSignals("SlowClient", droppedCount, this.#services)
   }
 }

@@ -5,6 +5,7 @@
  * - A client gets a snapshot, and then each later event that is addressed to it, once and in order.
  * - A client sees an event only after the event's turn is stored.
  * - Each stored `connect` has exactly one stored `close`, unless the process is deleted.
+ * - A signal is not stored, and reaches a client at most once.
  * - Presence is not stored, and a client can't forge the fields that come from its connection's data.
  *
  * @module room

@@ -8,7 +8,14 @@ import { millisOfOption } from "../../src/util/durations.ts"
 export type AnyStruct = Schema.Top & { readonly fields: Schema.Struct.Fields }
 
 /** The messages and schemas of a room. */
-export interface RoomSchemas<Join extends Rpc.Any, Data extends AnyStruct, Event extends Schema.Top, Presence, R> {
+export interface RoomSchemas<
+  Join extends Rpc.Any,
+  Data extends AnyStruct,
+  Event extends Schema.Top,
+  Presence,
+  R,
+  Signal extends Schema.Top = never
+> {
   /**
    * Declares how clients join. Its payload goes to `connect`, its middleware and error can reject a client, and its
    * `success` is the schema of the snapshot. Its tag is not used.
@@ -16,6 +23,8 @@ export interface RoomSchemas<Join extends Rpc.Any, Data extends AnyStruct, Event
   readonly join: Join
   /** The schema of the events that the room emits. */
   readonly event: Event
+  /** The schema of the room's signals, such as reactions or ticks, which are not stored. Default: no signals. */
+  readonly signal?: Signal | undefined
   /**
    * A struct for the data that `connect` returns, such as a user's name. The data is stored with the connection, and
    * clients see only the fields that `presence` also has. Default: no data.
@@ -53,8 +62,8 @@ export interface RoomLimits {
   /** The maximum number of open connections of one room. Further clients get `RoomFull`. Default 10,000. */
   readonly maxConnections?: number | undefined
   /**
-   * The maximum size of an event as JSON. A larger event rolls its turn back, and the caller gets a `CallError`. You can
-   * only lower this limit. Default 120 KiB.
+   * The maximum size of an event or a signal as JSON. A larger one rolls its turn back, and the caller gets a `CallError`.
+   * You can only lower this limit. Default 120 KiB.
    */
   readonly maxEventBytes?: number | undefined
   /** The maximum size of the presence that a client sets, as JSON. More is rejected with `InvalidInput`. Default 2 KiB. */
@@ -68,7 +77,8 @@ export interface RoomLimits {
   readonly maxReplayBytes?: number | undefined
   /**
    * How far a slow client may fall behind the room's events. Past this limit, the client resumes its connection with a
-   * new snapshot. All clients of a room on one web server share this memory. Default 4 MiB.
+   * new snapshot. Past a quarter of the limit, it loses its signals. All clients of a room on one web server share
+   * this memory. Default 4 MiB.
    */
   readonly maxLagBytes?: number | undefined
 }
@@ -95,12 +105,13 @@ const LIMITS = {
 const MIN_GRACE_MS = 1000
 
 type LimitName = keyof typeof LIMITS
-type AnyOptions = RoomSchemas<Rpc.AnyWithProps, AnyStruct, Schema.Top, AnyStruct, never> & RoomLimits
+type AnyOptions = RoomSchemas<Rpc.AnyWithProps, AnyStruct, Schema.Top, AnyStruct, never, Schema.Top> & RoomLimits
 
 /** The options of a room with their defaults, and with erased types. */
 export interface RoomSettings extends Readonly<Record<LimitName, number>> {
   readonly join: Rpc.AnyWithProps
   readonly event: Schema.Top
+  readonly signal: Schema.Top | undefined
   readonly connection: AnyStruct
   readonly versions: Versions.VersionList<unknown> | undefined
   readonly presence: AnyStruct | undefined
@@ -119,6 +130,7 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
     owner,
     presence,
     reduce,
+    signal,
     versions,
     ...givenLimits
   } = options as AnyOptions
@@ -128,6 +140,7 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
   for (const option of Object.keys(givenLimits)) if (!(option in LIMITS)) reject(option, "Room.from has no such option")
   if (join?.middlewares === undefined) reject("join", 'give a message, such as Rpc.make("Join")')
   if (!Schema.isSchema(event)) reject("event", "give a schema")
+  if (signal !== undefined && !Schema.isSchema(signal)) reject("signal", "give a schema")
   for (const [option, schema] of Object.entries({ connection, presence })) {
     if (schema !== undefined && schema.ast?._tag !== "Objects") reject(option, "give a Schema.Struct")
   }
@@ -144,5 +157,5 @@ export const settingsOf = (typeName: string, options: object): RoomSettings => {
     if (Number.isInteger(value) && value >= 1 && value <= maximum) return [option, value]
     return reject(option, `give an integer ${maximum === Infinity ? "above 0" : `from 1 to ${maximum}`}, not ${value}`)
   })
-  return { ...Object.fromEntries(limits), connection, event, graceMs, join, owner, presence, reduce, versions }
+  return { ...Object.fromEntries(limits), connection, event, graceMs, join, owner, presence, reduce, signal, versions }
 }

@@ -5,7 +5,8 @@
  * turn → commit → one feed for each web server → hub → one stream for each client
  * ```
  *
- * An event becomes JSON text in its turn, and stays unparsed until it reaches a client.
+ * An event becomes JSON text in its turn, and stays unparsed until it reaches a client. A signal takes the same
+ * path, but skips the commit.
  */
 import { Schema } from "effect"
 import { Rpc } from "effect/rpc"
@@ -27,16 +28,22 @@ export type CloseReason = "Left" | "Lost" | "Kicked"
 /** The schema of a {@link CloseReason}. */
 export const CloseReason: Schema.Codec<CloseReason> = Schema.Literals(["Left", "Lost", "Kicked"])
 
-/** Selects the connections that receive an event, by their ids. */
+/** Selects the connections that receive an event or a signal, by their ids. */
 export interface Audience {
-  /** Only these connections receive the event. Default: all. */
+  /** Only these connections are receivers. Default: all. */
   readonly to?: ReadonlyArray<number> | undefined
-  /** These connections don't receive the event. Default: none. */
+  /** These connections are not receivers. Default: none. */
   readonly except?: ReadonlyArray<number> | undefined
 }
 
 /** Returns a sorted copy of a list of connection ids. */
 export const sortedIds = (ids: ReadonlyArray<number>): ReadonlyArray<number> => [...ids].sort((a, b) => a - b)
+
+/** Returns a sorted copy of an audience, since the caller could change its lists before they are sent. */
+export const sortedAudience = ({ except, to }: Audience): Audience => ({
+  ...to && { to: sortedIds(to) },
+  ...except && { except: sortedIds(except) }
+})
 
 /** Finds an id by binary search, because a web server searches the same list for each of its clients. */
 const includesId = (sorted: ReadonlyArray<number>, id: number): boolean => {
@@ -49,7 +56,7 @@ const includesId = (sorted: ReadonlyArray<number>, id: number): boolean => {
   return sorted[low] === id
 }
 
-export const isInAudience = ({ except, to }: RoomEntry, id: number): boolean =>
+export const isInAudience = ({ except, to }: RoomEntry | RoomSignal, id: number): boolean =>
   (to === undefined || includesId(to, id)) && (except === undefined || !includesId(except, id))
 
 /**
@@ -72,14 +79,27 @@ export const positionBefore = ({ previous, seq }: RoomEntry): number => previous
 
 const Ids = Schema.Array(Schema.Int)
 
+const audienceFields = { to: Schema.optionalKey(Ids), except: Schema.optionalKey(Ids) }
+
 export const RoomEntry: Schema.Codec<RoomEntry> = Schema.Struct({
   seq: Schema.Int,
   previous: Schema.optionalKey(Schema.Int),
   event: Schema.optionalKey(Schema.String),
-  to: Schema.optionalKey(Ids),
-  except: Schema.optionalKey(Ids),
+  ...audienceFields,
   closed: Schema.optionalKey(Schema.Struct({ id: Schema.Int, reason: CloseReason }))
 })
+
+/** Orders the signals of a room: by the epoch of the instance, and then by how many signals the instance has sent. */
+export type SignalStamp = readonly [epoch: number, count: number]
+
+const SignalStamp = Schema.Tuple([Schema.Number, Schema.Int])
+
+/** A signal on its way to the web servers. Invariant: `to` and `except` are in ascending order. */
+export interface RoomSignal extends Audience {
+  /** The signal as JSON text. */
+  readonly signal: string
+  readonly stamp: SignalStamp
+}
 
 /**
  * An item of the stream (_feed_) from a room to a web server. The stream begins with the log entries that the server
@@ -88,6 +108,7 @@ export const RoomEntry: Schema.Codec<RoomEntry> = Schema.Struct({
  */
 export type FeedItem =
   | RoomEntry
+  | RoomSignal
   | { readonly peer: number; readonly presence: string }
   | { readonly head: number; readonly room: string }
   | { readonly gap: true }
@@ -96,7 +117,8 @@ const FeedItem: Schema.Codec<FeedItem> = Schema.Union([
   RoomEntry,
   Schema.Struct({ peer: Schema.Int, presence: Schema.String }),
   Schema.Struct({ head: Schema.Int, room: Schema.String }),
-  Schema.Struct({ gap: Schema.Literal(true) })
+  Schema.Struct({ gap: Schema.Literal(true) }),
+  Schema.Struct({ signal: Schema.String, stamp: SignalStamp, ...audienceFields })
 ])
 
 /** An element of a client's stream. */
@@ -104,6 +126,8 @@ export type ClientFrame =
   /** Confirms that the client has joined. This frame either follows the replayed events, or contains a snapshot. */
   | { readonly id: number; readonly seq: number; readonly snapshot?: unknown }
   | { readonly seq: number; readonly event: unknown }
+  /** Pages of 0.4.0 ignore this frame, because it has none of the other frames' fields. */
+  | { readonly signal: unknown }
   /** Advances the client's position past log entries that were not for this client. */
   | { readonly seq: number }
   /**
@@ -150,6 +174,11 @@ export interface Welcome {
   readonly owner: string
   /** The client's first frames as JSON, separated by commas. */
   readonly frames: string
+  /**
+   * The client receives only the signals after this stamp. A feed that lags may still carry earlier signals, which the
+   * client may have received through another server. The field is absent if the room has no signals.
+   */
+  readonly signalsAfter?: SignalStamp
 }
 
 export interface PresenceRequest {
@@ -165,6 +194,8 @@ export interface PresenceRequest {
 export interface FeedRequest {
   readonly feed: string
   readonly after?: number
+  /** Whether the feed includes signals. Web servers of 0.4.0 can't decode signals, and omit this field. */
+  readonly signals?: boolean
 }
 
 /** A web server's report to the room, which lists all connections whose sockets the server currently has. */
@@ -204,7 +235,8 @@ export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMe
     id: Schema.Int,
     seq: Schema.Int,
     owner: Schema.String,
-    frames: Schema.String
+    frames: Schema.String,
+    signalsAfter: Schema.optionalKey(SignalStamp)
   })
   return {
     ownPresence,
@@ -219,7 +251,11 @@ export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMe
       withJoinMiddleware(Rpc.make("~Presence", presenceSchemas).annotate(Process.Reads, true)),
       withJoinMiddleware(Rpc.make("~Leave", { payload: { token } })),
       Rpc.make("~Name", { success: Schema.String }).annotate(Process.Reads, true),
-      Rpc.make("~Feed", { payload: { feed: Schema.String, after }, success: FeedItem, stream: true }),
+      Rpc.make("~Feed", {
+        payload: { feed: Schema.String, after, signals: Schema.optionalKey(Schema.Boolean) },
+        success: FeedItem,
+        stream: true
+      }),
       Rpc.make("~Claim", { payload: { feed: Schema.String, version: Schema.Int, ids: Ids } }),
       Rpc.make("~Sweep")
     ]

@@ -81,12 +81,6 @@ const StoredConnection = Schema.Struct({
   closing: Schema.optionalKey(CloseReason)
 })
 
-/**
- * A schema that rejects every string, with that string as the error message. `RoomRecords.reject` uses this schema to
- * make a turn fail.
- */
-const AlwaysInvalidString = Schema.String.check(Schema.makeFilter((detail: string) => detail))
-
 const PAGE_ENTRIES = 1000
 
 type Table<Value> = Collection.Collection<unknown, number, Value>
@@ -145,7 +139,6 @@ export class RoomRecords {
    * without a wrapper.
    */
   readonly #data: Table<unknown>
-  readonly #rejections: Table<string>
 
   constructor(type: Process.Any, settings: RoomSettings) {
     const keys = "integer"
@@ -153,7 +146,8 @@ export class RoomRecords {
     this.#log = Collection.of(type, "~room/log", RoomEntry, { keys })
     this.#connections = Collection.of(type, "~room/connections", StoredConnection, { keys })
     this.#data = Collection.of(type, "~room/data", settings.connection, { keys, versions: settings.versions })
-    this.#rejections = Collection.of(type, "~room/rejected", AlwaysInvalidString, { keys })
+    Collection.describeAs(this.#log, "the events of the room")
+    Collection.describeAs(this.#data, "the data that connect has returned")
   }
 
   /**
@@ -189,14 +183,6 @@ export class RoomRecords {
   }
 
   /**
-   * Rolls the turn back, and fails its message with a `CallError`. A failed write to a collection has exactly that effect,
-   * whereas a defect would restart the room.
-   */
-  reject(self: RoomSelf, detail: string): Effect.Effect<never> {
-    return this.#rejections.set(self, 0, detail) as Effect.Effect<never>
-  }
-
-  /**
    * Applies a change to the room's cached data, and then makes the matching writes to the collections. The turn fails
    * if the running code may not change the state.
    */
@@ -208,7 +194,11 @@ export class RoomRecords {
       const memo = Process.memo<RoomImage>(self)
       const [roomData, writes] = change(memo.get() ?? loadedData)
       if (memo.set(roomData)) return writes
-      return this.reject(self, "only a handler that may change the state, or Process.commit, can change a room")
+      return Process.rejectTurn(
+        self,
+        "emit or kick",
+        "only a handler that may change the state, or Process.commit, can change a room"
+      )
     })
   }
 

@@ -42,5 +42,7 @@ export interface ServedExtension {
   readonly headers: ReadonlyArray<string>
   /** The messages that run to their end, including `allow`, even if their client disconnects or stops waiting. */
   readonly outlivingClient: ReadonlyArray<Rpc.AnyWithProps>
+  /** Whether clients may see this detail of a `CallError`. Other details are removed, since they may reveal secrets. */
+  readonly isPublicDetail: (detail: string) => boolean
   readonly serve: (host: ExtensionHost) => ExtensionHandlers
 }
