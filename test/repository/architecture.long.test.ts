@@ -153,6 +153,12 @@ const bad: ReadonlyArray<readonly [rule: string, path: string, text: string, mes
     `import "../../src/Sworm.ts"`,
     "import src/Sworm.ts"
   ],
+  [
+    "projections use one file of the engine",
+    "adapters/projection/mod.ts",
+    `import "../../src/util/log.ts"`,
+    "import src/util"
+  ],
   ["swim doesn't read a clock", "adapters/gossip/swim/a.ts", `export const a = Date.now()`, "use Date"],
   [
     "swim imports only the protocol",

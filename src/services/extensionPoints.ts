@@ -1,0 +1,20 @@
+/**
+ * Everything that inboxes and projections use of the engine beyond its public API. Those two adapters may import only
+ * `mod.ts` and this file.
+ */
+
+// ---- for both
+
+export { describe } from "../util/describe.ts"
+
+// ---- for projections
+
+export { plainCodec } from "../model/schemas/plainCodec.ts"
+
+// ---- for inboxes
+
+export type { HostedType } from "../model/hosted/hosted.ts"
+export { internalsOf } from "../model/hosted/ownCode.ts"
+export { describeInvalidPayload } from "../model/schemas/misfits.ts"
+export { compileType } from "../process/compile.ts"
+export { fromBytes, invalidSend, toBytes } from "../storage/sends/payloads.ts"
