@@ -16,6 +16,7 @@ export const forVisitors = (engine: Engine): Engine => ({
   ...engine,
   registry: {
     ...engine.registry,
+    remoteIndex: undefined,
     adopt: reject("adopt"),
     unregister: reject("unregister"),
     unregisterAll: (_, names) => Effect.succeed(names.map(() => rejection("unregister"))),

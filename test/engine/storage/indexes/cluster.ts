@@ -1,4 +1,4 @@
-/** Simulated nodes with the program of `twins.ts`. Those whose ids begin with "old" lack its index. */
+/** Simulated nodes with the program of `twins.ts`. Those whose ids begin with "old" lack its index, and "web" only calls. */
 import { Effect, Layer } from "effect"
 import { Membership, Memory, Node, type SnapshotStore, type SwormError } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
@@ -19,7 +19,8 @@ export const open = async (backend: "strict" | "gossip", ...ids: ReadonlyArray<s
         Layer.provide(VirtualNetwork.layerTransportOn(id)),
         Layer.provideMerge(Node.layer({ id }))
       )
-      return (id.startsWith("old") ? withoutIndex() : indexed).layer.pipe(
+      const program = id.startsWith("old") ? withoutIndex() : indexed
+      return (id === "web" ? program.Fleet.layerClient : program.layer).pipe(
         Layer.provideMerge(backend === "strict" ? strict : Memory.layerNode({ id, seeds })),
         Layer.provideMerge(stores.layer)
       )

@@ -12,13 +12,18 @@ const ENTRIES = ["bern", "oslo", "rome"].flatMap((site) =>
   Array.from({ length: 175 }, (_, at) => ({ name: `${100 + at} in ${site}`, key: [site, 1] as const }))
 )
 
-describe("a query of an index", () => {
+describe("a query of an index, on a host and on a node with layerClient", () => {
   let cluster: Awaited<ReturnType<typeof open>>
   const query = (options: object) => Stream.runCollect(Index.find(indexed.Fleet, bySite, options))
-  const find = (options: Index.FindOptions) => cluster.run("a", query(options))
+  const count = (options: object) => Index.count(indexed.Fleet, bySite, options)
+  const find = async (options: Index.FindOptions) => {
+    const onHost = await cluster.run("a", query(options))
+    same(await cluster.run("web", Effect.all([query(options), count(options)])), [onHost, onHost.length])
+    return onHost
+  }
 
   beforeAll(async () => {
-    cluster = await open("gossip", "a")
+    cluster = await open("gossip", "a", "web")
     await cluster.run("a", onceBuilt)
     await cluster.run(
       "a",
