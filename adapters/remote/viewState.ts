@@ -18,7 +18,8 @@ export interface ViewSnapshot<out A, out E> {
    * - `"live"`: the value follows the process's state.
    * - `"reconnecting"`: the server or the process is unreachable, so the value may be stale. The store reconnects
    *   automatically.
-   * - `"ended"`: an error occurred that is not retried automatically, or the client was closed. Call `retry` to subscribe again.
+   * - `"ended"`: the server has rejected the subscription, or the client was closed. Call `retry` to subscribe again. If
+   *   the server's check of the login has failed, rather than denied access, the store also keeps asking by itself.
    */
   readonly connection: "connecting" | "live" | "reconnecting" | "ended"
 }
@@ -32,7 +33,7 @@ export interface ViewStore<out A, out E> {
   readonly subscribe: (listener: (snapshot: ViewSnapshot<A, E>) => void) => () => void
   /** Returns the same object until something changes. */
   readonly getSnapshot: () => ViewSnapshot<A, E>
-  /** Subscribes to the view again with the current headers, for example after a login. */
+  /** Subscribes again with the current headers and cookies, and keeps the value. If the user changes, use `Remote.reconnect`. */
   readonly retry: () => void
 }
 

@@ -156,8 +156,19 @@ export const serveCalls = <Self>(
       const recheckEvery = Duration.fromInputUnsafe(options.recheckEvery ?? "15 seconds")
       const id = Context.isKey(sworm) ? sworm.key : ""
       const warnAbout = (name: string, text: string) => about({ sworm: id, name, node }, warn(text))
+      const warnOfAllow = (name: string, text: string) =>
+        warnRarely(`allow ${exposed.type.name}`, text, undefined, { sworm: id, name, node })
       const [turns, windows] = [new CallTurns(), new CallWindows(nowMs)]
-      const rules = { ...options, awaitLookup, recheckEvery, services, warnAbout, turns, windows } as CallRules
+      const rules = {
+        ...options,
+        awaitLookup,
+        recheckEvery,
+        services,
+        warnAbout,
+        warnOfAllow,
+        turns,
+        windows
+      } as CallRules
       const client = (yield* sworm) as CalledSworm
       // The sworm's node is added to the readiness check here, because the sworm's layer may not expose that node to
       // the server.

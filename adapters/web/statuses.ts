@@ -6,7 +6,7 @@ import { plainSchema } from "../../src/model/schemas/plainSchema.ts"
 import { CallError, type CallFailure, KeyReused } from "../../src/SwormError.ts"
 import { declaredErrorsOf } from "../remote/exposed.ts"
 import { SHORT_OF_MEMORY } from "../../src/process/workload.ts"
-import { encodedCallError, type FromServer, isKeyReused } from "../remote/frames.ts"
+import { encodedCallError, type FromServer, isKeyReused, UNDECIDED } from "../remote/frames.ts"
 import { type HttpResponse, NOT_BEGUN_HEADERS } from "./access.ts"
 
 /** The HTTP status for each reason of a `CallError`. */
@@ -63,7 +63,11 @@ const statusOf = (error: EncodedError): number => {
 export const errorOf = (response: FromServer): EncodedError | undefined => {
   if (response._tag !== "Exit" || response.exit._tag === "Success") return undefined
   const failure = response.exit.cause.find((reason) => reason._tag === "Fail")
-  return failure?.error ?? encodedCallError("", "Crashed")
+  const error = failure?.error ?? encodedCallError("", "Crashed")
+  if (!(UNDECIDED in Object(error))) return error
+  // Only the typed client reads this field.
+  const { [UNDECIDED]: _, ...publicFields } = error as Readonly<Record<string, unknown>>
+  return publicFields
 }
 
 /** Returns a function that converts each error of a message to an HTTP response. */

@@ -86,7 +86,7 @@ describe.for(protocols)("over %s", (protocol) => {
       yield* lots("vase").Get({ padding })
       assert.match(
         String(yield* Effect.flip(lenient.purses("private").Get({ padding }))),
-        /allows 1000|413. It was not executed/
+        /allows 1000|413 \(the body has more than 1000 bytes\)\. It was not executed/
       )
       const single = yield* Remote.connect(LotApi, options)
       assert.include(String(yield* Effect.flip(single("vase").Get())), "this path serves several process types")

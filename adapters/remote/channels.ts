@@ -1,0 +1,123 @@
+/**
+ * Runs a client's requests on its current _channel_, which is a transport with its background work. A channel can be
+ * retired, so that later requests get a new WebSocket. The retired channel closes when its requests have finished.
+ */
+import { type Context, Deferred, Effect, Fiber } from "effect"
+import { loginChangedError, type RemoteRequest, type RemoteTransport } from "./requests.ts"
+
+/** A transport with its background work. */
+export interface ClientChannel {
+  readonly send: RemoteTransport
+  /** Runs until the channel closes. */
+  readonly run: Effect.Effect<unknown>
+  /** Returns when the handshake of the WebSocket began, or `undefined` while the channel has no socket. */
+  readonly handshakeAtMs?: () => number | undefined
+}
+
+interface RequestFiber {
+  readonly fiber: Fiber.Fiber<unknown, unknown>
+  readonly resume: (outcome: Effect.Effect<never, unknown>) => void
+}
+
+interface OpenChannel extends ClientChannel {
+  readonly fiber: Fiber.Fiber<unknown>
+  readonly requests: Map<RemoteRequest, RequestFiber>
+  /** Until when the calls of this retired channel hold back later requests to the same names. */
+  holdsUntilMs?: number
+}
+
+export interface ClientChannels {
+  readonly send: RemoteTransport
+  /** Retires the current channel if it has a socket of at least this age, and returns whether it has done so. */
+  readonly retire: (minAgeMs: number) => boolean
+  /** Fails all streams of messages, and all calls that no server has at this moment. No call is sent again. */
+  readonly abandon: () => void
+  /** Interrupts all requests, including later ones. */
+  readonly close: Effect.Effect<void>
+  /** Waits for `close`, and is then interrupted. */
+  readonly closed: Effect.Effect<never>
+}
+
+export const makeChannels = (
+  makeChannel: () => ClientChannel,
+  services: Context.Context<never>,
+  nowMs: () => number,
+  connectMs: number
+): ClientChannels => {
+  const channels = new Set<OpenChannel>()
+  const closeSignal = Deferred.makeUnsafe<never>()
+  const closed = Deferred.await(closeSignal)
+  let current: OpenChannel | undefined
+
+  const open = (): OpenChannel => {
+    const channel = makeChannel()
+    // Yielding lets all renewals of one tick share a handshake.
+    const fiber = Effect.runForkWith(services)(Effect.andThen(Effect.yieldNow, channel.run))
+    channels.add(current = { ...channel, fiber, requests: new Map() })
+    return current
+  }
+
+  const closeIfDrained = (channel: OpenChannel): void => {
+    if (channel !== current && channel.requests.size === 0 && channels.delete(channel)) channel.fiber.interruptUnsafe()
+  }
+
+  /** Returns a wait for each call to a name that is still on a retired channel, and must not be overtaken. */
+  const earlierCallsTo = (name: string): ReadonlyArray<Effect.Effect<unknown>> =>
+    [...channels].flatMap(({ holdsUntilMs = -Infinity, requests }) =>
+      holdsUntilMs <= nowMs()
+        ? []
+        : [...requests].flatMap(([request, { fiber }]) =>
+          request.name === name && !request.isStream
+            ? [Effect.timeoutOption(Fiber.await(fiber), holdsUntilMs - nowMs())]
+            : []
+        )
+    )
+
+  const allRequests = (): ReadonlyArray<readonly [RemoteRequest, RequestFiber]> =>
+    [...channels].flatMap(({ requests }) => [...requests])
+
+  return {
+    // Requests are tracked and interrupted by hand, because racing each request with `closed` would take twice as many
+    // fibers.
+    send: (request) =>
+      Effect.callback((resume) => {
+        if (Deferred.isDoneUnsafe(closeSignal)) return resume(closed)
+        const channel = current ?? open()
+        const fiber = Effect.runForkWith(Fiber.getCurrent()!.context)(
+          channels.size === 1 ? channel.send(request) : Effect.andThen(
+            Effect.forEach(earlierCallsTo(request.name), (wait) => wait, { concurrency: "unbounded" }),
+            () => channel.send(request)
+          )
+        )
+        channel.requests.set(request, { fiber, resume })
+        fiber.addObserver((exit) => {
+          channel.requests.delete(request)
+          closeIfDrained(channel)
+          resume(exit)
+        })
+        return Fiber.interrupt(fiber)
+      }),
+    retire: (minAgeMs) => {
+      const [channel, handshakeAtMs] = [current!, current?.handshakeAtMs?.()]
+      if (handshakeAtMs === undefined || nowMs() - handshakeAtMs < minAgeMs) return false
+      current = undefined
+      channel.holdsUntilMs = nowMs() + connectMs
+      closeIfDrained(channel)
+      return true
+    },
+    abandon: () => {
+      // The latest requests fail first, because the end of a call lets the requests that wait for it go out.
+      for (const [request, { fiber, resume }] of [...allRequests()].reverse()) {
+        request.isAbandoned = true
+        if (request.subscription !== undefined || request.isInFlight && !request.isStream) continue
+        resume(Effect.fail(loginChangedError(request.name, request.mayHaveRun || request.isInFlight)))
+        fiber.interruptUnsafe()
+      }
+    },
+    close: Effect.flatMap(Deferred.interrupt(closeSignal), () => {
+      for (const [, { fiber }] of allRequests()) fiber.interruptUnsafe()
+      return Fiber.interruptAll(Array.from(channels, ({ fiber }) => fiber))
+    }),
+    closed
+  }
+}
