@@ -38,6 +38,7 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "migrations",
     "workflows",
     "browsers",
+    "logins",
     "rooms",
     "http",
     "placement",

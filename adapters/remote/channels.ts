@@ -5,6 +5,9 @@
 import { type Context, Deferred, Effect, Fiber } from "effect"
 import { loginChangedError, type RemoteRequest, type RemoteTransport } from "./requests.ts"
 
+/** Without a socket, requests have no order. A call that is still in flight after this time is taken to have arrived. */
+const HEAD_START_MS = 1000
+
 /** A transport with its background work. */
 export interface ClientChannel {
   readonly send: RemoteTransport
@@ -61,17 +64,18 @@ export const makeChannels = (
     if (channel !== current && channel.requests.size === 0 && channels.delete(channel)) channel.fiber.interruptUnsafe()
   }
 
-  /** Returns a wait for each call to a name that is still on a retired channel, and must not be overtaken. */
-  const earlierCallsTo = (name: string): ReadonlyArray<Effect.Effect<unknown>> =>
-    [...channels].flatMap(({ holdsUntilMs = -Infinity, requests }) =>
-      holdsUntilMs <= nowMs()
-        ? []
-        : [...requests].flatMap(([request, { fiber }]) =>
-          request.name === name && !request.isStream
-            ? [Effect.timeoutOption(Fiber.await(fiber), holdsUntilMs - nowMs())]
-            : []
+  /** Returns a wait for each earlier call to the same name that a request could overtake, but must not. */
+  const waitsOf = ({ followsCalls, name }: RemoteRequest): ReadonlyArray<Effect.Effect<unknown>> =>
+    [...channels].flatMap(({ handshakeAtMs, holdsUntilMs = -Infinity, requests }) => {
+      const holdMs = holdsUntilMs - nowMs()
+      if (holdMs <= 0 && !(followsCalls && handshakeAtMs?.() === undefined)) return []
+      return [...requests].filter(([call]) => call.name === name && !call.isStream).map(([call, { fiber }]) =>
+        Effect.flatMap(
+          Effect.timeoutOption(Fiber.await(fiber), holdMs > 0 ? holdMs : HEAD_START_MS),
+          () => call.isInFlight || !followsCalls ? Effect.void : Fiber.await(fiber)
         )
-    )
+      )
+    })
 
   const allRequests = (): ReadonlyArray<readonly [RemoteRequest, RequestFiber]> =>
     [...channels].flatMap(({ requests }) => [...requests])
@@ -84,8 +88,8 @@ export const makeChannels = (
         if (Deferred.isDoneUnsafe(closeSignal)) return resume(closed)
         const channel = current ?? open()
         const fiber = Effect.runForkWith(Fiber.getCurrent()!.context)(
-          channels.size === 1 ? channel.send(request) : Effect.andThen(
-            Effect.forEach(earlierCallsTo(request.name), (wait) => wait, { concurrency: "unbounded" }),
+          channels.size === 1 && !request.followsCalls ? channel.send(request) : Effect.andThen(
+            Effect.forEach(waitsOf(request), (wait) => wait, { concurrency: "unbounded" }),
             () => channel.send(request)
           )
         )

@@ -1,5 +1,5 @@
 /** The typed client with promises, async iterators and stores, for pages that are not written with Effect. */
-import { Effect, Exit, type Schema, Scope, type Stream } from "effect"
+import { Context, Effect, Exit, type Schema, Scope, type Stream } from "effect"
 import type * as Process from "../../src/Process.ts"
 import { InvalidInput } from "../../src/SwormError.ts"
 import type { AnyView } from "../../src/View.ts"
@@ -16,7 +16,7 @@ import type {
   RemoteClient,
   RemoteFailure
 } from "./exposed.ts"
-import { type ConnectOptions, makeLink } from "./link.ts"
+import { type ClientLink, type ConnectOptions, makeLink } from "./link.ts"
 import { warnAboutOptions } from "./mistakes.ts"
 import { type AbortOptions, type CallPromise, iterableOf, makeRunAsPromise } from "./promising.ts"
 import type { ViewStore } from "./viewState.ts"
@@ -29,7 +29,8 @@ type HeaderRecord = Readonly<Record<string, string | undefined>>
 export interface PromiseClientOptions extends Omit<ConnectOptions, "headers"> {
   /**
    * Headers to send with each message, for the message's middleware and the server's `allow`. If you pass a function,
-   * it is called for each message. If that function throws, calls fail with `Unreachable` and views retry.
+   * it is called for each message. If that function throws or exceeds `connectTimeout`,
+   * calls fail with `Unreachable` and views retry.
    */
   readonly headers?: HeaderRecord | (() => HeaderRecord | Promise<HeaderRecord>) | undefined
 }
@@ -101,35 +102,42 @@ export interface Closable {
   readonly close: () => Promise<void>
 }
 
-const makePromiseClient = (scope: Scope.Scope) => ({ create, list, methods, view }: TypeClient): object => {
-  const stores = new ViewStores()
-  const call = makeRunAsPromise({
-    isOpen: () => scope.state._tag !== "Closed",
-    run: (effect, signal) => Effect.runPromiseExit(effect, { signal }),
-    closed: (name, mayHaveRun) => new Unreachable({ name, mayHaveRun, detail: "the client is closed" })
-  })
+/** Returns the function that builds the client of each type, with the services and the scope of their connection. */
+export const makePromiseClient =
+  ({ services }: ClientLink) => ({ create, list, methods, view }: TypeClient): object => {
+    const scope = Context.getUnsafe(services, Scope.Scope)
+    const stores = new ViewStores()
+    const call = makeRunAsPromise({
+      isOpen: () => scope.state._tag !== "Closed",
+      run: (effect, signal) => Effect.runPromiseExitWith(services)(effect, { signal }),
+      closed: (name, mayHaveRun) => new Unreachable({ name, mayHaveRun, detail: "the client is closed" })
+    })
 
-  return Object.assign(
-    (name: string) =>
-      methods((send, isStream) => (input: unknown, options?: PromiseCallOptions) => {
-        warnAboutOptions("a call", Known.promiseCall, options)
-        if (isStream) return iterableOf(call, name, elementsOf(send, name, input), options)
-        const response = send(name, input)
-        return call(name, options?.waitForViews ? Effect.tap(response, () => stores.refresh(name)) : response, options)
-      }),
-    {
-      view: (followedView: AnyView, name: string, options?: PaceOptions) =>
-        stores.get(followedView.name, view(followedView), name, everyMsOf(options)),
-      follow: (followedView: AnyView, name: string, options?: PaceOptions & AbortOptions) =>
-        iterableOf(call, name, valuesOf(view(followedView), name, options), options),
-      ...create && {
-        create: (name: string, input: unknown, options?: AbortOptions) =>
-          call(name, Effect.tap(create(name, input), () => Effect.sync(() => stores.retry(name))), options)
-      },
-      ...list && { list: (query?: ListQuery, options?: AbortOptions) => call("", list(query), options) }
-    }
-  )
-}
+    return Object.assign(
+      (name: string) =>
+        methods((send, isStream) => (input: unknown, options?: PromiseCallOptions) => {
+          warnAboutOptions("a call", Known.promiseCall, options)
+          if (isStream) return iterableOf(call, name, elementsOf(send, name, input), options)
+          const response = send(name, input)
+          return call(
+            name,
+            options?.waitForViews ? Effect.tap(response, () => stores.refresh(name)) : response,
+            options
+          )
+        }),
+      {
+        view: (followedView: AnyView, name: string, options?: PaceOptions) =>
+          stores.get(followedView.name, view(followedView), name, everyMsOf(options)),
+        follow: (followedView: AnyView, name: string, options?: PaceOptions & AbortOptions) =>
+          iterableOf(call, name, valuesOf(view(followedView), name, options), options),
+        ...create && {
+          create: (name: string, input: unknown, options?: AbortOptions) =>
+            call(name, Effect.tap(create(name, input), () => Effect.sync(() => stores.retry(name))), options)
+        },
+        ...list && { list: (query?: ListQuery, options?: AbortOptions) => call("", list(query), options) }
+      }
+    )
+  }
 
 /**
  * Returns a client with promises for the exposed messages. Its connection opens with the first call. Given an object of
@@ -170,7 +178,7 @@ export const client = <E extends AnyExposed | ExposedTypes>(
     Effect.runFork(Scope.provide(makeLink({ ...options, headers: currentHeaders }), scope)).pollUnsafe()!
   )
   const close = (): Promise<void> => Effect.runPromise(Scope.close(scope, Exit.void))
-  return Object.assign(clientsOf(link, exposed, makePromiseClient(scope), true), { close }) as
+  return Object.assign(clientsOf(link, exposed, makePromiseClient(link), true), { close }) as
     & PromiseClient<E>
     & Closable
 }

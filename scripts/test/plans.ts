@@ -45,6 +45,8 @@ export const ciList: ReadonlyArray<string> = [
   "test/simulation/evictions/rules.",
   "test/simulation/mutants.",
   "test/workflow/fanOut.",
+  // a page's logins and transports
+  "test/web/page/",
   // a flat heap on each runtime
   "test/heap/",
   // an installation from the packed package

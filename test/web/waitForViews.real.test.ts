@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Effect } from "effect"
 import { WebSocket } from "ws"
 import * as Remote from "@sworm/sworm/remote"
+import { makeLink } from "../../adapters/remote/link.ts"
 import { ViewStores } from "../../adapters/remote/store.ts"
 import { waitUntil } from "../cluster/wait.ts"
 import { itVirtual } from "../support/virtualTime.ts"
@@ -42,9 +43,10 @@ it.live("The wait ends when the connection breaks, and the store keeps its value
     const { getSnapshot, subscribe } = stores.get(
       "V",
       {
+        link: yield* makeLink({ url: "/" }),
         decode: (_, value) => Effect.succeed(value),
         follow: (_, { onBreak, onValue }) =>
-          Effect.andThen(streams++ === 0 ? onValue(1) : Effect.sync(() => onBreak?.("broken" as never)), Effect.never)
+          Effect.andThen(streams++ === 0 ? onValue(1) : Effect.sync(() => onBreak?.("broken", false)), Effect.never)
       },
       "a",
       0
@@ -59,7 +61,8 @@ it.live("The wait ends when the connection breaks, and the store keeps its value
 itVirtual("The wait for a silent view ends after 5 seconds", () =>
   Effect.gen(function* () {
     const stores = new ViewStores()
-    const unsubscribe = stores.get("V", { decode: () => Effect.void, follow: () => Effect.never }, "a", 0).subscribe(
+    const source = { link: yield* makeLink({ url: "/" }), decode: () => Effect.void, follow: () => Effect.never }
+    const unsubscribe = stores.get("V", source, "a", 0).subscribe(
       () => {}
     )
     const beganMs = yield* Clock.currentTimeMillis

@@ -50,6 +50,8 @@ export class Wire {
   isOld = false
   /** Answers a request over HTTP as a proxy, which may pass it on. */
   proxy: (pass: () => Promise<Response>) => Promise<Response> = (pass) => pass()
+  /** The headers that are added to each handshake and HTTP request, as a browser adds its cookies. */
+  ambientHeaders: Readonly<Record<string, string>> = {}
   connections = 0
   /** All that servers have sent. */
   readonly received: Array<string> = []
@@ -75,6 +77,11 @@ export class Wire {
       yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.yieldNow, STEP_MS)))
       return wire
     })
+  }
+
+  /** The number of open sockets and unfinished responses. */
+  get openConnections(): number {
+    return this.#lines.size
   }
 
   run(effect: Effect.Effect<unknown, unknown>): Promise<unknown> {
@@ -140,7 +147,10 @@ export class Wire {
       client.onopen?.({} as never)
       return socket
     })
-    const request = upgradable(HttpServerRequest.fromWeb(new Request(url.replace("ws", "http"))), upgrade)
+    const request = upgradable(
+      HttpServerRequest.fromWeb(new Request(url.replace("ws", "http"), { headers: this.ambientHeaders })),
+      upgrade
+    )
     this.connections++
     this.#lines.add(line)
     void this.run(
@@ -158,6 +168,7 @@ export class Wire {
   async #fetch(url: string, init: RequestInit): Promise<Response> {
     if (this.server === undefined) throw new TypeError("fetch failed", { cause: { code: "ECONNREFUSED" } })
     this.connections++
+    const headers = { ...init.headers as Record<string, string>, ...this.ambientHeaders }
     const aborting = new AbortController()
     const line: Line = { isSilent: false, close: () => aborting.abort() }
     const broken = new Promise<never>((_, fail) =>
@@ -174,7 +185,7 @@ export class Wire {
     const body = this.isOld ? text.replace(',"heartbeats":true', "") : text
     const request = new Request(url, {
       method: init.method!,
-      headers: init.headers ?? {},
+      headers,
       body: body || null,
       signal: aborting.signal
     })
@@ -184,7 +195,7 @@ export class Wire {
     let rest: Uint8Array | undefined = new Uint8Array()
     const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
       if (rest?.length === 0) rest = (await arriving(reader.read())).value
-      if (rest === undefined) return controller.close()
+      if (rest === undefined) return (this.#lines.delete(line), controller.close())
       const packet = rest.subarray(0, 10_000)
       rest = rest.subarray(packet.length)
       await arriving(this.run(this.#travel(packet.length)))
