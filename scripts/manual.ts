@@ -40,6 +40,7 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "browsers",
     "logins",
     "rooms",
+    "frameworks",
     "http",
     "placement",
     "simulation",

@@ -87,12 +87,18 @@ export const tryNoRun = async (
         // test/etcd/manual.real.test.ts runs these, and fails for one that it doesn't know
         problems.set(snippet, [])
         break
+      case "framework":
+        problems.set(
+          snippet,
+          snippet.file.startsWith("docs/frameworks/") ? [] : ["only docs/frameworks.md is tested in frameworks"]
+        )
+        break
       case "browser":
         problems.set(snippet, problemsInBrowser(snippet))
         break
       default:
         problems.set(snippet, [
-          "`no-run` needs one of the reasons layers, stays-up, vitest, bun-test, etcd and browser"
+          "`no-run` needs one of the reasons layers, stays-up, vitest, bun-test, etcd, framework and browser"
         ])
     }
   }

@@ -8,6 +8,7 @@
 //   ```ts no-run bun-test  a test file: `bun test` runs it
 //   ```ts no-run etcd      needs a real etcd: test/etcd/manual.real.test.ts runs it
 //   ```ts no-run browser   the code of a page: only its types and imports are checked
+//   ```ts no-run framework needs a web framework: test/package/frameworks checks its types, and runs it
 //
 // A first line `// file: counter.ts` names the block, and the page's other blocks may import "./counter.ts".
 // With comments `// prints: …`, the lines of stdout must be those, in that order.
@@ -108,7 +109,7 @@ export const checkSnippets = async (
     }
   }
   if (snippets.length === 0) return { code: 0, output: "" }
-  const folder = writeSnippets(snippets, purpose)
+  const folder = writeSnippets(snippets.filter(({ reason }) => reason !== "framework"), purpose)
   return await runScript("node_modules/ts7/bin/tsc", ["--noEmit", "--project", folder], { capture: true })
 }
 

@@ -32,7 +32,7 @@ const inUseError = (file: string): InvalidInput =>
     what: "option database of Setup",
     detail: `this program already runs a node on "${shownFile(file)}", and both would run the same names. ` +
       "Use that node, or wait for its close() before you start the next. " +
-      'After a hot reload, see "Reload in a development server" in docs/recipes.md'
+      'After a hot reload, see "Reload in a development server" in docs/frameworks.md'
   })
 
 /** Reserves a file within this program until the scope closes. The store must already have opened the file. */

@@ -1,0 +1,97 @@
+/** Writes a project from the code blocks of docs/frameworks.md, as a reader of that page would. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { dirname, join } from "node:path"
+import { textOf } from "../../../scripts/manual.ts"
+import { root } from "../../../scripts/run.ts"
+
+const { devDependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
+  readonly devDependencies: Readonly<Record<string, string>>
+}
+
+/** Returns a package with the version that this repository uses, as an argument of `npm install`. */
+export const pinned = (name: string): string => `${name}@${devDependencies[name]}`
+
+/** The packages of the examples. The frameworks are pinned here, so that a clone of Sworm doesn't install them. */
+export const packages: ReadonlyArray<string> = [
+  "@hono/node-server@2.2.0",
+  "@types/express@5.0.6",
+  "express@5.3.0",
+  "fastify@5.12.10",
+  "hono@5.0.7",
+  "next@16.5.3",
+  ...["@types/node", "@types/react", "effect", "react", "react-dom", "typescript", "vite"].map(pinned)
+]
+
+const page = textOf("frameworks")
+
+/** The code of each block that names its file. */
+export const manualFiles: Readonly<Record<string, string>> = Object.fromEntries(
+  [...page.matchAll(/^```[^\n]+\n((?:\/\/|<!--) file: (\S+).*?)^```/gms)].map(([, code, name]) => [name!, code!])
+)
+
+/** Returns the Hono server with the last line that the page gives for another runtime. */
+const honoOn = (runtime: "Deno" | "Bun"): string =>
+  manualFiles["hono.ts"]!.replace(/.*\n$/, new RegExp(`\`(${runtime}\\.serve\\(.*?)\``).exec(page)![1]!)
+
+const compilerOptions = {
+  target: "es2024",
+  module: "esnext",
+  moduleResolution: "bundler",
+  jsx: "react-jsx",
+  types: ["node"],
+  strict: true,
+  skipLibCheck: true,
+  noEmit: true,
+  allowImportingTsExtensions: true
+}
+
+const otherFiles: Readonly<Record<string, string>> = {
+  "hono-deno.js": honoOn("Deno"),
+  "hono-bun.js": honoOn("Bun"),
+  // `create-next-app` generates these two files. With this `include`, `next build` checks the types of all examples.
+  "tsconfig.json": JSON.stringify({ compilerOptions, include: ["**/*.ts", "**/*.tsx"] }),
+  "app/layout.tsx": "export default ({ children }: React.PropsWithChildren) => <html><body>{children}</body></html>",
+  // Without this option, Next.js would ask the internet for advisories.
+  "next.config.ts": manualFiles["next.config.ts"]!.replace("{", "{ experimental: { agentUpgrade: false },"),
+  // This route serves a node that the page's copy of Sworm has started, with the route handlers' own copy.
+  "app/copy/[[...path]]/route.ts": `
+    import { Effect } from "effect"
+    import * as Web from "@sworm/sworm/web"
+    import { Api } from "../../../api.ts"
+    import { Chats } from "../../../chats.ts"
+    import { sworm } from "../../../sworm.ts"
+
+    const Routes = Web.layer(Chats, Api, { path: "/copy", allow: () => Effect.succeed(true) })
+    export const POST = async (request: Request) => {
+      const { node } = await sworm()
+      return (await node.run(Web.fetchHandler(Routes)))(request)
+    }`,
+  // This client joins a room, makes a call, and ends when both the room and a view show the call's line.
+  "client.js": `
+    import * as Remote from "@sworm/sworm/remote"
+    import { WebSocket } from "ws"
+    import { Api, Last } from "./api.ts"
+
+    setTimeout(() => process.exit(1), 120_000).unref()
+    const [url, protocol] = process.argv.slice(2)
+    const headers = { cookie: "user=cy" }
+    const fetchWithoutCookie = fetch
+    globalThis.fetch = (url, init) => protocol === "http"
+      ? fetchWithoutCookie(url, { ...init, headers: { ...init.headers, ...headers } })
+      : Promise.reject(new Error("the client has fallen back to HTTP"))
+    const chats = Remote.client(Api, { url, protocol, webSocket: (url) => new WebSocket(url, { headers }) })
+    const room = chats.join("room-9")
+    const event = new Promise((event) => room.listen({ event }))
+    await room.call.Say({ text: protocol })
+    for await (const line of chats.follow(Last, "room-9")) if (line === await event) break
+    console.log(await event)
+    await chats.close()`
+}
+
+/** Writes all files. The servers listen at `port` instead of the manual's 3000. */
+export const writeProject = (folder: string, port: number): void => {
+  for (const [name, code] of Object.entries({ ...manualFiles, ...otherFiles })) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), code.replace(/\b3000\b/, `${port}`))
+  }
+}
