@@ -45,6 +45,8 @@ export class PacedWriter implements ResponseSink {
 
   constructor(writer: Socket.Writer) {
     this.#writer = writer
+    // The clients of all releases send a `Ping` every 10 seconds.
+    this.#writer.expectSignsOfLife?.()
   }
 
   sendText(text: string, done: () => void, services: Context.Context<never>): void {

@@ -10,7 +10,7 @@ export interface RuntimeSocket {
   send(data: SocketMessage): unknown
   close(code: number, reason?: string): void
   getBufferedAmount?(): number
-  ping?(): unknown
+  ping?(data: string): unknown
   terminate?(): void
 }
 
@@ -83,12 +83,12 @@ export class NativeSocket extends EventEmitter implements RawSocket {
     this.#callWhenWritten(done)
   }
 
-  ping(_data?: string, _mask?: boolean, done?: OnWritten): void {
+  ping(data: string, _mask?: boolean, done?: OnWritten): void {
     const socket = this.#openSocket
     // Deno sends its own pings and hides their pongs. Its timeout doesn't fire while a write is blocked, so only a socket
     // with an empty buffer is left to that timeout.
-    if (socket?.ping !== undefined) socket.ping()
-    else if (socket?.bufferedAmount === 0) this.emit("pong")
+    if (socket?.ping !== undefined) socket.ping(data)
+    else if (socket?.bufferedAmount === 0) this.emit("pong", data)
     this.#callWhenWritten(done)
   }
 

@@ -23,7 +23,7 @@ export interface BunSocketHandlers {
   /** Resumes the writers of a socket. */
   readonly drain: (socket: object) => void
   /** Records that the client is alive. */
-  readonly pong: (socket: object) => void
+  readonly pong: (socket: object, data: Uint8Array) => void
   /** Ends the socket's streams. */
   readonly close: (socket: object, code: number, reason: string) => void
 }
@@ -52,7 +52,7 @@ export const bunSocketHandlers = (maxPayloadLength: number): BunSocketHandlers =
   open: (socket) => ownerOf(socket).onOpen(socket as BunSocket),
   message: (socket, data) => ownerOf(socket).onMessage(data),
   drain: (socket) => ownerOf(socket).onDrain(),
-  pong: (socket) => void ownerOf(socket).emit("pong"),
+  pong: (socket, data) => void ownerOf(socket).emit("pong", data),
   close: (socket, code, reason) => ownerOf(socket).onClose(code, reason)
 })
 

@@ -20,9 +20,9 @@ export interface RawSocket {
   on(event: "message", listener: (data: SocketMessage, isBinary: boolean) => void): unknown
   on(event: "close", listener: (code: number, reason: unknown) => void): unknown
   on(event: "error", listener: (cause: Error) => void): unknown
-  on(event: "pong", listener: () => void): unknown
+  on(event: "pong", listener: (data: unknown) => void): unknown
   send(data: SocketMessage, done?: OnWritten): void
-  ping(data?: string, mask?: boolean, done?: OnWritten): void
+  ping(data: string, mask?: boolean, done?: OnWritten): void
   close(code: number, reason?: string): void
   /** Ends the connection without a closing handshake, and discards the unsent data. */
   terminate(): void
