@@ -13,6 +13,7 @@
  */
 import { Cause, Clock, Effect, HashMap, Metric, Option, type Scope } from "effect"
 import { Process } from "../../mod.ts"
+import { asLine } from "../../src/protocol/wire/text.ts"
 import type { Feeds } from "./feeds.ts"
 import { closeFailures } from "./metrics.ts"
 import type { CloseReason } from "./protocol.ts"
@@ -270,12 +271,12 @@ export class Closer {
     return Effect.gen({ self: this }, function* () {
       const delayMs = yield* this.#delayNextAttempt(record)
       yield* Metric.update(closeFailures, 1)
-      yield* Effect.logError(
+      yield* Effect.logError(asLine(
         `The close hook of the room "${self.name}" of "${self.sworm}" died for connection ${record.id}. Its changes are ` +
           `rolled back, and it runs again in ${delayMs / 1000} s. Deploy a hook that doesn't die: ${
             Cause.pretty(cause)
           }`
-      )
+      ))
       yield* this.#closeLater(self, record, reason, delayMs)
     })
   }
