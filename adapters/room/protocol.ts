@@ -214,6 +214,15 @@ export interface RoomMessages {
   readonly hidden: ReadonlyArray<Rpc.Any>
 }
 
+/** The operations that errors name instead of these internal messages. All other internal messages serve `join`. */
+const OPERATIONS: Readonly<Record<string, string>> = { "~Presence": "presence", "~Leave": "leave", "~Sweep": "close" }
+
+const asHidden = (rpc: Rpc.Any): Rpc.Any =>
+  (rpc as Rpc.Rpc<string>).annotate(Process.Hidden, {
+    operation: OPERATIONS[rpc._tag] ?? "join",
+    handlers: "Room.handlers"
+  })
+
 export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMessages => {
   const withJoinMiddleware = (rpc: Rpc.Any): Rpc.AnyWithProps =>
     [...join.middlewares].reduce((inner, next) => (inner as Rpc.Rpc<string>).middleware(next), rpc) as Rpc.AnyWithProps
@@ -258,7 +267,7 @@ export const messagesOf = ({ connection, join, presence }: RoomSettings): RoomMe
       }),
       Rpc.make("~Claim", { payload: { feed: Schema.String, version: Schema.Int, ids: Ids } }),
       Rpc.make("~Sweep")
-    ]
+    ].map(asHidden)
   }
 }
 

@@ -3,8 +3,8 @@ import { Context, type Effect, PrimaryKey } from "effect"
 // An import from the index would add all of effect/cluster to a program.
 import * as ClusterSchema from "effect/cluster/ClusterSchema"
 import { Rpc, RpcSchema } from "effect/rpc"
-import type { PreconditionCheck } from "../model/hosted/ownCode.ts"
-import { KeyPerCaller, Precondition, Reads, SamePayload } from "../Process.ts"
+import type { HiddenMessageNames, PreconditionCheck } from "../model/hosted/ownCode.ts"
+import { Hidden, KeyPerCaller, Precondition, Reads, SamePayload } from "../Process.ts"
 import { Probe } from "../util/probe.ts"
 
 /** The annotations of effect/cluster that have no effect in Sworm, each with Sworm's alternative. */
@@ -50,6 +50,10 @@ export const needsSamePayload = ({ annotations }: Rpc.AnyWithProps): boolean => 
 /** Returns the check of the annotation `Process.Precondition`, if the message has one. */
 export const preconditionOf = ({ annotations }: Rpc.AnyWithProps): PreconditionCheck | undefined =>
   Context.get(annotations, Precondition)
+
+/** Returns the names of the annotation `Process.Hidden`, if the message has one. */
+export const hiddenNamesOf = ({ annotations }: Rpc.AnyWithProps): HiddenMessageNames | undefined =>
+  Context.get(annotations, Hidden)
 
 const NEEDS_KEY =
   "has no effect: it needs a message with a primaryKey that is not read-only and does not return a stream"

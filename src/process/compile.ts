@@ -9,6 +9,7 @@ import { captureContext } from "../util/asyncContext.ts"
 import { withScheduler } from "../util/scheduler.ts"
 import {
   callerIdentityEffect,
+  hiddenNamesOf,
   isKeyed,
   isRead,
   isUninterruptible,
@@ -21,6 +22,7 @@ import { flattenContext } from "../util/effectInternals.ts"
 
 const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
   const { _tag, errorSchema, middlewares, payloadSchema, successSchema } = rpc
+  const label = hiddenNamesOf(rpc)?.operation ?? _tag
   const isStream = RpcSchema.isStreamSchema(successSchema)
   const payload = compiled(orderedSchema(payloadSchema))
   const hasFields = "fields" in payloadSchema
@@ -29,13 +31,14 @@ const compileMessage = (type: string, rpc: Rpc.AnyWithProps): Message => {
   return {
     type,
     tag: _tag,
+    label,
     // A payload whose fields are all optional may be left out.
     make: (input) => payload.make((input === undefined && hasFields ? {} : input) as never),
-    payload: plainCodec(payloadSchema, `payload of "${_tag}": `),
+    payload: plainCodec(payloadSchema, `payload of "${label}": `),
     success: isStream
-      ? plainCodec(successSchema.success, `element of "${_tag}": `)
-      : plainCodec(successSchema, `reply to "${_tag}": `),
-    error: plainCodec(errors.length === 1 ? errors[0]! : Schema.Union(errors), `error of "${_tag}": `),
+      ? plainCodec(successSchema.success, `element of "${label}": `)
+      : plainCodec(successSchema, `reply to "${label}": `),
+    error: plainCodec(errors.length === 1 ? errors[0]! : Schema.Union(errors), `error of "${label}": `),
     isStream,
     middleware: middleware.length === 0 ? undefined : middleware,
     precondition: preconditionOf(rpc),

@@ -13,6 +13,7 @@
  * - A move or a crash interrupts the read-only messages, and their senders retry them.
  */
 import { Cause, Effect, Exit, type Fiber, Ref } from "effect"
+import { labelOf } from "../model/hosted/hosted.ts"
 import type { MovedCall } from "../protocol/rules/calls.ts"
 import { isOver } from "../util/done.ts"
 import { about, warn } from "../util/log.ts"
@@ -248,7 +249,10 @@ export class ProcessHandlers {
     if (!process.isAtomic) process.timetable.publish()
     if (isVoid) return callError(process, "OutcomeUnknown", "its process has restarted before its changes were stored")
     if (isAnswered === false && error?.reason === "OutcomeUnknown") {
-      process.warn(`"${message.tag}" to "${process.name}" of "${process.sworm}" is undone: ${error.detail}`, "undone")
+      process.warn(
+        `"${labelOf(message)}" to "${process.name}" of "${process.sworm}" is undone: ${error.detail}`,
+        "undone"
+      )
     }
     return error === undefined ? exit : Exit.fail(isHalfDone ? afterChange(error, "its handler") : error)
   }
@@ -514,7 +518,7 @@ export class ProcessHandlers {
       const fiber = isOver(effect)
         ? undefined
         : this.#fork(reads === undefined ? this.#withFiberRecording(effect) : effect)
-      if (beganMs !== UNMEASURED) process.workload.endMeasurement(beganMs, process, envelope.message.tag)
+      if (beganMs !== UNMEASURED) process.workload.endMeasurement(beganMs, process, labelOf(envelope.message))
       const exit = fiber === undefined ? effect as HandlerOutcome : fiber.pollUnsafe()
       if (exit !== undefined) return onEnded.call(this, envelope, exit)
       if (reads === undefined) envelope.from?.waits.waitFor(process)
@@ -553,7 +557,7 @@ export class ProcessHandlers {
     fiber.addObserver((exit) => {
       if (!isInterrupted(exit)) {
         workload.pacer.onResumedHandlerEnded(envelope.message)
-        workload.onAsyncCodeEnded(this.#process, envelope.message.tag)
+        workload.onAsyncCodeEnded(this.#process, labelOf(envelope.message))
       }
       this.#replyFromObserver(() => onEnded.call(this, envelope, exit))
     })

@@ -4,7 +4,7 @@
  */
 import { Context, Effect, Exit, type Ref, Scope, Stream, Tracer } from "effect"
 import { hasCollections } from "../model/hosted/collections.ts"
-import type { ErasedImplementation, Message } from "../model/hosted/hosted.ts"
+import { type ErasedImplementation, labelOf, type Message } from "../model/hosted/hosted.ts"
 import type { Self } from "../Process.ts"
 import { nestingOf } from "../protocol/wire/nesting.ts"
 import { hasTracer } from "../util/traceContext.ts"
@@ -106,7 +106,7 @@ const callHandler = (process: InvokedProcess, envelope: Envelope): InvocationEff
         callError(process, "NotRegistered", "the name is adopted")
     }
     if (message === OwnTurn) return withIndexCheck(process, (payload as () => InvocationEffect)())
-    const detail = whyUnknownMessage(process.type.name, message.type, message.tag)
+    const detail = whyUnknownMessage(process.type.name, message.type, labelOf(message))
     return rejectInTurn(envelope, notRun(process.name, "UnknownMessage", detail))
   }
   // The messages of a timer are not deduplicated, since each firing counts even if it has the same payload.

@@ -2,7 +2,7 @@
 import { Effect, Exit, Layer, Scope } from "effect"
 import { RpcClient, RpcMessage, RpcMiddleware } from "effect/rpc"
 import type { CallOptions } from "../../Dispatch.ts"
-import type { Message } from "../../model/hosted/hosted.ts"
+import { labelOf, type Message } from "../../model/hosted/hosted.ts"
 import { CallError } from "../../SwormError.ts"
 import { describe } from "../../util/describe.ts"
 import { clientMiddlewareOf, type SendRequest } from "../../util/effectInternals.ts"
@@ -27,7 +27,7 @@ const warnOnce = (message: Message, why: string): Effect.Effect<void> => {
   if (warnedMessages.has(message)) return Effect.void
   warnedMessages.add(message)
   return warn(
-    `"${message.tag}" of "${message.type}" is sent without the client side of its middleware: ${why}`
+    `"${labelOf(message)}" of "${message.type}" is sent without the client side of its middleware: ${why}`
   )
 }
 

@@ -8,7 +8,7 @@
  */
 import { Exit, type Stream, type Tracer } from "effect"
 import type { Headers } from "effect/http"
-import type { Message } from "../../model/hosted/hosted.ts"
+import { labelOf, type Message } from "../../model/hosted/hosted.ts"
 import { type Envelope, NO_CHAIN } from "../../process/envelope.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
 import { receiveBatch } from "../../process/mailbox.ts"
@@ -316,9 +316,9 @@ export class CallDelivery {
    * Logs a response that could not be encoded or sent. The log is on this node because the bug is in this node's
    * program.
    */
-  #logUnsendable({ name, node, sworm }: LocalProcess, { tag, type }: Message, caller: SectionId, detail = ""): void {
-    const text = `"${name}" of "${sworm}" can't answer "${tag}" to "${nodeOf(caller)}": ${detail}`
-    this.#parts.warn(`${sworm} ${type} ${tag}`, text, undefined, { sworm, name, node })
+  #logUnsendable({ name, node, sworm }: LocalProcess, message: Message, caller: SectionId, detail = ""): void {
+    const text = `"${name}" of "${sworm}" can't answer "${labelOf(message)}" to "${nodeOf(caller)}": ${detail}`
+    this.#parts.warn(`${sworm} ${message.type} ${message.tag}`, text, undefined, { sworm, name, node })
   }
 
   /** Sends a response. If the response is too large, sends an error instead, and returns its detail. */

@@ -8,7 +8,7 @@ import type { Dispatch } from "../../Dispatch.ts"
 import { msgpack } from "../../protocol/wire/codec.ts"
 import { CallError } from "../../SwormError.ts"
 import { describeDifference } from "../../model/schemas/arrivals.ts"
-import type { Message, PlainCodec } from "../../model/hosted/hosted.ts"
+import { labelOf, type Message, type PlainCodec } from "../../model/hosted/hosted.ts"
 import { describe } from "../../util/describe.ts"
 import { decodeResponse, describeUndeclaredError, encodeExit, encodingError } from "./responses.ts"
 import { notRun, wasCallUndelivered } from "../../process/untaken.ts"
@@ -108,7 +108,7 @@ const roundTripResponse = (
   const [kind, value] = encodeExit(name, message, exit)
   const undeclaredError = describeUndeclaredError([kind, value], exit)
   if (undeclaredError !== undefined) {
-    warn(`${message.type} ${message.tag}`, `"${name}" can't answer "${message.tag}": ${undeclaredError}`)
+    warn(`${message.type} ${message.tag}`, `"${name}" can't answer "${labelOf(message)}": ${undeclaredError}`)
   }
   const arrived = decodeResponse(name, message, { kind, value: msgpack.decode(msgpack.encode(value)) })
   return message.hasKey === true ? Exit.mapError(arrived, asRepeatable) : arrived
@@ -138,7 +138,7 @@ const withChecks = (direct: MessageDispatch, { isHere, warn }: CheckFunctions): 
     if (exit._tag === "Success" && changed === undefined) return
     message.unchecked = 0
     const problem = changed === undefined ? `refused: ${describe(exit)}` : `changed: in its ${part}, ${changed}`
-    const text = `On its way to another node "${message.tag}" of "${message.type}" would be ${problem}`
+    const text = `On its way to another node "${labelOf(message)}" of "${message.type}" would be ${problem}`
     warn(`${message.type} ${message.tag}`, `${text}. Within this node it is delivered unchanged`)
   }
   const checkResponse = (message: Message, exit: Exit.Exit<unknown, unknown>): void => {

@@ -33,6 +33,8 @@ export interface Message {
   /** The name of the process type that declares this message. */
   readonly type: string
   readonly tag: string
+  /** Replaces the tag of a hidden message in errors and logs (`Process.Hidden`). */
+  readonly label?: string | undefined
   readonly make: (input: unknown) => unknown
   readonly payload: PlainCodec
   /** The codec of the response, or of one element if the response is a stream. */
@@ -174,3 +176,6 @@ export interface AdoptedHandlers {
   readonly handlers: ErasedImplementation["handlers"]
   readonly context: Context.Context<never>
 }
+
+/** Returns the name of a message for errors and logs. */
+export const labelOf = ({ label, tag }: Message): string => label ?? tag

@@ -25,10 +25,10 @@ const warningOf = Function.memoize(({ args, messages, name, state }: HostedType)
   const parts: ReadonlyArray<readonly [what: string, codec: PlainCodec]> = [
     ["args", args],
     ["state", state],
-    ...[...messages.values()].flatMap(({ error, isStream, payload, success, tag }) => [
-      [`payload of "${tag}"`, payload] as const,
-      [`${isStream ? "element of" : "reply to"} "${tag}"`, success] as const,
-      [`error of "${tag}"`, error] as const
+    ...[...messages.values()].flatMap(({ error, isStream, payload, success, tag, label = tag }) => [
+      [`payload of "${label}"`, payload] as const,
+      [`${isStream ? "element of" : "reply to"} "${label}"`, success] as const,
+      [`error of "${label}"`, error] as const
     ])
   ]
   const findings = parts.flatMap(([label, { schema }]) => lookalikes(schema).map((example) => label + example))

@@ -1,6 +1,7 @@
 /**
  * Collects the problems of one node that need an operator. `sworm doctor` and `sworm status` show them from any node.
  */
+import { labelOf } from "../../model/hosted/hosted.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
 import { storeOutageReason } from "../../supervisor/unreadable.ts"
@@ -121,7 +122,7 @@ export const obstaclesOf = (
     if (process.isPaused) add("pause", `"${name}" of "${sworm}" has crashed too often, and pauses`)
     if (currentEnvelope !== undefined && (isHanging(currentEnvelope) || process.queued.some(isHanging))) {
       const timer = `A timer of "${name}" of "${sworm}" has fired over ${HANGING_MINUTES} minutes ago`
-      add("hanging timer", `${timer}, and the handler "${currentEnvelope.message.tag}" still runs`)
+      add("hanging timer", `${timer}, and the handler "${labelOf(currentEnvelope.message)}" still runs`)
     }
     for (const { hasFailed, id } of stuckTimersOf(process)) {
       const timer = `Timer "${id}" of "${name}" of "${sworm}" is kept`
