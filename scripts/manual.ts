@@ -45,7 +45,8 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "placement",
     "simulation",
     "service-layers",
-    "recipes"
+    "recipes",
+    "room-recipes"
   ],
   "Without a database": ["gossip", "discovery", "snapshots"],
   "Running a cluster": [
