@@ -37,6 +37,7 @@ const serving: Readonly<Record<string, () => Promise<unknown>>> = {
   web: async () => (await import("./web.ts")).serveWeb(),
   view: async () => (await import("./followerMemory.ts")).serveView(),
   room: async () => (await import("./rooms/servers.ts")).serveRoom(flags.file),
+  quiz: async () => (await import("./rooms/audience.ts")).serveQuiz(flags.urls),
   ws: async () => (await import("./rooms/servers.ts")).serveWs(),
   io: async () => (await import("./rooms/servers.ts")).serveSocketIo(),
   rpc: async () => (await import("./web.ts")).serveRpc(),

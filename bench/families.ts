@@ -147,10 +147,17 @@ export const families: ReadonlyArray<Family> = [
   },
   {
     name: "rooms",
-    ids: ["room.heap", "room.delivery", "room.burst"],
+    ids: ["room.heap", "room.delivery", "room.burst", "room.signal"],
     limitSeconds: 300,
     isLong: true,
     load: async () => (await import("./rooms/figures.ts")).roomFigures
+  },
+  {
+    name: "audience",
+    ids: ["room.audience"],
+    limitSeconds: 300,
+    isLong: true,
+    load: async () => (await import("./rooms/audience.ts")).audienceFigures
   },
   ...cluster("starting", "startFigures", ["start.cluster", "start.cluster.many", "start.cluster.seq", "visible"], 600),
   ...cluster("failover", "failoverFigures", ["failover.1k", "failover.10k"], 900),

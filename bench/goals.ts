@@ -232,11 +232,21 @@ const betweenNodes: Workloads = {
     yardstick: "Socket.IO; raw ws",
     goal: atMost(0.33)
   },
+  "room.signal": {
+    what: "the same for single signals",
+    unit: "us",
+    yardstick: "raw ws",
+    goal: atMost(1.1)
+  },
   "room.heap": {
     what: "the server's heap for each of these clients",
     unit: "bytes",
     yardstick: "Socket.IO; raw ws",
     goal: atMost(1)
+  },
+  "room.audience": {
+    what: "Node only: 2,000 clients of a room on PostgreSQL answer at once, until the last response",
+    unit: "ms"
   },
   "start.cluster": {
     what: "3 OS nodes, 10,000 names registered from one, placed over all, 100 concurrent callers",

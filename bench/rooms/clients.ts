@@ -13,8 +13,11 @@ export const MARK = "MARK"
 /** A message whose JSON has about 100 bytes. */
 const LINE = { user: "ada", text: MARK.padEnd(76, "x") }
 
+/** How a room sends a message. The other servers have only one way. */
+export type BroadcastKind = "event" | "signal"
+
 /** Returns once the client receives broadcasts. The result sends a message to all clients. */
-export type Join = (port: number, onText: (text: string) => void) => Promise<() => void>
+export type Join = (port: number, onText: (text: string) => void) => Promise<(kind: BroadcastKind) => void>
 
 const open = async (url: string, onText: (text: string, socket: WebSocket) => void): Promise<WebSocket> => {
   const socket: WebSocket = new WebSocket(url).on("message", (data) => onText(String(data), socket))
@@ -22,25 +25,40 @@ const open = async (url: string, onText: (text: string, socket: WebSocket) => vo
   return socket
 }
 
-export const joinRoom: Join = async (port, onText) => {
-  const welcomed = Latch.makeUnsafe()
+/** Sends a request to the room "news", and returns at its first response. A failure ends the program. */
+export type RoomRequest = (tag: string, payload: unknown) => Promise<void>
+
+export const connectToRoom = async (
+  port: number,
+  onChunk: (text: string) => void,
+  headers: ReadonlyArray<readonly [string, string]> = []
+): Promise<RoomRequest> => {
+  const pending = new Map<number, () => void>()
   const socket = await open(`ws://127.0.0.1:${port}/topics`, (text) => {
     if (text.startsWith('{"_tag":"Exit"') && text.includes('"Failure"')) {
       throw new Error(`A request has failed: ${text}`)
     }
-    if (!text.startsWith('{"_tag":"Chunk"')) return
-    welcomed.openUnsafe()
-    onText(text)
+    if (text.startsWith('{"_tag":"Chunk"')) onChunk(text)
+    if (pending.size === 0) return
+    const id = Number(/"requestId":(\d+)/.exec(text)?.[1])
+    pending.get(id)?.()
+    pending.delete(id)
   })
-  let lastId = 0
-  const request = (tag: string, payload: unknown): void =>
-    socket.send(JSON.stringify({ _tag: "Request", id: ++lastId, tag, payload: { name: "news", payload }, headers: [] }))
   const pings = setInterval(() => socket.send('{"_tag":"Ping"}'), 2 * HEARTBEAT_MS)
   socket.on("close", () => clearInterval(pings))
   socket.send(ACCEPT)
-  request("join", { token: crypto.randomUUID() })
-  await Effect.runPromise(welcomed.await)
-  return () => request("Say", LINE)
+  let lastId = 0
+  return (tag, payload) =>
+    new Promise((resolve) => {
+      pending.set(++lastId, resolve)
+      socket.send(JSON.stringify({ _tag: "Request", id: lastId, tag, payload: { name: "news", payload }, headers }))
+    })
+}
+
+export const joinRoom: Join = async (port, onText) => {
+  const request = await connectToRoom(port, onText)
+  await request("join", { token: crypto.randomUUID() })
+  return (kind) => void request(kind === "event" ? "Say" : "Signal", LINE)
 }
 
 export const joinWs: Join = async (port, onText) => {

@@ -8,7 +8,7 @@ import { Callees } from "../callees.ts"
 import { eachWanted, type Figure, type Figures, measure, roundMsOf, type Yardstick } from "../measure.ts"
 import { folderOnDisk } from "../stored/disk.ts"
 import { isInstalled } from "../yardsticks/packages.ts"
-import { type Join, joinRoom, joinSocketIo, joinWs, MARK } from "./clients.ts"
+import { type BroadcastKind, type Join, joinRoom, joinSocketIo, joinWs, MARK } from "./clients.ts"
 import type { ServerPorts } from "./servers.ts"
 
 const CLIENTS = 1000
@@ -25,7 +25,7 @@ const HEAP = { rounds: 5, clients: 150 } as const
 class Audience {
   readonly #ports: ServerPorts
   readonly #join: Join
-  readonly #senders: Array<() => void> = []
+  readonly #senders: Array<(kind: BroadcastKind) => void> = []
   #missing = 0
   #onDelivered = (): void => {}
 
@@ -58,18 +58,18 @@ class Audience {
   }
 
   /** Sends messages, and returns once all clients have them. */
-  async broadcast(messages: number): Promise<void> {
+  async broadcast(kind: BroadcastKind, messages: number): Promise<void> {
     this.#missing = messages * this.#senders.length
-    for (let sent = 0; sent < messages; sent++) this.#senders[0]!()
+    for (let sent = 0; sent < messages; sent++) this.#senders[0]!(kind)
     await new Promise<void>((resolve) => this.#onDelivered = resolve)
   }
 
   /** Broadcasts one burst after another. Returns the server's microseconds for each delivery. */
-  async cpuPerDelivery(burst: number, roundMs: number): Promise<number> {
+  async cpuPerDelivery(kind: BroadcastKind, burst: number, roundMs: number): Promise<number> {
     const before = await this.#read("cpu")
     let messages = 0
     for (const untilMs = performance.now() + roundMs; performance.now() < untilMs; messages += burst) {
-      await this.broadcast(burst)
+      await this.broadcast(kind, burst)
     }
     return (await this.#read("cpu") - before) / (messages * this.#senders.length)
   }
@@ -103,7 +103,7 @@ export const roomFigures: Figures = async (wanted, options) => {
     const audiences = [room, ...[ws, ...io].map(({ audience }) => audience)]
     for (const audience of audiences) {
       await audience.growTo(WARM_UP.clients)
-      for (let sent = 0; sent < WARM_UP.messages; sent++) await audience.broadcast(1)
+      for (let sent = 0; sent < WARM_UP.messages; sent++) await audience.broadcast("event", 1)
     }
     const heap = async (): Promise<void> => {
       const rounds = roundsOf(room, io.length > 0 ? [...io, ws] : [], (audience) => audience.heapPerClient())
@@ -115,15 +115,20 @@ export const roomFigures: Figures = async (wanted, options) => {
         ...rounds
       }, options)
     }
-    const time = (id: string, burst: number, baselines: ReadonlyArray<Baseline>) => async (): Promise<void> => {
-      for (const audience of audiences) await audience.growTo(CLIENTS)
-      const rounds = roundsOf(room, baselines, (audience) => audience.cpuPerDelivery(burst, roundMs))
-      await measure({ id, unit: "us", params: { clients: CLIENTS, burst, roundMs }, ...rounds }, options)
-    }
+    const time =
+      (id: string, kind: BroadcastKind, burst: number, baselines: ReadonlyArray<Baseline>) =>
+      async (): Promise<
+        void
+      > => {
+        for (const audience of audiences) await audience.growTo(CLIENTS)
+        const rounds = roundsOf(room, baselines, (audience) => audience.cpuPerDelivery(kind, burst, roundMs))
+        await measure({ id, unit: "us", params: { clients: CLIENTS, burst, roundMs }, ...rounds }, options)
+      }
     await eachWanted(wanted, {
       "room.heap": heap,
-      "room.delivery": time("room.delivery", 1, [ws, ...io]),
-      "room.burst": time("room.burst", BURST, io.length > 0 ? [...io, ws] : [])
+      "room.delivery": time("room.delivery", "event", 1, [ws, ...io]),
+      "room.burst": time("room.burst", "event", BURST, io.length > 0 ? [...io, ws] : []),
+      "room.signal": time("room.signal", "signal", 1, [ws])
     })
   } finally {
     callees.end()

@@ -44,26 +44,27 @@ const Line = Schema.Struct({ user: Schema.String, text: Schema.String })
 const Topic = Room.from(
   Process.make("Topic", {
     state: Schema.Int,
-    protocol: [Rpc.make("Say", { payload: Line.fields })],
+    protocol: [Rpc.make("Say", { payload: Line.fields }), Rpc.make("Signal", { payload: Line.fields })],
     snapshot: { every: "call", groupCommit: true }
   }),
-  { join: Rpc.make("Join"), connection: Schema.Struct({ user: Schema.String }), event: Line }
+  { join: Rpc.make("Join"), connection: Schema.Struct({ user: Schema.String }), event: Line, signal: Line }
 )
 
 class Topics extends Sworm.Service<Topics>()("Topics", { processes: [Topic], durable: true }) {}
 
-/** Serves the room "news", which stores each message in the SQLite file before it sends the message. */
+/** Serves the room "news", which stores each event in the SQLite file before it sends the event. */
 export const serveRoom = async (file: string): Promise<ServerPorts> => {
   const TopicLayer = Topics.toLayer(Topic, {
     init: () => Effect.succeed(0),
     handlers: {
       ...Room.handlers(Topic, { connect: () => Effect.succeed({ user: "ada" }), snapshot: () => Effect.void }),
-      Say: (line, self) => Topic.emit(self, line)
+      Say: (line, self) => Topic.emit(self, line),
+      Signal: (line, self) => Topic.signal(self, line)
     }
   })
   const node = await start(Layer.provide(Topics.layer, [TopicLayer, Setup.layer({ database: file })]))
   await node.run(Context.get(node.context, Topics).register("news", Topic, {}))
-  const TopicApi = Remote.expose(Topic, ["Say"], { room: true })
+  const TopicApi = Remote.expose(Topic, ["Say", "Signal"], { room: true })
   const routes = Web.layer(Topics, TopicApi, { path: "/topics", allow: () => Effect.succeed(true) })
   return await withMeter(await serve(Layer.provide(routes, Layer.succeedContext(node.context))))
 }
