@@ -31,7 +31,7 @@ export type RoomOwner = Pick<Process.Self<unknown, never>, "name" | "stop">
  * a handler, in a hook of the room, or in `Process.commit`. `OwnerServices` are the services that `owner` needs.
  */
 export interface Room<Join extends Rpc.Any, Data, Event, Presence, OwnerServices, Signal = never>
-  extends Extensible<RoomClients<Join, Event, Presence, Omit<Presence, keyof Data>>> {
+  extends Extensible<RoomClients<Join, Event, Presence, Omit<Presence, keyof Data>, Signal>> {
   /** Carries the types of the room to `Room.handlers`. It doesn't exist at run time. */
   readonly "~room"?: { readonly join: Join; readonly data: Data; readonly ownerServices: OwnerServices }
   /**

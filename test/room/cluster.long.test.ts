@@ -23,7 +23,7 @@ const deployment = (version: 0 | 1 | 2, closes: Array<string> = [], reminds = fa
   const own = reminds ? [Rpc.make("~Remind")] : []
   const Plain = Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit, SetTimers, ...own as []] })
   const Talk = Room.from(Process.make("Talk", { state: Schema.Int, protocol: [Say, Audit, SetTimers] }), {
-    join: Rpc.make("Join", { payload: V1.fields }),
+    join: Rpc.make("Join", { payload: V1.fields, success: Schema.NullOr(Schema.String) }),
     event: Schema.String,
     maxReplayBytes: 4 * 1024 * 1024,
     connection: (version === 2 ? V2 : V1) as typeof V1,
@@ -33,7 +33,7 @@ const deployment = (version: 0 | 1 | 2, closes: Array<string> = [], reminds = fa
   class Talks extends Sworm.Service<Talks>()("Talks", { processes: [type], durable: true }) {}
   const hooks = Room.handlers(Talk, {
     connect: ({ payload }) => Effect.succeed(payload),
-    snapshot: () => Effect.void,
+    snapshot: ({ data }) => Effect.succeed(data.user === "hoarder" ? "x".repeat(2_000_000) : null),
     close: ({ data, reason }) => Effect.sync(() => void closes.push(`${JSON.stringify(data)} ${reason}`))
   })
   const implementation = Talks.toLayer(type, {
@@ -79,6 +79,7 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
   }
   await run(ids[0]!, Effect.flatMap(app.service, (talks) => talks.register("r", app.Talk, {})))
   let users = 0
+  const failures: Array<unknown> = []
   /** Starts a hub with clients on a node, and returns the frames of each client. `resume` replaces fields of the request. */
   const join = async (id: string, count = 1, resume: object = {}) => {
     const frames = Array.from({ length: count }, (): Array<string> => [])
@@ -95,7 +96,7 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
             client,
             payload,
             stream: { headers: Headers.empty, write, recheck: () => Effect.void }
-          })
+          }).pipe(Effect.tapError((error) => Effect.sync(() => (failures.push(error), own.push("{}")))))
         }, { concurrency: "unbounded" })
       })
     )
@@ -111,7 +112,7 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
     await cluster.form(...ids)
   }
   const host = cluster.whereis(ids[0]!, "r")!
-  return { audit, clientOf, cluster, host, join, others: ids.filter((id) => id !== host), replace, run, say }
+  return { audit, clientOf, cluster, failures, host, join, others: ids.filter((id) => id !== host), replace, run, say }
 }
 
 const eventsIn = (frames: ReadonlyArray<string>): ReadonlyArray<string> =>
@@ -235,4 +236,13 @@ it("gives a snapshot to a client whose replay is larger than a frame", async () 
   for (let count = 0; count < 12; count++) await say(web!, "x".repeat(100_000))
   const [after] = await join(other!, 1, { token: "a-secret-of-twenty-chars-1", after: seq })
   assert.deepStrictEqual(JSON.parse(after![0]!), { id, seq: seq + 12, snapshot: null })
+})
+
+it("names the snapshot and the limit if a snapshot is larger than a frame", async () => {
+  const { cluster, failures, join, others: [web], say } = await start(deployment(1))
+  await join(web!, 1, { input: { user: "hoarder" } })
+  assert.match(String(failures[0]), /the snapshot is larger than a frame \(1048576 bytes\).* maxFrameBytes/)
+  const [frames] = await join(web!)
+  await say(web!, "still open")
+  await cluster.until("another client has the event", () => eventsIn(frames!).length === 1)
 })

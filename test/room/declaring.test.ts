@@ -19,6 +19,7 @@ it.each([
   [{ maxConnections: 0 }, "an integer above 0, not 0"],
   [{ maxReplayEvents: 5001 }, "from 1 to 5000"],
   [{ maxConections: 1 }, "no such option"],
+  [{ signal: {} }, "give a schema"],
   [{ presence: Schema.String }, "give a Schema.Struct"]
 ])(
   "Room.from rejects %o",
