@@ -57,6 +57,7 @@ import { Committer } from "../storage/commit/committer.ts"
 import { Erasure } from "../storage/commit/erasure.ts"
 import type { EraseRow } from "../storage/names/dueNames.ts"
 import { Indexing } from "../storage/indexes/indexing.ts"
+import { Projections } from "../storage/projections/projections.ts"
 
 /** The parts that the services use. */
 export interface EngineParts extends ModuleParts {
@@ -109,6 +110,7 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
   const handoff = makeHandoff(core, snapshots)
   const supervision = yield* makeSupervision(core, durable, snapshots, registration)
 
+  const indexing = new Indexing(core, { ...durable, ...snapshots })
   const { changed, isVisitor } = core.parts
   const sends = new StoredSends({ core, ...durable, ...registration, isFenced: rows?.isFenced === true })
   const eraseRow: EraseRow = (...end) => erasure?.resume(...end) ?? Effect.void
@@ -121,7 +123,8 @@ const makeParts = Effect.fnUntraced(function* <E, R>(
     ...supervision,
     names: new NamesInStore(core, durable.durable, durable.waking, handoff.redistribution.handOffAll, eraseRow),
     sends,
-    indexing: new Indexing(core, { ...durable, ...snapshots }),
+    indexing,
+    projections: new Projections(core, snapshots.rows, indexing),
     erasure,
     committer: new Committer({ core, sends, ...durable, ...snapshots, ...supervision }),
     settingsCheck: new SettingsCheck(core, maxFrameBytes, !isVisitor && (yield* ComparesSettings)),

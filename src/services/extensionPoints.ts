@@ -9,7 +9,14 @@ export { describe } from "../util/describe.ts"
 
 // ---- for projections
 
+export { declaredSworms } from "../model/hosted/collections.ts"
+export { declareIndex } from "../model/hosted/indexes.ts"
+export { type NodeProjections, projectionsByClient } from "../model/hosted/projections.ts"
 export { plainCodec } from "../model/schemas/plainCodec.ts"
+export { payloadFingerprint } from "../protocol/rules/payloadFingerprint.ts"
+export type { ProjectionId } from "../protocol/rules/projections.ts"
+export { millisOfOption } from "../util/durations.ts"
+export { orUndefined } from "../util/orUndefined.ts"
 
 // ---- for inboxes
 

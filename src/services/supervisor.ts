@@ -75,6 +75,7 @@ const host = Effect.fnUntraced(function* (engine: EngineParts, hosted: Hosted) {
   if (detail !== undefined) yield* Effect.die(new InvalidInput({ what: `sworm "${hosted.id}"`, detail }))
   if ([...hosted.types.values()].some(takesSnapshots)) {
     yield* Effect.all([sharing.announce, indexing.host(hosted)], { concurrency: 2 })
+    yield* engine.projections.host(hosted.id)
     if (hosted.names === "durable") lives.announce()
     sweeper?.begin(hosted)
   }

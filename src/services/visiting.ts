@@ -17,6 +17,7 @@ export const forVisitors = (engine: Engine): Engine => ({
   registry: {
     ...engine.registry,
     remoteIndex: undefined,
+    projections: undefined,
     adopt: reject("adopt"),
     unregister: reject("unregister"),
     unregisterAll: (_, names) => Effect.succeed(names.map(() => rejection("unregister"))),

@@ -11,6 +11,7 @@ import { evictionMutants } from "./evictions.ts"
 import { extraMutants } from "./extras.ts"
 import { generatedMutants } from "./generated.ts"
 import { indexMutants } from "./indexes.ts"
+import { projectionMutants } from "./projections.ts"
 import { keyMutants } from "./keys.ts"
 import { lifecycleMutants } from "./lifecycle.ts"
 import { lifetimeMutants } from "./lifetimes.ts"
@@ -59,6 +60,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...commitMutants,
   ...readMutants,
   ...indexMutants,
+  ...projectionMutants,
   ...lifeMutants,
   ...looseChangeMutants,
   ...lifecycleMutants,

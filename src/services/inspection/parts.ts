@@ -1,6 +1,7 @@
 /** Declares the parts of other modules that inspection reads. */
 import type { NamesInStore } from "../../storage/names/namesInStore.ts"
 import type { Redistribution } from "../../handoff/redistribution.ts"
+import type { NodeProjections } from "../../model/hosted/projections.ts"
 import type { Core } from "../../node/core.ts"
 import type { StoredSends } from "../../storage/sends/storedSends.ts"
 import type { Reconciler } from "../../supervisor/reconciler.ts"
@@ -16,6 +17,7 @@ export interface InspectedParts
     Pick<SnapshotParts, "finalStates" | "merger" | "rows"> {
   readonly core: Core
   readonly names: NamesInStore
+  readonly projections: NodeProjections
   readonly sends: StoredSends
   readonly redistribution: Redistribution
   readonly reconciler: Reconciler

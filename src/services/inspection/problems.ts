@@ -4,6 +4,9 @@
 import { labelOf } from "../../model/hosted/hosted.ts"
 import type { Envelope } from "../../process/envelope.ts"
 import { stuckTimersOf } from "../../process/timers/retries.ts"
+import { describeProjection } from "../../protocol/rules/projections.ts"
+import { whyBehind } from "../../storage/projections/status.ts"
+import { describeUnknownRows } from "../../storage/projections/tableComparison.ts"
 import { storeOutageReason } from "../../supervisor/unreadable.ts"
 import { lastWarnings, type Warning } from "../../util/log.ts"
 import { MAX_WARNINGS } from "../../messaging/requests/messages/reports.ts"
@@ -40,6 +43,8 @@ export type ObstacleKind =
   | "skipping timer"
   | "overdue name"
   | "waiting name"
+  | "lagging projection"
+  | "unknown rows"
   | "pause"
   | "quarantine"
   | "failing starts"
@@ -75,7 +80,7 @@ export const warningsAndMistakes = (): ReadonlyArray<Warning> => [
 ]
 
 export const obstaclesOf = (
-  { core, leavingMemory, names, reconciler, sends }: InspectedParts
+  { core, leavingMemory, names, projections, reconciler, sends }: InspectedParts
 ): ReadonlyArray<Obstacle> => {
   const { firstStarts: { whyFailing }, parts: { authority, directory, members, nowMs, processes, workload }, reports } =
     core
@@ -110,6 +115,12 @@ export const obstaclesOf = (
     add("waiting name", reconciler.longWaits.describe(sworm.id))
     add("skipping timer", names.due.skippingTimer(sworm.id))
     add("overdue name", names.due.overdue(sworm.id))
+  }
+  for (const projection of projections.monitored()) {
+    add("lagging projection", whyBehind(projection))
+    if (projection.unknownRows > 0) {
+      add("unknown rows", `The ${describeProjection(projection)} ${describeUnknownRows(projection.unknownRows)}`)
+    }
   }
   const hangingBeforeMs = nowMs() - HANGING_MINUTES * 60_000
   const isHanging = (envelope: Envelope): boolean => (envelope.firedMs ?? Infinity) < hangingBeforeMs

@@ -3,6 +3,7 @@
  * continue a build.
  */
 import { Effect, Schema } from "effect"
+import { type DeclaredIndex, isProjection } from "../../model/hosted/indexes.ts"
 import { ITEMS, type ItemWrite, type RangeEntry } from "../../model/rows/transactions.ts"
 import { endOfPrefix } from "../../protocol/rules/collections.ts"
 import { indexesPrefix } from "../../protocol/rules/indexes.ts"
@@ -82,7 +83,8 @@ export const writeBuild = (
   )
 }
 
-export const failureOf = (name: string, why: string): string => `"${name}" can't be indexed: ${why}`
+export const failureOf = (index: DeclaredIndex, name: string, why: string): string =>
+  `"${name}" can't be ${isProjection(index) ? "projected" : "indexed"}: ${why}`
 
 export const voidBuild = (rows: RowStore, prefix: string, build: Build): Effect.Effect<Build, StoreRequestFailure> =>
   build.phase === "void" ? Effect.succeed(build) : writeBuild(rows, prefix, { ...NO_BUILD, version: build.version })

@@ -46,7 +46,7 @@ export const awaitFirstStates = Effect.fnUntraced(
         Effect.as({ ...build, ...progress, failure: null }),
         Effect.catchIf(
           Predicate.isString,
-          (name) => Effect.succeed({ ...build, failure: failureOf(name, NO_STATE_REASON) })
+          (name) => Effect.succeed({ ...build, failure: failureOf(index.declared, name, NO_STATE_REASON) })
         )
       )
   }

@@ -6,7 +6,7 @@ import type { Hosted, HostedType } from "../../model/hosted/hosted.ts"
 import { hasCollections } from "../../model/hosted/collections.ts"
 import { typesWithLogs } from "../../model/hosted/ownCode.ts"
 import type { LocalProcess } from "../../process/localProcess.ts"
-import { indexesOf } from "../../model/hosted/indexes.ts"
+import { indexesOf, isProjection } from "../../model/hosted/indexes.ts"
 
 const NOT_FENCED_REASON = "this node has no snapshot store with conditional writes. Use Setup.layer({ database }), " +
   "or give the backend a store of @sworm/sworm/sql, or SnapshotStore.layerFencedMemory in a test"
@@ -57,8 +57,10 @@ const NO_TRANSACTIONS_REASON =
 /** Returns the name of a feature that needs durable storage, such as "a log", if the process type has that feature. */
 type FeatureOf = (type: HostedType) => string | undefined
 
-const collectionOrIndexOf: FeatureOf = (type) =>
-  hasCollections(type) ? "a collection" : indexesOf(type).length > 0 ? "an index" : undefined
+const collectionOrIndexOf: FeatureOf = (type) => {
+  const [index] = indexesOf(type)
+  return hasCollections(type) ? "a collection" : index && (isProjection(index) ? "a projection" : "an index")
+}
 const logOf: FeatureOf = (type) => typesWithLogs().has(type.declared.views) ? "a log" : undefined
 
 const whyFeatureIsUnavailable = (

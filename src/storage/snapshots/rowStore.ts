@@ -16,6 +16,7 @@ import type { RowBase } from "../../model/rows/rowCursor.ts"
 import { union } from "../../protocol/rules/claims.ts"
 import { hash32 } from "../../protocol/rules/hash.ts"
 import { logsInState, storedPartsOf } from "../../protocol/rules/logs.ts"
+import { encodeMarker } from "../../protocol/rules/projections.ts"
 import {
   isEmptyRow,
   NO_HEAD,
@@ -168,10 +169,19 @@ class RowWrite implements DescribedOperation<boolean, unknown> {
     })
   }
 
+  /**
+   * A host without the projection leaves no marker, since the projection may have been removed, and a marker contains a
+   * name. Such a host voids the build instead.
+   */
+  markerOf(prefix: string): ItemWrite | undefined {
+    const { name, sworm } = this.#process
+    return this.#rows.lacksIndex.connected?.(sworm, prefix) ? undefined : this.#rows.newMarker(prefix, name)
+  }
+
   /** The items that a transaction writes and removes together with the row. */
   get #items(): ReadonlyArray<ItemWrite> {
     const { items, parts } = this.#change
-    const indexed = indexWrites(this.#base.head, this.head)
+    const indexed = indexWrites(this.#base.head, this.head, this)
     const garbage = this.#garbage
     if (parts.length + indexed.length + garbage.length === 0) return items
     return items.concat(parts, indexed, garbage.map(removalOf))
@@ -197,6 +207,8 @@ export class RowStore {
   /** Returns an effect that must succeed before a row with this head is replaced, or `undefined` if none is needed. */
   readonly beforeCommit: Port<(sworm: string, head: RowHead) => Effect.Effect<void, StoreRequestFailure> | undefined> =
     new Port()
+  /** Tells whether this node hosts the sworm without the index that has this prefix. */
+  readonly lacksIndex: Port<(sworm: string, prefix: string) => boolean> = new Port()
   /** Whether the store has conditional writes. */
   readonly isFenced: boolean
   readonly #core: Core
@@ -384,6 +396,11 @@ export class RowStore {
     const isDone = followUpItemWrites.length === 0 || (yield* Effect.isSuccess(this.writeItems(followUpItemWrites)))
     return { head: isDone ? { ...head, garbage: NONE } : head, hasParts: isDone }
   })
+
+  /** Returns an item that makes the projection with this prefix write the row of a name. */
+  newMarker(prefix: string, name: string): ItemWrite {
+    return encodeMarker(prefix, name, this.newId(), this.#core.parts.wallMs())
+  }
 
   writeItems(items: ReadonlyArray<ItemWrite>): Effect.Effect<void, StoreRequestFailure> {
     const write = ([key, value]: ItemWrite): Effect.Effect<void, StoreRequestFailure> =>

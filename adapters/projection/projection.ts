@@ -1,0 +1,164 @@
+/** Declares projections, and connects them to tables. */
+import { Cause, type Duration, Effect, Layer, type Schema, Stream } from "effect"
+import { type Node, type Process, type States, Sworm, SwormError } from "../../mod.ts"
+import {
+  declaredSworms,
+  declareIndex,
+  millisOfOption,
+  type NodeProjections,
+  orUndefined,
+  payloadFingerprint,
+  plainCodec,
+  type ProjectionId,
+  projectionsByClient
+} from "../../src/services/extensionPoints.ts"
+
+/** A row for each process of a type. */
+export interface Projection<Row, Type extends Process.Any = Process.Any> {
+  readonly type: Type
+  readonly name: string
+  /** The schema of a row. */
+  readonly schema: Schema.Top
+  readonly select: (state: never) => Row | undefined
+}
+
+/** The latest row of a process. */
+export interface ProjectedChange<Row, Key = unknown> {
+  /** The name of the process. */
+  readonly name: string
+  /** The name, decoded with the sworm's `key` schema. It is `undefined` if the name doesn't match that schema. */
+  readonly key: Key | undefined
+  /** The row, or `undefined` if the table should have no row for this name. */
+  readonly row: Row | undefined
+  /** A write can arrive late, so ignore the change if the table has seen a higher version for this name. */
+  readonly version: number
+}
+
+/** The table or search index that follows a projection. */
+export interface ProjectedTable<Row, R = never, Key = unknown> {
+  /** Applies up to 500 changes, each for another name. It is retried if it fails or takes more than 30 seconds. */
+  readonly write: (changes: ReadonlyArray<ProjectedChange<Row, Key>>) => Effect.Effect<unknown, unknown, R>
+  /** The names that have a row in the table, in any order. */
+  readonly names: Stream.Stream<string, unknown, R>
+}
+
+/** A class that `Sworm.Service` has created. */
+export type ProjectedSworm<Service, Types extends Process.Any, Key, Metadata> =
+  & States.SwormClass
+  & Effect.Effect<Sworm.SwormClient<Types, Key, Metadata>, never, Service>
+
+/** The options of `Projection.caughtUp`. */
+export interface CaughtUpOptions {
+  /** How long to wait before failing with the reason for the delay. Default 30 seconds. */
+  readonly timeout?: Duration.Input | undefined
+}
+
+/** The options of `Projection.rebuild`. */
+export interface RebuildOptions {
+  /** Also deletes all rows for which the store knows no process, however many there are. Default `false`. */
+  readonly deleteUnknown?: boolean | undefined
+}
+
+/** Returns a function that encodes a row as plain data, and throws if the row doesn't match its schema. */
+const encoderOf = (schema: Schema.Top): (row: unknown) => unknown => {
+  const codec = plainCodec(schema)
+  return (row) => {
+    if (row === undefined) return undefined
+    const encoded = codec.encode(row)
+    if (encoded._tag === "Failure") throw Cause.squash(encoded.cause)
+    return encoded.value
+  }
+}
+
+/**
+ * Declares a projection of a process type. Call this before the sworm's layer is built. `select` must depend only on the
+ * state, and can return `undefined` to leave a process out of the table. If you change `select`, rebuild the projection.
+ * Throws `InvalidInput` if the type already has a projection with this name.
+ */
+export const of = <Type extends Process.Any, S extends Schema.Top>(
+  type: Type,
+  name: string,
+  schema: S,
+  select: (state: Type["state"]["Type"]) => NoInfer<S["Type"]> | undefined
+): Projection<S["Type"], Type> => {
+  const encode = encoderOf(schema)
+  declareIndex("projection", type, name, (state) => [payloadFingerprint(encode(select(state)))])
+  return { type, name, schema, select }
+}
+
+const idOf = ({ key }: States.SwormClass, { name, type }: Projection<unknown>): ProjectionId => ({
+  sworm: key,
+  type: type.name,
+  name
+})
+
+const projectionsOf = <Service>(
+  sworm: Effect.Effect<object, never, Service>
+): Effect.Effect<NodeProjections, SwormError.Unavailable, Service> =>
+  Effect.flatMap(sworm, (client) => {
+    const projections = projectionsByClient().get(client)
+    const detail = "the sworm's client doesn't belong to a member of the cluster"
+    return projections === undefined
+      ? Effect.fail(new SwormError.Unavailable({ operation: "use a projection", detail }))
+      : Effect.succeed(projections)
+  })
+
+/**
+ * Keeps a table up to date with a projection. Provide this layer on the nodes that host the sworm. One of them writes
+ * to the table, and another takes over if that node stops.
+ */
+export const layer = <Service, Types extends Process.Any, Key, Metadata, Row, R = never>(
+  sworm: ProjectedSworm<Service, Types, Key, Metadata>,
+  projection: Projection<Row, NoInfer<Types>>,
+  table: ProjectedTable<NoInfer<Row>, R, NoInfer<Key>>
+): Layer.Layer<never, never, Service | R | Sworm.Backend | Node.Node> =>
+  Layer.unwrap(Effect.gen(function* () {
+    const [id, encode, services] = [idOf(sworm, projection), encoderOf(projection.schema), yield* Effect.context<R>()]
+    const reject = (detail: string) =>
+      Effect.die(new SwormError.InvalidInput({ what: `projection "${id.name}"`, detail }))
+    if (typeof table?.write !== "function" || !Stream.isStream(table.names)) {
+      return yield* reject("its table needs the function write and the stream names")
+    }
+    const { keyOf } = declaredSworms().get(sworm.receiver)!
+    const writer = projectionsByClient().get(yield* sworm)?.writer(id, {
+      rowOf: (state) => {
+        const row = projection.select(state)
+        // Encoding throws for a row that doesn't match its schema, so that such a row never reaches the table.
+        encode(row)
+        return row
+      },
+      write: (rows, version) => {
+        const changes = rows.map(([name, row]) => ({ name, key: orUndefined(() => keyOf(name)), row, version }))
+        return Effect.provideContext(table.write(changes as Array<ProjectedChange<Row, Key>>), services)
+      },
+      names: Stream.provideContext(table.names, services)
+    })
+    if (writer === undefined) {
+      return yield* reject(
+        `Projection.layer needs the layer of "${id.sworm}", not its layerClient. Call Projection.of before that layer is built`
+      )
+    }
+    return Sworm.singleton(`projection/${id.sworm}/${id.type}/${id.name}`, writer)
+  }))
+
+/** Waits until the table has every change that was stored before this call, including a backfill or a rebuild. */
+export const caughtUp = <Service, Types extends Process.Any, Key, Metadata>(
+  sworm: ProjectedSworm<Service, Types, Key, Metadata>,
+  projection: Projection<unknown, NoInfer<Types>>,
+  options: CaughtUpOptions = {}
+): Effect.Effect<void, SwormError.Unavailable, Service> =>
+  Effect.flatMap(projectionsOf(sworm), (projections) => {
+    Sworm.warnOfUnknownOptions("Projection.caughtUp", ["timeout"], options)
+    return projections.caughtUp(idOf(sworm, projection), millisOfOption("timeout", options.timeout ?? "30 seconds"))
+  })
+
+/** Starts to write the row of every process again. The table stays usable, and `caughtUp` waits for the end. */
+export const rebuild = <Service, Types extends Process.Any, Key, Metadata>(
+  sworm: ProjectedSworm<Service, Types, Key, Metadata>,
+  projection: Projection<unknown, NoInfer<Types>>,
+  options: RebuildOptions = {}
+): Effect.Effect<void, SwormError.Unavailable, Service> =>
+  Effect.flatMap(projectionsOf(sworm), (projections) => {
+    Sworm.warnOfUnknownOptions("Projection.rebuild", ["deleteUnknown"], options)
+    return projections.rebuild(idOf(sworm, projection), options.deleteUnknown === true)
+  })

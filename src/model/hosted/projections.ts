@@ -1,0 +1,49 @@
+/** What a node offers to the adapter for projections, and to operators. `storage/projections` implements it. */
+import type { Effect, Stream } from "effect"
+import type { ProjectionId } from "../../protocol/rules/projections.ts"
+import type { Unavailable } from "../../SwormError.ts"
+import { sharedByCopies } from "../../util/sharedByCopies.ts"
+
+/** A name with its projected row, which is `undefined` if the table should have no row for the name. */
+export type NamedRow = readonly [name: string, row: unknown]
+
+/** The user's side of a projection. */
+export interface ProjectionTarget {
+  /** Computes the row of a state, and throws if that is impossible. */
+  readonly rowOf: (state: never) => unknown
+  readonly write: (rows: ReadonlyArray<NamedRow>, version: number) => Effect.Effect<unknown, unknown>
+  readonly names: Stream.Stream<string, unknown>
+}
+
+export interface ProjectionStatus extends ProjectionId {
+  readonly status: "Following" | "Building" | "HostLacksIt" | "Removed"
+  /** The number of markers, up to `MAX_COUNTED_MARKERS`. */
+  readonly backlog: number
+  /** The age of the oldest counted marker. */
+  readonly lagMs: number
+  /** The number of rows that the last comparison has left in the table, although the store doesn't know their names. */
+  readonly unknownRows: number
+  /** Says which process blocks the backfill, if any. */
+  readonly failure: string | null
+}
+
+export const MAX_COUNTED_MARKERS = 1000
+
+export interface NodeProjections {
+  /** Returns the effect that keeps a table up to date, or `undefined` unless this node hosts the projection. */
+  writer(id: ProjectionId, target: ProjectionTarget): Effect.Effect<void> | undefined
+  caughtUp(id: ProjectionId, timeoutMs: number): Effect.Effect<void, Unavailable>
+  rebuild(id: ProjectionId, deleteUnknown: boolean): Effect.Effect<void, Unavailable>
+  /** Deletes the markers of a projection that no host has. */
+  purge(id: ProjectionId): Effect.Effect<void, Unavailable>
+  /** Reads the status of each projection that a host has, or that has left markers. */
+  list(): Effect.Effect<ReadonlyArray<ProjectionStatus>, Unavailable>
+  /** Returns the latest statuses of the projections that this node monitors. One host monitors each projection. */
+  monitored(): ReadonlyArray<ProjectionStatus>
+}
+
+/** Leads from the client of a sworm to the projections of the client's node. */
+export const projectionsByClient: () => WeakMap<object, NodeProjections | undefined> = /* @__PURE__ */ sharedByCopies(
+  "projectionsByClient",
+  () => new WeakMap()
+)

@@ -1,0 +1,131 @@
+/**
+ * Writes the rows of marked names to a projection's table. Each page takes these steps in this order: read the markers,
+ * draw a version, read the states, write the rows, and remove the markers. A write with a higher version has therefore
+ * seen every change whose marker a write with a lower version removes, even if two nodes write concurrently.
+ */
+import { Cause, Effect } from "effect"
+import type { NamedRow } from "../../model/hosted/projections.ts"
+import type { ChangeMarker } from "../../protocol/rules/projections.ts"
+import { getOrInsert } from "../../util/getOrInsert.ts"
+import { MAX_CONCURRENT_READS } from "../indexes/builder.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
+import {
+  type ProjectionWriting,
+  readExpectedRow,
+  TABLE_TIMEOUT_MS,
+  TABLE_TIMEOUT_REASON,
+  warnOfProjection
+} from "./writing.ts"
+
+const [FIRST_RETRY_MS, MAX_RETRY_MS] = [1000, 60_000]
+/** This many rejected rows in succession suggest an outage, so the rest of their page waits for the next pass. */
+const MAX_REJECTIONS = 3
+const MAX_FAILING_NAMES = 10_000
+/** The pause after a page from which no marker was removed, which spares the store during an outage of the table. */
+const STUCK_PAGE_PAUSE_MS = 200
+
+export class MarkerDrain {
+  readonly #writing: ProjectionWriting
+  readonly #onProgress: () => void
+  /** The names whose rows have failed on their own. After a pause, each is retried alone, at the end of its page. */
+  readonly #failing = new Map<string, { readonly pauseMs: number; readonly retryAtMs: number }>()
+  /** Shrinks after a failure, in order to isolate a row that the table rejects. */
+  #batchSize = PROJECTION_PAGE_SIZE
+  /** The time that failed writes have taken in this pass. It is limited, so that a hanging table can't stall a pass. */
+  #wastedMs = 0
+
+  constructor(writing: ProjectionWriting, onProgress: () => void) {
+    this.#writing = writing
+    this.#onProgress = onProgress
+  }
+
+  /** Visits all markers once. */
+  readonly pass: Effect.Effect<void, StoreRequestFailure> = Effect.gen({ self: this }, function* () {
+    const { stored } = this.#writing
+    this.#wastedMs = 0
+    for (let page = yield* stored.markers();; page = yield* stored.markers(page.at(-1))) {
+      const byName = new Map<string, Array<ChangeMarker>>()
+      for (const marker of page.toSorted((a, b) => a.atMs - b.atMs)) {
+        getOrInsert(byName, marker.name, () => []).push(marker)
+      }
+      const written = yield* this.#writeNames([...byName.keys()])
+      // An unwritten name keeps only its oldest marker, so that an outage of the table doesn't fill the store.
+      const finished = [...byName].flatMap(([name, markers]) => written.has(name) ? markers : markers.slice(1))
+      if (finished.length > 0) {
+        yield* stored.update(undefined, finished)
+        this.#onProgress()
+      }
+      if (page.length < PROJECTION_PAGE_SIZE) return
+      if (finished.length === 0) yield* Effect.sleep(STUCK_PAGE_PAUSE_MS)
+    }
+  })
+
+  /** Returns the names whose rows the table has accepted. */
+  #writeNames(names: ReadonlyArray<string>): Effect.Effect<ReadonlySet<string>, StoreRequestFailure> {
+    const { stored, target } = this.#writing
+    const { nowMs } = stored.core.parts
+    const retryAtMs = (name: string): number => this.#failing.get(name)?.retryAtMs ?? Infinity
+    return Effect.gen({ self: this }, function* () {
+      const fresh = names.filter((name) => !this.#failing.has(name))
+      const due = names.filter((name) => retryAtMs(name) <= nowMs()).sort((a, b) => retryAtMs(a) - retryAtMs(b))
+      const written = new Set<string>()
+      let rejections = 0
+      while (fresh.length + due.length > 0 && rejections < MAX_REJECTIONS && this.#wastedMs < TABLE_TIMEOUT_MS / 2) {
+        // A failed write may still arrive, so each attempt has a version of its own.
+        const version = yield* stored.update()
+        const rows = yield* this.#readRows(fresh.length > 0 ? fresh.splice(0, this.#batchSize) : due.splice(0, 1))
+        if (rows.length === 0) continue
+        const startMs = nowMs()
+        const exit = yield* Effect.exit(Effect.timeoutOrElse(Effect.suspend(() => target.write(rows, version)), {
+          duration: TABLE_TIMEOUT_MS,
+          orElse: () => Effect.fail(TABLE_TIMEOUT_REASON)
+        }))
+        if (exit._tag === "Success") {
+          for (const [name] of rows) {
+            this.#failing.delete(name)
+            written.add(name)
+          }
+          this.#batchSize = Math.min(PROJECTION_PAGE_SIZE, 2 * this.#batchSize)
+          rejections = 0
+          continue
+        }
+        this.#wastedMs += nowMs() - startMs
+        if (rows.length > 1) {
+          this.#batchSize = Math.ceil(rows.length / 4)
+          fresh.unshift(...rows.map(([name]) => name))
+        } else {
+          this.#postpone(rows[0]![0], "write", exit.cause)
+          rejections++
+        }
+      }
+      return written
+    })
+  }
+
+  /** Reads the current rows, and postpones the names whose rows can't be computed. */
+  #readRows(names: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<NamedRow>, StoreRequestFailure> {
+    const read = (name: string) =>
+      Effect.map(readExpectedRow(this.#writing, name), ({ row }): ReadonlyArray<NamedRow> => {
+        if (row._tag === "Success") return [[name, row.success]]
+        this.#postpone(name, "compute", Cause.fail(row.failure))
+        return []
+      })
+    return Effect.map(Effect.forEach(names, read, { concurrency: MAX_CONCURRENT_READS }), (rows) => rows.flat())
+  }
+
+  #postpone(name: string, step: "compute" | "write", cause: Cause.Cause<unknown>): void {
+    const { stored } = this.#writing
+    const previous = this.#failing.get(name)
+    const pauseMs = previous === undefined ? FIRST_RETRY_MS : Math.min(MAX_RETRY_MS, 2 * previous.pauseMs)
+    this.#failing.set(name, { pauseMs, retryAtMs: stored.core.parts.nowMs() + pauseMs })
+    if (this.#failing.size > MAX_FAILING_NAMES) this.#failing.delete(this.#failing.keys().next().value!)
+    const advice = step === "write" ? "Repair the table" : "Correct the function or the state"
+    warnOfProjection(
+      stored,
+      step,
+      `can't ${step} the row of "${name}", which stays outdated and is retried. ${advice}`,
+      cause
+    )
+  }
+}

@@ -1,0 +1,70 @@
+/** Reads how far projections are behind, for the command, the metrics and `sworm doctor`. */
+import { Effect } from "effect"
+import { MAX_COUNTED_MARKERS, type ProjectionStatus } from "../../model/hosted/projections.ts"
+import type { Core } from "../../node/core.ts"
+import { endOfPrefix } from "../../protocol/rules/collections.ts"
+import {
+  describeProjection,
+  MARKERS,
+  type ProjectionId,
+  projectionIdOf,
+  projectionPrefixIn
+} from "../../protocol/rules/projections.ts"
+import { readItems } from "../indexes/builds.ts"
+import { announcedIndexes } from "../indexes/hostedIndex.ts"
+import { possibleHosts } from "../snapshots/formerHolders.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+import type { StoredProjection } from "./storedProjection.ts"
+
+const MAX_LAG_MS = 60_000
+
+/** Says which hosts of its sworm have declared a projection. */
+export const hostsWith = ({ core, id, prefix }: StoredProjection): "none" | "some" | "all" => {
+  const flags = possibleHosts(core, id.sworm).map((host) => announcedIndexes(core, host).includes(prefix))
+  return !flags.includes(true) ? "none" : flags.includes(false) ? "some" : "all"
+}
+
+export const readStatus = (stored: StoredProjection): Effect.Effect<ProjectionStatus, StoreRequestFailure> =>
+  Effect.gen(function* () {
+    const [{ compared }, { failure, generation, phase }] = [yield* stored.record(), yield* stored.build()]
+    const markers = yield* stored.markers(undefined, MAX_COUNTED_MARKERS)
+    const [hosts, nowMs] = [hostsWith(stored), stored.core.parts.wallMs()]
+    const isBuilt = phase === "whole" && compared?.generation === generation
+    return {
+      ...stored.id,
+      status: hosts === "none" ? "Removed" : hosts === "some" ? "HostLacksIt" : isBuilt ? "Following" : "Building",
+      backlog: markers.length,
+      lagMs: Math.max(0, ...markers.map(({ atMs }) => nowMs - atMs)),
+      unknownRows: compared?.unknownRows ?? 0,
+      failure
+    }
+  })
+
+/** Finds the projections that a host has, or that have markers. The latter take one request each. */
+export const findProjections = (
+  core: Core,
+  rows: RowStore
+): Effect.Effect<ReadonlyArray<ProjectionId>, StoreRequestFailure> =>
+  Effect.gen(function* () {
+    const hosts = core.parts.directory.sworms().flatMap((sworm) => possibleHosts(core, sworm))
+    const announced = hosts.flatMap((host) => announcedIndexes(core, host))
+    const prefixes = new Set(announced.flatMap((prefix) => projectionPrefixIn(String(prefix)) ?? []))
+    for (let from = MARKERS;;) {
+      const [marker] = yield* readItems(rows, from, endOfPrefix(MARKERS), 1)
+      const prefix = marker && projectionPrefixIn(marker[0].slice(MARKERS.length))
+      if (prefix === undefined) return [...prefixes].sort().map(projectionIdOf)
+      prefixes.add(prefix)
+      from = endOfPrefix(MARKERS + prefix)!
+    }
+  })
+
+/** Says why a projection's table is outdated, or returns `undefined` if its lag is normal. */
+export const whyBehind = (projection: ProjectionStatus): string | undefined => {
+  const { failure, lagMs, status } = projection
+  const subject = `The ${describeProjection(projection)}`
+  if (failure !== null) return `${subject} can't finish its backfill: ${failure}`
+  if (lagMs < MAX_LAG_MS) return undefined
+  const cause = status === "HostLacksIt" ? ", and a host lacks it" : ""
+  return `${subject} is ${Math.round(lagMs / 1000)} seconds behind${cause}`
+}

@@ -1,0 +1,124 @@
+/** Reads and writes the items of one projection: its markers (`protocol/rules/projections.ts`), and its record. */
+import { Effect, Schema } from "effect"
+import { ITEMS } from "../../model/rows/transactions.ts"
+import type { Core } from "../../node/core.ts"
+import { endOfPrefix, keyAfter } from "../../protocol/rules/collections.ts"
+import {
+  type ChangeMarker,
+  decodeMarker,
+  type DeletionRight,
+  describeProjection,
+  MARKERS,
+  type ProjectionId,
+  projectionPrefix
+} from "../../protocol/rules/projections.ts"
+import { type Build, NO_BUILD, readBuilds, readItems } from "../indexes/builds.ts"
+import type { RowStore } from "../snapshots/rowStore.ts"
+import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
+
+/** The number of markers or names that are handled together, which also limits the changes in one `write`. */
+export const PROJECTION_PAGE_SIZE = 500
+const MAX_UPDATE_ATTEMPTS = 5
+const RECORD_KEY_PREFIX = "progress of "
+
+export interface ProjectionRecord {
+  /**
+   * Rises with each update, and serves as the version of the table's rows. It is at least the time in milliseconds, so
+   * that it also rises past the table's versions after the store was restored.
+   */
+  readonly version: number
+  /** Counts the requests to compare the table again. A comparison that began before the latest request doesn't count. */
+  readonly requests: number
+  readonly mayDelete: DeletionRight
+  /** The result of the last comparison, with the generation of the build that preceded it. */
+  readonly compared: { readonly generation: number; readonly atMs: number; readonly unknownRows: number } | null
+}
+
+const RecordJson = Schema.fromJsonString(Schema.Struct({
+  version: Schema.Int,
+  requests: Schema.Int,
+  mayDelete: Schema.Literals(["none", "few", "all"]),
+  compared: Schema.NullOr(Schema.Struct({ generation: Schema.Int, atMs: Schema.Finite, unknownRows: Schema.Int }))
+}))
+
+const NO_RECORD: ProjectionRecord = { version: 0, requests: 0, mayDelete: "none", compared: null }
+
+type FromStore<A> = Effect.Effect<A, StoreRequestFailure>
+
+export class StoredProjection {
+  readonly core: Core
+  readonly rows: RowStore
+  readonly id: ProjectionId
+  readonly prefix: string
+
+  constructor(core: Core, rows: RowStore, id: ProjectionId) {
+    this.core = core
+    this.rows = rows
+    this.id = id
+    this.prefix = projectionPrefix(id)
+  }
+
+  build(): FromStore<Build> {
+    return Effect.map(readBuilds(this.rows, this.id.sworm), (builds) => builds.get(this.prefix) ?? NO_BUILD)
+  }
+
+  /** Reads the markers that follow `after`, or the first markers. */
+  markers(after?: ChangeMarker, limit: number = PROJECTION_PAGE_SIZE): FromStore<ReadonlyArray<ChangeMarker>> {
+    const first = MARKERS + this.prefix
+    return Effect.map(
+      readItems(this.rows, after === undefined ? first : keyAfter(after.key), endOfPrefix(first), limit),
+      (items) => items.map((item) => decodeMarker(this.prefix, item))
+    )
+  }
+
+  /** Returns those of `markers` that are still stored. */
+  remaining(markers: ReadonlyArray<ChangeMarker>): FromStore<ReadonlyArray<ChangeMarker>> {
+    const read = () => this.rows.transactions!.items(ITEMS, this.#recordKey, { keys: markers.map(({ key }) => key) })
+    return Effect.map(
+      this.rows.requests.run("read a projection", read),
+      ({ items }) => items.map((item) => decodeMarker(this.prefix, item))
+    )
+  }
+
+  get #recordKey(): string {
+    return RECORD_KEY_PREFIX + this.prefix
+  }
+
+  record(): FromStore<ProjectionRecord> {
+    return Effect.flatMap(this.rows.item(this.#recordKey), (bytes) =>
+      this.rows.requests.decoded(
+        `the progress of the ${describeProjection(this.id)}`,
+        () => bytes === undefined ? NO_RECORD : Schema.decodeSync(RecordJson)(new TextDecoder().decode(bytes))
+      ))
+  }
+
+  /** Changes the record and removes markers in one transaction. Returns a version above all that were returned before. */
+  update(
+    change: (record: ProjectionRecord) => Partial<ProjectionRecord> = () => ({}),
+    finished: ReadonlyArray<ChangeMarker> = []
+  ): FromStore<number> {
+    const { core, rows } = this
+    const items = finished.map(({ key }) => [key, undefined] as const)
+    return Effect.gen({ self: this }, function* () {
+      for (let attempts = 0; attempts < MAX_UPDATE_ATTEMPTS; attempts++) {
+        const before = yield* this.record()
+        const version = Math.max(before.version + 1, Math.floor(core.parts.wallMs()))
+        const data = new TextEncoder().encode(JSON.stringify({ ...before, ...change(before), version }))
+        // Competing updates derive the same condition from the record that they have read, so only one is stored.
+        const place = { sworm: ITEMS, name: this.#recordKey, version: before.version + 1, id: rows.newId() }
+        const commit = () => rows.transactions!.commit({ ...place, over: undefined, data, items })
+        if (yield* rows.requests.run("update a projection", commit)) return version
+      }
+      return yield* Effect.fail({ detail: "another node keeps updating the projection" })
+    })
+  }
+
+  /** Makes the writer compare the table again. `mayDelete` replaces the projection's right to delete unknown rows. */
+  requestComparison(mayDelete?: DeletionRight): FromStore<unknown> {
+    return this.update((record) => ({
+      requests: record.requests + 1,
+      compared: null,
+      mayDelete: mayDelete ?? record.mayDelete
+    }))
+  }
+}

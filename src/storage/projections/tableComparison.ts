@@ -1,0 +1,81 @@
+/**
+ * Finds the rows that a projection's table should not have, and marks their names. A host without the projection deletes
+ * processes without a marker, and a restored store lacks the processes that were registered after its backup.
+ */
+import { Effect, Stream } from "effect"
+import { mayDeleteUnknown } from "../../protocol/rules/projections.ts"
+import { MAX_CONCURRENT_READS } from "../indexes/builder.ts"
+import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
+import {
+  type ProjectionWriting,
+  readExpectedRow,
+  TABLE_TIMEOUT_MS,
+  TABLE_TIMEOUT_REASON,
+  warnOfProjection
+} from "./writing.ts"
+
+const COMPARE_EVERY_MS = 24 * 3_600_000
+/** A table with unknown rows is compared more often, so that the alert ends after the user has deleted those rows. */
+const COMPARE_UNKNOWN_EVERY_MS = 3_600_000
+
+export const UNKNOWN_ROWS_ADVICE: string = "check that the program uses the right table and the right database. " +
+  `If it does, delete the rows with "sworm projection rebuild --delete-unknown"`
+
+export const describeUnknownRows = (count: number): string =>
+  `has not deleted ${count === 1 ? "1 row" : `${count} rows`} of its table for which the store knows no process`
+
+/** Counts the first `limit` rows of the table, and marks the superfluous ones, as far as `marks` allows. */
+const scanTable = Effect.fnUntraced(
+  function* (writing: ProjectionWriting, marks: "none" | "known" | "all", limit: number) {
+    const { stored: { prefix, rows }, target } = writing
+    const counts = { all: 0, unknown: 0 }
+    const visit = (name: string) =>
+      Effect.flatMap(readExpectedRow(writing, name), ({ isKnown, row }) => {
+        counts.all++
+        if (!isKnown) counts.unknown++
+        const isSuperfluous = row._tag === "Success" && row.success === undefined
+        const mayMark = marks === "all" || (marks === "known" && isKnown)
+        return isSuperfluous && mayMark ? rows.writeItems([rows.newMarker(prefix, name)]) : Effect.void
+      })
+    yield* target.names.pipe(
+      Stream.timeoutOrElse({ duration: TABLE_TIMEOUT_MS, orElse: () => Stream.fail(TABLE_TIMEOUT_REASON) }),
+      Stream.take(limit),
+      Stream.grouped(PROJECTION_PAGE_SIZE),
+      Stream.runForEach((names) => Effect.forEach(names, visit, { concurrency: MAX_CONCURRENT_READS, discard: true }))
+    )
+    return counts
+  }
+)
+
+/**
+ * Checks the first rows of the table when a writer starts, because a deploy may have exchanged the table or the store.
+ * Later, the projection's own rows could outnumber those of a wrong table, which would then pass as a few strays.
+ */
+export const checkSample = (writing: ProjectionWriting): Effect.Effect<void, unknown> =>
+  Effect.gen(function* () {
+    const { all, unknown } = yield* scanTable(writing, "none", PROJECTION_PAGE_SIZE)
+    const { compared, mayDelete } = yield* writing.stored.record()
+    if (unknown === 0 && (compared?.unknownRows ?? 0) === 0) return
+    yield* writing.stored.requestComparison(mayDeleteUnknown(mayDelete, unknown, all) ? undefined : "none")
+  })
+
+/** Compares the table after each build, on request, and once a day. Returns whether it has done so. */
+export const compareIfDue = (writing: ProjectionWriting): Effect.Effect<boolean, unknown> =>
+  Effect.gen(function* () {
+    const { stored } = writing
+    const { compared, mayDelete, requests } = yield* stored.record()
+    const [{ generation, phase }, atMs] = [yield* stored.build(), stored.core.parts.wallMs()]
+    const isRecent = compared?.generation === generation &&
+      Math.abs(atMs - compared.atMs) < (compared.unknownRows > 0 ? COMPARE_UNKNOWN_EVERY_MS : COMPARE_EVERY_MS)
+    if (phase !== "whole" || isRecent) return false
+
+    const { all, unknown } = yield* scanTable(writing, "known", Infinity)
+    const isOwnTable = mayDeleteUnknown(mayDelete, unknown, all)
+    if (!isOwnTable) warnOfProjection(stored, "unknown", `${describeUnknownRows(unknown)}: ${UNKNOWN_ROWS_ADVICE}`)
+    else if (unknown > 0) yield* scanTable(writing, "all", Infinity)
+    const result = { generation, atMs, unknownRows: isOwnTable ? 0 : unknown }
+    yield* stored.update((record) =>
+      record.requests === requests ? { compared: result, mayDelete: isOwnTable ? "few" : "none" } : {}
+    )
+    return true
+  })

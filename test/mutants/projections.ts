@@ -1,0 +1,43 @@
+/** Mutants of projections. */
+import { edit, type Mutant } from "./mutant.ts"
+
+const TESTS = "test/projection/cluster.long.test.ts"
+const rule = "projections"
+
+export const projectionMutants: ReadonlyArray<Mutant> = [
+  {
+    id: "projection-drops-failed-rows",
+    what: "a projection's writer removes all markers of a row that the table has not accepted",
+    rule,
+    edits: edit("src/storage/projections/markerDrain.ts", "markers.slice(1)", "markers"),
+    test: [TESTS, "while the table rejects some"]
+  },
+  {
+    id: "projection-shares-markers",
+    what: "all changes of a name share one marker, so the writer removes the marker of a change that it has not read",
+    rule,
+    edits: edit("src/storage/snapshots/rowStore.ts", "name, this.newId(),", 'name, "",'),
+    test: [TESTS, "during a slow write"]
+  },
+  {
+    id: "projection-skips-busy-row",
+    what: "a rebuild skips a process that keeps committing",
+    rule,
+    edits: edit("src/storage/indexes/builder.ts", "[rows.newMarker(prefix, name)]", "[]"),
+    test: [TESTS, "of a busy process"]
+  },
+  {
+    id: "projection-trusts-failed-function",
+    what: "a row that could not be computed twice counts as unchanged",
+    rule,
+    edits: edit("src/storage/snapshots/indexEntries.ts", " || !hasFingerprint(prefix, entry)", ""),
+    test: [TESTS, "while its function throws"]
+  },
+  {
+    id: "projection-trusts-new-table",
+    what: "a writer doesn't check whether a deploy has exchanged its table",
+    rule,
+    edits: edit("src/storage/projections/writer.ts", "let isSampled = false", "let isSampled = true"),
+    test: [TESTS, "from a wrong table"]
+  }
+]

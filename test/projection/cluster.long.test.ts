@@ -1,0 +1,217 @@
+// Projections in a simulated cluster: all kinds of changes, failing tables, deploys, and tables that are not theirs.
+import { assert, describe, it } from "@effect/vitest"
+import { Effect, Option } from "effect"
+import { Registry } from "@sworm/sworm"
+import { billing, MemoryTable, namesOf, plainProgram, projectedProgram } from "./billing.ts"
+import { inside, open, projections, REPORT } from "./cluster.ts"
+
+const same = assert.deepStrictEqual
+const { Account, Billing, add, caughtUp, end, rebuild, writingTo } = billing
+const DAY_MS = 86_400_000
+const whyNotCaughtUp = Effect.map(Effect.flip(caughtUp), ({ message }) => message)
+const obstacles = Effect.map(inside, (node) => node.obstacles().map(({ text }) => text).join("\n"))
+const visit = (name: string) => Billing.use((accounts) => accounts.client(Account, name).Visit())
+
+describe.each(["strict", "gossip"] as const)("a projection on the %s backend", { timeout: 120_000 }, (backend) => {
+  const withAccounts = async (count: number) => {
+    const table = new MemoryTable()
+    const cluster = await open(backend, writingTo(table))
+    await cluster.run(add(...namesOf(count)))
+    await cluster.matches(table)
+    return { ...cluster, table }
+  }
+
+  it("backfills sleeping processes, and follows every kind of change", async () => {
+    const table = new MemoryTable()
+    const { deploy, matches, pass, run, status, until, warnings } = await open(backend, plainProgram().layer)
+    const accounts = await run(Billing.use(Effect.succeed))
+    await run(Effect.all([add(...namesOf(150), 'odd "] $1 é'), accounts.register("untouched", Account, {})]))
+    await pass(90_000)
+    await deploy(writingTo(table))
+    await matches(table)
+    same([table.rows.size, table.totals["untouched"]], [152, 0])
+
+    const correct = Effect.gen(function* () {
+      const node = yield* inside
+      const { revision } = yield* node.states.get("Billing", "n4")
+      yield* node.correct({ sworm: "Billing", name: "n4", revision, state: { total: 42, visits: 0 } })
+    })
+    const becomes = async (name: string, total: number | undefined, change: Parameters<typeof run>[0], on = "web") => {
+      await run(change, on)
+      await until(() => table.rows.get(name)?.total === total, 3000)
+    }
+    await becomes("n0", 2, add("n0"))
+    await becomes("n1", undefined, end("n1"))
+    await becomes("n2", undefined, accounts.client(Account, "n2").Close())
+    await becomes("n3", 0, accounts.reset("n3", { dropState: true }))
+    await becomes("n4", 42, correct, "a")
+    await becomes("n0", 1, Effect.andThen(end("n0"), add("n0")))
+    await becomes("runner", 77, accounts.register("runner", Account, {}))
+    await becomes("leased", 0, accounts.register("leased", Account, {}, { lease: "10 seconds" }))
+    await until(() => !table.rows.has("leased"))
+    same(await run(Effect.map(Effect.andThen(end("n5"), caughtUp), () => table.rows.has("n5"))), false)
+    same(await status(), { ...REPORT, status: "Following", backlog: 0, lagMs: 0, unknownRows: 0, failure: null })
+    assert.notInclude(warnings(), "projection")
+  })
+
+  it("writes the other rows while the table rejects some, and names a rejected row", async () => {
+    const { matches, pass, run, table, until, warnings } = await withAccounts(60)
+    const rejected = namesOf(5, 10)
+    table.before = (changes) =>
+      changes.some(({ name }) => rejected.includes(name)) ? Effect.die("too big") : Effect.void
+    await run(add(...namesOf(60)))
+    await until(() => namesOf(60).filter((name) => table.rows.get(name)!.total === 1).length === 5, 5000)
+    assert.match(await run(whyNotCaughtUp), /the row of "n10" has not been written/)
+    assert.match(warnings(), /The projection "report" of "Billing" can't write the row of "n1\d"/)
+    rejected.length = 0
+    await pass(60_000)
+    await matches(table)
+  })
+
+  it.for(["fails", "hangs"])(
+    "keeps one marker for each name while the table %s, and reports the lag",
+    async (how) => {
+      const { matches, pass, run, status, table } = await withAccounts(100)
+      table.before = () => how === "fails" ? Effect.fail("down") : Effect.never
+      for (let round = 0; round < 10; round++) await run(add(...namesOf(100)))
+      await pass(100_000)
+      same((await status())!.backlog, 100)
+      assert.match(await run(obstacles, "a"), /"report" of "Billing" is \d+ seconds behind/)
+      same(await run(obstacles, "b"), "")
+      table.before = () => Effect.void
+      await pass(80_000)
+      await matches(table)
+      same(await run(obstacles, "a"), "")
+    }
+  )
+
+  it("writes a change that was made during a slow write", async () => {
+    const { matches, run, table, until } = await withAccounts(5)
+    let writes = 0
+    table.before = () => Effect.sleep(++writes * 3000)
+    await run(add("n0"))
+    await until(() => writes > 0)
+    await run(add("n0"))
+    await matches(table)
+  })
+
+  it("takes over from a killed writer, whose late write overwrites no row, also with a clock that is ahead", async () => {
+    const { matches, run, skip, start, table, until, world } = await withAccounts(5)
+    const { node } = Option.getOrThrow(
+      await run(
+        Registry.Registry.use((registry) => registry.whereis("singleton/projection/Billing/Account/report", "0"))
+      )
+    )
+    world.nodes.get(node)!.machine.jump(600_000)
+    let late: Parameters<MemoryTable["apply"]>[0] = []
+    table.before = (changes) => Effect.andThen(Effect.sync(() => late = changes), Effect.never)
+    await run(add(...namesOf(5)))
+    await until(() => late.length > 0)
+    world.crash(node)
+    table.before = () => Effect.void
+    await start(node)
+    await matches(table)
+    await run(Effect.all([add(...namesOf(5)), end(late[0]!.name), caughtUp]))
+    table.apply(late)
+    // This table has no tombstones, so the deleted row is back until the daily comparison.
+    same(Object.values(table.totals).sort(), [2, 3, 3, 3, 3])
+    skip(2 * DAY_MS)
+    await until(() => table.rows.size === 4)
+  })
+
+  it("rejects no turn while its function throws on a host, and still writes each change", async () => {
+    const { deploy, matches, run, table } = await withAccounts(10)
+    await deploy(projectedProgram(() => JSON.parse("")).layer, ["b"])
+    for (let round = 0; round < 2; round++) {
+      await run(add(...namesOf(20)))
+      await matches(table)
+    }
+  })
+
+  it("backfills the other processes if one row doesn't match the schema", async () => {
+    const table = new MemoryTable()
+    const { deploy, matches, run, until, warnings } = await open(backend, plainProgram().layer)
+    await run(add("n0", ...namesOf(120)))
+    await deploy(projectedProgram((total) => ({ total: 1 / total })).writingTo(table))
+    await until(() => table.rows.size === 119)
+    assert.match(warnings(), /can't compute the row of "n0"/)
+    await deploy(writingTo(table))
+    await matches(table)
+  })
+
+  it("warns of a changed function, and a rebuild corrects the rows", async () => {
+    const { deploy, run, table, warnings } = await withAccounts(2)
+    await deploy(projectedProgram((total) => ({ total: 10 * total })).writingTo(table))
+    assert.match(warnings(), /The function of the projection "report" of "Billing" has changed/)
+    await run(rebuild())
+    same(table.totals, { n0: 10, n1: 10 })
+  })
+
+  it("rebuilds the unchanged row of a busy process, and catches up while another row keeps changing", async () => {
+    const { run, table, world } = await withAccounts(2)
+    world.stores.change({ delay: { minMs: 15, maxMs: 20 } })
+    for (let caller = 0; caller < 4; caller++) world.run("web", Effect.forever(visit("n0")))
+    world.run("web", Effect.forever(add("n1")))
+    table.rows.clear()
+    await run(Effect.delay(rebuild(), 500))
+    same(table.totals["n0"], 1)
+  })
+
+  it("reports a host that lacks it, and catches up with that host's deletions, however many", async () => {
+    const { deploy, matches, pass, run, table } = await withAccounts(30)
+    await deploy(plainProgram().layer, ["a"])
+    await run(Effect.all([add(...namesOf(35)), end(...namesOf(25))]))
+    assert.match(await run(whyNotCaughtUp), /a host lacks it/)
+    await pass(50_000)
+    assert.match(await run(obstacles, "b"), /seconds behind, and a host lacks it/)
+    assert.isAbove(table.rows.size, 10)
+    await deploy(writingTo(table), ["a"])
+    await matches(table)
+  })
+
+  it("deletes a stray row within a day", async () => {
+    const { skip, table, until } = await withAccounts(10)
+    table.rows.set("stray", { total: 1, version: 1 })
+    skip(DAY_MS)
+    await until(() => !table.rows.has("stray"))
+  })
+
+  it("deletes nothing if its store is empty, and reports the rows", async () => {
+    const table = new MemoryTable(namesOf(50))
+    const { pass, run, skip } = await open(backend, writingTo(table))
+    assert.match(await run(whyNotCaughtUp), /has not deleted 50 rows/)
+    skip(DAY_MS)
+    await pass(30_000)
+    assert.match(await run(obstacles, "a"), /has not deleted 50 rows/)
+    same(table.rows.size, 50)
+  })
+
+  it("deletes nothing from a wrong table of a later deploy, even when its own rows outnumber the others", async () => {
+    const { deploy, matches, pass, run, skip, table } = await withAccounts(50)
+    const wrong = new MemoryTable(["x", "y"])
+    await deploy(writingTo(wrong))
+    await run(add(...namesOf(50)))
+    skip(DAY_MS)
+    await pass(30_000)
+    same(wrong.rows.size, 52)
+    await deploy(writingTo(table))
+    await run(rebuild())
+    await matches(table)
+  })
+
+  it("reports a missing writer, and leaves no marker after it was removed and purged", async () => {
+    const { deploy, pass, run, status } = await open(backend, billing.layer)
+    const purge = Effect.flatMap(projections, (all) => all.purge(REPORT))
+    await run(add(...namesOf(300)))
+    assert.match(await run(whyNotCaughtUp), /Check that a host has Projection.layer/)
+    await pass(50_000)
+    assert.match(await run(obstacles, "a"), /seconds behind/)
+    assert.match((await run(Effect.flip(purge))).message, /a host still declares it/)
+    await deploy(plainProgram().layer)
+    same((await status())!.status, "Removed")
+    assert.match((await run(Effect.flip(rebuild()))).message, /no host of the sworm declares it/)
+    await run(Effect.all([purge, add("n0"), end("n1")]))
+    await pass(5000)
+    same(await status(), undefined)
+  })
+})
