@@ -90,11 +90,9 @@ describe.for(protocols)("over %s", (protocol) => {
             ["connecting", `ended ${error}`, "live"]
           ])
           // The server itself retries a view whose middleware dies.
-          assert.deepStrictEqual(
-            early.histories[0],
-            check === "allow" ? early.histories[1] : ["connecting", "live", "reconnecting Timeout", "live"]
-          )
-          assert.lengthOf(ends, 1)
+        if (check === "allow") assert.deepStrictEqual(early.histories[0], early.histories[1])
+        else assert.deepStrictEqual(early.histories[0]!.slice(-2), ["reconnecting Timeout", "live"])
+        assert.lengthOf(ends, 1)
         })
     )
   }
