@@ -337,7 +337,7 @@ needing(onNode).describe("the site", () => {
     ["request reply", "/calls#call-a-process"],
     ["send a message to all processes", "/names#broadcast"],
     ["cron", "/timers#cron-jobs"],
-    ["web server", "/recipes#call-processes-from-a-web-server"]
+    ["web server", "/frameworks#call-processes-from-a-web-server"]
   ] as const
   for (const [words, path] of searches) {
     needing(withChromium).it(`finds the right page for "${words}"`, async () => {

@@ -52,7 +52,7 @@ const otherFiles: Readonly<Record<string, string>> = {
   "tsconfig.json": JSON.stringify({ compilerOptions, include: ["**/*.ts", "**/*.tsx"] }),
   "app/layout.tsx": "export default ({ children }: React.PropsWithChildren) => <html><body>{children}</body></html>",
   // Without this option, Next.js would ask the internet for advisories.
-  "next.config.ts": manualFiles["next.config.ts"]!.replace("{", "{ experimental: { agentUpgrade: false },"),
+  "next.config.ts": "export default { experimental: { agentUpgrade: false } }",
   // This route serves a node that the page's copy of Sworm has started, with the route handlers' own copy.
   "app/copy/[[...path]]/route.ts": `
     import { Effect } from "effect"
