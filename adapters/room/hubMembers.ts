@@ -51,12 +51,17 @@ export class HubMembers {
   add(member: HubMember): void {
     this.#members.get(member.id)?.end(resumeError(this.#name, "the connection has been resumed on another socket"))
     this.#members.set(member.id, member)
+    member.stream.setBacklog({
+      list: this,
+      unsentBytes: () => this.#lastFrame.offset - member.offset + this.#lastSignal.offset - member.signalOffset
+    })
     roomConnections.modifyUnsafe(1, this.#services)
   }
 
   remove(member: HubMember): void {
     if (this.#members.get(member.id) !== member) return
     this.#members.delete(member.id)
+    member.stream.setBacklog(undefined)
     member.release()
     roomConnections.modifyUnsafe(-1, this.#services)
     this.reportLatch.openUnsafe()

@@ -5,11 +5,20 @@ import type { Context, Duration, Effect } from "effect"
 import type { Headers } from "effect/http"
 import type { Rpc } from "effect/rpc"
 
+/** The end of a list that several clients share, as far as one of them has yet to receive it. */
+export interface SharedBacklog {
+  /** The identity of the list, whose memory counts only once. */
+  readonly list: object
+  readonly unsentBytes: () => number
+}
+
 /** The open stream of a client, to which an extension writes by callback. */
 export interface PushedStream {
   readonly headers: Headers.Headers
   /** Sends comma-separated elements that are already JSON. Call this method again only after it has called `done`. */
   write(elements: string, done: () => void): void
+  /** Counts the data that the extension retains for this stream towards `maxUnsentBytes`. Pass `undefined` at the end. */
+  setBacklog(backlog: SharedBacklog | undefined): void
   /**
    * Runs `allow` again, and ends the stream if access is denied. The extension calls this method every `recheckEvery`.
    */

@@ -7,6 +7,7 @@ import type { Socket } from "effect/socket"
 import { type FromServer, HEARTBEAT, PART } from "../remote/frames.ts"
 import type { ClientConnection, ResponseSink } from "./connections.ts"
 import type { DirectWriter } from "./sockets.ts"
+import { estimatedBytes, type UnsentData } from "./unsentData.ts"
 
 /** How many responses may be encoded and still unsent. The limit bounds the memory for a client that never reads. */
 const MAX_UNSENT_RESPONSES = 16
@@ -49,18 +50,34 @@ export class PacedWriter implements ResponseSink {
     this.#writer.expectSignsOfLife?.()
   }
 
+  get unsent(): UnsentData | undefined {
+    return this.#writer.unsent
+  }
+
   sendText(text: string, done: () => void, services: Context.Context<never>): void {
     if (this.#writer.writeText !== undefined && text.length <= PART_LENGTH) this.#writer.writeText(text, done)
     else Effect.runForkWith(services)(this.send(text)).addObserver(done)
   }
 
   send(response: FromServer | string): Effect.Effect<void> {
-    return this.#sendPermits.withPermit(Effect.suspend(() => {
-      const text = typeof response === "string" ? response : JSON.stringify(response)
-      if (this.#clientFeatures?.parts !== true || text.length <= PART_LENGTH) return this.#write(text)
-      this.#splitLock ??= Semaphore.makeUnsafe(1)
-      return this.#splitLock.withPermit(Effect.forEach(partsOf(text), (part) => this.#write(part), { discard: true }))
-    }))
+    return Effect.suspend(() => {
+      const { unsent } = this
+      // A response is only measured if it may have to wait for a permit, which keeps the usual case fast.
+      const mayWait = unsent !== undefined && unsent.ownBytes > PART_LENGTH
+      const send = this.#sendPermits.withPermit(Effect.suspend(() => {
+        const text = typeof response === "string" ? response : JSON.stringify(response)
+        if (this.#clientFeatures?.parts !== true || text.length <= PART_LENGTH) return this.#write(text)
+        const writeParts = this.#writeParts(text)
+        return unsent === undefined || mayWait ? writeParts : unsent.holding(text.length, writeParts)
+      }))
+      return mayWait ? unsent.holding(estimatedBytes(response), send) : send
+    })
+  }
+
+  #writeParts(text: string): Effect.Effect<void> {
+    this.#splitLock ??= Semaphore.makeUnsafe(1)
+    const writeAll = Effect.forEach(partsOf(text), (part) => this.#writer.write(part), { discard: true })
+    return this.#splitLock.withPermit(Effect.ignore(writeAll))
   }
 
   heartbeat(): Effect.Effect<void> {

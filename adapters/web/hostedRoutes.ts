@@ -8,6 +8,7 @@ import { type HttpResponse, notServingResponse } from "./access.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import type { ServerSockets } from "./sockets.ts"
 import { statusByReason } from "./statuses.ts"
+import { CurrentUnsentBudget, makeUnsentBudget } from "./unsentBudget.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
 import { loggingDefects } from "./defects.ts"
 
@@ -49,10 +50,9 @@ export const hostRoutes = <E, R>(
 ): Effect.Effect<HostedRoutes, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
   Effect.gen(function* () {
     const [leaving, requests, closeLatch] = [new Leaving(), new ActiveRequests(), Latch.makeUnsafe()]
-    const app = yield* Effect.provideService(
-      HttpRouter.toHttpEffect(routes as Layer.Layer<never>),
-      CurrentLeaving,
-      leaving
+    const app = yield* HttpRouter.toHttpEffect(routes as Layer.Layer<never>).pipe(
+      Effect.provideService(CurrentLeaving, leaving),
+      Effect.provideService(CurrentUnsentBudget, sockets?.budget ?? (yield* makeUnsentBudget()))
     )
 
     const serve = Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) =>

@@ -17,6 +17,7 @@ import type { Headers } from "effect/http"
 import { type RpcMessage, RpcSchema } from "effect/rpc"
 import type { EncodedExit, FromServer, RequestId } from "../remote/frames.ts"
 import { logDefects } from "./defects.ts"
+import type { UnsentData } from "./unsentData.ts"
 
 /** Handles the requests for one tag. */
 export interface CallHandler {
@@ -32,6 +33,7 @@ export interface CallHandler {
 /** The client connection to which a request belongs, and through which its responses are sent. */
 export interface RequestConnection {
   readonly id: number
+  readonly unsent: UnsentData | undefined
   send(response: FromServer): Effect.Effect<void>
   /**
    * Sends a response that is already JSON, and calls `done` once it is written. If the connection uses HTTP instead of

@@ -16,6 +16,8 @@ import { CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { CurrentNodes, ServedNodes } from "./readiness.ts"
 import { ServerSockets } from "./sockets.ts"
+import { CurrentUnsentBudget, makeUnsentBudget } from "./unsentBudget.ts"
+import { always, atLeast, usableOptions } from "../../src/util/numericOptions.ts"
 import * as Known from "../../src/util/knownOptions.ts"
 import { reportOptions } from "../../src/util/mistakes.ts"
 import { withClosingClock } from "../../src/util/closingClock.ts"
@@ -54,6 +56,11 @@ export interface ServerOptions {
   readonly maxMessageBytes?: number | undefined
   /** The maximum number of connections. Additional connections are rejected. Default 10,000. */
   readonly maxConnections?: number | undefined
+  /**
+   * How much data may wait in memory for all clients together. Above this limit, the clients that read too slowly are
+   * disconnected. Default 256 MiB, or an eighth of the limit of the heap or the container if that is less.
+   */
+  readonly maxUnsentBytes?: number | undefined
 }
 
 /** The limit of `node:http` for receiving a request. */
@@ -81,6 +88,8 @@ const makeServer = Effect.fnUntraced(function* (
   const filters = new Set<RequestFilter>()
   const idleMs = Math.min(MAX_TIMER_MS, Math.ceil(millisOfOption("idleTimeout", options.idleTimeout ?? IDLE_MS)))
   const silenceMs = silenceMsOf("Web.layerServer", options)
+  yield* Effect.orDie(usableOptions("Web.layerServer", options, { maxUnsentBytes: atLeast(1, always) }))
+  const budget = yield* makeUnsentBudget(options.maxUnsentBytes)
   const nodes = new ServedNodes()
   // The node in the server's own context, if any, is added to the readiness check, because routes that don't come from
   // `Web.layer` depend on that node too.
@@ -111,7 +120,7 @@ const makeServer = Effect.fnUntraced(function* (
     receiveMs: { head: Math.max(IDLE_MS, idleMs), all: Math.max(RECEIVE_TIMEOUT_MS, idleMs) },
     screen: screenRequest,
     isLeaving: () => leaving.isLeaving,
-    webSockets: new ServerSockets(options.maxMessageBytes, silenceMs)
+    webSockets: new ServerSockets(options.maxMessageBytes, silenceMs, budget)
   })
 
   const shutDown = Effect.gen(function* () {
@@ -135,6 +144,7 @@ const makeServer = Effect.fnUntraced(function* (
 
   return Context.make(HttpServer.HttpServer, HttpServer.make({ serve, address: server.address })).pipe(
     Context.add(CurrentLeaving, leaving),
+    Context.add(CurrentUnsentBudget, budget),
     Context.add(CurrentNodes, nodes),
     Context.add(CurrentFilters, filters)
   )

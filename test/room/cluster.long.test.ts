@@ -95,7 +95,7 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
             name: "r",
             client,
             payload,
-            stream: { headers: Headers.empty, write, recheck: () => Effect.void }
+            stream: { headers: Headers.empty, write, setBacklog: () => {}, recheck: () => Effect.void }
           }).pipe(Effect.tapError((error) => Effect.sync(() => (failures.push(error), own.push("{}")))))
         }, { concurrency: "unbounded" })
       })

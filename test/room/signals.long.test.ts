@@ -31,7 +31,7 @@ const startLaggingServer = Effect.fnUntraced(
     const join = Effect.fnUntraced(function* (secret: string) {
       const frames: Array<string> = []
       const write = (text: string, done: () => void): void => (frames.push(text), done())
-      const stream = { headers: Headers.empty, write, recheck: () => Effect.void }
+      const stream = { headers: Headers.empty, write, setBacklog: () => {}, recheck: () => Effect.void }
       yield* Effect.forkScoped(handlers["join"]!({ name: "r", client, payload: { token: secret.padEnd(20) }, stream }))
       yield* until(() => frames.length > 0)
       return frames
