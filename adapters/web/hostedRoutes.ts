@@ -68,16 +68,17 @@ export const hostRoutes = <E, R>(
     const begin = (): () => void =>
       leaving.isLeaving ? () => {} : requests.begin()
 
+    const hasClients = (): boolean => !requests.isIdle || (sockets?.count ?? 0) > 0
     const shutDown = Effect.gen(function* () {
       leaving.announce()
-      if (!requests.isIdle || sockets?.isEmpty === false) {
+      if (hasClients()) {
         // `finish` runs a second time, because a request that was in flight may have opened a WebSocket.
         yield* Effect.timeoutOption(Effect.all([leaving.finish, requests.untilIdle, leaving.finish]), leaveMs)
       }
       sockets?.closeAll()
       closeLatch.openUnsafe()
       if (sockets === undefined) return
-      if (!requests.isIdle || !sockets.isEmpty) yield* Effect.sleep(LAST_WRITES_MS)
+      if (hasClients()) yield* Effect.sleep(LAST_WRITES_MS)
       // A connection whose client doesn't read would keep the user's server from closing.
       yield* interruptAll
       sockets.terminateAll()

@@ -8,7 +8,7 @@ import { NativeSocket, type RuntimeSocket } from "./nativeSocket.ts"
 import { ABNORMAL_CLOSURE } from "./rawSocket.ts"
 import type { ServerSockets } from "./sockets.ts"
 
-/** The option `websocket` of `Bun.serve`. Its functions handle the sockets that have `socket.data.sworm`. */
+/** The option `websocket` of `Bun.serve`. Its functions handle the sockets that have `socket.data.sworm`, and ignore all others. */
 export interface BunSocketHandlers {
   /** The largest message that any of the routes accepts. */
   readonly maxPayloadLength: number
@@ -29,7 +29,7 @@ export interface BunSocketHandlers {
 }
 
 interface BunSocket extends RuntimeSocket {
-  readonly data: { readonly sworm: NativeSocket }
+  readonly data?: { readonly sworm?: NativeSocket }
 }
 
 interface BunServer {
@@ -43,17 +43,17 @@ interface DenoUpgrades {
   ): { socket: WebSocket & RuntimeSocket; response: Response }
 }
 
-const ownerOf = (socket: object): NativeSocket => (socket as BunSocket).data.sworm
+const ownerOf = (socket: object): NativeSocket | undefined => (socket as BunSocket).data?.sworm
 
 export const bunSocketHandlers = (maxPayloadLength: number): BunSocketHandlers => ({
   maxPayloadLength,
   backpressureLimit: 2 ** 31 - 1,
   idleTimeout: 0,
-  open: (socket) => ownerOf(socket).onOpen(socket as BunSocket),
-  message: (socket, data) => ownerOf(socket).onMessage(data),
-  drain: (socket) => ownerOf(socket).onDrain(),
-  pong: (socket, data) => void ownerOf(socket).emit("pong", data),
-  close: (socket, code, reason) => ownerOf(socket).onClose(code, reason)
+  open: (socket) => ownerOf(socket)?.onOpen(socket as BunSocket),
+  message: (socket, data) => ownerOf(socket)?.onMessage(data),
+  drain: (socket) => ownerOf(socket)?.onDrain(),
+  pong: (socket, data) => void ownerOf(socket)?.emit("pong", data),
+  close: (socket, code, reason) => ownerOf(socket)?.onClose(code, reason)
 })
 
 /** Performs a handshake, and returns the response for the server. Throws if the request can't be upgraded. */
@@ -119,11 +119,11 @@ export const serveNativeUpgrade = (
         markResponded()
         onOpen(socket)
       })
-      socket.once("close", () => {
+      socket.once("close", (code) => {
         clearTimeout(timer)
         onFailure()
-        // The route's reader sees the close first. The interruption ends a route that doesn't read.
-        setTimeout(() => abort(fiber))
+        // As in `node:http`, only a broken connection interrupts the route. The route's reader sees the close first.
+        if (code === ABNORMAL_CLOSURE) setTimeout(() => abort(fiber))
       })
       try {
         respond(upgrade(request, socket))

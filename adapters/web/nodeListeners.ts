@@ -73,6 +73,8 @@ export const requestListener =
     // The client may have disconnected while an earlier middleware was waiting.
     if (incoming.socket.destroyed) return
     incoming.url = url
+    // In HTTP/2, which Vite uses for HTTPS, `:authority` replaces the header that the origin check needs.
+    if (incoming.httpVersionMajor === 2) incoming.headers.host ??= incoming.headers[":authority"] as string
     const body = bodyOf(incoming)
     if (body !== undefined) return serveRequest(host, incoming, outgoing, body)
     warn(`Web.handlers has rejected a request, because ${LOST_BODY}`)

@@ -79,8 +79,8 @@ export class SilenceWatch {
   }
 
   /** The sockets that have not closed yet. */
-  get sockets(): ReadonlyArray<RawSocket> {
-    return [...this.#sockets.keys()]
+  get sockets(): ReadonlyMap<RawSocket, unknown> {
+    return this.#sockets
   }
 
   /** Watches a socket until it closes. */

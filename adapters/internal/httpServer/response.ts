@@ -120,7 +120,11 @@ const send = ({ body, isHead, isLast, outgoing }: Recipient, response: WireRespo
   // the cached body.
   else if (status === 204 || status === 304 && content === "") delete fields["content-length"]
   if (fields["set-cookie"]?.length === 0) delete fields["set-cookie"]
-  outgoing.writeHead(status, statusText || (STATUS_CODES[status] ?? ""), fields)
+  // HTTP/2 has neither a status text nor the header `connection`.
+  if (outgoing.req.httpVersionMajor === 2) {
+    delete fields["connection"]
+    outgoing.writeHead(status, fields)
+  } else outgoing.writeHead(status, statusText || (STATUS_CODES[status] ?? ""), fields)
   return (hasContent ? writeContent(outgoing, response) : Effect.void).pipe(
     Effect.andThen(fields["connection"] === "close" ? body.linger : Effect.void),
     Effect.map(() => {

@@ -1,0 +1,166 @@
+// `Web.handlers` shares a server with the user's own routes, middleware and sockets.
+import { assert, it } from "@effect/vitest"
+import { Effect, Layer, Stream } from "effect"
+import { HttpRouter, HttpServerResponse } from "effect/http"
+import type { Buffer } from "node:buffer"
+import { createServer, type IncomingMessage } from "node:http"
+import * as Http2 from "node:http2"
+import type { Server } from "node:net"
+import { buffer, text } from "node:stream/consumers"
+import * as Web from "@sworm/sworm/web"
+import { NativeSocket } from "../../../adapters/web/nativeSocket.ts"
+import { waitUntil } from "../../cluster/wait.ts"
+import { needing, onNode } from "../../support/needs.ts"
+import { head, upgradeOf } from "../wire.ts"
+import { Bun, listen, LOOPBACK, openSocket, serveIn } from "./servers.ts"
+import { stallAfter } from "./shows.ts"
+
+const Routes = Layer.mergeAll(
+  HttpRouter.add("POST", "/api/echo", (request) => Effect.map(Effect.orDie(request.text), HttpServerResponse.text)),
+  HttpRouter.add("GET", "/host", ({ headers }) => Effect.succeed(HttpServerResponse.text(`${headers["host"]}`))),
+  HttpRouter.add("GET", "/endless", HttpServerResponse.stream(Stream.forever(Stream.make(new Uint8Array(1e6))))),
+  HttpRouter.use((router) => router.prefixed("/v1").prefixed("/files").add("*", "/*", HttpServerResponse.text("file"))),
+  HttpRouter.add("GET", "/socket", (request) =>
+    Effect.gen(function* () {
+      yield* (yield* (yield* request.upgrade).writer).write("sworm")
+      return HttpServerResponse.empty()
+    }).pipe(Effect.orElseSucceed(() => HttpServerResponse.empty())))
+)
+
+const portOf = (server: Server) =>
+  Effect.map(
+    Effect.acquireRelease(Effect.promise(() => listen(server)), ({ stop }) => Effect.sync(() => void stop())),
+    ({ port }) => port
+  )
+
+/** Serves a listener as Express would, between a middleware and the application's own routes. */
+const serveAsMiddleware = (web: Web.Handlers, before?: (request: IncomingMessage) => unknown) =>
+  portOf(createServer(async (request, response) => {
+    await before?.(request)
+    web.listener(request, response, async () => response.end(`app${await text(request)}`))
+  }))
+
+const ask = (port: number, path: string, body?: string): Effect.Effect<string> =>
+  Effect.promise(async () => {
+    const post = body === undefined ? {} : { method: "POST", body, headers: { "content-type": "application/json" } }
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, post)
+    return `${response.status} ${await response.text()}`
+  })
+
+it.live("The listener serves its routes, and passes other requests on with their bodies", () =>
+  Effect.gen(function* () {
+    const port = yield* serveAsMiddleware(yield* Web.handlers(Routes))
+    assert.strictEqual(yield* ask(port, "/api/echo?a=b", "1"), "200 1")
+    for (const path of ["/v1/files", "/v1/files/a/b"]) assert.strictEqual(yield* ask(port, path), "200 file")
+    for (const path of ["/api/other", "/host", "/%zz"]) assert.strictEqual(yield* ask(port, path, "1"), "200 app1")
+  }))
+
+it.live("Neither a global middleware nor closed handlers affect the application's own paths", () =>
+  Effect.gen(function* () {
+    const Login = HttpRouter.middleware(
+      (app) => Effect.andThen(Effect.die(HttpServerResponse.empty({ status: 401 })), app),
+      { global: true }
+    )
+    const guarded = yield* serveAsMiddleware(yield* Web.handlers(Layer.merge(Routes, Login)))
+    assert.deepStrictEqual([yield* ask(guarded, "/host"), yield* ask(guarded, "/")], ["401 ", "200 app"])
+    const closed = yield* serveAsMiddleware(yield* Effect.scoped(Web.handlers(Routes)))
+    assert.deepStrictEqual([yield* ask(closed, "/host"), yield* ask(closed, "/")], ["503 ", "200 app"])
+  }))
+
+it.live("A listener that is mounted at a path matches the full path", () =>
+  Effect.gen(function* () {
+    const mount = (request: IncomingMessage) => Object.assign(request, { originalUrl: request.url, url: "/echo" })
+    assert.strictEqual(
+      yield* ask(yield* serveAsMiddleware(yield* Web.handlers(Routes), mount), "/api/echo", "1"),
+      "200 1"
+    )
+  }))
+
+const echoAfter = Effect.fnUntraced(function* (parse: (bytes: Buffer) => unknown, body: string) {
+  const parser = async (request: IncomingMessage) => Object.assign(request, { body: parse(await buffer(request)) })
+  return yield* ask(yield* serveAsMiddleware(yield* Web.handlers(Routes), parser), "/api/echo", body)
+})
+
+it.live("A body is restored after a parser has read it as JSON, text or bytes", () =>
+  Effect.gen(function* () {
+    for (const parse of [(bytes: Buffer) => JSON.parse(String(bytes)), String, (bytes: Buffer) => bytes]) {
+      assert.strictEqual(yield* echoAfter(parse, '{"a":"é"}'), '200 {"a":"é"}')
+    }
+    assert.strictEqual(yield* echoAfter(() => ({}), ""), "200 ")
+  }))
+
+it.live("If a middleware has discarded the body, the response says what to change", () =>
+  Effect.map(echoAfter(() => undefined, "{}"), (response) => assert.match(response, /^500 .*add web.listener before/)))
+
+it.live("An upgrade at another path is left to the server's other listener", () =>
+  Effect.gen(function* () {
+    const server = createServer().on("upgrade", (yield* Web.handlers(Routes)).upgrade)
+    server.on("upgrade", ({ url }, stream) =>
+      url === "/hmr" && setTimeout(() => stream.end("HTTP/1.1 418 Teapot\r\n\r\n")))
+    const port = yield* portOf(server)
+    assert.strictEqual((yield* stallAfter(port, upgradeOf("/hmr"))).status, 418)
+    assert.strictEqual((yield* stallAfter(port, upgradeOf("/socket"))).status, 101)
+  }))
+
+it.live("A stream whose client doesn't read is cut after leaveTimeout, so that the server can stop", () =>
+  Effect.gen(function* () {
+    const { drain, port, stop } = yield* serveIn("node:http", Routes, { leaveTimeout: 50 })
+    yield* stallAfter(port, head("GET /endless"))
+    yield* Effect.timeout(Effect.andThen(drain, stop), "15 seconds")
+  }))
+
+needing(onNode).live("Over HTTP/2, a route sees the host", () =>
+  Effect.gen(function* () {
+    const host = `127.0.0.1:${yield* portOf(Http2.createServer((yield* Web.handlers(Routes)).listener))}`
+    const session = Http2.connect(`http://${host}`)
+    assert.strictEqual(
+      yield* Effect.promise(() => text(session.request({ ":path": "/host" })).finally(() => session.close())),
+      host
+    )
+  }))
+
+needing({ isMet: Bun !== undefined, otherwise: "only in the run on Bun" }).live(
+  "Bun.serve can also have the user's own sockets",
+  () =>
+    Effect.gen(function* () {
+      const web = yield* Web.handlers(Routes)
+      type BunSocket = { readonly data?: { readonly sworm?: unknown }; send(text: string): void }
+      const server = Bun!.serve({
+        ...LOOPBACK,
+        fetch: (request: Request, server: { upgrade(request: Request): boolean }) =>
+          request.url.endsWith("/mine") ? void server.upgrade(request) : web.fetch(request, server),
+        websocket: {
+          ...web.websocket,
+          open: (socket: BunSocket) => socket.data?.sworm ? web.websocket.open(socket) : socket.send("mine")
+        }
+      })
+      yield* Effect.addFinalizer(() => Effect.sync(() => void server.stop(true)))
+      for (const [path, greeting] of [["/mine", "mine"], ["/socket", "sworm"]] as const) {
+        const { messages } = yield* openSocket(server.port, path)
+        assert.strictEqual(yield* waitUntil("the greeting arrives", () => messages[0]), greeting)
+      }
+    })
+)
+
+it("A socket ends if Bun drops one of its messages", async () => {
+  const [socket, steps] = [new NativeSocket(1000), [] as Array<unknown>]
+  socket.onOpen({
+    readyState: 1,
+    send: (data) => (steps.push(data), 0),
+    close: () => {},
+    terminate: () => steps.push("terminate")
+  })
+  for (const message of ["dropped", "later"]) {
+    assert.instanceOf(await new Promise((done) => socket.send(message, done)), Error)
+  }
+  assert.deepStrictEqual(steps, ["dropped", "terminate"])
+})
+
+it.live.each(["silenceTimeout", "maxConnections", "maxMessageBytes", "maxUnsentBytes"])(
+  "The option %s can't be 0",
+  (name) =>
+    Effect.map(
+      Effect.catchDefect(Web.handlers(Routes, { [name]: 0 }), Effect.succeed),
+      (defect) => assert.include(String(defect), `option ${name} of Web.handlers`)
+    )
+)
