@@ -6,7 +6,7 @@ import { Handoff, Sworm } from "@sworm/sworm"
 import * as Room from "@sworm/sworm/room"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
-import { Chat, ChatApi } from "./chats.ts"
+import { Chat, ChatApi, hasSignals } from "./chats.ts"
 import { type CommandsOf, Quiet, runUntilStopped, serve } from "./commands.ts"
 
 const text = { type: "string", default: "" } as const
@@ -19,7 +19,9 @@ class Chats extends Sworm.Service<Chats>()("Chats", { processes: [Chat], durable
 let isCloseBroken = false
 
 const post = (self: Sworm.SelfOf<typeof Chat>, line: string, audience?: Room.Audience) =>
-  Effect.andThen(Ref.update(self.state, (lines) => [...lines, line]), Chat.emit(self, line, audience))
+  Effect.andThen(Ref.update(self.state, (lines) => [...lines, line]), Chat.emit(self, line, audience)).pipe(
+    Effect.andThen(hasSignals ? Chat.signal(self, `signal of ${line}`, audience) : Effect.void)
+  )
 
 const ChatLayer = Chats.toLayer(Chat, {
   init: () => Effect.succeed([]),

@@ -10,6 +10,9 @@ const Lines = Schema.Array(Schema.String)
 const ids = Schema.optionalKey(Schema.Array(Schema.Int))
 const Connection = Schema.Struct({ user })
 
+/** Signals were released together with `Room.Member`. */
+export const hasSignals: boolean = "Member" in Room
+
 export const Chat = Room.from(
   Process.make("Chat", {
     state: Lines,
@@ -21,6 +24,7 @@ export const Chat = Room.from(
   {
     join: Rpc.make("Join", { payload: { user }, success: Lines, error: Schema.Literal("banned") }),
     event: Schema.String,
+    ...hasSignals && { signal: Schema.String },
     reduce: (lines, line) => [...lines, line],
     owner: Effect.succeed("owner"),
     connection: Connection,

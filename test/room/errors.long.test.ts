@@ -1,9 +1,11 @@
 // The errors and logs of rooms name the user's operation and the limit, and reveal nothing else to a page.
 import { assert } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Layer } from "effect"
+import { Sworm } from "@sworm/sworm"
 import { itVirtual } from "../support/virtualTime.ts"
 import { until } from "../web/virtual/wire.ts"
-import { serveStage } from "./stage.ts"
+import { startNode } from "./served.ts"
+import { declareStage, serveStage } from "./stage.ts"
 
 for (const operation of ["emit", "signal"] as const) {
   itVirtual(
@@ -57,5 +59,22 @@ itVirtual(
       yield* Effect.scoped(join())
       yield* until(() => logs.length > 0)
       assert.match(logs[0]!, /^The close hook of the room "lobby\\nINFO\P{Cc}*$/u)
+    })
+)
+
+itVirtual(
+  "The warnings about missing handlers and middleware name Room.handlers and join",
+  () =>
+    Effect.gen(function* () {
+      const { Stage } = declareStage({})
+      class Stages extends Sworm.Service<Stages>()("Stages", { processes: [Stage], durable: true }) {}
+      const incomplete = Stages.toLayer(Stage, {
+        init: () => Effect.succeed(0),
+        handlers: { Act: () => Effect.void } as never
+      })
+      const { logs } = yield* startNode(Layer.provide(Stages.layer, incomplete))
+      assert.include(logs.join(), 'Option handlers of "Stage" lacks Room.handlers')
+      assert.include(logs.join(), 'Message "join" of "Stage"')
+      assert.notInclude(logs.join(), "~")
     })
 )

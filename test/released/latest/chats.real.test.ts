@@ -34,7 +34,9 @@ const visit = Effect.fnUntraced(
       : yield* Effect.promise(() => importWithRelease<typeof Today>(version, "chats.ts", sources))
     let url = yield* server.ask("url", undefined)
     let socket: WebSocket | undefined
-    const webSocket = (): never => (socket = new WebSocket(url)) as never
+    const received: Array<string> = []
+    const webSocket = (): never =>
+      (socket = new WebSocket(url).on("message", (data) => received.push(String(data)))) as never
     const client = yield* connect({ url, protocol, webSocket, connectTimeout: timeout_ms })
     const scope = yield* Scope.fork(yield* Effect.scope)
     const room = yield* Scope.provide(client.join(ROOM, { user }), scope)
@@ -55,6 +57,7 @@ const visit = Effect.fnUntraced(
       id,
       snapshot,
       sees,
+      received,
       seesTyping: (peer: number, user: string) =>
         becomes(`${user} is typing`, Effect.map(room.value, ({ peers }) => peers[peer]), { user, isTyping: true }),
       error: Effect.flip(Fiber.join(reader)),
@@ -159,6 +162,26 @@ const upgradesRolling = Effect.fnUntraced(function* () {
   yield* talk("after the upgrade")
 })
 
+const signalsBesideOldServer = Effect.fnUntraced(function* () {
+  const database = yield* makeDatabase("sqlite")
+  const old = yield* startNode(latest, "old", database)
+  const upgraded = yield* startNode("today", "upgraded", database, old)
+  yield* upgraded.ask("take", ROOM)
+  const pages = [
+    yield* visit("today", "ada", upgraded),
+    yield* visit(latest, "bob", upgraded),
+    yield* visit("today", "eve", old),
+    yield* visit(latest, "joe", old)
+  ] as const
+  const signals = yield* Effect.forkScoped(Stream.runCollect(Stream.take(pages[0].signals, 2)))
+  for (const text of ["one", "two"]) yield* pages[0].call.Say({ text })
+  for (const page of pages) yield* page.sees("ada: one", "ada: two")
+  assert.deepStrictEqual(yield* Fiber.join(signals), ["signal of ada: one", "signal of ada: two"])
+  assert.include(pages[1].received.join(), "signal of")
+  // A server that couldn't decode its feed would reopen the feed, and report that the room is reachable again.
+  for (const { received } of pages) assert.notInclude(received.join(), "reachable")
+})
+
 // The tests run concurrently, since the reader on PostgreSQL waits until the lease of its writer has expired.
 describe.concurrent("rooms", () => {
   for (const release of releasesSince("27d03daf")) {
@@ -169,6 +192,11 @@ describe.concurrent("rooms", () => {
     it.live(`advance the web client of ${release} past the events for others`, () => skipsEvents(release), timeout_ms)
     it.live(`of ${release} serve the web client of this version`, () => servesClient("today", release), timeout_ms)
   }
+  it.live(
+    `send signals without disturbing the pages and web servers of ${latest}`,
+    () => signalsBesideOldServer(),
+    timeout_ms
+  )
   it.live(`[U3] lose no connection or event in a rolling upgrade from ${latest}`, () => upgradesRolling(), timeout_ms)
 })
 
