@@ -109,6 +109,16 @@ export const families: ReadonlyArray<Family> = [
   crowds("sqlite"),
   crowds("postgres"),
   {
+    name: "projection",
+    ids: ["projection.call", "projection.backfill"],
+    limitSeconds: 600,
+    isLong: true,
+    load: loadOn("postgres", async () => {
+      const { projectionFigures } = await import("./stored/projections.ts")
+      return () => projectionFigures
+    })
+  },
+  {
     name: "local",
     ids: ["lookup.10k", "lookup.100k", "call.local", "call.local.100"],
     limitSeconds: 600,

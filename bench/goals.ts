@@ -84,6 +84,20 @@ const onEachDatabase: Workloads = {
 const storedOn = (kind: Kind): Workloads =>
   Object.fromEntries(Object.entries(onEachDatabase).map(([name, one]) => [`stored.${kind}.${name}`, one]))
 
+const projections: Workloads = {
+  "projection.call": rate(
+    "stored calls on PostgreSQL until a projected table has them, 100 callers",
+    "no projection",
+    0.8
+  ),
+  "projection.backfill": {
+    what: "the backfill of 100,000 sleeping processes",
+    unit: "s",
+    yardstick: "10,000 of them",
+    goal: atMost(12)
+  }
+}
+
 const distant: Workloads = {
   "distant.first": {
     what: "PostgreSQL 1 ms away: a new name and its first call, one caller, p50",
@@ -392,6 +406,7 @@ export const workloads: Workloads = {
   ...deployed,
   ...storedOn("sqlite"),
   ...storedOn("postgres"),
+  ...projections,
   ...distant,
   ...behindHttp,
   ...onOneNode,

@@ -9,6 +9,7 @@ import { backupStore } from "./backup.ts"
 import { copy } from "./copy.ts"
 import { events, explain, find, ls, members, top } from "./queries.ts"
 import { doctor, status } from "./status.ts"
+import { projection } from "./projections.ts"
 import { run } from "./run.ts"
 import { stored } from "./stored.ts"
 import { interrupt, resume, workflows } from "./workflows.ts"
@@ -53,7 +54,7 @@ export const sworm = Command.make("sworm").pipe(
     { group: "Manage processes", commands: [call, move, restart, reset, end] },
     { group: "Manage workflows", commands: [workflows, resume, interrupt] },
     { group: "Manage nodes", commands: [runNodes, cordon, uncordon, drain, forget] },
-    { group: "Manage stored data", commands: [state, exportStates, backupStore, copy] }
+    { group: "Manage stored data", commands: [state, exportStates, projection, backupStore, copy] }
   ]),
   Command.withExamples([
     { command: "sworm run main.ts --nodes 3 --watch", description: "Run a local cluster while you develop" },

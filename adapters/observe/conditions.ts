@@ -2,6 +2,7 @@
  * The list of conditions: what can be wrong with a cluster and needs an operator. The log, `sworm status`, `sworm doctor`, the
  * dashboard and the metrics all show the result of `conditionsOf`. Each condition has an alert and an entry in troubleshooting.
  */
+import { UNKNOWN_ROWS_ADVICE } from "../../src/protocol/rules/projections.ts"
 import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services/inspection/conditions.ts"
 import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"
 import type { Finding } from "./finding.ts"
@@ -30,6 +31,8 @@ export const CONDITIONS = [
   "TimersFail",
   "SendsWait",
   "ExecutionsStuck",
+  "ProjectionLags",
+  "UnknownRows",
   "CallsFail"
 ] as const
 
@@ -104,6 +107,14 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
         "sworm workflows NAME --status Stuck lists them. Remove the cause, then use sworm resume or sworm interrupt"
     }
   },
+  ProjectionLags: {
+    of: "processes",
+    advice: {
+      "lagging projection": "no change is lost. The hosts' logs say why the table fails. " +
+        "Also check that all hosts declare the projection, and have Projection.layer"
+    }
+  },
+  UnknownRows: { of: "processes", advice: { "unknown rows": UNKNOWN_ROWS_ADVICE } },
   CallsFail: {
     of: "processes",
     advice: {

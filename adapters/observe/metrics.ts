@@ -42,6 +42,12 @@ const processesGauge = Metric.gauge("sworm_processes", { description: "Processes
 const waitingMessagesGauge = Metric.gauge("sworm_waiting_messages", {
   description: "Messages that wait in the mailboxes of this node's processes"
 })
+const projectionBacklogGauge = Metric.gauge("sworm_projection_backlog", {
+  description: "Changes that a projection has not written to its table yet, counted up to 1,000"
+})
+const projectionLagGauge = Metric.gauge("sworm_projection_lag_seconds", {
+  description: "Age of the oldest counted change that a projection has not written to its table yet"
+})
 const pendingSendsGauge = Metric.gauge("sworm_pending_sends", {
   description: "Stored sends of this node's processes that have no receipt yet"
 })
@@ -164,6 +170,8 @@ const makeGauges = Effect.acquireRelease(
     names: new LabelledGauge(namesGauge),
     sleeping: new LabelledGauge(sleepingNamesGauge),
     conditions: new LabelledGauge(conditionsGauge),
+    projectionBacklog: new LabelledGauge(projectionBacklogGauge),
+    projectionLag: new LabelledGauge(projectionLagGauge),
     processes: new LabelledGauge(processesGauge),
     waiting: new LabelledGauge(waitingMessagesGauge),
     pendingSends: new LabelledGauge(pendingSendsGauge),
@@ -217,6 +225,11 @@ const makeRefresh = (
       processCounts.map(({ count, status, sworm, type }) => [{ sworm, type, status }, count] as const)
     )
     yield* gauges.waiting.set(processCounts.map(({ sworm, waiting }) => [{ sworm }, waiting] as const))
+    const projections = nodeInternals.projections.monitored().map((one) =>
+      [{ sworm: one.sworm, type: one.type, projection: one.name }, one] as const
+    )
+    yield* gauges.projectionBacklog.set(projections.map(([labels, { backlog }]) => [labels, backlog] as const))
+    yield* gauges.projectionLag.set(projections.map(([labels, { lagMs }]) => [labels, lagMs / 1000] as const))
     const sends = [
       ...nodeInternals.sworms().map((sworm) => ({ sworm, pending: 0, oldestMs: 0 })),
       ...nodeInternals.sends()

@@ -13,6 +13,7 @@ import type { Registry } from "../../src/Registry.ts"
 import type { Supervisor } from "../../src/Supervisor.ts"
 import type { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { actionRoutes } from "./actions.ts"
+import { projectionRoutes } from "./projections.ts"
 import { dashboardRoutes } from "./dashboard.ts"
 import { findRoutes } from "./find.ts"
 import * as Metrics from "./metrics.ts"
@@ -82,6 +83,7 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
         workflowRoutes(showsStates),
         viewRoutes,
         actionRoutes,
+        projectionRoutes,
         stateRoutes(showsStates)
       ),
       services

@@ -129,6 +129,18 @@ groups:
         annotations:
           summary: "Idle names stay in memory because of a dead node"
           action: "sworm doctor says where, why, and what to do"
+      - alert: SwormProjectionLags
+        expr: max by (job) (sworm_condition{condition="ProjectionLags"}) > 0
+        for: 5m
+        annotations:
+          summary: "The table of a projection is outdated"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormUnknownRows
+        expr: max by (job) (sworm_condition{condition="UnknownRows"}) > 0
+        for: 1m
+        annotations:
+          summary: "The table of a projection has rows that belong to no process"
+          action: "sworm doctor says where, why, and what to do"
       - alert: SwormTimersFail
         expr: max by (job) (sworm_condition{condition="TimersFail"}) > 0
         for: 2m

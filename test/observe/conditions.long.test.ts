@@ -1,8 +1,9 @@
 // Each condition shows in the log, `status`, `doctor`, the dashboard and the metrics of every node, and then goes away.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Layer, Scope } from "effect"
 import { Handoff } from "@sworm/sworm"
 import { type ConditionName, CONDITIONS } from "../../adapters/observe/conditions.ts"
+import { billing, MemoryTable } from "../projection/billing.ts"
 import { atOnce, inside, namesOf } from "../engine/load/plant.ts"
 import { TIMEOUT_MS } from "../engine/support.ts"
 import { add, type Backend, Cart, cart, Carts, Guest, program, Refund, WatchedCluster } from "./watchedCluster.ts"
@@ -21,6 +22,8 @@ const addToAll = (count: number) => Effect.forEach(namesOf(count), (name) => Eff
 const restart = (cluster: WatchedCluster) => cluster.get(Effect.flatMap(inside, (node) => node.restart("Carts", "one")))
 const setTimer = (cluster: WatchedCluster, tag: "Plan" | "Repeat") =>
   cluster.get(Effect.flatMap(cart("one"), (one) => one[tag]()))
+const hostProjection = (cluster: WatchedCluster, table: MemoryTable) =>
+  cluster.get(Layer.buildWithScope(billing.writingTo(table), Scope.makeUnsafe()))
 const moveAll = Effect.flatMap(
   Handoff.Handoff,
   (handoff) => Effect.forEach(namesOf(12), (name) => Effect.exit(handoff.move("Carts", name, "c")))
@@ -137,6 +140,25 @@ const cases: ReadonlyArray<Case> = [
       return cluster.get(Refund.execute({ key: "one" }, { discard: true }))
     },
     remedy: (cluster) => cluster.get(Effect.flatMap(Refund.executionId({ key: "one" }), (id) => Refund.resume(id)))
+  },
+  {
+    condition: "ProjectionLags",
+    by: "a table that rejects writes",
+    cause: async (cluster) => {
+      cluster.onRefund = Effect.fail("declined")
+      const services = await hostProjection(
+        cluster,
+        Object.assign(new MemoryTable(), { before: () => cluster.onRefund })
+      )
+      await cluster.get(Effect.provide(billing.add("ada"), services))
+    }
+  },
+  {
+    condition: "UnknownRows",
+    by: "a table with other data",
+    cause: (cluster) => hostProjection(cluster, new MemoryTable(["foreign"])),
+    remedy: (cluster) =>
+      cluster.get(Effect.provide(billing.rebuild({ deleteUnknown: true }), billing.Billing.layerClient))
   },
   {
     condition: "CallsFail",

@@ -75,3 +75,9 @@ const MAX_UNKNOWN_SHARE = 0.1
 
 export const mayDeleteUnknown = (right: DeletionRight, unknownRows: number, allRows: number): boolean =>
   unknownRows <= allRows * { none: 0, few: MAX_UNKNOWN_SHARE, all: 1 }[right]
+
+export const UNKNOWN_ROWS_ADVICE: string = "check that the program uses the right table and the right database. " +
+  `If it does, delete the rows with "sworm projection rebuild --delete-unknown"`
+
+export const describeUnknownRows = (count: number): string =>
+  `has not deleted ${count === 1 ? "1 row" : `${count} rows`} of its table for which the store knows no process`

@@ -7,6 +7,7 @@ import { Engine } from "../../Engine.ts"
 import { Membership } from "../../Membership.ts"
 import type { CallObserver } from "../../messaging/calls/observing.ts"
 import type { Message } from "../../model/hosted/hosted.ts"
+import type { NodeProjections } from "../../model/hosted/projections.ts"
 import type { CountQuery, NameCount } from "../../NameStore.ts"
 import { entryOf } from "../../node/directory/nameEntries.ts"
 import { countPresent, countsByNode } from "../../node/directory/presentNames.ts"
@@ -98,6 +99,7 @@ export interface Inside extends ConditionRequests {
   readonly details: DetailsOf
   readonly view: FindView
   readonly states: StateReading
+  readonly projections: NodeProjections
   readonly correct: Correct
   /** Restarts a process on any node, as if it had crashed. */
   readonly restart: RestartProcess
@@ -150,6 +152,7 @@ export const insideOf = (engine: InspectedParts): Inside => {
     details: makeDetails(engine),
     restart: makeRestart(engine),
     states: makeStateReading(engine),
+    projections: engine.projections,
     correct: makeCorrect(engine),
     memoryFull: () => memory.fullness(),
     isReady: () => readiness.isReady,

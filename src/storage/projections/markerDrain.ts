@@ -7,7 +7,6 @@ import { Cause, Effect } from "effect"
 import type { NamedRow } from "../../model/hosted/projections.ts"
 import type { ChangeMarker } from "../../protocol/rules/projections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
-import { MAX_CONCURRENT_READS } from "../indexes/builder.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import {
@@ -18,6 +17,11 @@ import {
   warnOfProjection
 } from "./writing.ts"
 
+/**
+ * A busy node commits many changes during each request to the store. To keep up, the writer must handle more markers than
+ * that for each of its own requests, so its pages are large, and it reads as many states as one statement returns.
+ */
+const [MARKERS_PER_PAGE, MAX_CONCURRENT_READS] = [5000, 64]
 const [FIRST_RETRY_MS, MAX_RETRY_MS] = [1000, 60_000]
 /** This many rejected rows in succession suggest an outage, so the rest of their page waits for the next pass. */
 const MAX_REJECTIONS = 3
@@ -44,7 +48,9 @@ export class MarkerDrain {
   readonly pass: Effect.Effect<void, StoreRequestFailure> = Effect.gen({ self: this }, function* () {
     const { stored } = this.#writing
     this.#wastedMs = 0
-    for (let page = yield* stored.markers();; page = yield* stored.markers(page.at(-1))) {
+    for (let last: ChangeMarker | undefined;;) {
+ const page = yield* stored.markers(last, MARKERS_PER_PAGE)
+ last = page.at(-1)
       const byName = new Map<string, Array<ChangeMarker>>()
       for (const marker of page.toSorted((a, b) => a.atMs - b.atMs)) {
         getOrInsert(byName, marker.name, () => []).push(marker)
@@ -56,7 +62,7 @@ export class MarkerDrain {
         yield* stored.update(undefined, finished)
         this.#onProgress()
       }
-      if (page.length < PROJECTION_PAGE_SIZE) return
+      if (page.length < MARKERS_PER_PAGE) return
       if (finished.length === 0) yield* Effect.sleep(STUCK_PAGE_PAUSE_MS)
     }
   })

@@ -5,9 +5,11 @@ import type { Core } from "../../node/core.ts"
 import {
   type ChangeMarker,
   describeProjection,
+  describeUnknownRows,
   type ProjectionId,
   projectionIdOf,
-  projectionPrefix
+  projectionPrefix,
+  UNKNOWN_ROWS_ADVICE
 } from "../../protocol/rules/projections.ts"
 import { isProjection } from "../../model/hosted/indexes.ts"
 import { Unavailable } from "../../SwormError.ts"
@@ -19,7 +21,6 @@ import type { RowStore } from "../snapshots/rowStore.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { findProjections, hostsWith, readStatus } from "./status.ts"
 import { PROJECTION_PAGE_SIZE, StoredProjection } from "./storedProjection.ts"
-import { describeUnknownRows, UNKNOWN_ROWS_ADVICE } from "./tableComparison.ts"
 import { PollTrigger, runWriter, type WriterTriggers } from "./writer.ts"
 
 const MONITOR_EVERY_MS = 15_000

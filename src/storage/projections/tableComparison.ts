@@ -3,7 +3,7 @@
  * processes without a marker, and a restored store lacks the processes that were registered after its backup.
  */
 import { Effect, Stream } from "effect"
-import { mayDeleteUnknown } from "../../protocol/rules/projections.ts"
+import { describeUnknownRows, mayDeleteUnknown, UNKNOWN_ROWS_ADVICE } from "../../protocol/rules/projections.ts"
 import { MAX_CONCURRENT_READS } from "../indexes/builder.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import {
@@ -17,12 +17,6 @@ import {
 const COMPARE_EVERY_MS = 24 * 3_600_000
 /** A table with unknown rows is compared more often, so that the alert ends after the user has deleted those rows. */
 const COMPARE_UNKNOWN_EVERY_MS = 3_600_000
-
-export const UNKNOWN_ROWS_ADVICE: string = "check that the program uses the right table and the right database. " +
-  `If it does, delete the rows with "sworm projection rebuild --delete-unknown"`
-
-export const describeUnknownRows = (count: number): string =>
-  `has not deleted ${count === 1 ? "1 row" : `${count} rows`} of its table for which the store knows no process`
 
 /** Counts the first `limit` rows of the table, and marks the superfluous ones, as far as `marks` allows. */
 const scanTable = Effect.fnUntraced(
