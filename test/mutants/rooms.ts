@@ -1,4 +1,4 @@
-/** Bugs in rooms: one for each of their four guarantees, and those that the simulation has found. */
+/** Bugs in rooms: one for each of their four guarantees, some in logins and the shared stream, and those that the simulation has found. */
 import { edit, type Mutant } from "./mutant.ts"
 
 const host = "adapters/room/host.ts"
@@ -10,7 +10,7 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     rule: "rooms: 1",
     edits: edit(host, "(missedItems ?? []).filter(", "(missedItems ?? []).slice(1).filter("),
     rooms: true,
-    seeds: [2]
+    seeds: [10]
   },
   {
     id: "event-before-commit",
@@ -74,5 +74,53 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     rule: "rooms: 3",
     edits: edit("adapters/room/closer.ts", "endsAtMs: nowMs + RECLAIM_MS", "endsAtMs: nowMs"),
     test: ["test/room/leaving.long.test.ts", "its claim waits behind a long turn"]
+  },
+  {
+    id: "batches-never-merge",
+    what: "a page keeps an HTTP response for each batch of subscriptions",
+    rule: "rooms: shared stream",
+    edits: edit("adapters/remote/sharedStream.ts", "live.length > 1 || ", ""),
+    rooms: true,
+    seeds: [2]
+  },
+  {
+    id: "leaver-ends-batch",
+    what: "a subscription that closes silently ends the shared stream of the others",
+    rule: "rooms: shared stream",
+    edits: edit("adapters/remote/sharedStream.ts", "if (batch.members.size > 0)", "if (batch.members.size < 0)"),
+    rooms: true,
+    seeds: [12]
+  },
+  {
+    id: "expired-cookie-is-final",
+    what: "a page ends when its socket's cookie expires, although it has a newer cookie",
+    rule: "rooms: logins",
+    edits: edit("adapters/remote/subscription.ts", "logins.renew()\n      return true", "return isLive === true"),
+    rooms: true,
+    seeds: [9]
+  },
+  {
+    id: "failing-allow-admits",
+    what: "a request is accepted if allow dies",
+    rule: "rooms: logins",
+    edits: edit("adapters/web/allowing.ts", "Cause.pretty(cause)), undefined)", "Cause.pretty(cause)), true)"),
+    rooms: true,
+    seeds: [9]
+  },
+  {
+    id: "reconnect-keeps-socket",
+    what: "after Remote.reconnect, a page still sends the previous user's cookie",
+    rule: "rooms: logins",
+    edits: edit("adapters/remote/logins.ts", "this.#channels.retire(0)", ""),
+    rooms: true,
+    seeds: [29]
+  },
+  {
+    id: "reconnect-keeps-calls",
+    what: "a call that waits during Remote.reconnect runs as the next user",
+    rule: "rooms: logins",
+    edits: edit("adapters/remote/logins.ts", "this.#channels.abandon()", ""),
+    rooms: true,
+    seeds: [65]
   }
 ]

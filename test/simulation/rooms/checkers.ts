@@ -1,6 +1,6 @@
-/** Compares a history with the four guarantees of rooms. Each violation begins with its kind. */
+/** Compares a history with the four guarantees of rooms, and with the rules for logins. Each violation begins with its kind. */
 import { TIMINGS } from "../../../adapters/setup/timings.ts"
-import type { Change, History, PageRecord, Period } from "./history.ts"
+import { type Change, type History, type PageRecord, type Period, visitOf } from "./history.ts"
 import type { Setup } from "./plan.ts"
 import { RECHECK_MS } from "./program.ts"
 
@@ -9,6 +9,12 @@ export const RECOVERY_MS = 20_000 + TIMINGS.callTimeout + 2 * 5000
 
 /** Without a fault, a room learns within this time that a stream has begun or ended. It covers the pause between claims. */
 const TRAVEL_MS = 500
+
+/** A browser has six connections to a host, and subscriptions must leave half of them to other requests. */
+const MAX_LASTING_REQUESTS = 3
+
+/** The errors with which a client reports that a check has died. */
+const UNDECIDED_ERRORS = { allow: "NotAllowed", middleware: "Crashed" } as const
 
 type Connect = Change & { readonly kind: "connect" }
 
@@ -55,6 +61,10 @@ const overlaps = (periods: ReadonlyArray<Period>, fromMs: number, toMs: number):
 const missingEvent = (page: PageRecord, facts: Facts): Change | undefined =>
   facts.nextEvent(connectionOf(page)!, page.updates.at(-1)!.change)
 
+/** Whether a failing check explains an error. Such a check may only end a subscription that has never been live. */
+const isUndecided = (error: string, { fromMs, toMs }: Period, { history }: Facts): boolean =>
+  overlaps(history.checkFailures.filter(({ check }) => UNDECIDED_ERRORS[check] === error), fromMs, toMs)
+
 // ---- what must always hold
 
 function* checkEvents(page: PageRecord, facts: Facts): Generator<string> {
@@ -91,10 +101,14 @@ function* checkStored({ id, updates }: PageRecord, { committed, history }: Facts
 function* checkAccess(page: PageRecord, facts: Facts): Generator<string> {
   const { error, id, revokedMs = Infinity, updates } = page
   const wasKicked = [...facts.connects.values()].some((one) => one.page === id && facts.of(one.connection, "kick")[0])
-  // A request that was under way may present a login that has expired since.
-  const hadBadLogin = revokedMs < Infinity || page.hasOldLogin
-  if (error !== undefined && !(error === "Kicked" && wasKicked) && !(error === "Denied" && hadBadLogin)) {
-    yield `ended: page ${id} has ended with ${error}`
+  if (error !== undefined) {
+    const visit = { fromMs: page.visits.at(-1)!, toMs: page.endedMs! }
+    const isTrue = error === "Kicked"
+      ? wasKicked
+      : error === "Denied"
+      ? revokedMs <= visit.toMs
+      : updates.every(({ atMs }) => atMs <= visit.fromMs) && isUndecided(error, visit, facts)
+    if (!isTrue) yield `ended: page ${id} has ended with ${error}`
   }
   for (const { change } of updates) {
     const { atMs } = facts.history.changes[change]!
@@ -105,13 +119,61 @@ function* checkAccess(page: PageRecord, facts: Facts): Generator<string> {
   }
 }
 
+/** Nothing reaches the room or a page unless `allow` has accepted its request, and has done so recently for a stream. */
+function* checkAdmissions(
+  { admissions, arrivals, id, updates, views }: PageRecord,
+  { history }: Facts
+): Generator<string> {
+  const wasAdmitted = (tag: string, fromMs: number, toMs: number): boolean =>
+    admissions.some((one) => one.tag === tag && fromMs <= one.atMs && one.atMs <= toMs)
+  for (const request of arrivals) {
+    if (!admissions.some((one) => one.request === request)) yield `admitted: request ${request} of page ${id} has run`
+  }
+  for (const { firstValueMs, fromMs } of views) {
+    if (firstValueMs === undefined || wasAdmitted("Latest", fromMs, firstValueMs)) continue
+    yield `admitted: a view of page ${id} has a value`
+  }
+  for (const { atMs, change } of updates) {
+    // A request may wait for the room between its admission and the start of its stream.
+    const sinceMs = history.changes[change]!.atMs - RECHECK_MS - TIMINGS.callTimeout
+    if (wasAdmitted("join", sinceMs, atMs) || overlaps(history.outages, sinceMs, atMs)) continue
+    return yield `admitted: page ${id} got change ${change} long after its last successful check`
+  }
+}
+
+/** After `Remote.reconnect`, nothing of the previous user is shown, and no call runs as a user of another visit. */
+function* checkVisits({ id, posts, updates, visits }: PageRecord, { connects }: Facts): Generator<string> {
+  for (const { user, visit } of posts) {
+    if (visitOf(user) !== visit) yield `misattributed: a call of visit ${visit} of page ${id} has run as ${user}`
+  }
+  let user: string | undefined
+  for (const { atMs, change, connection } of updates) {
+    if (connection !== undefined) user = connects.get(connection)?.user
+    if (user !== undefined && atMs > (visits[visitOf(user) + 1] ?? Infinity)) {
+      return yield `inherited: page ${id} got change ${change} for its previous user ${user}`
+    }
+  }
+}
+
+function* checkSubscriptions(page: PageRecord, facts: Facts): Generator<string> {
+  const { client, id, lastingWires: { peak }, revokedMs = Infinity, views } = page
+  if (client.startsWith("http") && peak > MAX_LASTING_REQUESTS) yield `crowded: page ${id} has had ${peak} streams`
+  for (const view of views) {
+    const { change, error, toMs } = view
+    if (error === undefined || error === "NotAllowed" && revokedMs <= toMs) continue
+    // Before its first value, `follow` also fails if it can't reach the process.
+    const isTrue = change === undefined && (error !== "NotAllowed" || isUndecided(error, view, facts))
+    if (!isTrue) yield `ended: a view of page ${id} has ended with ${error}`
+  }
+}
+
 /** Whether a connection may have lacked a socket, or its web server the room, for all of `grace` before a run of its `close` hook. */
 const mayBeLost = ({ connection, page }: Connect, { history, setup }: Facts): boolean => {
   const { absences, troubles } = history.pages[page]!
   return history.changes.some((run) => {
     if (run.kind !== "close" || run.connection !== connection) return false
     const sinceMs = run.atMs - setup.graceMs + TRAVEL_MS
-    return overlaps([...troubles, ...history.outages], sinceMs - RECOVERY_MS, sinceMs) ||
+    return overlaps([...troubles, ...history.outages, ...history.checkFailures], sinceMs - RECOVERY_MS, sinceMs) ||
       absences.some(({ fromMs, toMs }) => fromMs <= sinceMs && run.atMs - TRAVEL_MS <= toMs)
   })
 }
@@ -127,7 +189,7 @@ function* checkConnection(connect: Connect, facts: Facts): Generator<string> {
     const isTrue = kick !== undefined
       ? reason === "Kicked"
       : reason === "Left"
-      ? page.status === "left" || page.status === "ended"
+      ? page.status === "left" || page.status === "ended" || visitOf(user) < visitOf(page.user)
       : reason === "Lost" && !(page.hasLeftCalmly && connection === connectionOf(page)) && mayBeLost(connect, facts)
     if (!isTrue) yield `misclosed: connection ${connection} of page ${page.id} was closed as ${reason}`
   }
@@ -154,7 +216,10 @@ function* checkPresence({ id, shownPeers }: PageRecord, facts: Facts): Generator
   for (const [json, [connection, { mood, role, user }]] of shownPeers) {
     const connect = facts.connects.get(connection)
     const isTrue = connect !== undefined && user === connect.user && role === undefined &&
-      (mood === undefined || facts.history.pages[connect.page]!.moods.includes(mood))
+      (mood === undefined ||
+        facts.history.pages[connect.page]!.moods.some((set) =>
+          set.mood === mood && set.visit === visitOf(connect.user)
+        ))
     if (!isTrue) yield `forged: page ${id} has shown ${json}`
   }
 }
@@ -190,17 +255,23 @@ export const checkers: ReadonlyArray<Checker> = [
     check: (facts) => facts.committed.flatMap((one) => one.kind === "audit" ? [checkList(one, facts)] : [])
   },
   ofPages("presence", checkPresence),
-  ofPages("access", checkAccess)
+  ofPages("access", checkAccess),
+  ofPages("admissions", checkAdmissions),
+  ofPages("visits", checkVisits),
+  ofPages("streams", checkSubscriptions)
 ]
 
 // ---- what must hold once the faults are over
+
+const moodOf = ({ moods, user }: PageRecord): number | undefined =>
+  moods.findLast(({ visit }) => visit === visitOf(user))?.mood
 
 /** Returns what has yet to happen: each open page has a connection, all events and all presence, and no other connection is open. */
 export function* unsettledIn(facts: Facts): Generator<string> {
   const pages = facts.history.pages.filter(({ status }) => status === "open")
   const { open } = facts
   const peers = Object.fromEntries(
-    pages.map((page) => [connectionOf(page) ?? 0, { user: page.user, mood: page.moods.at(-1) }] as const)
+    pages.map((page) => [connectionOf(page) ?? 0, { user: page.user, mood: moodOf(page) }] as const)
       .sort(([a], [b]) => a - b)
   )
   const textOf = (shown: PageRecord["peers"] | typeof peers): string =>
@@ -217,5 +288,9 @@ export function* unsettledIn(facts: Facts): Generator<string> {
     else if (textOf(page.peers) !== textOf(peers)) {
       yield `stale presence: page ${page.id} shows ${textOf(page.peers)} in place of ${textOf(peers)}`
     }
+    if (page.views.some(({ change, toMs }) => toMs === Infinity && change !== facts.history.stored?.id)) {
+      yield `stale view: page ${page.id} doesn't show the latest change`
+    }
+    if (page.lastingWires.now > 1) yield `unmerged: page ${page.id} has ${page.lastingWires.now} streams or sockets`
   }
 }

@@ -1,6 +1,11 @@
 /** What has really happened in a run: the room's changes, what the store has, and what each page has seen. */
 import { Simulation } from "@sworm/sworm/testing"
 import type { Audience, CloseReason } from "@sworm/sworm/room"
+import type { ClientKind, LoginCheck } from "./plan.ts"
+
+/** A page's _visit_ lasts until its next `Remote.reconnect`. A user's name contains the number of the visit. */
+export const userOf = (page: number, visit: number): string => `user${page}.${visit}`
+export const visitOf = (user: string): number => parseInt(user.split(".")[1]!)
 
 export type Deed =
   | { readonly kind: "connect"; readonly connection: number; readonly page: number; readonly user: string }
@@ -41,12 +46,37 @@ export interface Presence {
   readonly mood?: number
 }
 
+/** One subscription to the view of the room's latest change. */
+export interface ViewRecord extends Period {
+  change?: number
+  firstValueMs?: number
+  error?: string
+}
+
+/** A run of `allow` that has accepted a request. */
+export interface Admission {
+  readonly atMs: number
+  readonly tag: string
+  readonly request: string
+}
+
 export interface PageRecord {
   readonly id: number
+  readonly client: ClientKind
+  /** When each visit began. */
+  readonly visits: Array<number>
+  readonly views: Array<ViewRecord>
+  readonly admissions: Array<Admission>
+  /** The requests that have reached the room's middleware. */
+  readonly arrivals: Set<string>
+  /** For each run of `Post`, the visit in which the page made the call, and the user as whom it ran. */
+  readonly posts: Array<{ readonly visit: number; readonly user: string }>
+  /** The number of open sockets, or of open HTTP requests for subscriptions. */
+  readonly lastingWires: { now: number; peak: number }
   readonly updates: Array<Update>
   /** Each presence that the page has shown, as JSON, with its connection. */
   readonly shownPeers: Map<string, readonly [connection: number, Presence]>
-  readonly moods: Array<number>
+  readonly moods: Array<{ readonly mood: number; readonly visit: number }>
   /** The times in which the page or its socket had a fault, or its login was not valid. */
   readonly troubles: Array<Period>
   /** The times from the end of a socket, or from a request to join, until the next welcome. */
@@ -56,11 +86,10 @@ export interface PageRecord {
   status: "open" | "left" | "vanished" | "ended"
   /** The tag or the reason of the error with which the page has ended. */
   error?: string
+  endedMs?: number
   revokedMs?: number
   /** Whether the page has left while it and the cluster had no fault, so that the room must learn of that. */
   hasLeftCalmly?: boolean
-  /** Whether the page has had a login that is no longer valid. */
-  hasOldLogin?: true
 }
 
 export class History {
@@ -70,6 +99,8 @@ export class History {
   readonly pages: Array<PageRecord> = []
   /** The times in which a node could not reach another node or the store. Moves, kills and deploys are not among them. */
   readonly outages: Array<Period> = []
+  /** The times in which a check of logins dies. */
+  readonly checkFailures: Array<Period & { readonly check: LoginCheck }> = []
   /** The state in the store. */
   stored: Change | undefined
   readonly #nowMs: () => number

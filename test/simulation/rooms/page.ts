@@ -2,15 +2,15 @@
 import { Cause, Effect, Exit, type Fiber, Stream } from "effect"
 import * as Remote from "@sworm/sworm/remote"
 import { Simulation } from "@sworm/sworm/testing"
-import type { History, PageRecord, Period } from "./history.ts"
-import type { PageAction, Say } from "./plan.ts"
+import { CurrentPlatform } from "../../../adapters/remote/platform.ts"
+import { type History, type PageRecord, type Period, userOf, type ViewRecord } from "./history.ts"
+import { PageNetwork } from "./network.ts"
+import type { ClientKind, PageAction, Say } from "./plan.ts"
 import { NAME, type Program, RECHECK_MS, type Services } from "./program.ts"
-import { SimulatedSocket } from "./sockets.ts"
 
 /** The caller of a handler that hangs gives up after this time. */
 const GIVE_UP_MS = 300
 const SLOW_WRITE_MS = 2000
-const WELCOME = /\{"id":\d+,"seq":/
 const LOGIN_OVERLAP_MS = 1000
 
 export interface Surroundings {
@@ -20,10 +20,8 @@ export interface Surroundings {
   readonly dice: Simulation.Dice
 }
 
-type Joined = Effect.Success<ReturnType<Remote.EffectClient<Program["declared"]["HallApi"]>["join"]>>
-
-/** The client never sends the fields that belong to the server, so a page adds them to its messages. */
-const forgePresence = (text: string): string => text.replace('"mood":', '"user":"forged","role":"forged","mood":')
+type Client = Remote.EffectClient<Program["declared"]["HallApi"]>
+type Joined = Effect.Success<ReturnType<Client["join"]>>
 
 const nameOf = (error: unknown): string => {
   const { _tag, reason } = Object(error) as { readonly _tag?: string; readonly reason?: string }
@@ -32,21 +30,29 @@ const nameOf = (error: unknown): string => {
 
 export class Page {
   readonly record: PageRecord
+  readonly network: PageNetwork
   readonly #around: Surroundings
   readonly #machine: Simulation.Machine
   #fiber: Fiber.Fiber<unknown, unknown> | undefined
   #joined: Joined | undefined
-  #socket: SimulatedSocket | undefined
+  #client: Client | undefined
   #logins = 0
-  #offlineUntilMs = 0
+  #requests = 0
+  #posts = 0
 
-  constructor(around: Surroundings) {
+  constructor(around: Surroundings, client: ClientKind) {
     const { dice, history, world: { timeline } } = this.#around = around
     const id = history.pages.length
-    const user = `user${id}`
     this.record = {
       id,
-      user,
+      client,
+      user: userOf(id, 0),
+      visits: [history.nowMs],
+      views: [],
+      admissions: [],
+      arrivals: new Set(),
+      posts: [],
+      lastingWires: { now: 0, peak: 0 },
       status: "open",
       updates: [],
       shownPeers: new Map(),
@@ -56,10 +62,11 @@ export class Page {
       peers: {}
     }
     this.#machine = new Simulation.Machine(`page ${id}`, timeline, dice.below(2 ** 31))
+    this.network = new PageNetwork(around, this.record, this.#machine)
     history.pages.push(this.record)
     timeline.machines.push(this.#machine)
     this.#machine.soon(() => {
-      this.#fiber = Effect.runForkWith(this.#machine.context)(Effect.scoped(this.#visit()))
+      this.#fiber = Effect.runForkWith(this.#machine.context)(Effect.scoped(this.#show()))
       this.#fiber.addObserver((exit) => this.#end(exit))
     })
   }
@@ -72,6 +79,10 @@ export class Page {
     return `${this.record.user}:${this.#logins}`
   }
 
+  get #visit(): number {
+    return this.record.visits.length - 1
+  }
+
   #note(text: string): void {
     this.#around.history.note(`page ${this.record.id} ${text}`)
   }
@@ -82,17 +93,34 @@ export class Page {
     return this.record.troubles.at(-1)!
   }
 
-  #visit() {
+  #connect() {
+    const { network, record: { client, id } } = this
+    const [isPage, hasCookie] = [client !== "script", client.endsWith("cookie")]
+    const browserHeaders = () => ({
+      ...isPage && { host: "server.test", origin: "http://server.test" },
+      ...hasCookie && { cookie: `login=${this.#login}` }
+    })
+    return Remote.connect(this.#around.program.declared.HallApi, {
+      url: "http://server.test/",
+      protocol: client.startsWith("http") ? "http" : "websocket",
+      webSocket: () => network.openSocket(browserHeaders()),
+      headers: Effect.sync(() => ({
+        page: `${id}`,
+        request: `${this.#requests++}`,
+        ...!hasCookie && { authorization: this.#login }
+      })),
+      connectTimeout: "1 hour"
+    }).pipe(Effect.provideService(CurrentPlatform, {
+      isPage: () => isPage,
+      fetch: (url, init) => network.fetch(url, init, browserHeaders())
+    }))
+  }
+
+  #show() {
     return Effect.gen({ self: this }, function* () {
-      const { history, program } = this.#around
+      const { history } = this.#around
       const { record } = this
-      const client = yield* Remote.connect(program.declared.HallApi, {
-        url: "http://server.test/",
-        protocol: "websocket",
-        webSocket: () => this.#openSocket(),
-        headers: Effect.sync(() => ({ authorization: this.#login })),
-        connectTimeout: "1 hour"
-      })
+      const client = this.#client = yield* this.#connect()
       const joined = this.#joined = yield* client.join(NAME, { page: record.id })
       const showPeers = ({ peers }: { readonly peers: PageRecord["peers"] }): void => {
         if (record.peers !== peers && history.trace.isVerbose) this.#remarkOn(peers)
@@ -120,41 +148,55 @@ export class Page {
     this.record.status = "ended"
     this.record.error = Exit.isSuccess(exit) ? "no error" : nameOf(Cause.squash(exit.cause))
     this.#note(`ends with ${this.record.error}`)
-    this.#trouble(Infinity)
+    this.record.endedMs = this.#trouble(Infinity).fromMs
   }
 
-  #openSocket(): SimulatedSocket {
-    const { dice, history, world } = this.#around
-    const node = history.nowMs < this.#offlineUntilMs ? undefined : dice.pick(world.ready)
-    this.#note(`opens a socket to ${node?.id}`)
-    return this.#socket = new SimulatedSocket({
-      timeline: world.timeline,
-      page: this.#machine,
-      node,
-      latencyMs: dice.pick([1, 5, 40]),
-      rewrite: (text) => {
-        if (text.includes('"tag":"join"')) this.#beginAbsence()
-        return forgePresence(text)
-      },
-      onDelivery: (text) => {
-        // A welcome that was under way when its server died gives the page no working socket.
-        if (WELCOME.test(text) && node?.machine.isDead !== true) this.record.absences.at(-1)!.toMs = history.nowMs
-      },
-      onClose: () => this.#beginAbsence()
+  #withClient(afterMs: number, use: (client: Client) => Effect.Effect<unknown, unknown>): void {
+    this.#machine.later(afterMs, () => {
+      if (this.isOpen && this.#client !== undefined) Effect.runForkWith(this.#machine.context)(use(this.#client))
     })
   }
 
-  #beginAbsence(): void {
-    const { absences } = this.record
-    if (absences.at(-1)?.toMs !== Infinity) absences.push({ fromMs: this.#around.history.nowMs, toMs: Infinity })
+  #follow(client: Client, lastsMs: number): Effect.Effect<unknown, unknown> {
+    const { history, program } = this.#around
+    const view: ViewRecord = { fromMs: history.nowMs, toMs: Infinity }
+    const id = this.record.views.push(view) - 1
+    return Stream.runForEach(client.follow(program.declared.Latest, NAME), (change) =>
+      Effect.sync(() => {
+        view.change = change
+        view.firstValueMs ??= history.nowMs
+        this.#note(`shows change ${change} in view ${id}`)
+      })).pipe(
+        Effect.timeoutOption(lastsMs),
+        Effect.onExit((exit) =>
+          Effect.sync(() => {
+            view.toMs = history.nowMs
+            if (Exit.isFailure(exit) && !Cause.hasInterruptsOnly(exit.cause)) {
+              view.error = nameOf(Cause.squash(exit.cause))
+            }
+            this.#note(`ends view ${id} with ${view.error}`)
+          })
+        )
+      )
   }
 
-  /** Ends the socket if its node has died. The page notices that immediately, or only by the silence. */
-  checkServer(): void {
-    if (this.#socket?.server?.isDead !== true) return
-    if (this.#around.dice.chance(0.3)) this.#socket.silence()
-    this.#socket.break()
-    this.#socket = undefined
+  #post(client: Client): Effect.Effect<unknown, unknown> {
+    const { id: page } = this.record
+    return client(NAME).Post({ page, visit: this.#visit, key: `${page} ${this.#posts++}` })
+  }
+
+  /** Changes the user between two calls, each of which must run as its own user or not at all. */
+  #reconnect(client: Client, revokesLogin: boolean): Effect.Effect<unknown, unknown> {
+    const { record } = this
+    if (record.revokedMs !== undefined) return Effect.void
+    Effect.runForkWith(this.#machine.context)(this.#post(client))
+    if (revokesLogin) this.#around.program.revokedLogins.add(this.#login)
+    // The request that leaves the room may be lost or denied, so the previous connection may close as "Lost".
+    record.visits.push(this.#trouble(0).fromMs)
+    record.user = userOf(record.id, this.#visit)
+    this.#note(`reconnects as ${record.user}`)
+    Remote.reconnect(client)
+    return this.#post(client)
   }
 
   #run(use: (joined: Joined) => Effect.Effect<unknown, unknown>): void {
@@ -172,7 +214,7 @@ export class Page {
   act(action: PageAction): void {
     const { dice, history, program, world: { timeline } } = this.#around
     const { record } = this
-    const socket = this.#socket
+    const { wires } = this.network
     const afterwards = (undo: () => void): void => void timeline.at(record.troubles.at(-1)!.toMs, undo)
     this.#note(JSON.stringify(action))
     if ("forMs" in action) this.#trouble(action.forMs)
@@ -181,9 +223,19 @@ export class Page {
         return this.#say(action)
       case "mood":
         return this.#run(({ setPresence }) => {
-          record.moods.push(100 * record.id + record.moods.length)
-          return setPresence({ mood: record.moods.at(-1)! })
+          const mood = 100 * record.id + record.moods.length
+          record.moods.push({ mood, visit: this.#visit })
+          return setPresence({ mood })
         })
+      case "post":
+        return this.#withClient(0, (client) => this.#post(client))
+      case "reconnect":
+        return this.#withClient(0, (client) => this.#reconnect(client, action.revokesLogin))
+      case "follow":
+        for (let index = 0; index < action.views; index++) {
+          this.#withClient(index * action.gapMs, (client) => this.#follow(client, action.lastsMs ?? Infinity))
+        }
+        return
       case "kick":
         return this.#run(({ call }) => call.Kick({ connection: Number(dice.pick(Object.keys(record.peers)) ?? 0) }))
       case "leave":
@@ -195,7 +247,7 @@ export class Page {
         record.status = "vanished"
         this.#trouble(Infinity)
         this.#machine.die()
-        return dice.chance(0.3) ? socket?.silence() : socket?.break()
+        return wires.forEach(dice.chance(0.3) ? (wire) => wire.silence() : (wire) => wire.break())
       case "revokeLogin":
         record.revokedMs ??= this.#trouble(Infinity).fromMs
         return void program.revokedLogins.add(this.#login)
@@ -204,24 +256,24 @@ export class Page {
         if (record.revokedMs !== undefined) return
         const old = this.#login
         this.#logins++
-        record.hasOldLogin = true
         if (action.kind === "switchUser") record.user += "'"
         // The old login expires later, as a token does. The next recheck then makes the page join again.
         this.#trouble(LOGIN_OVERLAP_MS + RECHECK_MS)
         return void timeline.at(history.nowMs + LOGIN_OVERLAP_MS, () => program.revokedLogins.add(old))
       }
       case "offline":
-        this.#offlineUntilMs = history.nowMs + action.forMs
-        return socket?.break()
+        this.network.offlineUntilMs = history.nowMs + action.forMs
+        return wires.forEach((wire) => wire.break())
       case "silence":
-        return socket?.silence()
+        return wires.forEach((wire) => wire.silence())
       case "slow":
-        if (socket !== undefined) socket.writeMs = SLOW_WRITE_MS
+        for (const wire of wires) wire.writeMs = SLOW_WRITE_MS
         return afterwards(() => {
-          if (socket === undefined) return
-          socket.writeMs = 0
-          // The page stays slow until the writes that have queued up meanwhile have arrived.
-          this.#trouble(socket.backlogMs)
+          for (const wire of wires) {
+            wire.writeMs = 0
+            // The page stays slow until the writes that have queued up meanwhile have arrived.
+            this.#trouble(wire.backlogMs)
+          }
         })
       case "suspend":
         this.#machine.hold(true)

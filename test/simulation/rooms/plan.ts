@@ -3,7 +3,12 @@ import { Simulation } from "@sworm/sworm/testing"
 import { mix32 } from "../../../src/protocol/rules/hash.ts"
 import { seededRandom } from "../../../src/protocol/rules/random.ts"
 
+/** How a page reaches the server, and where it has its login. Only `"script"` doesn't run in a browser. */
+export type ClientKind = "script" | "socket with cookie" | "http with cookie" | "http with token"
+
 export interface Setup {
+  /** The client of each seat. */
+  readonly clients: ReadonlyArray<ClientKind>
   readonly backend: "gossip" | "strict"
   readonly nodes: ReadonlyArray<string>
   readonly graceMs: number
@@ -29,6 +34,12 @@ export interface Say {
 export type PageAction =
   | Say
   | { readonly kind: "mood" | "kick" | "leave" | "reload" | "vanish" | "renewLogin" | "revokeLogin" | "switchUser" }
+  /** A call that needs a login, but no connection. */
+  | { readonly kind: "post" }
+  /** The next user logs in, and the page calls `Remote.reconnect`. With `switchUser`, the page omits that call. */
+  | { readonly kind: "reconnect"; readonly revokesLogin: boolean }
+  /** The page opens further subscriptions, one every `gapMs`, and closes each after `lastsMs` if that is given. */
+  | { readonly kind: "follow"; readonly views: number; readonly gapMs: number; readonly lastsMs: number | undefined }
   /** The socket breaks, silently or not, or delivers slowly, or the page is suspended. */
   | { readonly kind: "offline" | "silence" | "slow" | "suspend"; readonly forMs: number }
 
@@ -40,6 +51,10 @@ export type Operation =
   | { readonly kind: "move" | "killHost" | "stopHost" | "killAll" | "deploy" | "breakCloseHook" }
   /** The node that runs the room loses its peers, or is suspended, for long enough that another node may take over. */
   | { readonly kind: "isolateHost" | "stallHost"; readonly forMs: number }
+  /** A check of logins dies on all nodes, as it does while the database of logins is unavailable. */
+  | { readonly kind: "failCheck"; readonly check: LoginCheck; readonly forMs: number }
+
+export type LoginCheck = "allow" | "middleware"
 
 export interface Plan {
   readonly seed: number
@@ -53,13 +68,17 @@ const MAX_JUMP_MS = 30_000
 const ON_CLUSTER = ["move", "move", "killHost", "stopHost", "killAll", "deploy", "breakCloseHook"] as const
 const ON_PAGE = ["kick", "leave", "reload", "reload", "vanish", "renewLogin", "revokeLogin", "switchUser"] as const
 const ON_SOCKET = ["offline", "offline", "silence", "slow", "suspend"] as const
+const IN_BROWSER = ["socket with cookie", "socket with cookie", "http with cookie", "http with token"] as const
 /** More crashes would exceed the room's restart limit. */
 const MAX_DEATHS = 2
 
 export const planOf = (seed: number): Plan => {
   const dice = new Simulation.Dice(seededRandom(mix32(seed ^ 0x400d5)))
   const nodes = ["a", "b", "c"].slice(0, dice.pick([2, 3, 3]))
+  // The other seeds spend their steps on the room itself, whose rarer races need streams that are seldom reopened.
+  const hasBrowsers = seed % 3 !== 1
   const setup: Setup = {
+    clients: Array.from({ length: SEATS }, (_, seat) => hasBrowsers && seat > 0 ? dice.pick(IN_BROWSER) : "script"),
     backend: seed % 2 === 0 ? "strict" : "gossip",
     nodes,
     graceMs: dice.pick([3000, 3000, 10_000, 10_000, 30_000]),
@@ -114,5 +133,22 @@ export const planOf = (seed: number): Plan => {
       audience: dice.pick(["all", "all", "others", "some"]),
       ending: ending()
     }))
+  if (hasBrowsers) {
+    add(dice.below(3), () => ({
+      kind: "failCheck",
+      check: dice.pick(["allow", "allow", "middleware"]),
+      forMs: dice.pick([500, 5000, 20_000, 40_000])
+    }))
+    add(4, () =>
+      seated({
+        kind: "follow",
+        views: dice.pick([1, 1, 2, 6]),
+        gapMs: dice.pick([0, 30, 700]),
+        lastsMs: dice.pick([20, 600, 5000, undefined])
+      }))
+    add(3, () => seated({ kind: "post" }))
+    add(dice.below(5), () => seated({ kind: "renewLogin" }))
+    add(dice.below(4), () => seated({ kind: "reconnect", revokesLogin: dice.chance(0.5) }))
+  }
   return { seed, setup, script: Simulation.inOrder(script) }
 }

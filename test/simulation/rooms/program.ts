@@ -1,8 +1,8 @@
 /** The room of the simulation, and the program of a node that hosts the room and serves its clients. */
 import { Context, Effect, Layer, Logger, Ref, Schema, Scope } from "effect"
-import { HttpRouter } from "effect/http"
+import { type Headers, HttpRouter } from "effect/http"
 import { Rpc, RpcMiddleware } from "effect/rpc"
-import { type Handoff, Memory, Node, Process, Sworm } from "@sworm/sworm"
+import { type Handoff, Memory, Node, Process, Sworm, View } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
 import * as Remote from "@sworm/sworm/remote"
 import * as Room from "@sworm/sworm/room"
@@ -11,8 +11,8 @@ import * as Web from "@sworm/sworm/web"
 import { TIMINGS } from "../../../adapters/setup/timings.ts"
 import { CurrentLeaving, Leaving } from "../../../adapters/web/leaving.ts"
 import type { Deed, History } from "./history.ts"
-import type { Setup } from "./plan.ts"
-import { WebApp } from "./sockets.ts"
+import type { LoginCheck, Setup } from "./plan.ts"
+import { WebApp } from "./wire.ts"
 
 export const NAME = "hall"
 export const RECHECK_MS = 15_000
@@ -30,10 +30,18 @@ export const changeIn = (text: string): number | undefined => {
   return found === null ? undefined : Number(found[1])
 }
 
+const loginIn = ({ authorization, cookie }: Headers.Headers): string => authorization ?? cookie!.replace("login=", "")
+
 const optionalText = Schema.optionalKey(Schema.String)
 const protocol = [
   Rpc.make("Say", { payload: { events: Schema.Int, audience: Schema.String, ending: Schema.String } })
     .middleware(Room.Connected).middleware(Auth),
+  // The key lets the client send this call again after its connection has broken.
+  Rpc.make("Post", {
+    payload: { page: Schema.Int, visit: Schema.Int, key: Schema.String },
+    primaryKey: ({ key }) => key
+  })
+    .middleware(Auth),
   Rpc.make("Kick", { payload: { connection: Schema.Int } }),
   Rpc.make("Audit")
 ] as const
@@ -56,7 +64,8 @@ const declare = ({ graceMs, groupCommit, isTight }: Setup) => {
     }
   )
   class Halls extends Sworm.Service<Halls>()("Halls", { processes: [Hall], durable: true }) {}
-  return { Hall, Halls, HallApi: Remote.expose(Hall, ["Say", "Kick"], { room: true }) }
+  const Latest = View.of(Hall, "Latest", Schema.Int, (state) => changeIn(state) ?? -1)
+  return { Hall, Halls, Latest, HallApi: Remote.expose(Hall, ["Say", "Post", "Kick"], { room: true, views: [Latest] }) }
 }
 
 type Declared = ReturnType<typeof declare>
@@ -64,10 +73,15 @@ type Self = Sworm.SelfOf<Declared["Hall"]>
 export type Services = InstanceType<Declared["Halls"]> | Handoff.Handoff | WebApp
 
 /** Serves the routes until the scope closes, and then leaves as `Web.layerServer` does. */
-const layerWeb = ({ HallApi, Halls }: Declared) =>
+const layerWeb = ({ HallApi, Halls }: Declared, allow: Web.Allow) =>
   Layer.effect(WebApp)(Effect.gen(function* () {
     const leaving = new Leaving()
-    const routes = Web.layer(Halls, HallApi, { path: "/", allow: () => Effect.succeed(true), recheckEvery: RECHECK_MS })
+    const routes = Web.layer(Halls, HallApi, {
+      path: "/",
+      allow,
+      headers: ["authorization", "page", "request"],
+      recheckEvery: RECHECK_MS
+    })
     const app = yield* Effect.provideService(HttpRouter.toHttpEffect(routes), CurrentLeaving, leaving)
     const requests = yield* Effect.flatMap(Effect.scope, (scope) => Scope.fork(scope))
     yield* Effect.addFinalizer(() => Effect.interruptible(Effect.timeoutOption(leaving.finish, LEAVE_MS)))
@@ -100,19 +114,35 @@ export class Program {
           Layer.provideMerge(VirtualNetwork.layerTransportOn(id)),
           Layer.provideMerge(Node.layer({ id }))
         )
-    const auth = Layer.succeed(Auth)((handler, { headers: { authorization: login = "" } }) =>
-      this.revokedLogins.has(login) ? new Denied() : Effect.provideService(handler, User, login.split(":")[0]!)
-    )
+    const auth = Layer.succeed(Auth)((handler, { headers }) => {
+      this.#history.pages[Number(headers["page"])]!.arrivals.add(headers["request"]!)
+      if (this.#isFailing("middleware")) return Effect.die("as the script says")
+      const login = loginIn(headers)
+      return this.revokedLogins.has(login) ? new Denied() : Effect.provideService(handler, User, login.split(":")[0]!)
+    })
     const { trace } = this.#history
     const logger = Logger.make(({ logLevel, message }) => {
       if (trace.isVerbose) trace.remark(this.#history.nowMs, `${id} logs ${logLevel}: ${message}`)
     })
-    return layerWeb(this.declared).pipe(
+    return layerWeb(this.declared, this.#allow).pipe(
       Layer.provideMerge(this.declared.Halls.layer),
       Layer.provide(Layer.provide(this.#implementation(id), [auth, Room.layer])),
       Layer.provideMerge(backend),
       Layer.provide([stores.layer, Logger.layer([logger])])
     )
+  }
+
+  #isFailing(check: LoginCheck): boolean {
+    return this.#history.checkFailures.some((failure) => failure.check === check && this.#history.nowMs < failure.toMs)
+  }
+
+  /** Checks the logins of views. The middleware checks all others, so that pages meet both kinds of denial. */
+  readonly #allow: Web.Allow = ({ headers, tag }) => {
+    if (this.#isFailing("allow")) return Effect.die("as the script says")
+    if (tag === "Latest" && this.revokedLogins.has(loginIn(headers))) return Effect.succeed(false)
+    const { nowMs: atMs, pages } = this.#history
+    pages[Number(headers["page"])]!.admissions.push({ atMs, tag, request: headers["request"]! })
+    return Effect.succeed(true)
   }
 
   #implementation(node: string) {
@@ -162,6 +192,8 @@ export class Program {
           if (ending === "hangs") return yield* Effect.never
           if (ending === "dies") return yield* Effect.die("as the script says")
         }),
+        Post: ({ page, visit }) =>
+          Effect.map(User, (user) => void this.#history.pages[page]!.posts.push({ visit, user })),
         Kick: Effect.fnUntraced(function* ({ connection }, self) {
           if (!(yield* idsOf(self)).includes(connection)) return
           yield* change(self, { kind: "kick", connection })

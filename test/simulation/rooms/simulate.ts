@@ -67,7 +67,7 @@ class Run implements Surroundings {
     const fromMs = history.nowMs - (fault._tag === "Jump" ? this.#plan.setup.graceMs : 0)
     if (!ORDERLY.includes(fault._tag)) history.outages.push({ fromMs, toMs: Infinity })
     Simulation.inflict(world, fault, (node) => this.#plan.setup.nodes.filter((other) => other !== node))
-    for (const page of this.#pages) page.checkServer()
+    for (const page of this.#pages) page.network.checkServers()
   }
 
   #inflictOn(nodes: ReadonlyArray<string>, _tag: "Crash" | "Start"): void {
@@ -107,7 +107,7 @@ class Run implements Surroundings {
 
   #pageAt(seat: number): Page {
     if (this.#seats.get(seat)?.isOpen !== true) {
-      this.#pages.push(new Page(this))
+      this.#pages.push(new Page(this, this.#plan.setup.clients[seat]!))
       this.#seats.set(seat, this.#pages.at(-1)!)
     }
     return this.#seats.get(seat)!
@@ -121,7 +121,7 @@ class Run implements Surroundings {
     const { program, world } = this
     const { nodes } = this.#plan.setup
     const host = program.host!
-    this.history.note(`${node}: ${operation.kind}`)
+    this.history.note(`${node}: ${JSON.stringify(operation)}`)
     switch (operation.kind) {
       case "move":
         return void world.run(node, Effect.flatMap(Handoff.Handoff, (handoff) => handoff.move("Halls", NAME, node)))
@@ -134,6 +134,10 @@ class Run implements Surroundings {
         return void world.timeline.at(this.history.nowMs + operation.forMs, () => world.hold(host, false))
       case "killAll":
         return this.#restart(nodes)
+      case "failCheck": {
+        const { checkFailures, nowMs } = this.history
+        return void checkFailures.push({ check: operation.check, fromMs: nowMs, toMs: nowMs + operation.forMs })
+      }
       case "breakCloseHook":
         return void (program.closeDeaths += 2)
       case "stopHost":
@@ -161,6 +165,11 @@ class Run implements Surroundings {
     return void this.violations.push(`stuck: ${what} has not succeeded`)
   }
 
+  async #audit(): Promise<void> {
+    const { Hall, Halls } = this.program.declared
+    await this.#ask("the audit", Effect.flatMap(Halls, (halls) => halls.client(Hall, NAME).Audit()))
+  }
+
   async storm(): Promise<void> {
     const { script, setup } = this.#plan
     const { history, program: { declared: { Hall, Halls } }, world } = this
@@ -182,11 +191,16 @@ class Run implements Surroundings {
       this.#startStopped()
       return this.#undeployed.length === 0 && world.ready.length === setup.nodes.length
     })
+    // An event at the end of a check's failure shows whether any stream has outlasted its recheck.
+    const checksWorkMs = Math.max(...history.checkFailures.map(({ toMs }) => toMs))
+    if (checksWorkMs <= history.nowMs) return
+    await world.timeline.pass(checksWorkMs - POLL_MS)
+    await this.#audit()
   }
 
   /** Waits until the pages and the room agree, and again after one more event. */
   async settle(): Promise<void> {
-    const { history, program: { declared: { Hall, Halls } } } = this
+    const { history } = this
     const hasPages = (): boolean => this.#pages.some(({ isOpen }) => isOpen)
     const troubledUntilMs = history.pages.flatMap(({ troubles }) => troubles.map(({ toMs }) => toMs))
     const calmMs = Math.max(history.nowMs, ...troubledUntilMs.filter(Number.isFinite))
@@ -195,7 +209,7 @@ class Run implements Surroundings {
     const settled = async (): Promise<boolean> =>
       await this.#until(limitMs, isSettled) || (!hasPages() && await this.#until(IDLE_SWEEP_MS, isSettled))
     if (await settled()) {
-      await this.#ask("the audit", Effect.flatMap(Halls, (halls) => halls.client(Hall, NAME).Audit()))
+      await this.#audit()
       await settled()
     }
     this.violations.push(...unsettledIn(this.facts))
