@@ -1,5 +1,5 @@
 /** The room of the simulation, and the program of a node that hosts the room and serves its clients. */
-import { Context, Effect, Layer, Logger, Ref, Schema, Scope } from "effect"
+import { Context, Effect, Layer, Logger, Metric, Ref, Schema, Scope } from "effect"
 import { type Headers, HttpRouter } from "effect/http"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { type Handoff, Memory, Node, Process, Sworm, View } from "@sworm/sworm"
@@ -128,7 +128,9 @@ export class Program {
       Layer.provideMerge(this.declared.Halls.layer),
       Layer.provide(Layer.provide(this.#implementation(id), [auth, Room.layer])),
       Layer.provideMerge(backend),
-      Layer.provide([stores.layer, Logger.layer([logger])])
+      Layer.provide([stores.layer, Logger.layer([logger])]),
+      // A node records its metrics for as long as they show connections, so it must not see those of an earlier seed.
+      Layer.provideMerge(Layer.succeed(Metric.MetricRegistry)(new Map()))
     )
   }
 

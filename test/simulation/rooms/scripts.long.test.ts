@@ -10,10 +10,12 @@ const assertPasses = async (client: ClientKind, steps: Readonly<Record<number, O
   assert.deepStrictEqual((await simulate({ seed, setup: { ...setup, clients }, script })).violations, [])
 }
 
-it("a seed with cookies and shared streams has the same history each time", async () => {
-  const plan = planOf(2)
-  assert.includeMembers([...plan.setup.clients], ["socket with cookie", "http with token"])
-  assert.strictEqual((await simulate(plan)).hash, (await simulate(plan)).hash)
+it("a seed with cookies and shared streams has the same history after another seed", async () => {
+  const plan = planOf(12)
+  assert.includeMembers([...plan.setup.clients], ["socket with cookie", "http with cookie"])
+  const { hash } = await simulate(plan)
+  await simulate(planOf(10))
+  assert.strictEqual((await simulate(plan)).hash, hash)
 })
 
 it("a page whose cookie is renewed while its first request waits for the room joins with the new cookie", () =>
