@@ -30,13 +30,33 @@ const countSignalExitListeners = (): number =>
   (Reflect.get(process, "__signal_exit_emitter__")?.count ?? 0) +
   (Reflect.get(globalThis, Symbol.for("signal-exit emitter"))?.count ?? 0)
 
+/**
+ * Whether a listener of the application has taken on ending the program. Call this function before those listeners
+ * run. A listener that removes itself and raises the signal again, as Vite's does, expects that signal to end the
+ * program. The raised signal looks exactly like a parent's duplicate, so only its call of `process.kill` reveals it.
+ */
+const isHandledByApplication = async (signal: EndSignal): Promise<boolean> => {
+  const hasOwnListener = (): boolean => process.listenerCount(signal) > 1 + countSignalExitListeners()
+  if (!hasOwnListener()) return false
+  const { kill } = process
+  let isPassedOn = false
+  process.kill = (pid, raisedSignal) => {
+    isPassedOn ||= pid === process.pid && raisedSignal === signal && !hasOwnListener()
+    return kill.call(process, pid, raisedSignal)
+  }
+  // All listeners of the signal run before the next microtask.
+  await Promise.resolve()
+  process.kill = kill
+  return !isPassedOn
+}
+
 /** Closes all nodes, and then exits. An application that listens for the signal has to exit by itself. */
 const closeAll = async (signal: EndSignal): Promise<void> => {
   firstSignalAtMs = performance.now()
-  const hasOwnListener = process.listenerCount(signal) > 1 + countSignalExitListeners()
+  const isHandled = isHandledByApplication(signal)
   const outcomes = await Promise.allSettled([...nodeCloseFunctions].map((close) => close()))
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason
-  if (!hasOwnListener) process.exit()
+  if (!await isHandled) process.exit()
 }
 
 /** Removes Sworm's listeners. If no others remain, raises the signal again, which kills the program. */

@@ -85,6 +85,7 @@ describe("SIGTERM during a call", () => {
 
   const cases = [
     ["ends the program beside signal-exit", "signal-exit", 0],
+    ["ends a program whose listener only raises the signal again", "raises again", 0],
     ["ends a program that listens for another signal", "SIGINT", 0],
     ["leaves the end to the program's own listener", "SIGTERM", 7]
   ] as const
@@ -109,6 +110,13 @@ describe("SIGTERM during a call", () => {
     signal("SIGINT")
     const { by, output } = await ended
     expect([by, output.includes("answered")], output).toEqual([0, true])
+  })
+
+  needing(onLinux).it("leaves the end to a `once` listener although a parent forwards the signal", async () => {
+    const { ended, seen, signal } = await signalled("SIGTERM", 900)
+    await seen("closing")
+    signal()
+    expect((await ended).by).toBe(7)
   })
 
   needing(onLinux).it("ends the program at once when it comes again", async () => {

@@ -21,8 +21,10 @@ if (listener === "signal-exit") {
   Reflect.set(globalThis, Symbol.for("signal-exit emitter"), { count: 1 })
   process.on("SIGTERM", endIfAlone)
 }
+if (listener === "raises again") process.once("SIGTERM", () => process.kill(process.pid, "SIGTERM"))
 if (listener === "SIGINT" || listener === "SIGTERM") {
   process.once(listener, async () => {
+    console.log("closing")
     await Promise.all(nodes.map(({ close }) => close()))
     setTimeout(() => process.exitCode = 7)
     clearInterval(server)
