@@ -36,6 +36,11 @@ const isolated = (line: string): string =>
 const run = (line: string): string => sh("package", isolated(line))
 const serve = (line: string): Promise<FrameworkServer> => startFramework(isolated(line), folder, port)
 
+/** A development server compiles each route at its first request, which can take longer than a client waits. */
+const compileRoutes = async (paths = ["/", "/chats/openapi.json", "/login"]): Promise<void> => {
+  for (const path of paths) await (await fetch(url + path)).text()
+}
+
 const assertClientWorks = (path: string, protocol: string): void =>
   assert.strictEqual(run(`node client.js ${url}${path} ${protocol}`), `cy: ${protocol}\n`)
 
@@ -54,8 +59,7 @@ const rooms = Array.from({ length: 10 }, (_, index) => `room-${index}`)
 
 /** Opens the chat in a browser of its own, checks that a visitor sees nothing, and logs in. */
 const openAs = async (user: string): Promise<Page> => {
-  // A development server compiles each route at its first request, which can take longer than a page's time limits.
-  for (const path of ["/", "/chats/openapi.json", "/login"]) await (await fetch(url + path)).text()
+  await compileRoutes()
   const browser = await Browser.start()
   onTestFinished(() => browser.close())
   const page = await browser.open(url)
@@ -81,7 +85,7 @@ const assertViewsFollow = async (page: Page, text: string): Promise<void> => {
 
 interface Expectations {
   readonly hasWebSockets: boolean
-  /** A development server is stopped with Ctrl+C, and may reload its pages when it returns. */
+  /** A development server is stopped with Ctrl+C, and reloads its pages when it returns. */
   readonly isDevelopment?: boolean
 }
 
@@ -96,6 +100,8 @@ const assertChatWorks = async (line: string, { hasWebSockets, isDevelopment }: E
 
   await submit(page, "user", "bo")
   await page.until(`/^live.*bo/.test(document.querySelector("h2").innerText)`)
+  // Over HTTP, the client can't leave with the previous cookie, so Ada's connection stays for the grace period.
+  if (hasWebSockets) await shows(page, "h2", "live bo")
   await submit(page, "text", "me too")
   const lines = ["ada: hello", "bot: before", "bo: me too"]
   await shows(page, "p", ...lines)
@@ -104,7 +110,10 @@ const assertChatWorks = async (line: string, { hasWebSockets, isDevelopment }: E
   const exitCode = await first.stop(isDevelopment ? "SIGINT" : "SIGTERM")
   await page.until(`document.querySelector("h2").innerText.startsWith("reconnecting")`)
   const second = await serve(line)
-  if (isDevelopment) await page.until("!globalThis.isFirstLoad")
+  if (isDevelopment) {
+    await compileRoutes()
+    await page.until("!globalThis.isFirstLoad")
+  }
   await assertViewsFollow(page, "after")
   await shows(page, "p", ...lines, "bot: after")
   await submit(page, "text", "back")
@@ -127,9 +136,11 @@ const assertCopiesCooperate = async (line: string): Promise<void> => {
   const renderedCount = async () => /<h1>(\d+)/.exec(await (await fetch(url)).text())?.[1]
   const first = await serve(line)
   assert.strictEqual(await renderedCount(), "0")
+  await compileRoutes(["/copy"])
   assertClientWorks("/copy", "http")
   await first.stop("SIGINT")
   const second = await serve(line)
+  await compileRoutes(["/chats/openapi.json"])
   assertClientWorks("/chats", "http")
   assert.strictEqual(await renderedCount(), "0")
   for (const server of [first, second]) assert.notMatch(server.output(), /warn|error/i)
