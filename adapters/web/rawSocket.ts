@@ -12,7 +12,7 @@ export interface RawSocket {
   readonly OPEN: number
   readonly readyState: number
   readonly bufferedAmount: number
-  /** Only the real `ws` can pause. Bun's replacement for `ws` can't, and neither can a `NativeSocket`. */
+  /** A `NativeSocket` can't pause, and neither can the replacement for `ws` in older releases of Bun. */
   readonly isPaused?: boolean
   pause?(): void
   resume?(): void

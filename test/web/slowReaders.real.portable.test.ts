@@ -1,15 +1,15 @@
 // A client on a slow link keeps its WebSocket for as long as it reads.
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Deferred, Effect, Fiber, Layer } from "effect"
-import { HttpRouter, HttpServer, HttpServerResponse } from "effect/http"
+import { Deferred, Effect, Fiber } from "effect"
+import { HttpRouter, HttpServerResponse } from "effect/http"
 import { Socket } from "effect/socket"
 import { Buffer } from "node:buffer"
 import { once } from "node:events"
 import { type AddressInfo, connect, createServer } from "node:net"
 import { WebSocket } from "ws"
-import * as Web from "@sworm/sworm/web"
 import type { DirectWriter } from "../../adapters/web/sockets.ts"
 import { waitUntil } from "../cluster/wait.ts"
+import { type HostKind, serveIn, userHosts } from "./hosts/servers.ts"
 import { upgradeOf } from "./wire.ts"
 
 const SILENCE_MS = 2000
@@ -43,7 +43,7 @@ type Send = (writer: DirectWriter, untilRead: Effect.Effect<unknown, unknown>) =
 
 /** Serves a route that runs `send` and closes its socket. The server then stops. */
 const serveOnce = Effect.fnUntraced(
-  function* (send: Send, silenceTimeout = SILENCE_MS) {
+  function* (kind: HostKind, send: Send, silenceTimeout = SILENCE_MS) {
     const [listening, sent] = [Deferred.makeUnsafe<number>(), Deferred.makeUnsafe<unknown, unknown>()]
     const route = HttpRouter.add("GET", "/", (request) =>
       Effect.gen(function* () {
@@ -56,13 +56,9 @@ const serveOnce = Effect.fnUntraced(
           Effect.andThen(send(writer, untilRead), writer.write(new Socket.CloseEvent(4000)))
         )
         return HttpServerResponse.empty()
-      }))
-    const app = HttpRouter.serve(route, { disableLogger: true, disableListenLog: true }).pipe(
-      Layer.provideMerge(Web.layerServer({ listen: "127.0.0.1:0", silenceTimeout }))
-    )
+      }).pipe(Effect.orDie))
     const server = yield* Effect.forkScoped(Effect.scoped(Effect.gen(function* () {
-      const { address } = Context.get(yield* Layer.build(app), HttpServer.HttpServer)
-      yield* Deferred.succeed(listening, (address as { readonly port: number }).port)
+      yield* Deferred.succeed(listening, (yield* serveIn(kind, route, { silenceTimeout })).port)
       yield* Deferred.await(sent)
     })))
     return { server, port: yield* Deferred.await(listening) }
@@ -71,8 +67,8 @@ const serveOnce = Effect.fnUntraced(
 
 /** Connects a client to `serveOnce` over a slow link. */
 const download = Effect.fnUntraced(
-  function* (send: Send, maxBytes = Infinity) {
-    const { port, server } = yield* serveOnce(send)
+  function* (kind: HostKind, send: Send, maxBytes = Infinity) {
+    const { port, server } = yield* serveOnce(kind, send)
     const messages: Array<string | Buffer> = []
     let code: number | undefined
     const client: WebSocket = new WebSocket(
@@ -93,7 +89,10 @@ const download = Effect.fnUntraced(
 const largeText = "😀".repeat(DOWNLOAD_BYTES / 4)
 const smallTexts = Array.from({ length: DOWNLOAD_BYTES / 500 }, (_, at) => String(at).padEnd(500))
 
-describe.concurrent("A client on a slow link", () => {
+// `Deno.serve` hides its pings and pongs, and its own timeout gives no extra time.
+const kinds: ReadonlyArray<HostKind> = ["layerServer", ...userHosts.filter((kind) => kind !== "Deno.serve")]
+
+describe.concurrent.each(kinds)("In %s, a client on a slow link", (kind) => {
   const cases: Record<string, ReadonlyArray<string | Buffer>> = {
     "a large string": [largeText],
     "a large binary message": [Buffer.from(largeText)],
@@ -102,7 +101,7 @@ describe.concurrent("A client on a slow link", () => {
   for (const [what, messages] of Object.entries(cases)) {
     it.live(`stays connected while it reads ${what}`, () =>
       Effect.map(
-        download(({ write }, untilRead) => Effect.andThen(Effect.forEach(messages, write), untilRead)),
+        download(kind, ({ write }, untilRead) => Effect.andThen(Effect.forEach(messages, write), untilRead)),
         (received) => {
           assert.strictEqual(received.code, 4000)
           assert.deepStrictEqual(received.messages, messages)
@@ -112,10 +111,12 @@ describe.concurrent("A client on a slow link", () => {
 
   it.live("stays connected while it reads a backlog that is written like a room's events", () =>
     Effect.gen(function* () {
-      const { code, messages } = yield* download((writer, untilRead) =>
-        Effect.sync(() => smallTexts.forEach((text) => writer.writeText(text, () => {}))).pipe(
-          Effect.andThen(untilRead)
-        )
+      const { code, messages } = yield* download(
+        kind,
+        (writer, untilRead) =>
+          Effect.sync(() => smallTexts.forEach((text) => writer.writeText(text, () => {}))).pipe(
+            Effect.andThen(untilRead)
+          )
       )
       assert.strictEqual(code, 4000)
       assert.deepStrictEqual(messages, smallTexts)
@@ -123,13 +124,13 @@ describe.concurrent("A client on a slow link", () => {
 
   it.live("receives everything that was sent before a close, although the server then stops", () =>
     Effect.map(
-      download(({ write }) => write(largeText)),
+      download(kind, ({ write }) => write(largeText)),
       (received) => assert.deepStrictEqual(received, { code: 4000, messages: [largeText] })
     ))
 
   it.live("doesn't hold up a close and the shutdown if it falls asleep, and is still sent the route's close code", () =>
     Effect.gen(function* () {
-      const { port, server } = yield* serveOnce(({ write }) => write("x".repeat(30_000)), 60_000)
+      const { port, server } = yield* serveOnce(kind, ({ write }) => write("x".repeat(30_000)), 60_000)
       const chunks: Array<Buffer> = []
       // This client responds to no ping.
       const client = connect(port, "127.0.0.1").on("data", (chunk: Buffer) => chunks.push(chunk))
@@ -141,7 +142,7 @@ describe.concurrent("A client on a slow link", () => {
 
   it.live("is disconnected if it vanishes during a download", () =>
     Effect.map(
-      download(({ write }, untilRead) => Effect.andThen(write("x".repeat(200_000)), untilRead), 100_000),
+      download(kind, ({ write }, untilRead) => Effect.andThen(write("x".repeat(200_000)), untilRead), 100_000),
       (received) => assert.deepStrictEqual(received, { code: 1006, messages: [] })
     ))
 })

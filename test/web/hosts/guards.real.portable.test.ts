@@ -4,7 +4,7 @@ import { Effect, Fiber } from "effect"
 import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { head, upgradeOf } from "../wire.ts"
-import { Bun, openSocket, userHosts } from "./servers.ts"
+import { openSocket, userHosts } from "./servers.ts"
 import { Count, JOIN, LARGE_TEXT, serveShows, stallAfter } from "./shows.ts"
 
 const statusOf = (port: number, request: string) =>
@@ -74,7 +74,7 @@ describe.each(userHosts)("In %s", (kind) => {
       yield* waitUntil("the writer continues", () => own.writes > writes)
     }))
 
-  needing({ isMet: kind !== "node:http" || Bun !== undefined, otherwise: "this server pauses a socket instead" }).live(
+  needing({ isMet: kind !== "node:http", otherwise: "this server pauses a socket instead" }).live(
     "a socket that can't be paused is closed if its route doesn't read",
     () =>
       Effect.gen(function* () {
