@@ -3,7 +3,7 @@ import { Cause, Context, Effect, Stream } from "effect"
 import { HttpServerRequest } from "effect/http"
 import type { IncomingMessage } from "node:http"
 import { CurrentUnsentBudget } from "./unsentBudget.ts"
-import { type ClientChannel, estimatedBytes, UnsentData } from "./unsentData.ts"
+import { estimatedBytes, type OutputChannel, UnsentData } from "./unsentData.ts"
 
 /** The queue from which the chunks of a body are made. */
 export interface BodyQueue {
@@ -13,7 +13,7 @@ export interface BodyQueue {
 }
 
 /** The body of one response. A chunk counts as written when the server pulls the next chunk. */
-export class BodyChannel implements ClientChannel {
+export class BodyChannel implements OutputChannel {
   readonly unsent: UnsentData = new UnsentData(this)
   readonly #queue: BodyQueue
   /** The services of the routes and of the request. */

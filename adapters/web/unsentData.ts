@@ -5,7 +5,7 @@ import { orUndefined } from "../../src/util/orUndefined.ts"
 import type { SharedBacklog } from "./extensions.ts"
 
 /** The WebSocket or the HTTP response through which a client reads. */
-export interface ClientChannel {
+export interface OutputChannel {
   /** The bytes that the channel has accepted, but has not passed on to the network yet. */
   readonly bufferedBytes: number
   /** The bytes that the channel has passed on since it was opened. */
@@ -19,7 +19,7 @@ export const estimatedBytes = (response: unknown): number => orUndefined(() => w
 
 /** The unsent data of one client, and how long that data has been waiting. Time is counted in calls of `check`. */
 export class UnsentData {
-  readonly channel: ClientChannel
+  readonly channel: OutputChannel
   #backlogs: ReadonlyArray<SharedBacklog> = []
   #heldBytes = 0
   #totalBytes = 0
@@ -29,7 +29,7 @@ export class UnsentData {
   #lateChecks = 0
   #stalledChecks = 0
 
-  constructor(channel: ClientChannel) {
+  constructor(channel: OutputChannel) {
     this.channel = channel
   }
 

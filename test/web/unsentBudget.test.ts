@@ -1,7 +1,7 @@
 // Which clients a web server disconnects when too much data waits for them.
 import { afterEach, assert, beforeEach, it, vi } from "vitest"
 import { UnsentBudget } from "../../adapters/web/unsentBudget.ts"
-import { type ClientChannel, UnsentData } from "../../adapters/web/unsentData.ts"
+import { type OutputChannel, UnsentData } from "../../adapters/web/unsentData.ts"
 
 const MAX_BYTES = 1000
 let budget: UnsentBudget
@@ -12,7 +12,7 @@ beforeEach(() => {
 })
 afterEach(() => void vi.useRealTimers())
 
-class FakeChannel implements ClientChannel {
+class FakeChannel implements OutputChannel {
   readonly unsent: UnsentData = new UnsentData(this)
   bufferedBytes: number
   writtenBytes = 0

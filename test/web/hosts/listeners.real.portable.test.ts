@@ -34,7 +34,7 @@ const portOf = (server: Server) =>
   )
 
 /** Serves a listener as Express would, between a middleware and the application's own routes. */
-const serveAsMiddleware = (web: Web.Handlers, before?: (request: IncomingMessage) => unknown) =>
+const serveAsMiddleware = (web: Web.WebHandlers, before?: (request: IncomingMessage) => unknown) =>
   portOf(createServer(async (request, response) => {
     await before?.(request)
     web.listener(request, response, async () => response.end(`app${await text(request)}`))

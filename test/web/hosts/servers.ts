@@ -35,7 +35,7 @@ const starters = {
     const server = Bun!.serve({ ...LOOPBACK, fetch, websocket })
     return Promise.resolve({ port: server.port, stop: () => server.stop() })
   }
-} satisfies Record<string, (web: Web.Handlers) => Promise<Listening>>
+} satisfies Record<string, (web: Web.WebHandlers) => Promise<Listening>>
 
 export type HostKind = keyof typeof starters | "layerServer"
 
