@@ -4,6 +4,7 @@
  * frames that all clients have passed.
  */
 import { type Context, Latch } from "effect"
+import type { SharedBacklog } from "../web/extensions.ts"
 import { resumeError } from "./hubBasics.ts"
 import { type HubFrame, type HubMember, NO_FRAME } from "./hubMember.ts"
 import { NO_SIGNAL, type SignalFrame, type SignalLink } from "./hubSignals.ts"
@@ -18,6 +19,21 @@ const SIGNAL_LAG_SHARE = 1 / 4
 
 const frameBytes = (text: string, audience: Protocol.Audience): number =>
   text.length + FRAME_OVERHEAD_BYTES + Protocol.audienceBytes(audience)
+
+/** The frames and signals that a client has yet to receive. */
+class MemberBacklog implements SharedBacklog {
+  readonly list: HubMembers
+  readonly #member: HubMember
+
+  constructor(list: HubMembers, member: HubMember) {
+    this.list = list
+    this.#member = member
+  }
+
+  get unsentBytes(): number {
+    return this.list.lastFrame.offset - this.#member.offset + this.list.lastSignal.offset - this.#member.signalOffset
+  }
+}
 
 export class HubMembers {
   /** This latch is open while the room needs a new report of which sockets this server has. */
@@ -51,10 +67,7 @@ export class HubMembers {
   add(member: HubMember): void {
     this.#members.get(member.id)?.end(resumeError(this.#name, "the connection has been resumed on another socket"))
     this.#members.set(member.id, member)
-    member.stream.setBacklog({
-      list: this,
-      unsentBytes: () => this.#lastFrame.offset - member.offset + this.#lastSignal.offset - member.signalOffset
-    })
+    member.stream.setBacklog(new MemberBacklog(this, member))
     roomConnections.modifyUnsafe(1, this.#services)
   }
 

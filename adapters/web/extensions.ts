@@ -9,7 +9,7 @@ import type { Rpc } from "effect/rpc"
 export interface SharedBacklog {
   /** The identity of the list, whose memory counts only once. */
   readonly list: object
-  readonly unsentBytes: () => number
+  readonly unsentBytes: number
 }
 
 /** The open stream of a client, to which an extension writes by callback. */

@@ -43,7 +43,7 @@ class RetainedBytes {
     let total = this.#total + ownBytes
     for (const { list, unsentBytes } of backlogs) {
       const countedBytes = bytesByList.get(list) ?? this.#bytesByList.get(list) ?? 0
-      const bytes = Math.max(countedBytes, unsentBytes())
+      const bytes = Math.max(countedBytes, unsentBytes)
       bytesByList.set(list, bytes)
       total += bytes - countedBytes
     }
@@ -53,7 +53,7 @@ class RetainedBytes {
   add(client: UnsentData): this {
     this.#total = this.totalWith(client)
     for (const { list, unsentBytes } of client.backlogs) {
-      this.#bytesByList.set(list, Math.max(this.#bytesByList.get(list) ?? 0, unsentBytes()))
+      this.#bytesByList.set(list, Math.max(this.#bytesByList.get(list) ?? 0, unsentBytes))
     }
     return this
   }

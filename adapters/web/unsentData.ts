@@ -73,7 +73,7 @@ export class UnsentData {
   check(): void {
     const { writtenBytes } = this.channel
     this.#totalBytes = this.ownBytes
-    for (const backlog of this.#backlogs) this.#totalBytes += backlog.unsentBytes()
+    for (const backlog of this.#backlogs) this.#totalBytes += backlog.unsentBytes
     const hasCaughtUp = this.#totalBytes === 0 || writtenBytes >= this.#targetBytes
     if (hasCaughtUp) this.#targetBytes = writtenBytes + this.#totalBytes
     this.#lateChecks = hasCaughtUp ? 0 : this.#lateChecks + 1

@@ -30,7 +30,7 @@ class FakeChannel implements OutputChannel {
   }
 
   lagging(list: object, bytes: number): this {
-    this.unsent.replaceBacklog(undefined, { list, unsentBytes: () => bytes })
+    this.unsent.replaceBacklog(undefined, { list, unsentBytes: bytes })
     return this
   }
 

@@ -106,9 +106,14 @@ export const openServer = Effect.fnUntraced(function* (
   const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse, sendContinue?: () => void): void =>
     serveRequest(host, incoming, outgoing, new IncomingBody(incoming, sendContinue))
 
+  /** All streams share this listener, which saves a closure for each client. */
+  function onStreamClosed(this: Duplex): void {
+    upgradedStreams.delete(this)
+  }
+
   const onUpgrade = (incoming: IncomingMessage, stream: Duplex, head: Uint8Array): void => {
     upgradedStreams.add(stream)
-    stream.on("close", () => upgradedStreams.delete(stream))
+    stream.on("close", onStreamClosed)
     serveUpgrade(host, webSockets!, { incoming, stream, head })
   }
 
