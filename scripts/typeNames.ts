@@ -13,6 +13,7 @@ const publicTypes: Readonly<Record<string, ReadonlyArray<string>>> = {
   KeyValue: etcdAndStore,
   Keys: etcdAndStore,
   Lease: etcdAndStore,
+  Member: ["src/Membership.ts", "adapters/room/middleware.ts"],
   RangeOptions: etcdAndStore,
   RangeResult: etcdAndStore,
   Self: ["src/Discovery.ts", "src/Process.ts"],

@@ -2,6 +2,7 @@
 import { assert } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { Sworm } from "@sworm/sworm"
+import * as Room from "@sworm/sworm/room"
 import { itVirtual } from "../support/virtualTime.ts"
 import { until } from "../web/virtual/wire.ts"
 import { startNode } from "./served.ts"
@@ -63,17 +64,22 @@ itVirtual(
 )
 
 itVirtual(
-  "The warnings about missing handlers and middleware name Room.handlers and join",
+  "The reports of missing handlers and middleware name Room.handlers and join",
   () =>
     Effect.gen(function* () {
       const { Stage } = declareStage({})
       class Stages extends Sworm.Service<Stages>()("Stages", { processes: [Stage], durable: true }) {}
-      const incomplete = Stages.toLayer(Stage, {
-        init: () => Effect.succeed(0),
-        handlers: { Act: () => Effect.void } as never
+      const layerWith = (hidden: object) =>
+        Stages.toLayer(Stage, {
+          init: () => Effect.succeed(0),
+          handlers: { ...hidden, Act: () => Effect.void } as never
+        })
+      assert.throws(() => layerWith({}), /^[^~]* lacks Room.handlers$/)
+      const hidden = Room.handlers(Stage, {
+        connect: () => Effect.succeed({ seat: 1 }),
+        snapshot: () => Effect.succeed(0)
       })
-      const { logs } = yield* startNode(Layer.provide(Stages.layer, incomplete))
-      assert.include(logs.join(), 'Option handlers of "Stage" lacks Room.handlers')
+      const { logs } = yield* startNode(Layer.provide(Stages.layer, layerWith(hidden)))
       assert.include(logs.join(), 'Message "join" of "Stage"')
       assert.notInclude(logs.join(), "~")
     })

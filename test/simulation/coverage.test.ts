@@ -59,7 +59,9 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Supervisor.Supervisor", `supervisor|${CLIENT}`],
   ["Handoff.Handoff", "handoff", { "moves finishWork": NO_MODEL }],
   ["Membership.Membership", "membership", { "members changes awaitSynced": NO_MODEL }],
-  ["Process", "Process"],
+  ["Process", "Process", {
+    rejectTurn: "It is internal, and rolls a turn back like an invalid write to a collection."
+  }],
   ["Process.Self", "self", { token: NO_MODEL }],
   ["Process.Timers", "timers", { dueAt: "It reads the list of timers, which is simulated." }],
   ["Sends.Sender", "self"],
@@ -70,7 +72,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Daemons", "Sworm"],
   ["Sworm", "Sworm", { shuttingDown: NO_MODEL, warnOfUnknownOptions: "It checks options before any node runs." }],
   ["Handoff", "Handoff", { "restart ignore": NO_MODEL }],
-  ["Collection", "Collection"],
+  ["Collection", "Collection", { describeAs: "It is internal, and only changes the text of errors." }],
   ["Sends", "Sends"],
   ["Versions", "Versions"],
   ["Index", "Index"],
