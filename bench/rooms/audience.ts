@@ -27,7 +27,7 @@ export const serveQuiz = async (database: string): Promise<number> => {
 }
 
 const measureAnswers = async (port: number, options: Options): Promise<void> => {
-  await (await connectToRoom(port, () => {}))("create", null)
+  await (await connectToRoom(port, () => {}))("create", {})
   const viewers: Array<RoomRequest> = []
   let onScore = (_score: number): void => {}
   await concurrently(CONCURRENT_JOINS, CLIENTS, async () => {

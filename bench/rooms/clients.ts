@@ -25,7 +25,7 @@ const open = async (url: string, onText: (text: string, socket: WebSocket) => vo
   return socket
 }
 
-/** Sends a request to the room "news", and returns at its first response. A failure ends the program. */
+/** Sends a request to the room "news", and returns at its first response. A stream that fails later ends the program. */
 export type RoomRequest = (tag: string, payload: unknown) => Promise<void>
 
 export const connectToRoom = async (
@@ -33,24 +33,23 @@ export const connectToRoom = async (
   onChunk: (text: string) => void,
   headers: ReadonlyArray<readonly [string, string]> = []
 ): Promise<RoomRequest> => {
-  const pending = new Map<number, () => void>()
+  const pending = new Map<number, (error: Error | undefined) => void>()
   const socket = await open(`ws://127.0.0.1:${port}/topics`, (text) => {
-    if (text.startsWith('{"_tag":"Exit"') && text.includes('"Failure"')) {
-      throw new Error(`A request has failed: ${text}`)
-    }
     if (text.startsWith('{"_tag":"Chunk"')) onChunk(text)
-    if (pending.size === 0) return
+    const hasFailed = text.startsWith('{"_tag":"Exit"') && text.includes('"Failure"')
+    if (pending.size === 0 && !hasFailed) return
     const id = Number(/"requestId":(\d+)/.exec(text)?.[1])
-    pending.get(id)?.()
-    pending.delete(id)
+    const error = hasFailed ? new Error(`A request has failed: ${text}`) : undefined
+    pending.get(id)?.(error)
+    if (!pending.delete(id) && hasFailed) throw error
   })
   const pings = setInterval(() => socket.send('{"_tag":"Ping"}'), 2 * HEARTBEAT_MS)
   socket.on("close", () => clearInterval(pings))
   socket.send(ACCEPT)
   let lastId = 0
   return (tag, payload) =>
-    new Promise((resolve) => {
-      pending.set(++lastId, resolve)
+    new Promise((resolve, reject) => {
+      pending.set(++lastId, (error) => error === undefined ? resolve() : reject(error))
       socket.send(JSON.stringify({ _tag: "Request", id: lastId, tag, payload: { name: "news", payload }, headers }))
     })
 }
