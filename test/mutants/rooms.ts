@@ -95,7 +95,11 @@ export const roomMutants: ReadonlyArray<Mutant> = [
     id: "expired-cookie-is-final",
     what: "a page ends when its socket's cookie expires, although it has a newer cookie",
     rule: "rooms: logins",
-    edits: edit("adapters/remote/subscription.ts", "logins.renew()\n      return true", "return isLive === true"),
+    edits: edit(
+      "adapters/remote/subscription.ts",
+      "logins.renew(0, outage.doubts)\n      return true",
+      "return isLive === true"
+    ),
     rooms: true,
     seeds: [9]
   },

@@ -3,8 +3,8 @@ import { assert, describe } from "@effect/vitest"
 import { Effect } from "effect"
 import { vi } from "vitest"
 import { itVirtual } from "../../support/virtualTime.ts"
-import { protocols } from "../virtual/wire.ts"
-import { historyOf, outcomeOf, serveSite, untilAll } from "./site.ts"
+import { protocols, until } from "../virtual/wire.ts"
+import { historyOf, outcomeOf, serveSite, statusOf, untilAll } from "./site.ts"
 
 describe.for(protocols)("over %s", (protocol) => {
   for (const kind of ["cookie", "token"]) {
@@ -90,9 +90,9 @@ describe.for(protocols)("over %s", (protocol) => {
             ["connecting", `ended ${error}`, "live"]
           ])
           // The server itself retries a view whose middleware dies.
-        if (check === "allow") assert.deepStrictEqual(early.histories[0], early.histories[1])
-        else assert.deepStrictEqual(early.histories[0]!.slice(-2), ["reconnecting Timeout", "live"])
-        assert.lengthOf(ends, 1)
+          if (check === "allow") assert.deepStrictEqual(early.histories[0], early.histories[1])
+          else assert.deepStrictEqual(early.histories[0]!.slice(-2), ["reconnecting Timeout", "live"])
+          assert.lengthOf(ends, 1)
         })
     )
   }
@@ -186,6 +186,21 @@ describe("a page's socket", () => {
         rules.allow = () => Effect.succeed(false)
         yield* untilAll(stores, "ended NotAllowed")
         assert.strictEqual(wire.connections, 2)
+      }))
+
+    itVirtual(`is replaced twice when allow slowly denies ${count} stores`, () =>
+      Effect.gen(function* () {
+        const { Api, connect, rules, Said, setCookie, wire } = yield* serveSite("websocket")
+        setCookie("ada")
+        rules.allow = ({ name }) =>
+          name === "r" ? Effect.delay(Effect.succeed(true), 2000) : Effect.delay(Effect.succeed(false), Number(name))
+        const client = yield* connect(Api)
+        const denied = Array.from({ length: count }, (_, index) => client.view(Said, `${1100 + 10 * index}`))
+        const allowed = client.view(Said, "r")
+        for (const store of [...denied, allowed]) historyOf(store)
+        yield* until(() => statusOf(allowed) === "live")
+        yield* untilAll(denied, "ended NotAllowed")
+        assert.strictEqual(wire.connections, 3)
       }))
   }
 
