@@ -82,6 +82,21 @@ describe("the shared stream", () => {
       }))
   }
 
+  itVirtual("is shared again after a proxy has sent 500 during a restart", () =>
+    Effect.gen(function* () {
+      const { Api, connect, Said, wire } = yield* serveSite("http")
+      const client = yield* connect(Api, { headers })
+      const stores = Array.from({ length: 10 }, (_, atMost) => client.view(Said, "r", { atMost }))
+      stores.forEach(historyOf)
+      yield* untilAll(stores, "live")
+      wire.proxy = () => Promise.resolve(new Response("", { status: 500 }))
+      wire.cut()
+      yield* Effect.sleep("3 seconds")
+      wire.proxy = (pass) => pass()
+      yield* Effect.andThen(untilAll(stores, "live"), Effect.sleep("2 seconds"))
+      assert.strictEqual(wire.openConnections, 1)
+    }))
+
   itVirtual("is rejected before any request begins if one of its requests is invalid", () =>
     Effect.gen(function* () {
       const { checked } = yield* serveSite("http")
