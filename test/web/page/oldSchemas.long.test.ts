@@ -9,18 +9,21 @@ import { itVirtual } from "../../support/virtualTime.ts"
 import { protocols } from "../virtual/wire.ts"
 import { historyOf, serveSite, untilAll } from "./site.ts"
 
-const OldChat = Room.from(Process.make("Chat", { protocol: [] }), {
-  join: Rpc.make("Join", { success: Schema.Int.check(Schema.isLessThan(300)) }),
+const Join = Rpc.make("Join", { success: Schema.Int.check(Schema.isLessThan(300)) })
+const OldType = Process.make("Chat", { protocol: [] })
+const OldChat = Room.from(OldType, {
+  join: Join,
   event: Schema.Literal("known"),
   reduce: (said) => said + 1,
   presence: Schema.Struct({ mood: Schema.optionalKey(Schema.Literal("known")) })
 })
+const OldApi = Remote.expose(OldChat, [], { room: true })
 
 describe.for(protocols)("over %s", (protocol) => {
   const openOldPage = Effect.gen(function* () {
     const site = yield* serveSite(protocol)
     site.setCookie("ada")
-    const room = (yield* site.connect(Remote.expose(OldChat, [], { room: true }))).join("r")
+    const room = (yield* site.connect(OldApi)).join("r")
     const history = historyOf(room)
     yield* untilAll([room], "live")
     return { ...site, history, room }
