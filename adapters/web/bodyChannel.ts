@@ -62,10 +62,13 @@ export class BodyChannel implements OutputChannel {
       this.#lastChunkBytes = 0
       return this.#isDisconnected ? Cause.done() : Effect.map(pull, (chunks) => {
         this.#lastChunkBytes = chunks[0].length
+        budget?.add(this.unsent)
         return chunks
       })
     })
-    const begin = Effect.as(Effect.sync(() => budget?.add(this.unsent)), countingPull)
-    return Stream.ensuring(Stream.fromPull(begin), Effect.sync(() => budget?.remove(this.unsent)))
+    return Stream.ensuring(
+      Stream.fromPull(Effect.succeed(countingPull)),
+      Effect.sync(() => budget?.remove(this.unsent))
+    )
   }
 }

@@ -92,10 +92,12 @@ export class UnsentBudget {
     this.#onDisconnect = onDisconnect
   }
 
+  /** Watches a client until a check finds no unsent data. Call this method for each write that may have to wait. */
   add(client: UnsentData): void {
     this.#clients.add(client)
+    if (this.#timer !== undefined) return
+    this.#timer = setInterval(() => this.#check(), CHECK_INTERVAL_MS)
     // A response that nobody reads or cancels must not keep the program running. Early releases of Deno 2 return a number.
-    this.#timer ??= setInterval(() => this.#check(), CHECK_INTERVAL_MS)
     this.#timer.unref?.()
   }
 
@@ -110,12 +112,11 @@ export class UnsentBudget {
     let upperBound = 0
     for (const client of this.#clients) {
       client.check()
+      if (client.totalBytes === 0) this.remove(client)
       upperBound += client.totalBytes
     }
     if (upperBound <= this.#maxBytes) return
-    for (
-      const client of clientsOverBudget([...this.#clients].filter(({ totalBytes }) => totalBytes > 0), this.#maxBytes)
-    ) {
+    for (const client of clientsOverBudget([...this.#clients], this.#maxBytes)) {
       this.remove(client)
       client.channel.disconnect()
       this.#onDisconnect()

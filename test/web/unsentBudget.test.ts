@@ -73,9 +73,10 @@ it("A list counts once for all of its clients, and the lists of one client add u
   assert.isFalse(inManyRooms.isConnected)
 })
 
-it("All clients share one timer, which ends with the last client", () => {
-  const clients = [new FakeChannel(0), new FakeChannel(0)]
+it("All clients share one timer, which ends once they have left or have nothing unsent", () => {
+  const clients = [new FakeChannel(1), new FakeChannel(0)]
   assert.strictEqual(vi.getTimerCount(), 1)
-  for (const { unsent } of clients) budget.remove(unsent)
+  budget.remove(clients[0]!.unsent)
+  vi.advanceTimersByTime(250)
   assert.strictEqual(vi.getTimerCount(), 0)
 })

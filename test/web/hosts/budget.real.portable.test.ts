@@ -48,10 +48,13 @@ describe.each(["layerServer" as const, ...userHosts])("In %s", (kind) => {
       assert.strictEqual(yield* waitUntil("a client is disconnected", () => stalledCount() || false, "20 seconds"), 1)
     }))
 
-  it.live("a stalled client of the user's own route is disconnected", () =>
-    Effect.gen(function* () {
-      const { own, port, stalledCount } = yield* serveShows(kind, { maxUnsentBytes: 10_000, silenceTimeout })
-      yield* stallAfter(port, upgradeOf("/own/flood"))
-      yield* waitUntil("the route ends", () => stalledCount() === 1 && own.open === 0, "20 seconds")
-    }))
+  it.live.each(["flood", "push"])(
+    "a stalled client of the route /own/%s is disconnected",
+    (mode) =>
+      Effect.gen(function* () {
+        const { own, port, stalledCount } = yield* serveShows(kind, { maxUnsentBytes: 1, silenceTimeout })
+        yield* stallAfter(port, upgradeOf(`/own/${mode}`))
+        yield* waitUntil("the route ends", () => stalledCount() === 1 && own.open === 0, "20 seconds")
+      })
+  )
 })

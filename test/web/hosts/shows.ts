@@ -11,6 +11,7 @@ import * as Room from "@sworm/sworm/room"
 import * as Setup from "@sworm/sworm/setup"
 import * as Web from "@sworm/sworm/web"
 import { roomConnections } from "../../../adapters/room/metrics.ts"
+import type { DirectWriter } from "../../../adapters/web/sockets.ts"
 import { stalledClients } from "../../../adapters/web/unsentBudget.ts"
 import { type HostKind, serveIn } from "./servers.ts"
 
@@ -36,7 +37,7 @@ class Shows extends Sworm.Service<Shows>()("Shows", { processes: [Show], durable
 
 export const LARGE_TEXT = "x".repeat(500_000)
 
-/** Serves the room "a" at `/shows`, and routes of the user's own at `/own/{echo,flood,deaf}`. */
+/** Serves the room "a" at `/shows`, and routes of the user's own at `/own/{echo,flood,push,deaf}`. */
 export const serveShows = Effect.fnUntraced(function* (kind: HostKind, options: Web.HandlersOptions = {}) {
   const [waiting, released] = [Latch.makeUnsafe(), Latch.makeUnsafe()]
   const implementation = Shows.toLayer(Show, {
@@ -59,6 +60,12 @@ export const serveShows = Effect.fnUntraced(function* (kind: HostKind, options: 
       const socket = yield* request.modify({}).upgrade
       const [{ pull }, { write, writeAll }] = [yield* socket.reader, yield* socket.writer]
       yield* Effect.acquireRelease(Effect.sync(() => own.open++), () => Effect.sync(() => own.open--))
+      if (mode === "push") {
+        const writer = (yield* socket.writer) as DirectWriter
+        return yield* Effect.forever(
+          Effect.callback<void>((resume) => writer.writeText("x".repeat(8000), () => setImmediate(resume, Effect.void)))
+        )
+      }
       const flood = Effect.map(write(LARGE_TEXT), () => void own.writes++)
       return yield* mode === "deaf"
         ? Effect.never
