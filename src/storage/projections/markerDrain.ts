@@ -3,7 +3,7 @@
  * draw a version, read the states, write the rows, and remove the markers. A write with a higher version has therefore
  * seen every change whose marker a write with a lower version removes, even if two nodes write concurrently.
  */
-import { Cause, Effect } from "effect"
+import { Array, Cause, Effect } from "effect"
 import type { NamedRow } from "../../model/hosted/projections.ts"
 import type { ChangeMarker } from "../../protocol/rules/projections.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
@@ -22,12 +22,14 @@ import {
  * that for each of its own requests, so its pages are large, and it reads as many states as one statement returns.
  */
 const [MARKERS_PER_PAGE, MAX_CONCURRENT_READS] = [5000, 64]
+/** One transaction removes at most this many markers, so that the commits of processes don't wait for long. */
+const MARKERS_PER_REMOVAL = 1000
 const [FIRST_RETRY_MS, MAX_RETRY_MS] = [1000, 60_000]
 /** This many rejected rows in succession suggest an outage, so the rest of their page waits for the next pass. */
 const MAX_REJECTIONS = 3
 const MAX_FAILING_NAMES = 10_000
 /** The pause after a page from which no marker was removed, which spares the store during an outage of the table. */
-const STUCK_PAGE_PAUSE_MS = 200
+const STUCK_PAGE_PAUSE_MS = 1000
 
 export class MarkerDrain {
   readonly #writing: ProjectionWriting
@@ -49,8 +51,8 @@ export class MarkerDrain {
     const { stored } = this.#writing
     this.#wastedMs = 0
     for (let last: ChangeMarker | undefined;;) {
- const page = yield* stored.markers(last, MARKERS_PER_PAGE)
- last = page.at(-1)
+      const page = yield* stored.markers(last, MARKERS_PER_PAGE)
+      last = page.at(-1)
       const byName = new Map<string, Array<ChangeMarker>>()
       for (const marker of page.toSorted((a, b) => a.atMs - b.atMs)) {
         getOrInsert(byName, marker.name, () => []).push(marker)
@@ -58,10 +60,8 @@ export class MarkerDrain {
       const written = yield* this.#writeNames([...byName.keys()])
       // An unwritten name keeps only its oldest marker, so that an outage of the table doesn't fill the store.
       const finished = [...byName].flatMap(([name, markers]) => written.has(name) ? markers : markers.slice(1))
-      if (finished.length > 0) {
-        yield* stored.update(undefined, finished)
-        this.#onProgress()
-      }
+      for (const part of Array.chunksOf(finished, MARKERS_PER_REMOVAL)) yield* stored.update(undefined, part)
+      if (finished.length > 0) this.#onProgress()
       if (page.length < MARKERS_PER_PAGE) return
       if (finished.length === 0) yield* Effect.sleep(STUCK_PAGE_PAUSE_MS)
     }

@@ -123,7 +123,7 @@ export class Projections implements NodeProjections {
         if (hostsWith(stored) === "none") return yield* Effect.fail({ detail: NO_HOST })
         const discardBuild = Effect.flatMap(stored.build(), (build) => voidBuild(stored.rows, stored.prefix, build))
         yield* Effect.retry(discardBuild, { times: MAX_VOID_RETRIES })
-        yield* stored.requestComparison(deleteUnknown ? "all" : undefined)
+        yield* stored.requestComparison((right) => deleteUnknown ? "all" : right)
         yield* this.#indexing.remote.notifyBuilder(id.sworm, stored.prefix)
       }))
   }
@@ -190,9 +190,10 @@ export class Projections implements NodeProjections {
  */
 const makeMarkerCheck = (stored: StoredProjection): Effect.Effect<string | undefined, StoreRequestFailure> => {
   let page: ReadonlyArray<ChangeMarker> | undefined
+  let waiting: ChangeMarker | undefined
   return Effect.gen(function* () {
     for (page ??= yield* stored.markers(); page.length > 0; page = yield* stored.markers(page.at(-1))) {
-      const [waiting] = yield* stored.remaining(page)
+      if (waiting === undefined || !(yield* stored.rows.item(waiting.key))) waiting = (yield* stored.remaining(page))[0]
       if (waiting !== undefined) return `the row of "${waiting.name}" has not been written. ${WRITER_ADVICE}`
       if (page.length < PROJECTION_PAGE_SIZE) break
     }

@@ -113,12 +113,12 @@ export class StoredProjection {
     })
   }
 
-  /** Makes the writer compare the table again. `mayDelete` replaces the projection's right to delete unknown rows. */
-  requestComparison(mayDelete?: DeletionRight): FromStore<unknown> {
+  /** Makes the writer compare the table again. `rightAfter` changes the projection's right to delete unknown rows. */
+  requestComparison(rightAfter: (right: DeletionRight) => DeletionRight): FromStore<unknown> {
     return this.update((record) => ({
       requests: record.requests + 1,
       compared: null,
-      mayDelete: mayDelete ?? record.mayDelete
+      mayDelete: rightAfter(record.mayDelete)
     }))
   }
 }

@@ -48,9 +48,9 @@ const scanTable = Effect.fnUntraced(
 export const checkSample = (writing: ProjectionWriting): Effect.Effect<void, unknown> =>
   Effect.gen(function* () {
     const { all, unknown } = yield* scanTable(writing, "none", PROJECTION_PAGE_SIZE)
-    const { compared, mayDelete } = yield* writing.stored.record()
+    const { compared } = yield* writing.stored.record()
     if (unknown === 0 && (compared?.unknownRows ?? 0) === 0) return
-    yield* writing.stored.requestComparison(mayDeleteUnknown(mayDelete, unknown, all) ? undefined : "none")
+    yield* writing.stored.requestComparison((right) => mayDeleteUnknown(right, unknown, all) ? right : "none")
   })
 
 /** Compares the table after each build, on request, and once a day. Returns whether it has done so. */
