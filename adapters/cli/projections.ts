@@ -53,7 +53,7 @@ const rebuild = Command.make(
   { ...commonFlags, name: nameArgument, deleteUnknown },
   printingOutput(function* ({ deleteUnknown, name }) {
     const id = yield* findProjection(name)
-    const json = yield* post("/projections/rebuild", { ...id, deleteUnknown })
+    const json = yield* post("/rebuild", { ...id, deleteUnknown })
     return {
       json,
       text: green(`The ${describeProjection(id)} is being rebuilt. "sworm projection ls" shows its status`)
@@ -66,7 +66,7 @@ const purge = Command.make(
   { ...commonFlags, name: nameArgument },
   printingOutput(function* ({ name }) {
     const id = yield* findProjection(name)
-    const json = yield* post("/projections/purge", id)
+    const json = yield* post("/purge", id)
     return { json, text: green(`The backlog of the ${describeProjection(id)} is deleted. Its table is unchanged`) }
   })
 ).pipe(Command.withDescription("Deletes the backlog of a removed projection, which contains the names of processes"))

@@ -23,11 +23,11 @@ export const projectionRoutes = Layer.effectDiscard(Effect.gen(function* () {
   yield* add("GET", "/projections", respond((projections) => projections.list()))
   yield* add(
     "POST",
-    "/projections/rebuild",
+    "/rebuild",
     withBody(
       RebuildBody,
       ({ deleteUnknown = false, ...id }) => respond((projections) => projections.rebuild(id, deleteUnknown))
     )
   )
-  yield* add("POST", "/projections/purge", withBody(PurgeBody, (id) => respond((projections) => projections.purge(id))))
+  yield* add("POST", "/purge", withBody(PurgeBody, (id) => respond((projections) => projections.purge(id))))
 }))
