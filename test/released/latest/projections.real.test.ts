@@ -16,36 +16,43 @@ const { Engine } = await importReleased<typeof Backend>("27d03daf", "adapters/ba
 const { withTransactions } = await importReleased<typeof Rows>("27d03daf", "src/model/rows/transactions.js")
 const OLD: Library = { ...released, Engine, prepare: (store) => withTransactions(store, Rows.transactionsOf(store)!) }
 
-describe.each(["strict", "gossip"] as const)("with nodes of 27d03daf on the %s backend", { timeout: 180_000 }, (backend) => {
-  it("a table is backfilled, and catches up after a full and a partial rollback", async () => {
-    const [table, old] = [new MemoryTable(), plainProgram(released)]
-    const { deploy, matches, pass, run, until } = await open(backend, old.layer, ["a", "b"], OLD)
-    await run(add(...namesOf(110)))
-    await pass(90_000)
-    await deploy(writingTo(table))
-    await matches(table)
-    for (const [from, ids] of [[0, ["a", "b"]], [50, ["b"]]] as const) {
-      await deploy(old.layer, [...ids], OLD)
-      await run(Effect.all([add(`new ${from}`, ...namesOf(30, from)), end(...namesOf(30, from + 15))]))
-      await pass(5000)
-      assert.isTrue(namesOf(30, from + 15).some((name) => table.rows.has(name)))
-      await deploy(writingTo(table), [...ids])
+describe.each(["strict", "gossip"] as const)(
+  "with nodes of 27d03daf on the %s backend",
+  { timeout: 180_000 },
+  (backend) => {
+    it("a table is backfilled, and catches up after a full and a partial rollback", async () => {
+      const [table, old] = [new MemoryTable(), plainProgram(released)]
+      const { deploy, matches, pass, run, until } = await open(backend, old.layer, ["a", "b"], OLD)
+      await run(add(...namesOf(110)))
+      await pass(90_000)
+      await deploy(writingTo(table))
       await matches(table)
-    }
-    await deploy(old.Billing.layerClient, ["old client"], OLD)
-    await run(old.end("n109"), "old client")
-    await until(() => !table.rows.has("n109"), 3000)
-  })
+      for (const [from, ids] of [[0, ["a", "b"]], [50, ["b"]]] as const) {
+        await deploy(old.layer, [...ids], OLD)
+        await run(Effect.all([add(`new ${from}`, ...namesOf(30, from)), end(...namesOf(30, from + 15))]))
+        await pass(5000)
+        assert.isTrue(namesOf(30, from + 15).some((name) => table.rows.has(name)))
+        await deploy(writingTo(table), [...ids])
+        await matches(table)
+      }
+      await deploy(old.Billing.layerClient, ["client"], OLD)
+      await run(old.end("n109"), "client")
+      await until(() => !table.rows.has("n109"), 3000)
+    })
 
-  it("a client's index query finds the only upgraded host, and says so if there is none", async () => {
-    const [old, upgraded] = [plainProgram(released), plainProgram()]
-    released.Index.of(old.Account, "byTotal", ({ total }) => [total])
-    const count = today.Index.count(upgraded.Billing, today.Index.of(upgraded.Account, "byTotal", ({ total }) => [total]))
-    const { deploy, run } = await open(backend, old.layer, ["a", "b", "c", "d"], OLD)
-    await run(add(...namesOf(10)))
-    assert.match((await run(Effect.flip(count))).message, /HostLacksIt.*Upgrade a host/)
-    await deploy(upgraded.layer, ["d"])
-    await deploy(upgraded.Billing.layerClient, ["web"])
-    same(await run(count), 10)
-  })
-})
+    it("a client's index query finds the only upgraded host, and says so if there is none", async () => {
+      const [old, upgraded] = [plainProgram(released), plainProgram()]
+      released.Index.of(old.Account, "byTotal", ({ total }) => [total])
+      const count = today.Index.count(
+        upgraded.Billing,
+        today.Index.of(upgraded.Account, "byTotal", ({ total }) => [total])
+      )
+      const { deploy, run } = await open(backend, old.layer, ["a", "b", "c", "d"], OLD)
+      await run(add(...namesOf(10)))
+      assert.match((await run(Effect.flip(count))).message, /HostLacksIt.*Upgrade a host/)
+      await deploy(upgraded.layer, ["d"])
+      await deploy(upgraded.Billing.layerClient, ["web"])
+      same(await run(count), 10)
+    })
+  }
+)
