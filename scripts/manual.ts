@@ -35,6 +35,7 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "supervision",
     "collections",
     "indexes",
+    "projections",
     "migrations",
     "workflows",
     "browsers",

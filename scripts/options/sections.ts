@@ -172,6 +172,14 @@ export const sections = (): ReadonlyArray<string> => [
   "It also takes these limits:",
   tableOf("adapters/room/options.ts", ["RoomLimits"]),
 
+  "## Projections",
+  "[`Projection.sqlTable`](./projections.md) takes:",
+  tableOf("adapters/projection/sqlTable.ts", ["SqlTableOptions"]),
+  "`Projection.caughtUp` takes:",
+  tableOf("adapters/projection/projection.ts", ["CaughtUpOptions"]),
+  "`Projection.rebuild` takes:",
+  tableOf("adapters/projection/projection.ts", ["RebuildOptions"]),
+
   "## Observe",
   "`Observe.layer` takes:",
   tableOf("adapters/observe/server.ts", ["ServeOptions"])
