@@ -66,7 +66,7 @@ export const sqlTable = <Row extends object>(
       const { version } = changes[0]
       const current = yield* deletions.withoutDeleted(changes, version)
       const deleted = current.filter(({ row }) => row === undefined).map(({ name }) => name)
-      if (deleted.length > 0) {
+      if (Array.isArrayNonEmpty(deleted)) {
         yield* deletions.add(deleted, version)
         yield* sql`DELETE FROM ${sql(table)} AS t
           WHERE t.${sql(nameColumn)} IN ${sql.in(deleted)} AND coalesce(t.${sql(versionColumn)}, 0) <= ${version}`

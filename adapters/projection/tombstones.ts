@@ -1,5 +1,5 @@
 /** The table that remembers the versions of deleted rows, so that a late write can't bring such a row back. */
-import { Effect } from "effect"
+import { Array, Effect } from "effect"
 import type { SqlClient, SqlError, Statement } from "effect/sql"
 import { createHash } from "node:crypto"
 
@@ -54,9 +54,9 @@ export class Tombstones {
     })
   }
 
-  add(names: ReadonlyArray<string>, version: number): Effect.Effect<unknown, SqlError.SqlError> {
+  add(names: Array.NonEmptyReadonlyArray<string>, version: number): Effect.Effect<unknown, SqlError.SqlError> {
     const sql = this.#sql
-    const tombstones = names.map((name) => ({ hash: hashOf(name), version }))
+    const tombstones = Array.map(names, (name) => ({ hash: hashOf(name), version }))
     return Effect.andThen(
       sql`INSERT INTO ${this.#table} AS t ${sql.insert(tombstones)}
         ON CONFLICT (hash) DO UPDATE SET version = excluded.version WHERE t.version < excluded.version`.unprepared,
