@@ -110,7 +110,7 @@ itVirtual(
 )
 
 itVirtual(
-  "a node hosts another copy's sworm, with its collections, indexes and fencing tokens",
+  "a node hosts another copy's sworm, with its collections, indexes, projections and fencing tokens",
   () =>
     Effect.gen(function* () {
       const Box = route.Process.make("Box", {
@@ -119,6 +119,7 @@ itVirtual(
       })
       const items = route.Collection.of(Box, "items", Schema.String)
       const bySize = route.Index.of(Box, "bySize", (size) => [size])
+      const Sizes = route.Projection.of(Box, "sizes", Schema.Int, (size) => size)
       class Boxes extends route.Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
       const code = Boxes.toLayer(Box, {
         init: () => Effect.succeed(1),
@@ -128,7 +129,18 @@ itVirtual(
       })
       const node = yield* Layer.build(Boxes.layer.pipe(Layer.provide(code), Layer.provideMerge(durableNode)))
       assert.isTrue(yield* Context.get(node, Boxes).ensure(Box, "box", {}).Put())
-      for (const { Index, States } of [page, route]) {
+      const rows = new Set<unknown>()
+      const writer = page.Projection.layer(Boxes, Sizes, {
+        write: (changes) => Effect.sync(() => rows.add(changes[0]!.row)),
+        names: Stream.empty
+      })
+      const client = yield* Effect.provideContext(
+        Effect.andThen(Layer.build(writer), Layer.build(Boxes.layerClient)),
+        node
+      )
+      for (const { Index, Projection, States } of [page, route]) {
+        yield* Effect.provideContext(Projection.caughtUp(Boxes, Sizes), client)
+        expect([...rows, yield* Effect.provideContext(Index.count(Boxes, bySize), client)]).toEqual([1, 1])
         expect(yield* Effect.provideContext(Index.count(Boxes, bySize), node)).toBe(1)
         expect(yield* Effect.provideContext(States.check(Boxes), node)).toMatchObject({ states: 1, entries: 1 })
       }

@@ -1,5 +1,6 @@
 /** The modules that a bundler would put into one route: Sworm, and the program's declarations. */
 export * from "@sworm/sworm"
+export * as Projection from "@sworm/sworm/projection"
 export * as Remote from "@sworm/sworm/remote"
 export * as Web from "@sworm/sworm/web"
 export { watchNode } from "../../adapters/observe/nodeWatch.ts"

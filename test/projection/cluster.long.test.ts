@@ -147,6 +147,13 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     same(table.totals, { n0: 10, n1: 10 })
   })
 
+  it.for(["a", "b", "web"])("starts a rebuild immediately if the node %s requests it", async (id) => {
+    const { run, table, until } = await withAccounts(2)
+    table.rows.clear()
+    await run(Effect.flatMap(projections, (all) => all.rebuild(REPORT, false)), id)
+    await until(() => table.rows.size === 2, 3000)
+  })
+
   it("rebuilds the unchanged row of a busy process, and catches up while another row keeps changing", async () => {
     const { run, table, world } = await withAccounts(2)
     world.stores.change({ delay: { minMs: 15, maxMs: 20 } })

@@ -29,22 +29,26 @@ it("only a changed row adds an item to a commit, and only a projection polls the
   same([rest, Math.round(idleScans / 100)], [{ items: [1, 0], idleCommits: 0 }, 1])
 }, 120_000)
 
-it("a backfill of ten times as many processes makes at most ten times as many requests, in batches of up to 500", async () => {
-  const requestsFor = async (count: number): Promise<number> => {
-    const { deploy, matches, pass, run, world } = await open("strict", plainProgram().layer, ["a"])
-    await run(add(...namesOf(count)))
-    await pass(90_000)
-    let [requests, largestBatch] = [0, 0]
-    world.stores.observe(({ store }) => void (store === "snapshots" && requests++))
-    const table = new MemoryTable()
-    table.before = ({ length }) => Effect.sync(() => largestBatch = Math.max(largestBatch, length))
-    await deploy(writingTo(table))
-    await matches(table)
-    assert.isAtMost(largestBatch, 500)
-    return requests
-  }
-  assert.isAtMost(await requestsFor(2000), 10 * await requestsFor(200))
-}, 240_000)
+it(
+  "a backfill of ten times as many processes makes at most ten times as many requests, in batches of up to 500",
+  async () => {
+    const requestsFor = async (count: number): Promise<number> => {
+      const { deploy, matches, pass, run, world } = await open("strict", plainProgram().layer, ["a"])
+      await run(add(...namesOf(count)))
+      await pass(90_000)
+      let [requests, largestBatch] = [0, 0]
+      world.stores.observe(({ store }) => void (store === "snapshots" && requests++))
+      const table = new MemoryTable()
+      table.before = ({ length }) => Effect.sync(() => largestBatch = Math.max(largestBatch, length))
+      await deploy(writingTo(table))
+      await matches(table)
+      assert.isAtMost(largestBatch, 500)
+      return requests
+    }
+    assert.isAtMost(await requestsFor(2000), 10 * await requestsFor(200))
+  },
+  240_000
+)
 
 it("a backlog of more than one page is written in batches of up to 500, and leaves no marker", async () => {
   const { deploy, matches, run, status } = await open("strict", billing.layer, ["a"])

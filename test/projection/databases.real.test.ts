@@ -41,12 +41,19 @@ const followsTwoHosts = (options: Setup.SetupOptions) => {
   })
 }
 
-needing(withPostgres).live("a table in Sworm's own PostgreSQL follows two hosts, without a deadlock", () =>
-  Effect.gen(function* () {
-    const { url } = yield* startServer()
-    const deadlocks = Effect.andThen(followsTwoHosts({ database: url }), query("SELECT 1 FROM pg_stat_database WHERE deadlocks > 0"))
-    same(yield* Effect.provide(deadlocks, Postgres.layerSqlClient({ url })), [])
-  }), TIMEOUT_MS)
+needing(withPostgres).live(
+  "a table in Sworm's own PostgreSQL follows two hosts, without a deadlock",
+  () =>
+    Effect.gen(function* () {
+      const { url } = yield* startServer()
+      const deadlocks = Effect.andThen(
+        followsTwoHosts({ database: url }),
+        query("SELECT 1 FROM pg_stat_database WHERE deadlocks > 0")
+      )
+      same(yield* Effect.provide(deadlocks, Postgres.layerSqlClient({ url })), [])
+    }),
+  TIMEOUT_MS
+)
 
 needing(withEtcd).live("a table follows two hosts on etcd", () =>
   Effect.gen(function* () {
@@ -54,50 +61,76 @@ needing(withEtcd).live("a table follows two hosts on etcd", () =>
     yield* followsTwoHosts({ database: yield* newFile, etcd: endpoints })
   }).pipe(Effect.provide(layerSqliteClient(":memory:"))), TIMEOUT_MS)
 
-it.live("an empty store deletes no row, and a rebuild resets the table to a restored backup", () =>
-  Effect.gen(function* () {
-    const [file, copy] = [yield* newFile, yield* newFile]
-    const on = (database: string) => Effect.provide(Layer.provideMerge(writingTo(table), Setup.layer({ database })))
-    yield* createTable
-    yield* on(file)(Effect.all([add("changed", "deleted"), matches, Sql.backup({ file, copy }), add("changed", "new"), end("deleted"), matches]))
+it.live(
+  "an empty store deletes no row, and a rebuild resets the table to a restored backup",
+  () =>
+    Effect.gen(function* () {
+      const [file, copy] = [yield* newFile, yield* newFile]
+      const on = (database: string) => Effect.provide(Layer.provideMerge(writingTo(table), Setup.layer({ database })))
+      yield* createTable
+      yield* on(file)(
+        Effect.all([
+          add("changed", "deleted"),
+          matches,
+          Sql.backup({ file, copy }),
+          add("changed", "new"),
+          end("deleted"),
+          matches
+        ])
+      )
 
-    assert.match((yield* on(yield* newFile)(Effect.flip(caughtUp))).message, /has not deleted 2 rows/)
-    same(yield* tableTotals, { changed: 2, new: 1 })
+      assert.match((yield* on(yield* newFile)(Effect.flip(caughtUp))).message, /has not deleted 2 rows/)
+      same(yield* tableTotals, { changed: 2, new: 1 })
 
-    yield* on(copy)(rebuild({ deleteUnknown: true }))
-    same(yield* tableTotals, { changed: 1, deleted: 1 })
-  }).pipe(Effect.provide(layerSqliteClient(":memory:"))), TIMEOUT_MS)
+      yield* on(copy)(rebuild({ deleteUnknown: true }))
+      same(yield* tableTotals, { changed: 1, deleted: 1 })
+    }).pipe(Effect.provide(layerSqliteClient(":memory:"))),
+  TIMEOUT_MS
+)
 
-it.live("the command lists, rebuilds and purges a projection, and the metrics show its backlog", () =>
-  Effect.gen(function* () {
-    const [database, rows] = [yield* newFile, new MemoryTable(["foreign"])]
-    const on = (program: Program) =>
-      Effect.provide(Layer.provide(Layer.merge(program, Observe.layer({ listen: "127.0.0.1:0", token: "t" })), Setup.layer({ database })))
-    const prints = Effect.fnUntraced(function* (args: string, exitCode: number, output: RegExp) {
-      const { code, err, out } = yield* sworm((yield* Observe.Shown).address, ["projection", ...args.split(" ")])
-      assert.match(out + err, output)
-      same(code, exitCode)
-    })
-    yield* on(writingTo(rows))(Effect.all([
-      add("ada"),
-      Effect.flip(caughtUp),
-      prints("ls", 0, /Billing\/Account\/report +Following +0 +0 s +1/),
-      prints("purge report", 1, /a host still declares it/),
-      prints("rebuild report --delete-unknown", 0, /is being rebuilt/),
-      caughtUp
-    ]))
-    same(rows.totals, { ada: 1 })
+it.live(
+  "the command lists, rebuilds and purges a projection, and the metrics show its backlog",
+  () =>
+    Effect.gen(function* () {
+      const [database, rows] = [yield* newFile, new MemoryTable(["foreign"])]
+      const on = (program: Program) =>
+        Effect.provide(
+          Layer.provide(
+            Layer.merge(program, Observe.layer({ listen: "127.0.0.1:0", token: "t" })),
+            Setup.layer({ database })
+          )
+        )
+      const prints = Effect.fnUntraced(function* (args: string, exitCode: number, output: RegExp) {
+        const { code, err, out } = yield* sworm((yield* Observe.Shown).address, ["projection", ...args.split(" ")])
+        assert.match(out + err, output)
+        same(code, exitCode)
+      })
+      yield* on(writingTo(rows))(Effect.all([
+        add("ada"),
+        Effect.flip(caughtUp),
+        prints("ls", 0, /Billing\/Account\/report +Following +0 +0 s +1/),
+        prints("purge report", 1, /a host still declares it/),
+        prints("rebuild report --delete-unknown", 0, /is being rebuilt/),
+        caughtUp
+      ]))
+      same(rows.totals, { ada: 1 })
 
-    yield* on(billing.layer)(add("ada"))
-    yield* on(billing.layer)(Observe.Shown.use(({ address }) =>
-      waitUntil("the metrics show the change", Effect.promise(async () => {
-        const text = await (await fetch(`http://${address}/metrics`, { headers: { authorization: "Bearer t" } })).text()
-        return /^sworm_projection_backlog\{.*projection="report".*\} 1$/m.test(text) &&
-          Number(/^sworm_projection_lag_seconds\{.*\} (.*)$/m.exec(text)![1]) > 0
-      }))
-    ))
-    yield* on(plainProgram().layer)(Effect.all([
-      prints("purge Billing/Account/report", 0, /is deleted/),
-      prints("rebuild report", 1, /There is no projection "report"/)
-    ]))
-  }), TIMEOUT_MS)
+      yield* on(billing.layer)(add("ada"))
+      yield* on(billing.layer)(Observe.Shown.use(({ address }) =>
+        waitUntil(
+          "the metrics show the change",
+          Effect.promise(async () => {
+            const text = await (await fetch(`http://${address}/metrics`, { headers: { authorization: "Bearer t" } }))
+              .text()
+            return /^sworm_projection_backlog\{.*projection="report".*\} 1$/m.test(text) &&
+              Number(/^sworm_projection_lag_seconds\{.*\} (.*)$/m.exec(text)![1]) > 0
+          })
+        )
+      ))
+      yield* on(plainProgram().layer)(Effect.all([
+        prints("purge Billing/Account/report", 0, /is deleted/),
+        prints("rebuild report", 1, /There is no projection "report"/)
+      ]))
+    }),
+  TIMEOUT_MS
+)

@@ -50,7 +50,8 @@ export class MarkerDrain {
   readonly pass: Effect.Effect<void, StoreRequestFailure> = Effect.gen({ self: this }, function* () {
     const { stored } = this.#writing
     this.#wastedMs = 0
-    for (let last: ChangeMarker | undefined;;) {
+    let last: ChangeMarker | undefined
+    while (true) {
       const page = yield* stored.markers(last, MARKERS_PER_PAGE)
       last = page.at(-1)
       const byName = new Map<string, Array<ChangeMarker>>()
