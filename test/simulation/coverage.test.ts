@@ -51,6 +51,7 @@ const apis: ReadonlyArray<readonly [api: string, receivers: string, exemptions?:
   ["Registry.Registry", `registry|${CLIENT}`, {
     changes: NO_MODEL,
     lookup: "No model judges its guarantees yet.",
+    "remoteIndex projections": "These are internal, and the tests of indexes and projections simulate them.",
     "untilLiving tables": "The first is internal, and the second only counts entries for metrics."
   }],
   ["Registry.StoredNames", "stored", {
