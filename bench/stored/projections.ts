@@ -98,7 +98,8 @@ const fill = async (database: Database, count: number): Promise<void> => {
   }
 }
 
-const HEAP_SAMPLE_MS = 1000
+/** A sample collects all garbage, so frequent samples would slow the backfill down. */
+const HEAP_SAMPLE_MS = 3000
 
 /** Returns the time of a backfill without pauses, and the largest live heap meanwhile. */
 const backfill = async (database: Database, count: number): Promise<{ seconds: number; heapMB: number }> => {

@@ -10,6 +10,7 @@ import { getOrInsert } from "../../util/getOrInsert.ts"
 import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import {
+  MAX_CONCURRENT_STATES,
   type ProjectionWriting,
   readExpectedRow,
   TABLE_TIMEOUT_MS,
@@ -19,9 +20,9 @@ import {
 
 /**
  * A busy node commits many changes during each request to the store. To keep up, the writer must handle more markers than
- * that for each of its own requests, so its pages are large, and it reads as many states as one statement returns.
+ * that for each of its own requests, so its pages are large.
  */
-const [MARKERS_PER_PAGE, MAX_CONCURRENT_READS] = [5000, 64]
+const MARKERS_PER_PAGE = 5000
 /** One transaction removes at most this many markers, so that the commits of processes don't wait for long. */
 const MARKERS_PER_REMOVAL = 1000
 const [FIRST_RETRY_MS, MAX_RETRY_MS] = [1000, 60_000]
@@ -118,7 +119,7 @@ export class MarkerDrain {
         this.#postpone(name, "compute", Cause.fail(row.failure))
         return []
       })
-    return Effect.map(Effect.forEach(names, read, { concurrency: MAX_CONCURRENT_READS }), (rows) => rows.flat())
+    return Effect.map(Effect.forEach(names, read, { concurrency: MAX_CONCURRENT_STATES }), (rows) => rows.flat())
   }
 
   #postpone(name: string, step: "compute" | "write", cause: Cause.Cause<unknown>): void {

@@ -4,9 +4,9 @@
  */
 import { Effect, Stream } from "effect"
 import { describeUnknownRows, mayDeleteUnknown, UNKNOWN_ROWS_ADVICE } from "../../protocol/rules/projections.ts"
-import { MAX_CONCURRENT_READS } from "../indexes/builder.ts"
 import { PROJECTION_PAGE_SIZE } from "./storedProjection.ts"
 import {
+  MAX_CONCURRENT_STATES,
   type ProjectionWriting,
   readExpectedRow,
   TABLE_TIMEOUT_MS,
@@ -35,7 +35,7 @@ const scanTable = Effect.fnUntraced(
       Stream.timeoutOrElse({ duration: TABLE_TIMEOUT_MS, orElse: () => Stream.fail(TABLE_TIMEOUT_REASON) }),
       Stream.take(limit),
       Stream.grouped(PROJECTION_PAGE_SIZE),
-      Stream.runForEach((names) => Effect.forEach(names, visit, { concurrency: MAX_CONCURRENT_READS, discard: true }))
+      Stream.runForEach((names) => Effect.forEach(names, visit, { concurrency: MAX_CONCURRENT_STATES, discard: true }))
     )
     return counts
   }

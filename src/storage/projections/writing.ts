@@ -8,6 +8,9 @@ import type { StoreRequestFailure } from "../snapshots/storeRequests.ts"
 import { stateIn } from "../snapshots/storeScan.ts"
 import type { StoredProjection } from "./storedProjection.ts"
 
+/** The SQL stores read this many states with one statement. */
+export const MAX_CONCURRENT_STATES = 64
+
 export const TABLE_TIMEOUT_MS = 30_000
 export const TABLE_TIMEOUT_REASON: string = `the table has not responded within ${TABLE_TIMEOUT_MS / 1000} seconds`
 
