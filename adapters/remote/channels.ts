@@ -65,11 +65,15 @@ export const makeChannels = (
   }
 
   /** Returns a wait for each earlier call to the same name that a request could overtake, but must not. */
-  const waitsOf = ({ followsCalls, name }: RemoteRequest): ReadonlyArray<Effect.Effect<unknown>> =>
+  const waitsOf = ({ followsCalls, name, subscription }: RemoteRequest): ReadonlyArray<Effect.Effect<unknown>> =>
     [...channels].flatMap(({ handshakeAtMs, holdsUntilMs = -Infinity, requests }) => {
       const holdMs = holdsUntilMs - nowMs()
       if (holdMs <= 0 && !(followsCalls && handshakeAtMs?.() === undefined)) return []
-      return [...requests].filter(([call]) => call.name === name && !call.isStream).map(([call, { fiber }]) =>
+      // A subscription may show the progress of a long call, so it waits only for a `leave` and for the previous user.
+      const isAhead = (call: RemoteRequest): boolean =>
+        call.name === name &&
+        (subscription === undefined ? !call.isStream : call.followsCalls === true || call.isAbandoned && !call.isStream)
+      return [...requests].filter(([call]) => isAhead(call)).map(([call, { fiber }]) =>
         Effect.flatMap(
           Effect.timeoutOption(Fiber.await(fiber), holdMs > 0 ? holdMs : HEAD_START_MS),
           () => call.isInFlight || !followsCalls ? Effect.void : Fiber.await(fiber)
