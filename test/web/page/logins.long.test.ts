@@ -219,6 +219,7 @@ describe("a page's socket", () => {
         const first = outcomeOf(client("r").Say({ lines: ["first"] }))
         setCookie("ada:2")
         view.retry()
+        yield* Effect.timeout(untilAll(stores, "live"), 500)
         yield* Effect.all([first, outcomeOf(client("r").Say({ lines: ["second"] })), Effect.sleep("1 second")])
         assert.deepStrictEqual(events, ["first", "second"])
       })
