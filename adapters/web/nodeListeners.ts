@@ -5,7 +5,7 @@ import type { EventEmitter } from "node:events"
 import type { IncomingMessage, ServerResponse } from "node:http"
 import type { Duplex } from "node:stream"
 import { IncomingBody } from "../internal/httpServer/incomingBody.ts"
-import { type RequestHost, serveRequest, serveUpgrade } from "../internal/httpServer/serving.ts"
+import { ignoreError, type RequestHost, serveRequest, serveUpgrade } from "../internal/httpServer/serving.ts"
 import { asksForWebSocket, type WebSocketAcceptor } from "../internal/httpServer/upgrades.ts"
 import { isJson, rejectionResponse } from "./access.ts"
 import { hideDottedI } from "./dottedI.ts"
@@ -92,6 +92,8 @@ export const upgradeListener = (
     if (upgrade.stream.destroyed) return
     const isWebSocket = asksForWebSocket(upgrade.incoming)
     if (isWebSocket && routes.has("GET", upgrade.incoming.url!)) return serveUpgrade(host, sockets, upgrade)
+    // Node has removed its own listener for errors, and the other listeners may ignore this request too.
+    upgrade.stream.on("error", ignoreError)
     // Without another listener, nothing would ever respond to the request or close its connection.
     if (this?.listenerCount?.("upgrade") !== 1) return
     const rejectingHost = isWebSocket

@@ -38,7 +38,7 @@ export const FINALIZER_TIMEOUT_MS = 1000
 const switchingProtocolsResponse = HttpServerResponse.empty({ status: 101 })
 
 /** Ignores the errors of a socket. A client may reset its connection at any time, which must not crash the program. */
-const ignoreError = (): void => {}
+export const ignoreError = (): void => {}
 
 /** Interrupts the request of a client that has disconnected. */
 export const abort = (fiber: Fiber.Fiber<unknown>): void =>

@@ -5,7 +5,8 @@ import { HttpRouter, HttpServerResponse } from "effect/http"
 import type { Buffer } from "node:buffer"
 import { createServer, type IncomingMessage } from "node:http"
 import * as Http2 from "node:http2"
-import type { Server } from "node:net"
+import { connect, type Server } from "node:net"
+import type { Duplex } from "node:stream"
 import { buffer, text } from "node:stream/consumers"
 import * as Web from "@sworm/sworm/web"
 import { NativeSocket } from "../../../adapters/web/nativeSocket.ts"
@@ -100,6 +101,21 @@ it.live("An upgrade at another path is left to the server's other listener", () 
     const port = yield* portOf(server)
     assert.strictEqual((yield* stallAfter(port, upgradeOf("/hmr"))).status, 418)
     assert.strictEqual((yield* stallAfter(port, upgradeOf("/socket"))).status, 101)
+  }))
+
+needing(onNode).live("A client may reset an upgrade that no listener has taken", () =>
+  Effect.gen(function* () {
+    const server = createServer().on("upgrade", (yield* Web.handlers(Routes)).upgrade)
+    const client = connect(yield* portOf(server), "127.0.0.1")
+    client.write(upgradeOf("/unknown"))
+    const stream = yield* Effect.callback<Duplex>((resume) => {
+      server.on("upgrade", (_, stream) => resume(Effect.succeed(stream)))
+    })
+    // Without a listener for its errors, the stream would crash the program.
+    const listenerCount = stream.listenerCount("error")
+    client.resetAndDestroy()
+    yield* waitUntil("the connection closes", () => stream.closed)
+    assert.isAbove(listenerCount, 0)
   }))
 
 it.live("A stream whose client doesn't read is cut after leaveTimeout, so that the server can stop", () =>
