@@ -24,7 +24,7 @@ const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
 
 /**
  * Ends a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
- * call.
+ * call. Only a fetch handler needs this function, because it can't cut its connection.
  */
 const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpResponse => {
   const { body } = response
@@ -55,18 +55,14 @@ export const hostRoutes = <E, R>(
       Effect.provideService(CurrentUnsentBudget, sockets?.budget ?? (yield* makeUnsentBudget()))
     )
 
-    const serve = Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) =>
-      leaving.isLeaving ? Effect.succeed(notServingResponse(request)) : Effect.map(
-        Effect.interruptible(
-          Effect.raceFirst(loggingDefects(request, app), Effect.as(closeLatch.await, CLOSED_RESPONSE))
-        ),
-        (response) =>
-          untilClosed(response, closeLatch)
-      ))
+    const untilTimeout = Effect.as(closeLatch.await, CLOSED_RESPONSE)
+    const serve = Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
+      if (leaving.isLeaving) return Effect.succeed(notServingResponse(request))
+      return Effect.interruptible(Effect.raceFirst(loggingDefects(request, app), untilTimeout))
+    })
     const { interruptAll, run } = yield* makeAppRunner(serve)
     // Rejected requests are not counted, because the user's server stays open, and clients that retry would prolong the drain.
-    const begin = (): () => void =>
-      leaving.isLeaving ? () => {} : requests.begin()
+    const begin = (): () => void => leaving.isLeaving ? () => {} : requests.begin()
 
     const hasClients = (): boolean => !requests.isIdle || (sockets?.count ?? 0) > 0
     const shutDown = Effect.gen(function* () {
@@ -87,7 +83,10 @@ export const hostRoutes = <E, R>(
 
     // The scope of a request lasts until its body has been sent, so a streamed response counts as in flight.
     const handle = HttpEffect.toWebHandlerWith<never, Effect.Services<typeof app>>(yield* Effect.context<never>())(
-      Effect.andThen(Effect.acquireRelease(Effect.sync(begin), (end) => Effect.sync(end)), serve)
+      Effect.andThen(
+        Effect.acquireRelease(Effect.sync(begin), (end) => Effect.sync(end)),
+        Effect.map(serve, (response) => untilClosed(response, closeLatch))
+      )
     )
     // The wrapper drops the second argument that servers pass, which Effect would mistake for a context.
     return { fetch: (request) => handle(request), run, requests: { begin }, isLeaving: () => leaving.isLeaving }

@@ -125,6 +125,16 @@ it.live("A stream whose client doesn't read is cut after leaveTimeout, so that t
     yield* Effect.timeout(Effect.andThen(drain, stop), "15 seconds")
   }))
 
+it.live("A download that outlasts leaveTimeout fails, instead of looking complete", () =>
+  Effect.gen(function* () {
+    const rows = HttpServerResponse.stream(Stream.map(Stream.tick(5), () => new Uint8Array(10)))
+    const { drain, port } = yield* serveIn("node:http", HttpRouter.add("GET", "/", rows), { leaveTimeout: 20 })
+    const response = yield* Effect.promise(() => fetch(`http://127.0.0.1:${port}`))
+    const outcome = response.text().then(() => "complete", () => "broken")
+    yield* drain
+    assert.strictEqual(yield* Effect.promise(() => outcome), "broken")
+  }))
+
 needing(onNode).live("Over HTTP/2, a route sees the host", () =>
   Effect.gen(function* () {
     const host = `127.0.0.1:${yield* portOf(Http2.createServer((yield* Web.handlers(Routes)).listener))}`
