@@ -50,6 +50,7 @@ export class NativeSocket extends EventEmitter implements RawSocket {
   }
 
   onOpen(socket: RuntimeSocket): void {
+    if (this.#hasClosed) return socket.close(POLICY_VIOLATION)
     this.#socket = socket
     this.emit("open")
   }

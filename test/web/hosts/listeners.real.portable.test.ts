@@ -182,6 +182,13 @@ it("A socket ends if Bun drops one of its messages", async () => {
   assert.deepStrictEqual(steps, ["dropped", "terminate"])
 })
 
+it("A socket that opens after its handshake has timed out is closed", () => {
+  const [socket, steps] = [new NativeSocket(1000), [] as Array<string>]
+  socket.on("open", () => steps.push("open")).terminate()
+  socket.onOpen({ readyState: 1, send: () => {}, close: () => steps.push("close") })
+  assert.deepStrictEqual(steps, ["close"])
+})
+
 it.live.each(["silenceTimeout", "maxConnections", "maxMessageBytes", "maxUnsentBytes"])(
   "The option %s can't be 0",
   (name) =>
