@@ -5,6 +5,7 @@ import { makeAppRunner, type RequestHost } from "../internal/httpServer/serving.
 import { ActiveRequests } from "../internal/httpServer/underWay.ts"
 import { encodedCallError } from "../remote/frames.ts"
 import { type HttpResponse, notServingResponse } from "./access.ts"
+import { applyFilters, CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import type { ServerSockets } from "./sockets.ts"
 import { statusByReason } from "./statuses.ts"
@@ -41,16 +42,19 @@ export interface HostedRoutes extends RequestHost {
 interface HostingOptions {
   readonly leaveMs?: number | undefined
   readonly sockets?: ServerSockets
+  /** Collects the routes' filters, which then run before all middleware. */
+  readonly filters?: Set<RequestFilter>
 }
 
 /** Builds routes, and serves them until the scope closes. Later requests get status 503. */
 export const hostRoutes = <E, R>(
   routes: Layer.Layer<never, E, R>,
-  { leaveMs = DEFAULT_LEAVE_TIMEOUT_MS, sockets }: HostingOptions = {}
+  { filters, leaveMs = DEFAULT_LEAVE_TIMEOUT_MS, sockets }: HostingOptions = {}
 ): Effect.Effect<HostedRoutes, E, Exclude<R, HttpRouter.HttpRouter> | Scope.Scope> =>
   Effect.gen(function* () {
     const [leaving, requests, closeLatch] = [new Leaving(), new ActiveRequests(), Latch.makeUnsafe()]
     const app = yield* HttpRouter.toHttpEffect(routes as Layer.Layer<never>).pipe(
+      Effect.provideService(CurrentFilters, filters),
       Effect.provideService(CurrentLeaving, leaving),
       Effect.provideService(CurrentUnsentBudget, sockets?.budget ?? (yield* makeUnsentBudget()))
     )
@@ -58,7 +62,9 @@ export const hostRoutes = <E, R>(
     const untilTimeout = Effect.as(closeLatch.await, CLOSED_RESPONSE)
     const serve = Effect.flatMap(HttpServerRequest.HttpServerRequest, (request) => {
       if (leaving.isLeaving) return Effect.succeed(notServingResponse(request))
-      return Effect.interruptible(Effect.raceFirst(loggingDefects(request, app), untilTimeout))
+      const filteredRequest = applyFilters(filters ?? [], request)
+      const route = Effect.provideService(app, HttpServerRequest.HttpServerRequest, filteredRequest)
+      return Effect.interruptible(Effect.raceFirst(loggingDefects(request, route), untilTimeout))
     })
     const { interruptAll, run } = yield* makeAppRunner(serve)
     // Rejected requests are not counted, because the user's server stays open, and clients that retry would prolong the drain.

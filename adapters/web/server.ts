@@ -12,7 +12,7 @@ import { InvalidInput, TransportError } from "../../src/SwormError.ts"
 import { IDLE_MS, openServer } from "../internal/httpServer/server.ts"
 import { type Address, parseAddress } from "../websocket/address.ts"
 import { type HttpRequest, type HttpResponse, notServingResponse, rejectionResponse } from "./access.ts"
-import { CurrentFilters, type RequestFilter } from "./guard.ts"
+import { applyFilters, CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import { CurrentNodes, ServedNodes } from "./readiness.ts"
 import { ServerSockets } from "./sockets.ts"
@@ -106,9 +106,7 @@ const makeServer = Effect.fnUntraced(function* (
     if (!URL.canParse(`http://${request.headers["host"] ?? "localhost"}`)) {
       return rejectionResponse(400, "the header host is invalid")
     }
-    return isServing
-      ? [...filters].reduce((filtered, filter) => filter(filtered), request)
-      : notServingResponse(request)
+    return isServing ? applyFilters(filters, request) : notServingResponse(request)
   }
 
   const { untilAllResponded, server, stopAccepting } = yield* openServer({

@@ -1,10 +1,12 @@
 // `Web.handlers` has the guards of `Web.layerServer` in each kind of server.
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Layer } from "effect"
+import { HttpRouter, HttpServerRequest } from "effect/http"
+import * as Web from "@sworm/sworm/web"
 import { waitUntil } from "../../cluster/wait.ts"
 import { needing } from "../../support/needs.ts"
 import { head, upgradeOf } from "../wire.ts"
-import { openSocket, userHosts } from "./servers.ts"
+import { openSocket, serveIn, userHosts } from "./servers.ts"
 import { Count, JOIN, LARGE_TEXT, serveShows, stallAfter } from "./shows.ts"
 
 const statusOf = (port: number, request: string) =>
@@ -33,6 +35,24 @@ describe.each(userHosts)("In %s", (kind) => {
       assert.strictEqual(yield* statusOf(port, from("https://other.example")), 403)
       assert.strictEqual(yield* statusOf(port, from("http://here")), 101)
       assert.strictEqual(yield* statusOf(port, upgradeOf("/other")), 404)
+    }))
+
+  it.live("a middleware doesn't see the cookie of a page that only the origin * admits", () =>
+    Effect.gen(function* () {
+      const cookies: Array<string | undefined> = []
+      const Login = HttpRouter.middleware(
+        (app) =>
+          Effect.flatMap(HttpServerRequest.HttpServerRequest, ({ headers }) => (cookies.push(headers["cookie"]), app)),
+        { global: true }
+      )
+      const { port } = yield* serveIn(kind, Layer.merge(Web.layerAll([], { path: "/api", origins: ["*"] }), Login))
+      for (const [request, status] of [[upgradeOf("/api"), 101], [head("GET /api/openapi.json"), 200]] as const) {
+        for (const origin of ["https://other.example", "http://here"]) {
+          const fromPage = request.replace("\r\n", `\r\norigin: ${origin}\r\ncookie: user=ada\r\n`)
+          assert.strictEqual(yield* statusOf(port, fromPage), status)
+        }
+        assert.deepStrictEqual(cookies.splice(0), [undefined, "user=ada"])
+      }
     }))
 
   it.live("a socket above maxConnections is rejected until another has closed, and an invalid handshake takes no place", () =>
