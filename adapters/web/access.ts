@@ -1,5 +1,6 @@
 /** Selects the HTTP headers that processes receive, and builds the responses that reject a request. */
-import { type HttpServerRequest, HttpServerResponse } from "effect/http"
+import type { Stream } from "effect"
+import { HttpBody, type HttpServerRequest, HttpServerResponse } from "effect/http"
 
 /** A request to the web server. */
 export type HttpRequest = HttpServerRequest.HttpServerRequest
@@ -52,3 +53,14 @@ export const notServingResponse = ({ headers: { origin } }: HttpRequest): HttpRe
       "cache-control": "no-store"
     }
   })
+
+type BodyChunks = Stream.Stream<Uint8Array, unknown>
+
+/** Changes the body of a response if that body is a stream. */
+export const mapStreamedBody = (response: HttpResponse, change: (chunks: BodyChunks) => BodyChunks): HttpResponse => {
+  const { body, headers } = response
+  if (body._tag !== "Stream") return response
+  const changedBody = HttpBody.stream(change(body.stream), body.contentType, body.contentLength)
+  // `setBody` resets the type and the length, which a route may have set as headers.
+  return HttpServerResponse.setHeaders(HttpServerResponse.setBody(response, changedBody), headers)
+}

@@ -1,8 +1,8 @@
 /** Logs the defects of routes. A server may have no logger for its requests, and only the client would see the failure. */
-import { Cause, Effect } from "effect"
+import { Cause, Effect, Stream } from "effect"
 import { HttpServerRespondable, HttpServerResponse } from "effect/http"
 import { warn } from "../../src/util/log.ts"
-import type { HttpRequest } from "./access.ts"
+import { type HttpRequest, type HttpResponse, mapStreamedBody } from "./access.ts"
 
 /** Logs the defects of a cause, if it has any. `what` names the request. */
 export const logDefects = (what: string, { reasons }: Cause.Cause<unknown>): Effect.Effect<void> => {
@@ -19,10 +19,18 @@ const isBug = (reason: Cause.Reason<unknown>): boolean =>
   Cause.isDieReason(reason) && !HttpServerResponse.isHttpServerResponse(reason.defect) &&
   !HttpServerRespondable.isRespondable(reason.defect)
 
-/** Runs a route, and logs its defects. The log omits the URL's query, which may contain a token. */
-export const loggingDefects = <A, E, R>(request: HttpRequest, route: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.onError(route, (cause) => {
+/** Runs a route, and logs its defects and those of its streamed body. The log omits the URL's query, which may contain a token. */
+export const loggingDefects = <E, R>(
+  request: HttpRequest,
+  route: Effect.Effect<HttpResponse, E, R>
+): Effect.Effect<HttpResponse, E, R> => {
+  const log = (cause: Cause.Cause<unknown>): Effect.Effect<void> => {
     if (!cause.reasons.some(isBug) || loggedRequests.has(request.source)) return Effect.void
     loggedRequests.add(request.source)
     return logDefects(`${request.method} ${request.url.split("?")[0]}`, cause)
-  })
+  }
+  return Effect.map(
+    Effect.onError(route, log),
+    (response) => mapStreamedBody(response, (chunks) => Stream.onError(chunks, log))
+  )
+}

@@ -1,10 +1,10 @@
 /** Serves routes inside a server that the program already has, and drains their requests when the scope closes. */
 import { Effect, Latch, type Layer, type Scope, Stream } from "effect"
-import { HttpBody, HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
+import { HttpEffect, HttpRouter, HttpServerRequest, HttpServerResponse } from "effect/http"
 import { makeAppRunner, type RequestHost } from "../internal/httpServer/serving.ts"
 import { ActiveRequests } from "../internal/httpServer/underWay.ts"
 import { encodedCallError } from "../remote/frames.ts"
-import { type HttpResponse, notServingResponse } from "./access.ts"
+import { type HttpResponse, mapStreamedBody, notServingResponse } from "./access.ts"
 import { applyFilters, CurrentFilters, type RequestFilter } from "./guard.ts"
 import { CurrentLeaving, Leaving } from "./leaving.ts"
 import type { ServerSockets } from "./sockets.ts"
@@ -27,12 +27,8 @@ const CLOSED_RESPONSE = HttpServerResponse.jsonUnsafe(
  * Ends a streamed body when the handler closes, so that the client sees a broken connection rather than an interrupted
  * call. Only a fetch handler needs this function, because it can't cut its connection.
  */
-const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpResponse => {
-  const { body } = response
-  if (body._tag !== "Stream") return response
-  const chunks = Stream.takeWhile(body.stream, () => !closeLatch.isOpen())
-  return HttpServerResponse.setBody(response, HttpBody.stream(chunks, body.contentType, body.contentLength))
-}
+const untilClosed = (response: HttpResponse, closeLatch: Latch.Latch): HttpResponse =>
+  mapStreamedBody(response, (chunks) => Stream.takeWhile(chunks, () => !closeLatch.isOpen()))
 
 /** The ways in which a request can reach the routes. */
 export interface HostedRoutes extends RequestHost {

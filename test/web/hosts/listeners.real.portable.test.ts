@@ -1,6 +1,6 @@
 // `Web.handlers` shares a server with the user's own routes, middleware and sockets.
 import { assert, it } from "@effect/vitest"
-import { Effect, Layer, Stream } from "effect"
+import { Effect, Layer, Logger, Stream } from "effect"
 import { HttpRouter, HttpServerResponse } from "effect/http"
 import type { Buffer } from "node:buffer"
 import { createServer, type IncomingMessage } from "node:http"
@@ -133,6 +133,31 @@ it.live("A download that outlasts leaveTimeout fails, instead of looking complet
     const outcome = response.text().then(() => "complete", () => "broken")
     yield* drain
     assert.strictEqual(yield* Effect.promise(() => outcome), "broken")
+  }))
+
+it.live("A defect in the streamed body of a route is logged", () =>
+  Effect.gen(function* () {
+    const logs: Array<string> = []
+    const web = yield* Effect.provideService(
+      Web.handlers(HttpRouter.add("GET", "/rows", HttpServerResponse.stream(Stream.die("bug")))),
+      Logger.CurrentLoggers,
+      new Set([Logger.make(({ message }) => logs.push(String(message)))])
+    )
+    const url = `http://127.0.0.1:${yield* portOf(createServer(web.listener))}/rows`
+    for (const send of [fetch, web.fetch]) {
+      yield* Effect.ignore(Effect.tryPromise(async () => await (await send(new Request(url))).text()))
+      assert.lengthOf(logs.splice(0).filter((text) => text.includes("GET /rows")), 1)
+    }
+  }))
+
+it.live("A streamed response keeps the headers that its route has set", () =>
+  Effect.gen(function* () {
+    const headers = { "content-length": "1", "content-type": "text/csv" }
+    const rows = HttpServerResponse.setHeaders(HttpServerResponse.stream(Stream.make(new Uint8Array(1))), headers)
+    const web = yield* Web.handlers(HttpRouter.add("GET", "/", rows))
+    const response = yield* Effect.promise(() => web.fetch(new Request("http://127.0.0.1/")))
+    yield* Effect.promise(() => response.text())
+    assert.deepStrictEqual(Object.fromEntries(response.headers), headers)
   }))
 
 needing(onNode).live("Over HTTP/2, a route sees the host", () =>
