@@ -32,7 +32,7 @@ import { SnapshotStore } from "./SnapshotStore.ts"
 import type { Collection, CollectionEntry } from "./Collection.ts"
 import { InvalidInput, SnapshotStoreError } from "./SwormError.ts"
 import type { HostedType } from "./model/hosted/hosted.ts"
-import { collectionsOf, declaredSworms } from "./model/hosted/collections.ts"
+import { collectionsOf, declaredSworms, forwardingSworms } from "./model/hosted/collections.ts"
 import { decodeKey } from "./protocol/rules/collections.ts"
 import { EntryCoder } from "./model/schemas/entryCoder.ts"
 import {
@@ -167,21 +167,15 @@ const renameHint = Effect.fnUntraced(function* (
   return { otherSworms }
 })
 
-/**
- * Decodes all stored data of a sworm with this program's schemas and versions, and lists the failures. Checks states,
- * collection entries, names, args, metadata, timers, pending sends and stored responses. If the store has no data of the
- * sworm, the result and a warning name the store's other sworms.
- */
-export const check = (
+/** Decodes the stored data of one sworm, calls `fail` for each failure, and returns how much it has read. */
+const checkSworm = (
+  store: SnapshotStore,
   sworm: SwormClass,
-  options: StatesOptions = {}
-): Effect.Effect<CheckResult, SnapshotStoreError, SnapshotStore> =>
+  prefix: string | undefined,
+  fail: (failure: UnreadableData) => void
+): Effect.Effect<Pick<CheckResult, "entries" | "states">, SnapshotStoreError> =>
   Effect.gen(function* () {
-    const store = yield* SnapshotStore
-    const result = { states: 0, entries: 0, failures: 0, unreadable: [] as Array<UnreadableData> }
-    const fail = (failure: UnreadableData): void =>
-      void (++result.failures <= MAX_LISTED_FAILURES && result.unreadable.push(failure))
-
+    const result = { states: 0, entries: 0 }
     const checkEntries = ({ name, row }: ScannedRow, type: HostedType, collection: string) => {
       const declared = collectionsOf(type.declared).get(collection)
       if (declared === undefined) {
@@ -197,7 +191,6 @@ export const check = (
       })
     }
 
-    const { prefix } = reportOptions("States.check", Known.states, options)
     const checked = { ...declaredSworms().get(sworm.receiver)!, id: sworm.key, store }
     yield* Stream.runForEach(
       scanRows(store, sworm.key, prefix),
@@ -213,5 +206,30 @@ export const check = (
     )
     yield* Stream.runForEach(unreadableInRecords(checked, prefix), (failure) =>
       Effect.sync(() => fail(failure)))
-    return result.states > 0 ? result : { ...result, ...yield* renameHint(store, sworm.key) }
+    return result
+  })
+
+/**
+ * Decodes all stored data of a sworm with this program's schemas and versions, and lists the failures. Checks states,
+ * collection entries, names, args, metadata, timers, pending sends, stored responses, and the messages in the inboxes
+ * that the program has declared. If the store has no data of the sworm, the result and a warning name the store's
+ * other sworms.
+ */
+export const check = (
+  sworm: SwormClass,
+  options: StatesOptions = {}
+): Effect.Effect<CheckResult, SnapshotStoreError, SnapshotStore> =>
+  Effect.gen(function* () {
+    const store = yield* SnapshotStore
+    const result = { failures: 0, unreadable: [] as Array<UnreadableData> }
+    const fail = (failure: UnreadableData): void =>
+      void (++result.failures <= MAX_LISTED_FAILURES && result.unreadable.push(failure))
+    const { prefix } = reportOptions("States.check", Known.states, options)
+    const counts = yield* checkSworm(store, sworm, prefix, fail)
+    for (const type of declaredSworms().get(sworm.receiver)?.types ?? []) {
+      const inbox = forwardingSworms().get(type)
+      if (inbox === undefined) continue
+      yield* checkSworm(store, inbox, prefix, ({ detail, name }) => fail({ name, detail: `its inbox: ${detail}` }))
+    }
+    return { ...counts, ...result, ...counts.states === 0 && (yield* renameHint(store, sworm.key)) }
   })

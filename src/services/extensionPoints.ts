@@ -20,8 +20,10 @@ export { orUndefined } from "../util/orUndefined.ts"
 
 // ---- for inboxes
 
-export type { HostedType } from "../model/hosted/hosted.ts"
-export { internalsOf } from "../model/hosted/ownCode.ts"
-export { describeInvalidPayload } from "../model/schemas/misfits.ts"
-export { compileType } from "../process/compile.ts"
-export { fromBytes, invalidSend, toBytes } from "../storage/sends/payloads.ts"
+export { checkName } from "../node/attempts.ts"
+export { hash32 } from "../protocol/rules/hash.ts"
+export { countPendingSends, type ForwardedMessage, type Forwarding, forwardingTo } from "../storage/sends/forwarding.ts"
+export { logWarning } from "../util/log.ts"
+export { errorForMistakes } from "../util/mistakes.ts"
+export { mistakesIn } from "../util/optionMistakes.ts"
+export { type ErrorClass, TaggedError } from "../util/readable.ts"

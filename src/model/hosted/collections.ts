@@ -85,3 +85,21 @@ export const declaredSworms: () => WeakMap<object, DeclaredSworm> = /* @__PURE__
   "declaredSworms",
   () => new WeakMap()
 )
+
+/** Maps each object that a sworm's `receiver` function has returned to the internal description that sends use. */
+export const declaredReceivers: () => WeakMap<object, HostedReceiver> = /* @__PURE__ */ sharedByCopies(
+  "receivers",
+  () => new WeakMap()
+)
+
+/** The class of a sworm that stores messages for another sworm's processes, as an inbox does. */
+export interface ForwardingSworm {
+  readonly key: string
+  readonly receiver: (type: never) => unknown
+}
+
+/** The sworm that stores messages for each type of a `DeclaredSworm`. `States.check` checks both sworms together. */
+export const forwardingSworms: () => WeakMap<HostedType, ForwardingSworm> = /* @__PURE__ */ sharedByCopies(
+  "forwardingSworms",
+  () => new WeakMap()
+)

@@ -52,21 +52,32 @@ const payloadOf = (message: Message, input: unknown): unknown => {
   }
 }
 
+/** Encodes the key of a receiver as its name. Throws `InvalidInput` if no process can have that name. */
+export const nameOfReceiver = ({ nameOf }: HostedReceiver, key: unknown): string => {
+  const name = nameOf(key)
+  const nameError = checkName("name of a receiver", name)
+  if (nameError !== undefined) throw nameError
+  return name
+}
+
+type EncodedSend = Omit<StoredSend, "series" | "number" | "pinned" | "span">
+
 /**
  * Encodes the arguments of `self.send`. Throws `InvalidInput` if they can't be sent, since that is a bug in the
  * program.
  */
-export const encodeSend = (
-  sender: HostedType,
-  { key, options, payload: input, tag, to }: SendArguments
-): Omit<StoredSend, "series" | "number" | "pinned" | "span"> => {
-  const { nameOf, sworm, type } = receiverOf(sender, to)
+export const encodeSend = (sender: HostedType, request: SendArguments): EncodedSend =>
+  encodeSendTo(receiverOf(sender, request.to), request)
+
+export const encodeSendTo = (
+  receiver: HostedReceiver,
+  { key, options, payload: input, tag }: Omit<SendArguments, "to">
+): EncodedSend => {
+  const { sworm, type } = receiver
   const message = type.messages.get(tag)
   if (message === undefined) throw invalidSend(`"${type.name}" has no message "${tag}"`)
   if (message.isStream || message.isRead === true) throw invalidSend(`"${tag}" only reads or streams. Call it instead`)
-  const name = nameOf(key)
-  const nameError = checkName("name of a receiver", name)
-  if (nameError !== undefined) throw nameError
+  const name = nameOfReceiver(receiver, key)
   const payload = payloadOf(message, input)
   const nestingProblem = nestingOf(payload)
   if (nestingProblem !== undefined) throw invalidSend(`its payload ${nestingProblem}`)
