@@ -10,6 +10,7 @@ import { etcdMutants } from "./etcd.ts"
 import { evictionMutants } from "./evictions.ts"
 import { extraMutants } from "./extras.ts"
 import { generatedMutants } from "./generated.ts"
+import { inboxMutants } from "./inboxes.ts"
 import { indexMutants } from "./indexes.ts"
 import { projectionMutants } from "./projections.ts"
 import { keyMutants } from "./keys.ts"
@@ -54,6 +55,7 @@ export const mutants: ReadonlyArray<Mutant> = [
   ...turnMutants,
   ...streamMutants,
   ...sendMutants,
+  ...inboxMutants,
   ...auditMutants,
   ...rivalMutants,
   ...storedMutants,

@@ -1,0 +1,43 @@
+/** Builds the layer that runs the processes of an inbox. */
+import { Clock, Effect, Layer } from "effect"
+import { Sends, type Sworm } from "../../mod.ts"
+import { hash32 } from "../../src/services/extensionPoints.ts"
+import type { InboxState, InboxSworm } from "./declaration.ts"
+import { StoredMessages } from "./storedMessages.ts"
+import { type HostedInbox, type InboxSelf, InboxTurn, type ReturnedToInbox } from "./turn.ts"
+
+/** The first tick deletes an inbox whose caller has failed between the registration and the first message. */
+const FIRST_TICK_MS = 2000
+
+const emptyState = (name: string): InboxState => ({
+  nameHash: hash32(name),
+  sending: [],
+  finished: [],
+  finishedUntilMs: 0,
+  sendAtMs: null,
+  forgetAtMs: null,
+  waitingCount: 0,
+  failingCount: 0,
+  deadCount: 0,
+  nextSlot: 0
+})
+
+export const hostLayer = (parts: HostedInbox): Layer.Layer<InboxSworm, never, Sworm.Backend> => {
+  const { forwarding, inbox } = parts
+  const inTurn = <A, E>(self: object, step: (turn: InboxTurn) => Effect.Effect<A, E>): Effect.Effect<A, E> =>
+    Effect.flatMap(Clock.currentTimeMillis, (nowMs) => step(new InboxTurn(parts, self as InboxSelf, nowMs)))
+  const implementation = inbox.sworm.toLayer(Sends.from(inbox.type, [forwarding.receiver]), {
+    init: ({ handoff, name, timers }) =>
+      Effect.as(handoff === undefined ? timers.after("Tick", FIRST_TICK_MS) : Effect.void, emptyState(name)),
+    returned: (send: ReturnedToInbox, self) => inTurn(self, (turn) => turn.returned(send)),
+    handlers: {
+      Put: ({ atMs, id, message }, self) => inTurn(self, (turn) => turn.put(id, message, atMs)),
+      Cancel: ({ id }, self) => inTurn(self, (turn) => turn.cancel(id)),
+      Retry: ({ id }, self) => inTurn(self, (turn) => turn.retry(id)),
+      Discard: ({ id }, self) => inTurn(self, (turn) => turn.discard(id)),
+      ListDead: ({ range }, self) => new StoredMessages(inbox, self).deadPage(range),
+      Tick: (_, self) => inTurn(self, (turn) => turn.tick())
+    }
+  })
+  return Layer.provide(inbox.sworm.layer, implementation)
+}

@@ -1,0 +1,79 @@
+/** The options of an inbox and of a message, with their checks. */
+import { DateTime, Duration, Option } from "effect"
+import { SwormError } from "../../mod.ts"
+import { errorForMistakes, mistakesIn } from "../../src/services/extensionPoints.ts"
+
+const DAY_MS = 86_400_000
+const MAX_REMEMBERED_DAYS = 3650
+
+/** The options of `Inbox.of`. */
+export interface InboxOptions {
+  /**
+   * How long a message is retried if its handler dies, its receiver can't start, or its payload can't be decoded.
+   * Afterwards, the message becomes a dead letter. Default 1 day.
+   */
+  readonly retryFor?: Duration.Input | undefined
+  /** How long the id of a handled or cancelled message is remembered, so that a duplicate is ignored. Default 1 day. */
+  readonly rememberIds?: Duration.Input | undefined
+  /**
+   * The maximum number of undelivered messages for one receiver, including dead letters. Further messages fail with
+   * `InboxFull`. Default 100,000.
+   */
+  readonly capacity?: number | undefined
+}
+
+/** The options of an inbox's `send`. */
+export interface InboxSendOptions<Args> {
+  /** Identifies the message among those of its receiver. Another message with this id is ignored. Required. */
+  readonly id: string
+  /** The earliest time of the delivery, as a date or in ms since 1970. Default: now. */
+  readonly at?: DateTime.DateTime.Input | undefined
+  /**
+   * Registers the receiver with these args if it does not exist when the message is delivered. Without this option,
+   * such a message becomes a dead letter. Default: none.
+   */
+  readonly start?: Args | undefined
+}
+
+export interface InboxSettings {
+  readonly retryForMs: number
+  readonly rememberIdsMs: number
+  readonly capacity: number
+}
+
+const rejectUnknown = <Options>(owner: string, known: Record<keyof Options, object>, options: Options): void => {
+  const error = errorForMistakes(mistakesIn(owner, known, options))
+  if (error !== undefined) throw error
+}
+
+const invalidOption = (name: string, allowed: string): SwormError.InvalidInput =>
+  new SwormError.InvalidInput({ what: `option ${name}`, detail: `give ${allowed}` })
+
+/** Numbers bypass `Duration`, which would treat NaN as 0. */
+const millisOf = (input: Duration.Input = DAY_MS): number =>
+  typeof input === "number"
+    ? input
+    : Option.match(Duration.fromInput(input), { onNone: () => NaN, onSome: Duration.toMillis })
+
+/** Throws `InvalidInput` for an unknown or invalid option. */
+export const settingsOf = (options: InboxOptions): InboxSettings => {
+  rejectUnknown("Inbox.of", { retryFor: {}, rememberIds: {}, capacity: {} }, options)
+  const [retryForMs, rememberIdsMs] = [millisOf(options.retryFor), millisOf(options.rememberIds)]
+  const { capacity = 100_000 } = options
+  if (!(retryForMs >= 0)) throw invalidOption("retryFor of Inbox.of", 'a time of at least 0, like "1 day"')
+  if (!(rememberIdsMs > 0 && rememberIdsMs <= MAX_REMEMBERED_DAYS * DAY_MS)) {
+    throw invalidOption("rememberIds of Inbox.of", `a time above 0 and up to ${MAX_REMEMBERED_DAYS} days, like "1 day"`)
+  }
+  if (!Number.isInteger(capacity) || capacity < 1) throw invalidOption("capacity of Inbox.of", "a positive integer")
+  return { retryForMs, rememberIdsMs, capacity }
+}
+
+/** Returns when a message is due. Throws `InvalidInput` for an unknown option or an invalid time. */
+export const dueMsOf = (options: InboxSendOptions<unknown>): number => {
+  rejectUnknown("a message", { id: {}, at: {}, start: {} }, options)
+  const { at = 0 } = options
+  // `DateTime` would read a duration as the parts of a date in 1970, and the message would be delivered immediately.
+  const dueMs = Duration.isDuration(at) ? NaN : Option.getOrUndefined(DateTime.make(at))?.epochMilliseconds ?? NaN
+  if (Number.isNaN(new Date(dueMs).getTime())) throw invalidOption("at of a message", "a date, or ms since 1970")
+  return Math.ceil(dueMs)
+}
