@@ -7,6 +7,7 @@ import { availableParallelism } from "node:os"
 import { call, cordon, drain, end, forget, move, restart, uncordon } from "./actions.ts"
 import { backupStore } from "./backup.ts"
 import { copy } from "./copy.ts"
+import { discard, inboxes, retry } from "./inboxes.ts"
 import { events, explain, find, ls, members, top } from "./queries.ts"
 import { doctor, status } from "./status.ts"
 import { projection } from "./projections.ts"
@@ -52,6 +53,7 @@ export const sworm = Command.make("sworm").pipe(
     { group: "Inspect the cluster", commands: [status, doctor, members, top, events] },
     { group: "Inspect processes", commands: [ls, stored, find, explain] },
     { group: "Manage processes", commands: [call, move, restart, reset, end] },
+    { group: "Manage inboxes", commands: [inboxes, retry, discard] },
     { group: "Manage workflows", commands: [workflows, resume, interrupt] },
     { group: "Manage nodes", commands: [runNodes, cordon, uncordon, drain, forget] },
     { group: "Manage stored data", commands: [state, exportStates, projection, backupStore, copy] }

@@ -3,6 +3,7 @@ import { Console, Effect, Option } from "effect"
 import { Argument, Flag } from "effect/cli"
 import process from "node:process"
 import type { Explanation } from "../../src/Supervisor.ts"
+import { inboxOfSworm } from "../inbox/names.ts"
 import type { SwormsResponse } from "../observe/responses.ts"
 import { CommandError, ExitCode, get, Target } from "./request.ts"
 
@@ -71,6 +72,8 @@ export const swormOf = (sworm: Option.Option<string>, name: string): Effect.Effe
     const sworms = yield* get<SwormsResponse>("/sworms")
     const matchingSworms: Array<string> = []
     for (const { sworm } of sworms) {
+      // An inbox has the name of its receiver, and would make each such name ambiguous.
+      if (inboxOfSworm(sworm) !== undefined) continue
       const { status } = yield* get<Explanation>("/why", { sworm, name })
       if (status !== "not registered") matchingSworms.push(sworm)
     }

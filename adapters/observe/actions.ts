@@ -10,6 +10,7 @@ import type { Message } from "../../src/model/hosted/hosted.ts"
 import { whyPayloadIsAltered } from "../../src/model/schemas/masking.ts"
 import { Registry } from "../../src/Registry.ts"
 import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
+import { inboxOfSworm } from "../inbox/names.ts"
 import { SWORM_PREFIX } from "../workflow/sworms.ts"
 import { whyTooDeep } from "./nesting.ts"
 import { errorResponse, json, streamResponse, toJsonText } from "./routes.ts"
@@ -68,6 +69,10 @@ const callProcess = (
   // A workflow's `Timeline` message can't be sent through this endpoint, because the timeline contains values that are
   // private unless the option `states` is set.
   if (sworm.startsWith(SWORM_PREFIX) && tag === "Timeline") return Effect.succeed(errorResponse("use /timeline", 403))
+  // The payloads of dead letters are private, too.
+  if (inboxOfSworm(sworm) !== undefined && tag === "ListDead") {
+    return Effect.succeed(errorResponse("use /dead-letters", 403))
+  }
   const decoded = payload === undefined ? Exit.succeed(undefined) : message.payload.decode(payload)
   if (Exit.isFailure(decoded)) return Effect.succeed(errorResponse(reasonOf(Cause.squash(decoded.cause))))
   const alterationReason = payload === undefined

@@ -7,12 +7,15 @@ import { type Conditions as NodeReports, STORE_ADVICE } from "../../src/services
 import type { Obstacle, ObstacleKind } from "../../src/services/inspection/problems.ts"
 import type { Finding } from "./finding.ts"
 
+/** The kinds of problems that this adapter detects itself. */
+type ObservedKind = "failing calls" | "stuck execution" | "dead letter" | "failing message" | "late message"
+
 interface ConditionRule {
   /** The subject of the condition's findings. `sworm status` shows only findings with one of these two subjects. */
   readonly of: "store" | "processes"
   readonly isCritical?: true
   /** The kinds of problems (obstacles) that nodes report for this condition, with the advice for each kind. */
-  readonly advice: Readonly<Partial<Record<ObstacleKind | "failing calls" | "stuck execution", string>>>
+  readonly advice: Readonly<Partial<Record<ObstacleKind | ObservedKind, string>>>
 }
 
 /**
@@ -30,6 +33,8 @@ export const CONDITIONS = [
   "DeadNodeAwaited",
   "TimersFail",
   "SendsWait",
+  "InboxLags",
+  "DeadLetters",
   "ExecutionsStuck",
   "ProjectionLags",
   "UnknownRows",
@@ -99,6 +104,17 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
       "pending send": "no send is lost. Remove the cause: bring the receiver or the store back, upgrade its node or " +
         "sworm move it, or run a program that can handle the send. sworm explain lists the sends of a process"
     }
+  },
+  InboxLags: {
+    of: "processes",
+    advice: {
+      "failing message": "the log has the error. Fix it or roll the deploy back, and the messages arrive automatically",
+      "late message": "no message is lost. Remove other conditions first; sworm top shows slow handlers"
+    }
+  },
+  DeadLetters: {
+    of: "processes",
+    advice: { "dead letter": "sworm inboxes NAME lists them. Remove the cause, then use sworm retry or sworm discard" }
   },
   ExecutionsStuck: {
     of: "processes",

@@ -11,9 +11,11 @@ import type { Conditions as NodeReports } from "../../src/services/inspection/co
 import { counters } from "../../src/services/inspection/counters.ts"
 import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { Supervisor, type SupervisorEvent } from "../../src/Supervisor.ts"
+import type { Backend } from "../../src/Sworm.ts"
 import { makeTimesMetrics } from "./callTimes.ts"
 import { CONDITIONS, conditionsOf, type NodeObstacles, obstaclesInReports } from "./conditions.ts"
 import type { ExecutionScan } from "./executionScan.ts"
+import type { InboxScan } from "./inboxScan.ts"
 import { announceOnEachJoin } from "./health.ts"
 import { MissingNodes } from "./missingNodes.ts"
 import { watchNode } from "./nodeWatch.ts"
@@ -64,6 +66,15 @@ const RETURN_REASONS: ReadonlyArray<Reason<unknown>["reason"]> = [
   "NotRegistered",
   "OutcomeUnknown"
 ]
+const deadLettersGauge = Metric.gauge("sworm_inbox_dead_letters", {
+  description: "Dead letters of an inbox, in the whole cluster"
+})
+const failingMessagesGauge = Metric.gauge("sworm_inbox_failing_messages", {
+  description: "Messages of an inbox that have failed and are being retried, in the whole cluster"
+})
+const inboxLagGauge = Metric.gauge("sworm_inbox_lag_seconds", {
+  description: "How long the oldest waiting message of an inbox has been due"
+})
 const tableSizesGauge = Metric.gauge("sworm_kept", {
   description: "Entries that this node keeps for the cluster, by table: see Registry.tables"
 })
@@ -155,7 +166,7 @@ class LabelledGauge {
 
 const MEMBER_STATUSES = ["alive", "suspect", "leaving", "left", "dead"]
 
-interface ObservedServices extends Pick<MetricsRefresh, "obstacles" | "sleepers"> {
+interface ObservedServices extends Pick<MetricsRefresh, "inboxes" | "obstacles" | "sleepers"> {
   readonly registry: Registry
   readonly membership: Membership
   readonly missingNodeIds: Effect.Effect<ReadonlyArray<string>>
@@ -176,6 +187,9 @@ const makeGauges = Effect.acquireRelease(
     waiting: new LabelledGauge(waitingMessagesGauge),
     pendingSends: new LabelledGauge(pendingSendsGauge),
     sendAge: new LabelledGauge(sendAgeGauge),
+    deadLetters: new LabelledGauge(deadLettersGauge),
+    failingMessages: new LabelledGauge(failingMessagesGauge),
+    inboxLag: new LabelledGauge(inboxLagGauge),
     kept: new LabelledGauge(tableSizesGauge)
   })),
   (gauges) => Effect.forEach(Object.values(gauges), (gauge) => gauge.set([]), { discard: true })
@@ -183,7 +197,7 @@ const makeGauges = Effect.acquireRelease(
 
 /** Creates an effect that updates the gauges. The effect runs every few seconds, and before `/metrics` responds. */
 const makeRefresh = (
-  { membership, missingNodeIds, obstacles, registry, sleepers }: ObservedServices,
+  { inboxes, membership, missingNodeIds, obstacles, registry, sleepers }: ObservedServices,
   gauges: Effect.Success<typeof makeGauges>
 ) => {
   const nodeInternals: Inside | undefined = lookInside(membership)
@@ -236,6 +250,10 @@ const makeRefresh = (
     ]
     yield* gauges.pendingSends.set(sends.map(({ pending, sworm }) => [{ sworm }, pending] as const))
     yield* gauges.sendAge.set(sends.map(({ oldestMs, sworm }) => [{ sworm }, oldestMs / 1000] as const))
+    const summaries = inboxes.summaries()
+    yield* gauges.deadLetters.set(summaries.map(({ deadLetters, inbox }) => [{ inbox }, deadLetters] as const))
+    yield* gauges.failingMessages.set(summaries.map(({ failing, inbox }) => [{ inbox }, failing] as const))
+    yield* gauges.inboxLag.set(summaries.map(({ inbox, lagMs }) => [{ inbox }, lagMs / 1000] as const))
   })
 }
 
@@ -297,6 +315,7 @@ export interface MetricsRefresh {
   readonly obstacles: () => ReadonlyArray<NodeObstacles>
   readonly sleepers: Sleepers
   readonly executions: ExecutionScan
+  readonly inboxes: InboxScan
   /** Ids of dead members that have been replaced by other nodes. */
   readonly replacedNodes: Effect.Effect<ReadonlyArray<string>>
 }
@@ -305,13 +324,13 @@ export const MetricsRefresh: Context.Service<MetricsRefresh, MetricsRefresh> = C
 )
 
 /** Publishes the metrics of this node while the layer is in use. */
-export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | Supervisor | Handoff> = Layer.effect(
+export const layer: Layer.Layer<MetricsRefresh, never, Membership | Backend | Handoff> = Layer.effect(
   MetricsRefresh
 )(
   Effect.gen(function* () {
     const membership = yield* inspectedMembership
     const nodeInternals = lookInside(membership)
-    const [registry, { id }, { calls, executions, ownObstacles }] = [
+    const [registry, { id }, { calls, executions, inboxes, ownObstacles }] = [
       yield* Registry,
       yield* membership.self,
       yield* watchNode
@@ -334,7 +353,7 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
     yield* Effect.forkScoped(announceOnEachJoin(membership))
     for (const counter of counters) yield* Metric.update(counter, 0)
     const refreshGauges = makeRefresh(
-      { registry, membership, missingNodeIds, obstacles, sleepers },
+      { registry, membership, missingNodeIds, obstacles, sleepers, inboxes },
       yield* makeGauges
     )
     const updateMetrics = Effect.andThen(calls.flush, refreshGauges)
@@ -362,6 +381,6 @@ export const layer: Layer.Layer<MetricsRefresh, never, Membership | Registry | S
       missingNodeIds,
       (members, ids) => members.filter(({ id, status }) => status === "dead" && !ids.includes(id)).map(({ id }) => id)
     )
-    return { updateMetrics, requestReports, obstacles, sleepers, replacedNodes, executions }
+    return { updateMetrics, requestReports, obstacles, sleepers, replacedNodes, executions, inboxes }
   })
 )

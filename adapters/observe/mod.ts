@@ -16,6 +16,7 @@ import { actionRoutes } from "./actions.ts"
 import { projectionRoutes } from "./projections.ts"
 import { dashboardRoutes } from "./dashboard.ts"
 import { findRoutes } from "./find.ts"
+import { inboxRoutes } from "./inboxes.ts"
 import * as Metrics from "./metrics.ts"
 import { routes } from "./routes.ts"
 import { storedRoutes } from "./stored.ts"
@@ -79,6 +80,7 @@ export const layer = (options: ServeOptions = {}): Layer.Layer<Shown, TransportE
         routes,
         dashboardRoutes,
         findRoutes,
+        inboxRoutes,
         storedRoutes,
         workflowRoutes(showsStates),
         viewRoutes,

@@ -4,13 +4,14 @@
  */
 import { Clock, Effect, type Scope } from "effect"
 import { Membership } from "../../src/Membership.ts"
-import type { Registry } from "../../src/Registry.ts"
+import type { Backend } from "../../src/Sworm.ts"
 import { type Inside, inspectedMembership, lookInside } from "../../src/services/inspection/inside.ts"
 import { info, logWarning, warn } from "../../src/util/log.ts"
 import { CallCounter, type MessageTotals } from "./calls.ts"
 import { type ConditionFinding, conditionsOf, type NodeObstacles } from "./conditions.ts"
 import { type ExecutionScan, makeExecutionScan } from "./executionScan.ts"
 import { failingCalls } from "./failingCalls.ts"
+import { inboxObstacles, type InboxScan, makeInboxScan } from "./inboxScan.ts"
 import { stuckExecutions } from "./stuckExecutions.ts"
 import { sharedByCopies } from "../../src/util/sharedByCopies.ts"
 
@@ -22,7 +23,8 @@ const MIN_CLOCK_SETBACK_MS = 60_000
 export interface NodeWatch {
   readonly calls: CallCounter
   readonly executions: ExecutionScan
-  /** Returns the current problems of this node, and the stuck executions of the whole cluster. */
+  readonly inboxes: InboxScan
+  /** Returns the current problems of this node, and those of the workflows and inboxes of the whole cluster. */
   readonly ownObstacles: () => NodeObstacles
 }
 
@@ -73,19 +75,25 @@ const watches = /* @__PURE__ */ sharedByCopies("observe/watches", () => new Weak
  * Returns the monitor of this node. If no monitor is running yet, this effect starts one that stops when the scope
  * closes.
  */
-export const watchNode: Effect.Effect<NodeWatch, never, Membership | Registry | Scope.Scope> = Effect.gen(function* () {
+export const watchNode: Effect.Effect<NodeWatch, never, Membership | Backend | Scope.Scope> = Effect.gen(function* () {
   const membership = yield* inspectedMembership
   const { id } = yield* membership.self
   const nodeInternals = lookInside(membership)
   const existingWatch = nodeInternals && watches().get(nodeInternals)
   if (existingWatch !== undefined) return existingWatch
   const executions = yield* makeExecutionScan
+  const inboxes = yield* makeInboxScan(nodeInternals)
   const watch: NodeWatch = {
     calls: new CallCounter(),
     executions,
+    inboxes,
     ownObstacles: () => ({
       node: id,
-      obstacles: [...nodeInternals?.obstacles() ?? [], ...stuckExecutions(executions.summaries())]
+      obstacles: [
+        ...nodeInternals?.obstacles() ?? [],
+        ...stuckExecutions(executions.summaries()),
+        ...inboxObstacles(inboxes.summaries())
+      ]
     })
   }
   if (nodeInternals === undefined) return watch

@@ -154,6 +154,18 @@ groups:
         annotations:
           summary: "Stored sends{{ with $labels.sworm }} of {{ . }}{{ end }} don't reach their receivers"
           action: "sworm doctor says where, why, and what to do"
+      - alert: SwormInboxLags
+        expr: max by (job) (sworm_condition{condition="InboxLags"}) > 0
+        for: 5m
+        annotations:
+          summary: "Messages in an inbox are late, or keep failing"
+          action: "sworm doctor says where, why, and what to do"
+      - alert: SwormDeadLetters
+        expr: max by (job) (sworm_condition{condition="DeadLetters"}) > 0
+        for: 1m
+        annotations:
+          summary: "An inbox has dead letters, which wait for an operator"
+          action: "sworm doctor says where, why, and what to do"
       - alert: SwormExecutionsStuck
         expr: max by (job) (sworm_condition{condition="ExecutionsStuck"}) > 0
         for: 1m

@@ -6,7 +6,18 @@ import { type ConditionName, CONDITIONS } from "../../adapters/observe/condition
 import { billing, MemoryTable } from "../projection/billing.ts"
 import { atOnce, inside, namesOf } from "../engine/load/plant.ts"
 import { TIMEOUT_MS } from "../engine/support.ts"
-import { add, type Backend, Cart, cart, Carts, Guest, program, Refund, WatchedCluster } from "./watchedCluster.ts"
+import {
+  add,
+  type Backend,
+  Cart,
+  cart,
+  CartInbox,
+  Carts,
+  Guest,
+  program,
+  Refund,
+  WatchedCluster
+} from "./watchedCluster.ts"
 
 interface Case {
   readonly condition: ConditionName
@@ -28,6 +39,17 @@ const moveAll = Effect.flatMap(
   Handoff.Handoff,
   (handoff) => Effect.forEach(namesOf(12), (name) => Effect.exit(handoff.move("Carts", name, "c")))
 )
+
+/** Lets the node "a" host the inbox from now on, and stores messages for the cart "one". */
+const storeMessages = (cluster: WatchedCluster, count: number) =>
+  cluster.get(Effect.flatMap(
+    Layer.buildWithScope(CartInbox.layer, Scope.makeUnsafe()),
+    (inbox) =>
+      Effect.provide(
+        Effect.forEach(namesOf(count), (id) => CartInbox.send("one", "Add", undefined, { id, start: {} })),
+        inbox
+      )
+  ))
 
 const cases: ReadonlyArray<Case> = [
   {
@@ -131,6 +153,31 @@ const cases: ReadonlyArray<Case> = [
       cluster.onAdd = () => Effect.sleep(60_000)
       await cluster.get(Effect.flatMap(cart("sender"), (sender) => sender.Tell({ to: "one" })))
     }
+  },
+  {
+    condition: "InboxLags",
+    by: "a handler that dies",
+    cause: (cluster) => {
+      cluster.onAdd = bug
+      return storeMessages(cluster, 1)
+    }
+  },
+  {
+    condition: "InboxLags",
+    by: "a backlog",
+    cause: (cluster) => {
+      cluster.onAdd = () => Effect.sleep(4000)
+      return storeMessages(cluster, 110)
+    }
+  },
+  {
+    condition: "DeadLetters",
+    by: "a declared error",
+    cause: (cluster) => {
+      cluster.onAdd = () => Effect.fail("sold out")
+      return storeMessages(cluster, 1)
+    },
+    remedy: (cluster) => cluster.get(Effect.provide(CartInbox.retry("one", "name-0"), CartInbox.layerClient))
   },
   {
     condition: "ExecutionsStuck",

@@ -6,6 +6,7 @@ import { Rpc } from "effect/rpc"
 import { Workflow } from "effect/workflow"
 import { Memory, Node, Process, Sends, Sworm } from "@sworm/sworm"
 import { Engine } from "@sworm/sworm/backend"
+import * as Inbox from "@sworm/sworm/inbox"
 import { Simulation, VirtualNetwork } from "@sworm/sworm/testing"
 import * as Workflows from "@sworm/sworm/workflow"
 import { doctorOutput, statusOf } from "../../adapters/cli/status.ts"
@@ -32,6 +33,7 @@ export const Cart = Process.make("Cart", { state, protocol })
 /** Has no state, so on gossip it stays in memory while a node is dead. */
 export const Guest = Process.make("Guest", { protocol: [] })
 export class Carts extends Sworm.Service<Carts>()("Carts", { processes: [Cart, Guest], durable: true }) {}
+export const CartInbox = Inbox.of(Carts.receiver(Cart))
 export const Refund = workflowOf("Refund").annotate(Workflow.SuspendOnFailure, true)
 
 export const cart = (name: string) => Effect.map(Carts, (carts) => carts.ensure(Cart, name, {}))
