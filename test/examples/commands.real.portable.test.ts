@@ -39,6 +39,10 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
     "  the copy: 3000 cents, done, there are 3610",
     "6 deposits were acknowledged, 3610 cents; stored are 3610."
   ],
+  billing: [
+    "Metered: ada@example.com has used 50 units, and paid 0 cents. bo@example.com has used 50 units, and paid 0 cents.",
+    "After Bo's erasure: ada@example.com has used 50 units, and paid 150 cents."
+  ],
   chat: [
     "The first of 200 messages, edited: It doesn't print.",
     "The bot: Have you restarted it?",
