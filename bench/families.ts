@@ -106,6 +106,13 @@ export const families: ReadonlyArray<Family> = [
   },
   workflows("sqlite"),
   workflows("postgres"),
+  {
+    name: "inbox",
+    ids: ["inbox.100", "inbox.first"],
+    limitSeconds: 600,
+    isLong: true,
+    load: loadOn("postgres", async () => (await import("./stored/inboxes.ts")).inboxFigures)
+  },
   crowds("sqlite"),
   crowds("postgres"),
   {

@@ -107,6 +107,12 @@ const distant: Workloads = {
   "distant.wake": { what: "the same for a call that wakes a process", unit: "ms", yardstick: "one round trip" }
 }
 
+const PERSISTED = "effect/cluster with persisted messages, whose entity upserts its row"
+const inboxes: Workloads = {
+  "inbox.100": rate("messages through an inbox on PostgreSQL until they are handled, 100 receivers", PERSISTED, 3),
+  "inbox.first": rate("the same with a new receiver for each message, without the later cleanup", PERSISTED, 1)
+}
+
 const behindHttp: Workloads = {
   "stored.http": rate("a stored call on SQLite behind plain HTTP, one caller", OBJECTS, 1.2),
   "stored.http.100": rate("the same, 100 callers of 1,000 names", OBJECTS, 5),
@@ -408,6 +414,7 @@ export const workloads: Workloads = {
   ...storedOn("postgres"),
   ...projections,
   ...distant,
+  ...inboxes,
   ...behindHttp,
   ...onOneNode,
   ...betweenNodes,

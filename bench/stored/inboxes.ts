@@ -1,0 +1,56 @@
+/** Messages a second through an inbox, beside the persisted messages of effect/cluster. */
+import { Effect, Layer, Ref, Schema, Stream } from "effect"
+import { Rpc } from "effect/rpc"
+import { setTimeout as sleep } from "node:timers/promises"
+import { Process, States, Sworm } from "@sworm/sworm"
+import * as Inbox from "@sworm/sworm/inbox"
+import * as Setup from "@sworm/sworm/setup"
+import { start } from "../counters.ts"
+import { eachWanted, type Figures, measure } from "../measure.ts"
+import { startPersistedMessages } from "../yardsticks/persistedMessages.ts"
+import { type Database, type Kind, openDatabases } from "./databases.ts"
+import { CALLERS } from "./load.ts"
+import { MessageLoad, type MessageQueue } from "./messageLoad.ts"
+import { nodeAt } from "./program.ts"
+
+const ROUNDS = 5
+/** Inboxes and receivers store their receipts within this time after a round. That work must not slow the yardstick. */
+const RECEIPTS_MS = 10_000
+
+const Meter = Process.make("Meter", { state: Schema.Int, idleTimeout: "1 hour", protocol: [Rpc.make("Count")] })
+class Meters extends Sworm.Service<Meters>()("Meters", { processes: [Meter], durable: true }) {}
+const MeterInbox = Inbox.of(Meters.receiver(Meter))
+
+const startInbox = async ({ place }: Database, onHandled: () => void): Promise<MessageQueue> => {
+  const meters = Meters.toLayer(Meter, {
+    init: () => Effect.succeed(0),
+    handlers: { Count: (_, { state }) => Effect.map(Ref.update(state, (count) => count + 1), onHandled) }
+  })
+  const { run } = await start(Layer.merge(MeterInbox.layer, Meters.layer).pipe(Layer.provide([meters, nodeAt(place)])))
+  const total = Stream.runFold(States.stream(Meters, Meter), () => 0, (sum, { state }) => sum + state)
+  return {
+    send: (name, id) => run(MeterInbox.send(name, "Count", undefined, { id, start: {} })),
+    storedCount: () => Effect.runPromise(Effect.provide(total, Setup.layerStore(place)))
+  }
+}
+
+export const inboxFigures = (kind: Kind): Figures => async (wanted, options) => {
+  const newDatabase = await openDatabases(kind)
+  const [database, ownLoad, otherLoad] = [newDatabase(), new MessageLoad(), new MessageLoad()]
+  const own = await startInbox(database, ownLoad.onHandled)
+  const other = await startPersistedMessages(newDatabase(), otherLoad.onHandled)
+  const roundMs = options.roundMs ?? (options.quick ? 200 : 4000)
+  const figure = async (id: string, receiverOf: Parameters<MessageLoad["round"]>[2]): Promise<void> => {
+    const round = async () => sleep(options.quick ? 0 : RECEIPTS_MS, await ownLoad.round(own, roundMs, receiverOf))
+    const name = "effect/cluster with persisted messages"
+    const yardsticks = [{ name, suffix: "cluster", round: () => otherLoad.round(other, roundMs, receiverOf) }]
+    const params = { callers: CALLERS, roundMs, database: database.version }
+    await measure({ id, unit: "ops/s", params, rounds: ROUNDS, round, yardsticks }, options)
+    await ownLoad.check(own)
+    await otherLoad.check(other)
+  }
+  await eachWanted(wanted, {
+    "inbox.100": () => figure("inbox.100", (caller) => `receiver-${caller}`),
+    "inbox.first": () => figure("inbox.first", (_, id) => id)
+  })
+}
