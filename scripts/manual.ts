@@ -37,6 +37,7 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "indexes",
     "projections",
     "migrations",
+    "inboxes",
     "workflows",
     "browsers",
     "logins",

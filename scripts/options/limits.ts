@@ -107,6 +107,16 @@ const ofCalls = (): ReadonlyArray<Limit> => [
   ]
 ]
 
+const ofInboxes = (): ReadonlyArray<Limit> => [
+  ["payload and args of one message", bytes("adapters/inbox/mod.ts", "MAX_MESSAGE_BYTES")],
+  ["the id of a message", "the same as a name"],
+  ["messages that are `Sending` to one receiver", `${count("adapters/inbox/turn.ts", "MAX_SENDING")}; the others wait`],
+  [
+    "the pause before a failed message is retried",
+    `${time("adapters/inbox/turn.ts", "MIN_RETRY_PAUSE_MS")} to ${time("adapters/inbox/turn.ts", "MAX_RETRY_PAUSE_MS")}`
+  ]
+]
+
 const ofSends = (): ReadonlyArray<Limit> => [
   [
     "pending sends of a process",
@@ -266,6 +276,7 @@ export const limits = (): ReadonlyArray<string> => [
   tableOf("names and processes", ofNames()),
   tableOf("calls", ofCalls()),
   tableOf("sends", ofSends()),
+  tableOf("inboxes", ofInboxes()),
   tableOf("stores", ofStores()),
   tableOf("views and browsers", ofViews()),
   tableOf("nodes", ofNodes())

@@ -140,6 +140,12 @@ export const sections = (): ReadonlyArray<string> => [
   "`Snapshots.layerFileSystem` takes:",
   tableOf("adapters/snapshots/mod.ts", ["FileSystemOptions"]),
 
+  "## Inboxes",
+  "`Inbox.of` takes:",
+  tableOf("adapters/inbox/options.ts", ["InboxOptions"]),
+  "An inbox's `send` takes:",
+  tableOf("adapters/inbox/options.ts", ["InboxSendOptions"]),
+
   "## Workflows",
   "`Workflows.layer` takes:",
   tableOf("adapters/workflow/mod.ts", ["WorkflowOptions"]),

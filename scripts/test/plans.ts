@@ -40,6 +40,7 @@ export const ciList: ReadonlyArray<string> = [
   "test/engine/storage/snapshots/silentReplica.",
   "test/engine/supervisor/failuresInSplits.",
   "test/engine/supervisor/lastSurvivor.",
+  "test/inbox/delivery.",
   "test/observe/unattended.",
   "test/simulation/bank/histories.",
   "test/simulation/evictions/rules.",
