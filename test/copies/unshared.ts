@@ -95,6 +95,7 @@ export const UNSHARED_CLASSES: NamesByReason = {
     "Immediate",
     "Success"
   ],
+  "The class belongs to Yjs, and only has the same name as a declaration of Sworm.": ["Item"],
   "Only a node's engine creates and tests the instances.": [
     "PatchedBytes",
     "QuorumLostDuringStart",

@@ -76,7 +76,7 @@ for (const clone of ["fresh", "installed"]) {
       ["deno", `${forDeno}deno check all.ts 2>&1`, "deno bundle --platform browser --minify page.ts --output page.js"],
       [
         "bun",
-        `bun init -y\n${forBun.replace(/^echo .*/, "")}bun add react @types/react preact\nnode ${tsc}`,
+        `bun init -y\n${forBun.replace(/^echo .*/, "")}bun add react @types/react preact yjs y-protocols\nnode ${tsc}`,
         "bun build --minify page.ts --outfile page.js"
       ]
     ])("has types for the default settings of %s, and bundles a page without the server", (runtime, check, bundle) => {
@@ -132,7 +132,7 @@ needing(onNode).describe("[U6] the installed package", () => {
       assert.match(sh("package", `${command} pair.ts`, oldest), /^2 members$/m, command)
     }
     // Each entry gets a program of its own, because an error of Bun 1.2.0 depended on the order of imports.
-    for (const entry of entries.filter((one) => !/react$/.test(one))) {
+    for (const entry of entries.filter((one) => !/(react|yjs)$/.test(one))) {
       writeFileSync(join(place, "package/entry.mjs"), `import "${entry}"`)
       sh("package", "deno run -A entry.mjs && bun entry.mjs", oldest)
     }
