@@ -49,7 +49,6 @@ const stories: Readonly<Record<string, ReadonlyArray<string>>> = {
     "The report: acme/17/printer, with Ada, has 202 messages.",
     "After the erasure: 0 conversations."
   ],
-  document: ["Ben has received 100000 characters.", "Eve's text equals Ada's."],
   fleet: [
     "Oslo has 10 of 10 devices online. Low battery: device-0, device-25.",
     "The last six hours of device-0: 4.5 4 3.7 3.7 3.7 3.7 3.8",

@@ -1,10 +1,4 @@
-/**
- * Declares a room that relays the updates of a Yjs document. The server and the clients both import this file. For
- * cursors, add `presence` to the room.
- *
- * Bytes travel as Base64, so the default limits allow edits of about 45 KB and a document of about 750 KB. For more,
- * raise the `maxBytes` of `Remote.expose` and the transport's `maxFrameBytes`.
- */
+// The declaration and the page of the Yjs room that the manual of Sworm 0.4.0 has listed. Users run this code, so keep it as it is.
 import { Result, Schema } from "effect"
 import { Rpc } from "effect/rpc"
 import * as Y from "yjs"

@@ -1,8 +1,4 @@
-/**
- * Stores the updates of a document in a collection. After every 100 updates, the room merges them into the stored
- * document, which also discards the content of deleted text. The merged document is split into pieces, because one
- * value of a collection has at most 128 KiB.
- */
+// The server of the Yjs room that the manual of Sworm 0.4.0 has listed, which only has more exports here.
 import { Effect, Layer, Ref, Schema } from "effect"
 import { Buffer } from "node:buffer"
 import * as Y from "yjs"
@@ -46,11 +42,11 @@ const merge = Effect.fnUntraced(function* (self: Self) {
   }
 })
 
-class Docs extends Sworm.Service<Docs>()("Docs", {
+export class Docs extends Sworm.Service<Docs>()("Docs", {
   processes: [Doc],
   durable: true
 }) {}
-const DocLayer = Docs.toLayer(Doc, {
+export const DocLayer = Docs.toLayer(Doc, {
   init: () => Effect.succeed(0),
   handlers: {
     ...Room.handlers(Doc, { snapshot: (_, self) => load(self) }),

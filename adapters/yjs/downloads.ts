@@ -1,0 +1,65 @@
+/** Brings the stored edits of a document into a `Y.Doc`, from events and from the responses to `Load`. */
+import * as Y from "yjs"
+import { UserChanged } from "./errors.ts"
+import { type DocumentCalls, isLoadEvent, joinParts, type LoadHeader } from "./protocol.ts"
+
+/** A state vector with this many clients fits into a message. The edits of further clients are downloaded again. */
+const MAX_VECTOR_CLIENTS = 5000
+/** If more events than this arrive during a load, another load takes their place. */
+const MAX_HELD_EVENTS = 10_000
+
+const stateVectorOf = (doc: Y.Doc): Uint8Array => {
+  const clocks = [...Y.decodeStateVector(Y.encodeStateVector(doc))]
+  return Y.encodeStateVector(new Map(clocks.sort(([, a], [, b]) => b - a).slice(0, MAX_VECTOR_CLIENTS)))
+}
+
+export class Downloads {
+  /** Whether the document may lack stored edits that no event will bring. */
+  isLoadDue = true
+  /** The header of the latest load, or `undefined` before the first load has finished. */
+  header: LoadHeader | undefined
+  readonly #name: string
+  readonly #doc: Y.Doc
+  readonly #origin: object
+  /** The events that arrive during a load. They wait, because they would look like unsaved edits next to the load's snapshot. */
+  #heldEvents: Array<Uint8Array> | undefined
+
+  constructor(name: string, doc: Y.Doc, origin: object) {
+    this.#name = name
+    this.#doc = doc
+    this.#origin = origin
+  }
+
+  receive(event: Uint8Array): void {
+    if (isLoadEvent(event) || this.#heldEvents?.length === MAX_HELD_EVENTS) this.isLoadDue = true
+    // The next load includes this event's update.
+    if (this.isLoadDue) return
+    if (this.#heldEvents === undefined) Y.applyUpdate(this.#doc, event, this.#origin)
+    else this.#heldEvents.push(event)
+  }
+
+  /** Applies the stored edits that the document lacks, and passes a snapshot of the stored document to `onLoaded`. */
+  async load(calls: DocumentCalls, signal: AbortSignal, onLoaded: (stored: Y.Snapshot) => void): Promise<void> {
+    const heldEvents: Array<Uint8Array> = this.#heldEvents = []
+    this.isLoadDue = false
+    try {
+      const elements: Array<LoadHeader | Uint8Array> = []
+      for await (const element of calls.Load({ stateVector: stateVectorOf(this.#doc) }, { signal })) {
+        elements.push(element)
+      }
+      signal.throwIfAborted()
+      const [header, ...parts] = elements as [LoadHeader, ...Array<Uint8Array>]
+      if (header.user !== (this.header ?? header).user) throw new UserChanged({ name: this.#name })
+      const bytes = joinParts(parts)
+      Y.applyUpdate(this.#doc, bytes.subarray(header.snapshotBytes), this.#origin)
+      this.header = header
+      onLoaded(Y.decodeSnapshot(bytes.subarray(0, header.snapshotBytes)))
+      for (const event of heldEvents) Y.applyUpdate(this.#doc, event, this.#origin)
+    } catch (error) {
+      this.isLoadDue = true
+      throw error
+    } finally {
+      this.#heldEvents = undefined
+    }
+  }
+}

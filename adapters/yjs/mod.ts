@@ -1,0 +1,23 @@
+/**
+ * Collaborative documents with [Yjs](https://docs.yjs.dev), as rooms. `room` and `expose` declare a document type,
+ * `implement` stores its documents, and `bind` synchronizes a `Y.Doc` with one of them. Requires the packages `yjs`,
+ * version 13, and `y-protocols`.
+ *
+ * - A binding reports an edit as saved only after the edit is stored, and other editors see only stored edits.
+ * - A binding keeps every other edit, and reports why that edit is unsaved.
+ * - An update that is invalid or too large changes nothing.
+ *
+ * @module yjs
+ */
+export { bind, type Binding, type BindingSnapshot, type BindOptions, type DocumentStatus } from "./binding.ts"
+export {
+  type AnyDocument,
+  type DocumentDeclaration,
+  type DocumentLogin,
+  type DocumentRoom,
+  expose,
+  room
+} from "./definition.ts"
+export { DocumentTooLarge, InvalidUpdate, ReadOnly, UserChanged } from "./errors.ts"
+export { type DocumentAccess, type DocumentImplementation, type DocumentOptions, implement, read } from "./host.ts"
+export type { DocumentClient, DocumentFailure } from "./protocol.ts"

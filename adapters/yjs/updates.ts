@@ -1,0 +1,51 @@
+/** Checks and compares Yjs updates. */
+import * as Y from "yjs"
+
+export type DecodedUpdate = ReturnType<typeof Y.decodeUpdate>
+
+const isValidRange = (clock: number, length: number): boolean => length > 0 && Number.isSafeInteger(clock + length)
+
+/**
+ * Decodes an update, and throws if no Yjs client can have produced the update. Applying an update is no sufficient check:
+ * Yjs holds back an item whose predecessors are missing, and would throw only when a valid update supplies them.
+ */
+export const decodeValidUpdate = (update: Uint8Array): DecodedUpdate => {
+  const decoded = Y.decodeUpdate(update)
+  let previous: Y.AbstractStruct | undefined
+  for (const struct of decoded.structs) {
+    const { client, clock } = struct.id
+    if (!Number.isSafeInteger(client) || !isValidRange(clock, struct.length)) {
+      throw new Error("an item has an invalid range")
+    }
+    // Yjs writes the clients in descending order, and the items of each client without gaps.
+    const isInOrder = previous === undefined || client < previous.id.client ||
+      (client === previous.id.client && clock === previous.id.clock + previous.length)
+    if (!isInOrder) throw new Error("the items are out of order")
+    previous = struct
+    if (!(struct instanceof Y.Item)) continue
+    for (const id of [struct.origin, struct.rightOrigin, struct.parent]) {
+      if (id instanceof Y.ID && id.client === client && id.clock >= clock) {
+        throw new Error("an item depends on a later item")
+      }
+    }
+  }
+  for (const ranges of decoded.ds.clients.values()) {
+    let end = 0
+    for (const { clock, len } of ranges) {
+      if (clock < end || !isValidRange(clock, len)) throw new Error("a deletion has an invalid range")
+      end = clock + len
+    }
+  }
+  return decoded
+}
+
+/** Whether a document has integrated all insertions of an update, rather than lacking them or holding them back. */
+export const hasInsertions = (doc: Y.Doc, { structs }: DecodedUpdate): boolean =>
+  structs.every(({ id, length }) => id.clock + length <= Y.getState(doc.store, id.client))
+
+/** Returns a new document with these updates. The document discards the content that the updates delete. */
+export const documentOf = (updates: ReadonlyArray<Uint8Array>): Y.Doc => {
+  const doc = new Y.Doc()
+  for (const update of updates) Y.applyUpdate(doc, update)
+  return doc
+}
