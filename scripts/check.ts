@@ -69,6 +69,7 @@ const typeSteps: Steps = [
   ["types of the sources, with default settings", withDefaultSettings],
   ["types of the page's script", () => runTool("ts7/bin/tsc", ["--project", "adapters/observe/page/browser"], quiet)],
   ["types of the room example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/room/page"], quiet)],
+  ["types of the editor example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/editor/page"], quiet)],
   ["types of the cards example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/cards/page"], quiet)],
   ["types of the auction example's page", () => runTool("ts7/bin/tsc", ["--project", "examples/auction/page"], quiet)],
   ["types of the examples in the docs", () => checkSnippets()],
