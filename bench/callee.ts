@@ -33,6 +33,8 @@ const serveSworm = async (): Promise<string> => {
 
 const serving: Readonly<Record<string, () => Promise<unknown>>> = {
   sworm: serveSworm,
+  documents: async () => (await import("./editing/servers.ts")).serveDocuments(flags.file),
+  hocuspocus: async () => (await import("./editing/servers.ts")).serveHocuspocus(flags.file),
   stored: async () => (await import("./stored/httpServer.ts")).serveStored(flags.file),
   web: async () => (await import("./web.ts")).serveWeb(),
   view: async () => (await import("./followerMemory.ts")).serveView(),

@@ -156,6 +156,13 @@ export const families: ReadonlyArray<Family> = [
     load: async () => (await import("./following.ts")).followingFigures
   },
   {
+    name: "editing",
+    ids: ["editing.session", "editing.large"],
+    limitSeconds: 600,
+    isLong: true,
+    load: async () => (await import("./editing/figures.ts")).editingFigures
+  },
+  {
     name: "followerMemory",
     ids: ["events", "http", "websocket", "further"].map((kind) => `follow.heap.${kind}`),
     limitSeconds: 300,

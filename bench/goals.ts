@@ -240,6 +240,18 @@ const betweenNodes: Workloads = {
     unit: "bytes",
     yardstick: "an open response"
   },
+  "editing.session": {
+    what: "Node only: a server's processor time for a keystroke and its cursor, while ten clients edit a Yjs document",
+    unit: "us",
+    yardstick: "Hocuspocus",
+    goal: atMost(1)
+  },
+  "editing.large": {
+    what: "Node only: a server's processor time for a keystroke in a Yjs document of 5 MB, including compaction",
+    unit: "us",
+    yardstick: "a document of 500 KB",
+    goal: atMost(1)
+  },
   "room.delivery": {
     what: "Node only: a server's processor time for each delivery of a room's event to 1,000 clients",
     unit: "us",

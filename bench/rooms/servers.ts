@@ -29,7 +29,7 @@ const listen = async (server: Server): Promise<number> => {
   return (server.address() as AddressInfo).port
 }
 
-const withMeter = async (clients: number): Promise<ServerPorts> => {
+export const withMeter = async (clients: number): Promise<ServerPorts> => {
   // V8 would drop the bytecode of the program's start during some round, which outweighs that round's clients.
   v8.setFlagsFromString("--no-flush-bytecode")
   const meter = createServer(({ url }, response) => {

@@ -11,6 +11,7 @@ export const peers: ReadonlyArray<string> = [
   "nact",
   "socket.io",
   "workerd",
+  "@hocuspocus/server",
   "@temporalio/client",
   "@temporalio/worker",
   "@effect/sql-sqlite-node",
