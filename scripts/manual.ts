@@ -42,6 +42,7 @@ export const contents: Readonly<Record<string, ReadonlyArray<string>>> = {
     "browsers",
     "logins",
     "rooms",
+    "yjs",
     "frameworks",
     "http",
     "placement",

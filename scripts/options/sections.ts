@@ -186,6 +186,14 @@ export const sections = (): ReadonlyArray<string> => [
   "`Projection.rebuild` takes:",
   tableOf("adapters/projection/projection.ts", ["RebuildOptions"]),
 
+  "## Yjs documents",
+  "`Yjs.room` takes the limits of a room except `maxEventBytes`, and a login:",
+  tableOf("adapters/yjs/definition.ts", ["DocumentLogin"]),
+  "`Yjs.implement` takes:",
+  tableOf("adapters/yjs/host.ts", ["DocumentOptions"]),
+  "`Yjs.bind` takes:",
+  tableOf("adapters/yjs/binding.ts", ["BindOptions"]),
+
   "## Observe",
   "`Observe.layer` takes:",
   tableOf("adapters/observe/server.ts", ["ServeOptions"])

@@ -48,6 +48,9 @@ export const ciList: ReadonlyArray<string> = [
   "test/workflow/fanOut.",
   // a page's logins and transports
   "test/web/page/",
+  // Yjs documents through faults, and with the pages and data of 0.4.0
+  "test/yjs/faults.",
+  "test/yjs/listing.",
   // a flat heap on each runtime
   "test/heap/",
   // an installation from the packed package
