@@ -1,11 +1,13 @@
 // Runs the examples of docs/frameworks.md in their real frameworks, with the packed package and Chromium. The package is
 // built from the last commit. Needs npm's registry.
 import { Effect } from "effect"
+import { exec } from "node:child_process"
 import { once } from "node:events"
 import { existsSync, writeFileSync } from "node:fs"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
 import { join } from "node:path"
+import { promisify } from "node:util"
 import { afterAll, assert, beforeAll, beforeEach, describe, it, onTestFinished, vi } from "vitest"
 import { freePort, until } from "../../examples/server.ts"
 import { psql, startServer, withPostgres } from "../../postgres/servers.ts"
@@ -41,8 +43,11 @@ const compileRoutes = async (paths = ["/", "/chats/openapi.json", "/login"]): Pr
   for (const path of paths) await (await fetch(url + path)).text()
 }
 
-const assertClientWorks = (path: string, protocol: string): void =>
-  assert.strictEqual(run(`node client.js ${url}${path} ${protocol}`), `cy: ${protocol}\n`)
+const assertClientWorks = async (path: string, protocol: string): Promise<void> => {
+  // `run` would block this program, whose `fetch` would then reuse a connection that the server has closed meanwhile.
+  const { stdout } = await promisify(exec)(isolated(`node client.js ${url}${path} ${protocol}`), { cwd: folder })
+  assert.strictEqual(stdout, `cy: ${protocol}\n`)
+}
 
 /** Waits until the elements that match a selector have exactly these texts. */
 const shows = (page: Page, selector: string, ...texts: ReadonlyArray<string>): Promise<void> =>
@@ -137,11 +142,11 @@ const assertCopiesCooperate = async (line: string): Promise<void> => {
   const first = await serve(line)
   assert.strictEqual(await renderedCount(), "0")
   await compileRoutes(["/copy"])
-  assertClientWorks("/copy", "http")
+  await assertClientWorks("/copy", "http")
   await first.stop("SIGINT")
   const second = await serve(line)
   await compileRoutes(["/chats/openapi.json"])
-  assertClientWorks("/chats", "http")
+  await assertClientWorks("/chats", "http")
   assert.strictEqual(await renderedCount(), "0")
   for (const server of [first, second]) assert.notMatch(server.output(), /warn|error/i)
 }
@@ -168,7 +173,7 @@ needing(onNode, withChromium).describe("the examples of the page on frameworks",
 
   it("Fastify serves a call, a view and a room over both protocols, and closes on SIGTERM", async () => {
     const server = await serve("node fastify.ts")
-    for (const protocol of ["websocket", "http"]) assertClientWorks("/chats", protocol)
+    for (const protocol of ["websocket", "http"]) await assertClientWorks("/chats", protocol)
     assert.strictEqual(await server.stop("SIGTERM"), 0)
   })
 
