@@ -56,8 +56,8 @@ type HostSelf = Sworm.SelfOf<ErasedDocument>
 type MemberEffect<A> = Effect.Effect<A, DocumentFailure | Room.NotConnected, Room.ConnectionSecret>
 
 /**
- * Streams the elements that a turn returns. A stream runs outside of turns, and could otherwise reveal an edit that is
- * rolled back. Each element is a chunk of its own, because a chunk must fit into a frame between nodes.
+ * Streams the elements that a turn returns. A stream runs concurrently with turns, and could otherwise read the document
+ * halfway through a change. Each element is a chunk of its own, because a chunk must fit into a frame between nodes.
  */
 const streamFromTurn = <A, E, R>(
   self: HostSelf,
