@@ -16,7 +16,7 @@ const SESSION = { clients: 10, keysPerSecond: 5, documentBytes: 50_000 } as cons
 const WARM_UP = { keys: 2000, pauseMs: 3 } as const
 
 /** The larger document is compacted once in this many keystrokes, and the smaller one about ten times. */
-const GROWTH = { keys: 19_000, concurrency: 20, keysPerPlace: 20 } as const
+const GROWTH = { keys: 19_000, concurrency: 50, keysPerPlace: 20 } as const
 
 /** Returns the server's microseconds of processor time for each of the keystrokes that `type` makes. */
 const cpuPerKey = async ({ meter }: ServerPorts, keys: number, type: () => Promise<void>): Promise<number> => {
@@ -67,7 +67,10 @@ const growthRound = (ports: ServerPorts, bytes: number): () => Promise<number> =
   for (const place of randomIndexes(GROWTH.keys / GROWTH.keysPerPlace, edited.getText().length)) {
     for (let key = 0; key < GROWTH.keysPerPlace; key++) edited.getText().insert(place + key, "x")
   }
+  let rounds = 0
   return async () => {
+    // The first round only warms the server up.
+    const keys = rounds++ === 0 ? WARM_UP.keys : GROWTH.keys
     const [docs, name] = [clientAt(ports.clients), crypto.randomUUID()]
     await docs.create(name)
     if (!await Yjs.bind(docs, name, original).close()) throw new Error("The document was not saved")
@@ -79,8 +82,8 @@ const growthRound = (ports: ServerPorts, bytes: number): () => Promise<number> =
     let next = 0
     const cpu = await cpuPerKey(
       ports,
-      GROWTH.keys,
-      () => concurrently(GROWTH.concurrency, GROWTH.keys, () => save(updates[next++]!))
+      keys,
+      () => concurrently(GROWTH.concurrency, keys, () => save(updates[next++]!))
     )
     await docs.close()
     return cpu
