@@ -68,6 +68,21 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     await matches(table)
   })
 
+  it.for(["accepted", "rejected"])("deletes a row that was %s without waiting for many rejected rows", async (kind) => {
+    const { pass, run, table, until } = await withAccounts(100)
+    let lastRejected = ""
+    table.before = (changes) => {
+      if (changes.every(({ row }) => row === undefined)) return Effect.void
+      lastRejected = changes[0]!.name
+      return Effect.fail("a column is missing")
+    }
+    await run(add(...namesOf(99)))
+    await pass(3000)
+    const name = kind === "accepted" ? "n99" : lastRejected
+    await run(end(name))
+    await until(() => !table.rows.has(name), 3000)
+  })
+
   it.for(["fails", "hangs"])(
     "keeps one marker for each name while the table %s, and reports the lag",
     async (how) => {

@@ -59,7 +59,7 @@ export class MarkerDrain {
       for (const marker of page.toSorted((a, b) => a.atMs - b.atMs)) {
         getOrInsert(byName, marker.name, () => []).push(marker)
       }
-      const written = yield* this.#writeNames([...byName.keys()])
+      const written = yield* this.#writeNames(yield* this.#namesInOrder(byName))
       // An unwritten name keeps only its oldest marker, so that an outage of the table doesn't fill the store.
       const finished = [...byName].flatMap(([name, markers]) => written.has(name) ? markers : markers.slice(1))
       for (const part of Array.chunksOf(finished, MARKERS_PER_REMOVAL)) yield* stored.update(undefined, part)
@@ -68,6 +68,22 @@ export class MarkerDrain {
       if (finished.length === 0) yield* Effect.sleep(STUCK_PAGE_PAUSE_MS)
     }
   })
+
+  /**
+   * Returns the names of a page, oldest first. A failing row that has since been deleted goes to the front and no longer
+   * counts as failing, so that an erasure doesn't wait for the retries of all other rows.
+   */
+  #namesInOrder(
+    byName: ReadonlyMap<string, ReadonlyArray<ChangeMarker>>
+  ): Effect.Effect<ReadonlyArray<string>, StoreRequestFailure> {
+    const names = [...byName.keys()]
+    const changedSinceFailure = names.filter((name) => this.#failing.has(name) && byName.get(name)!.length > 1)
+    return Effect.map(this.#readRows(changedSinceFailure), (rows) => {
+      const deleted = rows.filter(([, row]) => row === undefined).map(([name]) => name)
+      for (const name of deleted) this.#failing.delete(name)
+      return [...new Set([...deleted, ...names])]
+    })
+  }
 
   /** Returns the names whose rows the table has accepted. */
   #writeNames(names: ReadonlyArray<string>): Effect.Effect<ReadonlySet<string>, StoreRequestFailure> {
@@ -105,6 +121,8 @@ export class MarkerDrain {
         } else {
           this.#postpone(rows[0]![0], "write", exit.cause)
           rejections++
+          // The writer continues at the other end, so that new changes don't wait behind a long run of rejected rows.
+          fresh.reverse()
         }
       }
       return written
