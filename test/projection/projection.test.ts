@@ -1,6 +1,6 @@
 // Projections on one node. The `TestClock` is never adjusted, so `caughtUp` must work without the passing of time.
 import { assert, it } from "@effect/vitest"
-import { Cause, Effect, Layer, Schema, Stream } from "effect"
+import { Cause, Effect, Latch, Layer, Schema, Stream } from "effect"
 import { Index, Memory, Process, Sworm } from "@sworm/sworm"
 import * as Projection from "@sworm/sworm/projection"
 import * as Setup from "@sworm/sworm/setup"
@@ -58,6 +58,20 @@ it.effect("a row that was in the table before the projection stays, until an ope
     }),
     new MemoryTable(["foreign"])
   ))
+
+it.effect("a plain rebuild withdraws the permission to delete unknown rows, even during the comparison", () => {
+  const [table, isListing, mayList] = [new MemoryTable(["foreign"]), Latch.makeUnsafe(), Latch.makeUnsafe(true)]
+  const names = Stream.unwrap(Effect.as(Effect.andThen(isListing.open, mayList.await), table.names))
+  return withTable(
+    Effect.fnUntraced(function* () {
+      yield* Effect.all([Effect.flip(caughtUp), isListing.close, mayList.close])
+      yield* Effect.raceFirst(rebuild({ deleteUnknown: true }), isListing.await)
+      yield* Effect.all([Projection.rebuild(Billing, Report), mayList.open, Effect.ignore(caughtUp)])
+      same([...table.rows.keys()], ["foreign"])
+    }),
+    Object.assign(table, { names })
+  )
+})
 
 it.effect("a change has the typed key of its process, and other process types cause no change", () => {
   const [Seat, Door] = [

@@ -66,7 +66,7 @@ export const hasFingerprint = (prefix: string, entry: string): boolean => !entry
 /**
  * How many unknown rows a projection may delete from its table. A projection begins with `"none"`, so it deletes nothing
  * from a wrong table or for an empty store. A comparison that leaves no unknown row shows that the table belongs to the
- * projection, and grants `"few"`. An operator grants `"all"` for one comparison.
+ * projection, and grants `"few"`. An operator grants `"all"` for one comparison, and can withdraw it with a plain rebuild.
  */
 export type DeletionRight = "none" | "few" | "all"
 

@@ -123,7 +123,7 @@ export class Projections implements NodeProjections {
         if (hostsWith(stored) === "none") return yield* Effect.fail({ detail: NO_HOST })
         const discardBuild = Effect.flatMap(stored.build(), (build) => voidBuild(stored.rows, stored.prefix, build))
         yield* Effect.retry(discardBuild, { times: MAX_VOID_RETRIES })
-        yield* stored.requestComparison((right) => deleteUnknown ? "all" : right)
+        yield* stored.requestComparison((right) => deleteUnknown ? "all" : right === "all" ? "none" : right)
         yield* this.#indexing.remote.notifyBuilder(id.sworm, stored.prefix)
       }))
   }

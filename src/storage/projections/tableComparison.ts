@@ -64,6 +64,8 @@ export const compareIfDue = (writing: ProjectionWriting): Effect.Effect<boolean,
     if (phase !== "whole" || isRecent) return false
 
     const { all, unknown } = yield* scanTable(writing, "known", Infinity)
+    // A request during the scan may have withdrawn the right to delete.
+    if ((yield* stored.record()).requests !== requests) return false
     const isOwnTable = mayDeleteUnknown(mayDelete, unknown, all)
     if (!isOwnTable) warnOfProjection(stored, "unknown", `${describeUnknownRows(unknown)}: ${UNKNOWN_ROWS_ADVICE}`)
     else if (unknown > 0) yield* scanTable(writing, "all", Infinity)
