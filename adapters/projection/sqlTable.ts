@@ -47,17 +47,27 @@ export const sqlTable = <Row extends object>(
     throw invalid(`the column "${repeated}" is used twice. Rename the field, or set nameColumn or versionColumn`)
   }
 
-  const upsert = (sql: SqlClient.SqlClient, changes: ReadonlyArray<ProjectedChange<Row>>) => {
+  const upsert = Effect.fnUntraced(function* (sql: SqlClient.SqlClient, changes: ReadonlyArray<ProjectedChange<Row>>) {
     const isSqlite = sql.onDialectOrElse({ sqlite: () => true, orElse: () => false })
     const rows = changes.map(({ name, row, version }) =>
       sql`${sql.in([name, version, ...fields.valuesOf(row, isSqlite)])}`
     )
     const assignments = columns.slice(1).map((column) => sql`${sql(column)} = excluded.${sql(column)}`)
     // The statement differs with the number of rows, and would displace the user's prepared statements.
-    return sql`INSERT INTO ${sql(table)} AS t (${sql.csv(columns.map((column) => sql`${sql(column)}`))})
+    const written = yield* sql<{ readonly name: string }>`INSERT INTO ${sql(table)} AS t
+      (${sql.csv(columns.map((column) => sql`${sql(column)}`))})
       VALUES ${sql.csv(rows)} ON CONFLICT (${sql(nameColumn)}) DO UPDATE SET ${sql.csv(assignments)}
-      WHERE coalesce(t.${sql(versionColumn)}, 0) <= excluded.${sql(versionColumn)}`.unprepared
-  }
+      WHERE coalesce(t.${sql(versionColumn)}, 0) <= excluded.${sql(versionColumn)}
+      RETURNING CAST(${sql(nameColumn)} AS TEXT) AS name`.unprepared
+    // The comparison would find no process for an altered name, such as a UUID in lower case, and would delete its row.
+    const names = new Set(changes.map(({ name }) => name))
+    const altered = written.find(({ name }) => !names.has(name))
+    if (altered !== undefined) {
+      return yield* Effect.fail(
+        `the column "${nameColumn}" stores a name as "${altered.name}", which is another name. Use a TEXT column`
+      )
+    }
+  })
 
   const apply = Effect.fnUntraced(function* (sql: SqlClient.SqlClient, all: ReadonlyArray<ProjectedChange<Row>>) {
     const deletions = new Tombstones(sql, tombstones)
@@ -68,8 +78,10 @@ export const sqlTable = <Row extends object>(
       const deleted = current.filter(({ row }) => row === undefined).map(({ name }) => name)
       if (Array.isArrayNonEmpty(deleted)) {
         yield* deletions.add(deleted, version)
+        // The first condition uses the index, and the second spares the row "7" of a numeric column if "007" is deleted.
         yield* sql`DELETE FROM ${sql(table)} AS t
-          WHERE t.${sql(nameColumn)} IN ${sql.in(deleted)} AND coalesce(t.${sql(versionColumn)}, 0) <= ${version}`
+          WHERE t.${sql(nameColumn)} IN ${sql.in(deleted)} AND CAST(t.${sql(nameColumn)} AS TEXT) IN ${sql.in(deleted)}
+          AND coalesce(t.${sql(versionColumn)}, 0) <= ${version}`
           .unprepared
       }
       const present = current.filter(({ row }) => row !== undefined)

@@ -60,6 +60,15 @@ describe.each(["SQLite", "PostgreSQL"])("a table in %s", (kind) => {
     same(yield* tableTotals, {})
   })
 
+  test("rejects a name that its column would alter, and deletes no other row for that name", function* () {
+    yield* query("CREATE TABLE agents (name INT PRIMARY KEY, version BIGINT)")
+    const agents = tableOf(Schema.Struct({}), { table: "agents" })
+    assert.match(`${yield* Effect.flip(agents.write([change("008", 1, {})]))}`, /stores a name as "8"/)
+    yield* agents.write([change("7", 2, {})])
+    yield* agents.write([change<never>("007", 3)])
+    same(yield* Stream.runCollect(agents.names), ["7"])
+  })
+
   test("stores each kind of field, updates a row without a version, and keeps other columns", function* () {
     const [json, time] = kind === "SQLite" ? ["TEXT", "TEXT"] : ["JSONB", "TIMESTAMPTZ"]
     yield* query(`CREATE TABLE "order" (id INT PRIMARY KEY, rev BIGINT, name TEXT, paid BOOLEAN, big BIGINT, at ${time},
