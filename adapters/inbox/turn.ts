@@ -253,7 +253,9 @@ export class InboxTurn {
     return Effect.flatMap(Process.timers(this.#self).dueAt("Tick"), (due) => {
       const nextMs = Math.max(this.#nowMs, this.#nextTickMs)
       const dueMs = Option.getOrUndefined(due)?.epochMilliseconds ?? Infinity
-      const isPostponed = nextMs > dueMs && nextMs < Infinity && this.#messages.state.sending.length === 0
+      // A tick with due work stays in the mailbox, because its replacement would queue behind all callers again.
+      const isPostponed = nextMs > Math.max(dueMs, this.#nowMs) && nextMs < Infinity &&
+        this.#messages.state.sending.length === 0
       return nextMs < dueMs || isPostponed ? this.#self.timers.at("Tick", nextMs) : Effect.void
     })
   }

@@ -134,6 +134,14 @@ describe("an inbox", { timeout: TIMEOUT_MS }, () => {
     await until(inboxNames, [])
   })
 
+  it("delivers a due message while cancellations keep its mailbox busy", async () => {
+    const { get, world } = await openCluster(good, { hosts: ["a"] })
+    world.stores.change({ delay: { minMs: 20, maxMs: 20 } })
+    await get(send("acme", "due", 1000))
+    await get(Effect.forEach(idsUpTo(200), (id) => inbox.cancel("acme", id), { concurrency: 10 }))
+    assert.deepStrictEqual(await get(handledBy("acme")), ["due"])
+  })
+
   it("deletes itself if its first message never arrives", async () => {
     const { get, until } = await openCluster()
     const { sworm, type } = declareInbox("Billing/Account")
