@@ -68,12 +68,15 @@ export const settingsOf = (options: InboxOptions): InboxSettings => {
   return { retryForMs, rememberIdsMs, capacity }
 }
 
+/** `DateTime` reads a duration, `{ days: 1 }` or `{ hour: 9 }` as a date in 1970, which would be due immediately. */
+const lacksYear = (at: unknown): boolean =>
+  typeof at === "object" && at !== null && !(at instanceof Date || "epochMilliseconds" in at || "year" in at)
+
 /** Returns when a message is due. Throws `InvalidInput` for an unknown option or an invalid time. */
 export const dueMsOf = (options: InboxSendOptions<unknown>): number => {
   rejectUnknown("a message", { id: {}, at: {}, start: {} }, options)
   const { at = 0 } = options
-  // `DateTime` would read a duration as the parts of a date in 1970, and the message would be delivered immediately.
-  const dueMs = Duration.isDuration(at) ? NaN : Option.getOrUndefined(DateTime.make(at))?.epochMilliseconds ?? NaN
+  const dueMs = lacksYear(at) ? NaN : Option.getOrUndefined(DateTime.make(at))?.epochMilliseconds ?? NaN
   if (Number.isNaN(new Date(dueMs).getTime())) throw invalidOption("at of a message", "a date, or ms since 1970")
   return Math.ceil(dueMs)
 }

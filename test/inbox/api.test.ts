@@ -1,11 +1,12 @@
 // The checks of an inbox's input, its bound, and typed names.
 import { assert, describe, it } from "@effect/vitest"
-import { Duration, Effect, Layer, Schema, Stream } from "effect"
+import { DateTime, Duration, Effect, Layer, Schema, Stream } from "effect"
 import { Rpc, RpcMiddleware } from "effect/rpc"
 import { TestClock } from "effect/testing"
 import { Process, Sworm } from "@sworm/sworm"
 import * as Inbox from "@sworm/sworm/inbox"
 import * as Setup from "@sworm/sworm/setup"
+import { dueMsOf } from "../../adapters/inbox/options.ts"
 import { deadLetters, good, handledBy, inbox, openCluster, programOf, send, sendAll } from "./cluster.ts"
 
 class Login extends RpcMiddleware.Service<Login>()("Login") {}
@@ -79,6 +80,11 @@ describe("an inbox", () => {
       assert.deepStrictEqual(yield* handledBy("acme"), ["1"])
     }).pipe(Effect.provide(Layer.provideMerge(good.layer, Setup.layer({ database: ":memory:" })))))
 
+  it.each([new Date("2030-01-01"), DateTime.makeUnsafe("2030-01-01"), "2030-01-01", { year: 2030 }])(
+    "accepts %j as the option at",
+    (at) => assert.strictEqual(dueMsOf({ id: "1", at }), Date.UTC(2030, 0))
+  )
+
   const id = "1"
   it.each<[RegExp, Effect.Effect<unknown, { readonly _tag: string; readonly message: string }, unknown>]>([
     [/id of a message/, seatInbox.send(seat, "Book", booking, { id: "" })],
@@ -87,6 +93,7 @@ describe("an inbox", () => {
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: NaN })],
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: "5 minutes" })],
     [/option at/, seatInbox.send(seat, "Book", booking, { id, at: Duration.days(1) as never })],
+    [/option at/, seatInbox.send(seat, "Book", booking, { id, at: { hour: 9 } })],
     [/24576 are allowed/, seatInbox.send(seat, "Book", { ...booking, note: "x".repeat(25_000) }, { id })],
     [/only reads/, seatInbox.send(seat, "Price", undefined, { id })],
     [/has middleware/, seatInbox.send(seat, "Block", undefined, { id })],
