@@ -1,7 +1,7 @@
 /** Builds the layer that runs the processes of an inbox. */
 import { Clock, Effect, Layer } from "effect"
 import { Sends, type Sworm } from "../../mod.ts"
-import { hash32 } from "../../src/services/extensionPoints.ts"
+import { exactMs, forkLogInScope, hash32, rareWarnings } from "../../src/services/extensionPoints.ts"
 import type { InboxState, InboxSworm } from "./declaration.ts"
 import { StoredMessages } from "./storedMessages.ts"
 import { type HostedInbox, type InboxSelf, InboxTurn, type ReturnedToInbox } from "./turn.ts"
@@ -22,11 +22,13 @@ const emptyState = (name: string): InboxState => ({
   nextSlot: 0
 })
 
-export const hostLayer = (parts: HostedInbox): Layer.Layer<InboxSworm, never, Sworm.Backend> => {
+const implement = Effect.fnUntraced(function* (declared: Omit<HostedInbox, "warnOfRetry">) {
+  const warnOfRetry = rareWarnings(exactMs(yield* Effect.clockWith(Effect.succeed)), yield* forkLogInScope)
+  const parts: HostedInbox = { ...declared, warnOfRetry }
   const { forwarding, inbox } = parts
   const inTurn = <A, E>(self: object, step: (turn: InboxTurn) => Effect.Effect<A, E>): Effect.Effect<A, E> =>
     Effect.flatMap(Clock.currentTimeMillis, (nowMs) => step(new InboxTurn(parts, self as InboxSelf, nowMs)))
-  const implementation = inbox.sworm.toLayer(Sends.from(inbox.type, [forwarding.receiver]), {
+  return inbox.sworm.toLayer(Sends.from(inbox.type, [forwarding.receiver]), {
     init: ({ handoff, name, timers }) =>
       Effect.as(handoff === undefined ? timers.after("Tick", FIRST_TICK_MS) : Effect.void, emptyState(name)),
     returned: (send: ReturnedToInbox, self) => inTurn(self, (turn) => turn.returned(send)),
@@ -39,5 +41,7 @@ export const hostLayer = (parts: HostedInbox): Layer.Layer<InboxSworm, never, Sw
       Tick: (_, self) => inTurn(self, (turn) => turn.tick())
     }
   })
-  return Layer.provide(inbox.sworm.layer, implementation)
-}
+})
+
+export const hostLayer = (declared: Omit<HostedInbox, "warnOfRetry">): Layer.Layer<InboxSworm, never, Sworm.Backend> =>
+  Layer.provide(declared.inbox.sworm.layer, Layer.unwrap(implement(declared)))

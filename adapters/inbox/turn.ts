@@ -56,6 +56,8 @@ export interface HostedInbox {
   readonly inbox: DeclaredInbox
   readonly forwarding: Forwarding
   readonly settings: InboxSettings
+  /** Logs with a rate limit for each reason, because a bad deploy fails every message. */
+  readonly warnOfRetry: (reason: MessageFailure["reason"], text: string) => void
 }
 
 export const bytesOf = ({ payload, start }: ForwardedMessage): number => payload.length + (start?.length ?? 0)
@@ -231,9 +233,10 @@ export class InboxTurn {
       return Effect.andThen(this.#messages.addDead(id, { message, failure }), logWarning(text))
     }
     const pauseMs = Math.min(Math.max(MIN_RETRY_PAUSE_MS, failingMs), MAX_RETRY_PAUSE_MS, retryForMs - failingMs)
+    const text = `${subject} will be retried (${failure.reason}): ${failure.detail}`
     return Effect.andThen(
       this.#messages.addWaiting(id, { message, failure }, this.#nowMs + pauseMs),
-      failingMs > 0 ? Effect.void : logWarning(`${subject} will be retried (${failure.reason}): ${failure.detail}`)
+      failingMs > 0 ? Effect.void : Effect.sync(() => this.#parts.warnOfRetry(failure.reason, text))
     )
   }
 

@@ -142,6 +142,14 @@ describe("an inbox", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await get(handledBy("acme")), ["due"])
   })
 
+  it("logs two lines for a burst of messages that a bad deploy can't decode", async () => {
+    const { get, log, pass } = await openCluster(programOf("broken schema"), { hosts: ["a"] })
+    await get(sendAll("acme", idsUpTo(20)))
+    await pass(30_000)
+    assert.lengthOf(log().match(/will be retried \(Unreadable\): payload of "Add": Expected/g) ?? [], 2)
+    assert.include(log(), "18 more like this")
+  })
+
   it("deletes itself if its first message never arrives", async () => {
     const { get, until } = await openCluster()
     const { sworm, type } = declareInbox("Billing/Account")
@@ -187,6 +195,6 @@ describe("an inbox", { timeout: TIMEOUT_MS }, () => {
     })
     const { unreadable } = await get(States.check(programOf("broken schema").Billing))
     assert.deepStrictEqual(unreadable.map(({ name }) => name), ["dead", "pending", "waits"])
-    assert.match(unreadable[2]!.detail, /^its inbox: .*"1".*the payload of "Add"/)
+    assert.match(unreadable[2]!.detail, /^its inbox: .*"1".*payload of "Add"/)
   })
 })

@@ -63,7 +63,7 @@ const decode = ({ type }: HostedReceiver, stored: ForwardedMessage): ReturnType<
     fromBytes(message.payload, stored.payload),
     stored.start && fromBytes(type.args, stored.start)
   ]
-  if (payload._tag === "Failure") return { whyUnreadable: `the payload of "${stored.tag}": ${describe(payload)}` }
+  if (payload._tag === "Failure") return { whyUnreadable: describe(payload) }
   return { payload: payload.value, ...args?._tag === "Failure" && { whyUnreadable: `its args: ${describe(args)}` } }
 }
 
