@@ -1,7 +1,7 @@
 /** Tracks which edits of a `Y.Doc` the server has not confirmed, and turns them into requests. */
 import * as Y from "yjs"
 import { PART_BYTES, type SaveRequest, splitIntoParts } from "./protocol.ts"
-import { documentOf } from "./updates.ts"
+import { documentOf, encodeIntegrated } from "./updates.ts"
 
 /** Beyond this many waiting updates, encoding their result from the document is cheaper than merging them. */
 const MAX_WAITING_UPDATES = 100
@@ -57,7 +57,7 @@ export class UnsavedEdits {
   /** Returns an update that includes all unsaved edits. */
   encode(): Uint8Array | undefined {
     const oldest = this.#upload ?? this.#waiting
-    return oldest && Y.encodeStateAsUpdate(this.#doc, Y.encodeStateVector(oldest.since))
+    return oldest && encodeIntegrated(this.#doc, oldest.since)
   }
 
   /** Returns the same request until `confirm` is called. There must be unsaved edits. */
@@ -79,7 +79,7 @@ export class UnsavedEdits {
     // An undo manager keeps deleted content in its document. A copy drops that content, so that deleting an oversized
     // paste makes the update small again.
     if (updates === undefined && update.length > PART_BYTES) {
-      update = Y.encodeStateAsUpdate(documentOf([Y.encodeStateAsUpdate(this.#doc)]), Y.encodeStateVector(since))
+      update = encodeIntegrated(documentOf([encodeIntegrated(this.#doc)]), since)
     }
     this.#waiting = undefined
     this.#uploadCount++

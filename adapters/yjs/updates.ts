@@ -1,4 +1,4 @@
-/** Checks and compares Yjs updates. */
+/** Checks, encodes and applies Yjs updates. */
 import * as Y from "yjs"
 
 export type DecodedUpdate = ReturnType<typeof Y.decodeUpdate>
@@ -42,6 +42,20 @@ export const decodeValidUpdate = (update: Uint8Array): DecodedUpdate => {
 /** Whether a document has integrated all insertions of an update, rather than lacking them or holding them back. */
 export const hasInsertions = (doc: Y.Doc, { structs }: DecodedUpdate): boolean =>
   structs.every(({ id, length }) => id.clock + length <= Y.getState(doc.store, id.client))
+
+/**
+ * Encodes the edits that follow a state vector, without the items that Yjs holds back. Such items come from other clients,
+ * and may lack their predecessors forever, so the server would never confirm an upload that includes them.
+ */
+export const encodeIntegrated = (doc: Y.Doc, since: Map<number, number> = new Map()): Uint8Array => {
+  const { pendingStructs } = doc.store
+  doc.store.pendingStructs = null
+  try {
+    return Y.encodeStateAsUpdate(doc, Y.encodeStateVector(since))
+  } finally {
+    doc.store.pendingStructs = pendingStructs
+  }
+}
 
 /** Returns a new document with these updates. The document discards the content that the updates delete. */
 export const documentOf = (updates: ReadonlyArray<Uint8Array>): Y.Doc => {

@@ -53,6 +53,34 @@ it("Edit accepts updates in any order, and compaction keeps those that wait for 
   assert.strictEqual(await site.storedText(), "bc")
 })
 
+it("In a document whose page of the listing has lost an edit, a user who keeps typing needs only one load", async () => {
+  const site = await Site.start({ program: adapter() })
+  const old = await site.openLegacy()
+  const [, orphan] = updatesOf(site.newDoc(), (text) => [text.insert(0, "lost"), text.insert(4, "later")])
+  await site.settle(old.room.call.Edit({ update: orphan! }))
+  const ada = site.bind("ada")
+  for (let key = 0; key < 50; key++) {
+    ada.text.insert(0, "a")
+    await site.pass(100)
+  }
+  await site.synchronized(ada, old)
+  assert.strictEqual(site.count("Load"), 1)
+})
+
+it("An open page of the listing keeps typing through a minute without the database, and through a kill", async () => {
+  const site = await Site.start({ nodes: 2, program: adapter() })
+  const [old, ada] = [await site.openLegacy(), await site.open("ada")]
+  const typing = setInterval(() => old.text.insert(0, "o"), 2000)
+  site.cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
+  await site.pass(60_000)
+  site.cluster.world.stores.heal()
+  await site.synchronized(ada, old)
+  site.kill(site.host!)
+  await site.pass(20_000)
+  clearInterval(typing)
+  await site.synchronized(ada, old)
+})
+
 it("An open page of the listing receives a paste of 2 MB, and the log reports a paste that is too large for it", async () => {
   const site = await Site.start({ nodes: 2, program: adapter() })
   const [old, ada] = [await site.openLegacy(), await site.open("ada")]
