@@ -2,6 +2,7 @@
 import * as Y from "yjs"
 import { UserChanged } from "./errors.ts"
 import { type DocumentCalls, isLoadEvent, joinParts, type LoadHeader } from "./protocol.ts"
+import { applyExactly } from "./updates.ts"
 
 /** A state vector with this many clients fits into a message. The edits of further clients are downloaded again. */
 const MAX_VECTOR_CLIENTS = 5000
@@ -34,7 +35,7 @@ export class Downloads {
     if (isLoadEvent(event) || this.#heldEvents?.length === MAX_HELD_EVENTS) this.isLoadDue = true
     // The next load includes this event's update.
     if (this.isLoadDue) return
-    if (this.#heldEvents === undefined) Y.applyUpdate(this.#doc, event, this.#origin)
+    if (this.#heldEvents === undefined) this.#apply(event, this.header!)
     else this.#heldEvents.push(event)
   }
 
@@ -51,15 +52,21 @@ export class Downloads {
       const [header, ...parts] = elements as [LoadHeader, ...Array<Uint8Array>]
       if (header.user !== (this.header ?? header).user) throw new UserChanged({ name: this.#name })
       const bytes = joinParts(parts)
-      Y.applyUpdate(this.#doc, bytes.subarray(header.snapshotBytes), this.#origin)
+      this.#apply(bytes.subarray(header.snapshotBytes), header)
       this.header = header
       onLoaded(Y.decodeSnapshot(bytes.subarray(0, header.snapshotBytes)))
-      for (const event of heldEvents) Y.applyUpdate(this.#doc, event, this.#origin)
+      for (const event of heldEvents) this.#apply(event, header)
     } catch (error) {
       this.isLoadDue = true
       throw error
     } finally {
       this.#heldEvents = undefined
     }
+  }
+
+  /** Only a writer lets Yjs clean up formatting, because a reader could never save that cleanup. */
+  #apply(update: Uint8Array, { isReadOnly }: LoadHeader): void {
+    if (isReadOnly) applyExactly(this.#doc, update, this.#origin)
+    else Y.applyUpdate(this.#doc, update, this.#origin)
   }
 }

@@ -4,7 +4,7 @@ import * as Y from "yjs"
 import { Compactor } from "./compaction.ts"
 import { DocumentTooLarge, InvalidUpdate } from "./errors.ts"
 import type { DocumentCollections, DocumentSelf } from "./storage.ts"
-import { type DecodedUpdate, decodeValidUpdate, documentOf, hasInsertions } from "./updates.ts"
+import { applyExactly, type DecodedUpdate, decodeValidUpdate, documentOf, hasInsertions } from "./updates.ts"
 
 export interface AppliedUpdate {
   readonly version: number
@@ -54,7 +54,7 @@ export class LoadedDocument {
         }
         // If Yjs throws halfway through the update, the state stays behind, as it does after a rollback.
         const version = ++this.#version
-        Y.applyUpdate(this.doc, update)
+        applyExactly(this.doc, update)
         this.#addedBytes += update.length
         return Effect.as(Ref.set(self.state, version), { version, isIntegrated: hasInsertions(this.doc, decoded) })
       } catch (error) {

@@ -57,9 +57,23 @@ export const encodeIntegrated = (doc: Y.Doc, since: Map<number, number> = new Ma
   }
 }
 
+/**
+ * Applies an update and changes nothing else. Yjs would also delete the formatting marks of rich text that look redundant.
+ * That deletion is an edit, so a copy that can't share it would differ from all other copies.
+ */
+export const applyExactly = (doc: Y.Doc, update: Uint8Array, origin?: unknown): void => {
+  const skipCleanup = (transaction: Y.Transaction): void => void (transaction._needFormattingCleanup = false)
+  doc.on("afterTransaction", skipCleanup)
+  try {
+    Y.applyUpdate(doc, update, origin)
+  } finally {
+    doc.off("afterTransaction", skipCleanup)
+  }
+}
+
 /** Returns a new document with these updates. The document discards the content that the updates delete. */
 export const documentOf = (updates: ReadonlyArray<Uint8Array>): Y.Doc => {
   const doc = new Y.Doc()
-  for (const update of updates) Y.applyUpdate(doc, update)
+  for (const update of updates) applyExactly(doc, update)
   return doc
 }

@@ -132,6 +132,26 @@ it("A reader receives edits, and neither its binding nor its raw calls change th
   assert.strictEqual(await site.storedText(), "hello")
 })
 
+it("After two users have formatted the same words, readers have the stored document and no unsaved edits", async () => {
+  const site = await Site.start()
+  const reader = await site.open("reader")
+  // The writers receive nothing, so that they don't remove the redundant marks themselves.
+  const room = Remote.client(site.program.DocApi, site.newTab("ada").options).join(NAME, { binding: "raw" })
+  room.listen({})
+  const original = site.newDoc()
+  original.getXmlFragment("body").push([new Y.XmlText("one two three")])
+  for (const doc of [site.newDoc(), site.newDoc()]) {
+    Y.applyUpdate(doc, Y.encodeStateAsUpdate(original))
+    const paragraph = doc.getXmlFragment("body").get(0) as Y.XmlText
+    paragraph.format(0, 3, { bold: true })
+    await site.settle(room.call.Save({ user: "ada", bytes: Y.encodeStateAsUpdate(doc) }))
+  }
+  await site.until("the reader has both edits", () => reader.doc.store.clients.size === 3)
+  assert.isFalse(reader.status().value.hasUnsavedEdits)
+  await site.synchronized(reader, await site.open("reader"), { doc: await site.read() })
+  await site.synchronized(reader, await site.open("ben"))
+})
+
 it("A user without access can neither join, load nor edit", async () => {
   const site = await Site.start()
   const stranger = site.bind("stranger")
