@@ -49,7 +49,7 @@ const measureAnswers = async (port: number, options: Options): Promise<void> => 
     const allScored = new Promise<void>((resolve) =>
       onScore = (score) => void (scores.push(score) === CLIENTS && resolve())
     )
-    await Promise.all([viewers[0]!("Reveal", { correct: 1 }), allScored])
+    await Promise.all([viewers[0]!("Reveal", { question: answer.question, correct: 1 }), allScored])
     if (scores.some((score) => score !== rounds.length * CLIENTS / 2)) throw new Error("An answer was not counted")
     return Math.max(...waitsMs)
   }

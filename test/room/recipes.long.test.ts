@@ -194,7 +194,7 @@ itVirtual(
 )
 
 itVirtual(
-  "Each viewer's last answer counts once, and each team sees only its own score",
+  "Each viewer's last answer counts once, a retried Reveal skips no question, and each team sees only its own score",
   () =>
     Effect.gen(function* () {
       const { backend, viewers } = yield* serveQuiz(40)
@@ -202,7 +202,7 @@ itVirtual(
         Array.from({ length: 50 }, (_, choice) => call.Answer({ question: 0, choice }))
       )
       yield* Effect.all(answers, { concurrency: "unbounded" })
-      for (const _ of ["answered", "unanswered"]) yield* backend.Reveal({ correct: 49 })
+      for (const question of [0, 0, 1]) yield* backend.Reveal({ question, correct: 49 })
       for (const [at, { call, value }] of viewers.entries()) {
         assert.strictEqual(yield* Effect.flip(call.Answer({ question: 0, choice: 0 })), "TooLate")
         assert.deepStrictEqual((yield* value).state, { question: 2, score: at % 4 === 0 ? 10 : 30 })
