@@ -156,6 +156,8 @@ export class HubMember {
    * stamps can be lower, for example after a backup was restored.
    */
   onNewFeed(): void {
+    // A client whose first write is pending has yet to skip the signals from before its join.
+    this.deliver()
     this.#signalsAfter = undefined
   }
 

@@ -28,9 +28,9 @@ const startLaggingServer = Effect.fnUntraced(
     })
     const host = { services: yield* Effect.context<never>(), recheckEvery: Duration.seconds(15) }
     const handlers = (StageApi.extension as unknown as ServedExtension).serve(host)
-    const join = Effect.fnUntraced(function* (secret: string) {
+    const join = Effect.fnUntraced(function* (secret: string, onWrite = (done: () => void): void => done()) {
       const frames: Array<string> = []
-      const write = (text: string, done: () => void): void => (frames.push(text), done())
+      const write = (text: string, done: () => void): void => (frames.push(text), onWrite(done))
       const stream = { headers: Headers.empty, write, setBacklog: () => {}, recheck: () => Effect.void }
       yield* Effect.forkScoped(handlers["join"]!({ name: "r", client, payload: { token: secret.padEnd(20) }, stream }))
       yield* until(() => frames.length > 0)
@@ -137,6 +137,29 @@ itVirtual("A client that resumes on a server whose feed lags gets no signal twic
     yield* until(() => contentsOf(bob).length === 2)
     assert.deepStrictEqual(contentsOf(after), ["late"])
   }))
+
+itVirtual(
+  "A resuming client whose first write outlasts a restart of the room gets no signal twice",
+  () =>
+    Effect.gen(function* () {
+      const stage = yield* serveStage()
+      const { join } = yield* startLaggingServer(stage)
+      const bob = yield* join("bob")
+      const before = yield* join("ada")
+      stage.code.login = stage.signal("early").pipe(
+        Effect.andThen(until(() => contentsOf(before).length > 0)),
+        Effect.as("ada")
+      )
+      let finishWrite!: () => void
+      const after = yield* join("ada", (done) => void (finishWrite = done))
+      yield* Effect.flip(stage.inTurn(Effect.die("on purpose")))
+      yield* until(() => bob.join().includes('"reachable":true'))
+      yield* stage.signal("late")
+      yield* until(() => contentsOf(bob).includes("late"))
+      finishWrite()
+      assert.deepStrictEqual([before, after].map(contentsOf), [["early"], ["late"]])
+    })
+)
 
 itVirtual(
   "A client that is a little behind gets signals and stored events in their order",
