@@ -1,11 +1,12 @@
 // Runs the listings of docs/room-recipes.md.
 import { assert } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, Scope, Stream } from "effect"
-import { Memory, NameStore, SnapshotStore } from "@sworm/sworm"
+import { Memory, NameStore, SnapshotStore, SwormError } from "@sworm/sworm"
 import * as Remote from "@sworm/sworm/remote"
 import type * as Room from "@sworm/sworm/room"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import * as Web from "@sworm/sworm/web"
+import { transactionsOf } from "../../src/model/rows/transactions.ts"
 import { itVirtual } from "../support/virtualTime.ts"
 import { serverOf, until, Wire } from "../web/virtual/wire.ts"
 import { allowAll } from "./chat.ts"
@@ -27,6 +28,14 @@ const serveRecipe = Effect.fnUntraced(
     const shared = yield* Layer.build(
       Layer.mergeAll(VirtualNetwork.layer(), SnapshotStore.layerFencedMemory, NameStore.layerMemory)
     )
+    const database = { isDown: false }
+    const transactions = transactionsOf(Context.get(shared, SnapshotStore.SnapshotStore))!
+    const { commit } = transactions
+    const commitUnlessDown: typeof commit = (row) =>
+      Effect.suspend(() =>
+        database.isDown ? Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is down" })) : commit(row)
+      )
+    Object.assign(transactions, { commit: commitUnlessDown })
     const start = Effect.fnUntraced(function* (id: string) {
       const node = yield* (service.layer as Layer.Layer<never>).pipe(
         Layer.provide(recipes[`${type}Layer`] as Layer.Layer<never>),
@@ -49,6 +58,7 @@ const serveRecipe = Effect.fnUntraced(
       { join(name: string, payload?: object): Effect.Effect<Joined, unknown, Scope.Scope> }
     >
     return {
+      database,
       wire,
       backend: old.sworm.client(recipes[type], "r"),
       join: (payload?: object) => Effect.flatMap(connect, (client) => client.join("r", payload)),
@@ -72,7 +82,11 @@ const serveAssistant = Effect.gen(function* () {
   const generate = (lines: ReadonlyArray<string>) => {
     model.running++
     const tokens = Stream.tap(Stream.rechunk(Stream.fromIterable(answerOf(++model.calls)), 1), () => Effect.sleep(500))
-    const ending = { hang: Stream.never, fail: Stream.fail("overloaded") }[lines.at(-1)!]
+    const ending = {
+      hang: Stream.never,
+      linger: Stream.ensuring(Stream.never, Effect.sleep("3 seconds")),
+      fail: Stream.fail("overloaded")
+    }[lines.at(-1)!]
     return Stream.ensuring(
       ending ? Stream.concat(Stream.take(tokens, 2), ending) : tokens,
       Effect.sync(() => model.running--)
@@ -157,6 +171,39 @@ itVirtual("After a deploy, the answer starts over in all tabs, and is stored onc
     assert.isAbove(tabs[0].drafts.size, TOKENS.length)
     assert.deepStrictEqual(model, { calls: 2, running: 0 })
   }))
+
+for (const [seconds, calls] of [[20, 1], [70, 2]] as const) {
+  itVirtual(
+    `After writes have failed for ${seconds} seconds, call ${calls} of the model finishes the answer`,
+    () =>
+      Effect.gen(function* () {
+        const { database, model, openTab } = yield* serveAssistant
+        const tab = yield* openTab
+        yield* tab.call.Ask({ id: "1", prompt: "why" })
+        yield* until(() => tab.draft.includes("1.40 "))
+        database.isDown = true
+        yield* Effect.sleep(seconds * 1000)
+        database.isDown = false
+        yield* until(() => tab.lines.length === 2)
+        assert.deepStrictEqual(model, { calls, running: 0 })
+        for (const { lines } of [tab, yield* openTab]) assert.deepStrictEqual(lines, ["why", answerOf(calls).join("")])
+      })
+  )
+}
+
+itVirtual(
+  "After a deploy interrupts a stop, an open tab shows the same answer as a new tab",
+  () =>
+    Effect.gen(function* () {
+      const { deploy, openTab } = yield* serveAssistant
+      const tab = yield* openTab
+      yield* tab.call.Ask({ id: "1", prompt: "linger" })
+      yield* until(() => tab.draft === "1.0 1.1 ")
+      yield* Effect.andThen(tab.call.Stop(), deploy)
+      yield* until(() => tab.lines.length === 2)
+      assert.deepStrictEqual(tab.lines, (yield* openTab).lines)
+    })
+)
 
 itVirtual("An answer that outlasts idleTimeout finishes without any tab", () =>
   Effect.gen(function* () {
