@@ -15,7 +15,7 @@ import { SnapshotSender } from "../storage/snapshots/sending.ts"
 
 const CONCURRENCY = 16
 
-/** Replicates the state of a process to other nodes, and lists those nodes in the process's registry entry (claim). */
+/** Replicates the state of a process to other nodes, and lists those nodes in the process's claim. */
 const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalProcess): Effect.Effect<void> => {
   const { node } = core.parts
   const { name, snapshots, sworm } = process
@@ -43,8 +43,8 @@ const replicateFinalState = (core: Core, sender: SnapshotSender, process: LocalP
       if (nodes.length < replicaCount && (yield* replicateTo(section, snapshot))) nodes.push(section)
     }
     if (nodes.length === 0 || core.names.entry(sworm, name)?.claim?.mode !== "live") return
-    // If the process type takes no snapshots, the registry entry lists this snapshot as superseded now, because no
-    // later snapshot would do so.
+    // If the process type takes no snapshots, the claim lists this snapshot as superseded now, because no later
+    // snapshot would do so.
     const superseded = snapshots === undefined ? [claimId(epoch, node.section)] : snapshot.after
     const change = { _tag: "Replicated", replicas: { epoch, seq: snapshot.seq, nodes, after: superseded } } as const
     core.names.apply(sworm, name, { _tag: "Change", change })

@@ -2,8 +2,8 @@
  * Tracks the processes of this node that are still closing. This node doesn't start a new instance until the old one
  * has closed, since both would hold their resources at the same time.
  *
- * If the process is being deleted (rule R2 in protocol.md), this node also replicates a _closing mark_: a registry
- * entry that prevents other nodes from starting a process with the same name. The mark also stays while the stored
+ * If the process is being deleted (rule R2 in protocol.md), this node also replicates a _closing mark_: a key in the
+ * registry that prevents other nodes from starting a process with the same name. The mark also stays while the stored
  * state is being deleted.
  */
 import { Deferred, Effect, Exit } from "effect"

@@ -29,8 +29,8 @@ export type StartFailure = StartFailed | TooManyProcesses | Refused | Unavailabl
 export interface Adopted {
   readonly ref: ProcessRef
   /**
-   * The timestamp of the `adopt` call, which orders competing adoptions. The registry entries of this adoption have the
-   * timestamp as their `continuity`.
+   * The timestamp of the `adopt` call, which orders competing adoptions. The claims of this adoption have the timestamp
+   * as their `continuity`.
    */
   readonly since: number
   readonly options: { readonly replace?: boolean | undefined }
@@ -39,8 +39,8 @@ export interface Adopted {
    */
   readonly end: (isReplaced?: boolean) => Effect.Effect<void>
   /**
-   * Called just before the registry entry of the adopted name is written. Returns `false` if the call of `adopt` isn't
-   * waiting for the registration `reg`.
+   * Called just before the claim of the adopted name is written. Returns `false` if the call of `adopt` isn't waiting
+   * for the registration `reg`.
    */
   readonly accept: (reg: RegistrationId) => boolean
   /** Called when this node has removed a registration of the adopted name. */
@@ -49,7 +49,7 @@ export interface Adopted {
   readonly leaseLost: () => void
   /**
    * Called when other nodes considered this node dead, and have unregistered or reassigned the adopted name. `before`
-   * is the registry entry that this node had until then.
+   * is the claim that this node had until then.
    */
   readonly lost: (before?: Claim) => void
   /** This latch opens once the call of `adopt` has succeeded or failed. */

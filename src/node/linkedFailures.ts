@@ -43,8 +43,8 @@ export class LinkedFailures {
   }
 
   /**
-   * Records that a linked process restarts, and returns the new link data for its registry entry. If the process itself
-   * has failed, that data makes its dependents restart, too.
+   * Records that a linked process restarts, and returns the new link data for its claim. If the process itself has
+   * failed, that data makes its dependents restart, too.
    */
   recordRestart(process: LocalProcess, link: Link, hasFailed: boolean): Link {
     const { name, sworm } = process

@@ -1,7 +1,7 @@
 /**
  * Applies the state machine of `protocol/rules/transitions.ts`. This is the only file that writes this node's claims
- * (its registry entries for the processes that it runs) and tombstones. Other modules pass events to `Names`, which
- * validates each event, writes the result into this node's section of the registry, and lets the process serve.
+ * and tombstones. Other modules pass events to `Names`, which validates each event, writes the result into this node's
+ * section of the registry, and lets the process serve.
  */
 import { type Claim, type Extras, latestEpoch, type NameEntry } from "../protocol/rules/claims.ts"
 import { applyChange, extrasOf, withExtras } from "../protocol/rules/claimExtras.ts"
@@ -55,8 +55,8 @@ export class Names {
   }
 
   /**
-   * Returns this node's registry entry (its claim) for a running process. Returns `undefined` if the process has lost
-   * its name or is about to get another epoch.
+   * Returns this node's claim for a running process. Returns `undefined` if the process has lost its name or is about
+   * to get another epoch.
    */
   claimOf(process: LocalProcess): Claim | undefined {
     const { epoch, name, sworm } = process
@@ -66,8 +66,8 @@ export class Names {
   }
 
   /**
-   * Returns the optional fields of this node's registry entry for a name, such as aliases and timers. This is faster
-   * than `entry`, because names in cold storage have no such fields and needn't be read.
+   * Returns the optional fields of this node's claim for a name, such as aliases and timers. This is faster than
+   * `entry`, because names in cold storage have no such fields and needn't be read.
    */
   extras(sworm: string, name: string): Extras | undefined {
     const { directory, sections } = this.#parts
@@ -76,8 +76,8 @@ export class Names {
   }
 
   /**
-   * Changes the timers in this node's registry entry for a name, without replicating them. Other nodes must read the
-   * timers from the process's row in the snapshot store.
+   * Changes the timers in this node's claim for a name, without replicating them. Other nodes must read the timers from
+   * the process's row in the snapshot store.
    */
   deferTimers(sworm: string, name: string, timers: Extras["timers"]): NameEntry | undefined {
     const written = this.#parts.directory.entryAt(this.#parts.sections.replica.own, sworm, name)
@@ -89,7 +89,7 @@ export class Names {
 
   /**
    * Applies a transition to this node's registry entry for a name, and logs a bug if the transition is invalid. Returns
-   * the version of this node's registry entries that contains the result.
+   * the version of this node's section that contains the result.
    */
   apply(sworm: string, name: string, event: Transition): number {
     const version = this.attempt(sworm, name, event)
@@ -102,7 +102,7 @@ export class Names {
 
   /**
    * Applies a transition that may be outdated to this node's registry entry for a name. Returns the version of this
-   * node's registry entries that contains the result, or `undefined` if the transition doesn't apply any more.
+   * node's section that contains the result, or `undefined` if the transition doesn't apply any more.
    */
   attempt(sworm: string, name: string, event: Transition): number | undefined {
     // `Decline` gives the name up for other nodes to take, so it is rejected while the process still exists on this
@@ -126,8 +126,8 @@ export class Names {
   }
 
   /**
-   * Completes the first registry entry (claim) of a process. Adds the process's timers, and the changes of groups,
-   * aliases or metadata that the process requested before it had an entry.
+   * Completes the first claim of a process. Adds the process's timers, and the changes of groups, aliases or metadata
+   * that the process requested before it had a claim.
    */
   withEarlyChanges(process: LocalProcess, claim: Claim): Claim {
     const [changedClaim, timers] = [
@@ -138,8 +138,8 @@ export class Names {
   }
 
   /**
-   * Drops all registry entries and tombstones of this node, before the node rejoins the cluster as a new member (rule
-   * R11 in protocol.md).
+   * Drops all claims and tombstones of this node, before the node rejoins the cluster as a new member (rule R11 in
+   * protocol.md).
    */
   clear(): void {
     const { sections } = this.#parts
@@ -156,8 +156,8 @@ export class Names {
   }
 
   /**
-   * Returns a version of this node's registry entries that includes the name's entry. A strict backend accepts or
-   * rejects each write separately, so it needs the version of this name's own write rather than the latest version.
+   * Returns a version of this node's section that includes the name's entry. A strict backend accepts or rejects each
+   * write separately, so it needs the version of this name's own write rather than the latest version.
    */
   versionWith(sworm: string, name: string): number {
     const { authority, sections: { replica } } = this.#parts
@@ -186,8 +186,8 @@ export class Names {
   }
 
   /**
-   * Writes the registry entry of a new process straight to compact cold storage, if nothing on this node depends on its
-   * name. A process with snapshots is excluded, because its entry would change again immediately.
+   * Writes the claim of a new process straight to compact cold storage, if nothing on this node depends on its name. A
+   * process with snapshots is excluded, because its claim would change again immediately.
    */
   #writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
     const { directory, processes, sections } = this.#parts
@@ -212,7 +212,7 @@ export class Names {
   }
 
   /**
-   * Whether a process still runs here without a registry entry, because this node is rejoining the cluster (rule R11 in
+   * Whether a process still runs here without a claim, because this node is rejoining the cluster (rule R11 in
    * protocol.md) and is about to register the process again.
    */
   isReturning(sworm: string, name: string): boolean {

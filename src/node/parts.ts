@@ -26,7 +26,7 @@ export interface NameListener {
   readonly onCreated: (process: LocalProcess) => void
   /** Called when an operation has unlocked a name, so that the reconciler can examine the name. */
   readonly onUnlocked: (sworm: string, name: string) => void
-  /** Called before this node writes or erases its registry entry (its claim) for a name. */
+  /** Called before this node writes or erases its claim for a name. */
   readonly onClaimChange: (sworm: string, name: string, claim: Claim | undefined, before: Claim | undefined) => void
   /** Called before this node writes the tombstone of a deleted process, unless the deletion is already in the store. */
   readonly onEnded: (

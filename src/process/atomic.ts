@@ -119,16 +119,16 @@ export class AtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   }
 
   /**
-   * Whether the timer in the registry entry has the correct next tick. Each tick stores a snapshot, so an instance that
-   * starts from its args can't have missed a tick.
+   * Whether the timer in the claim has the correct next tick. Each tick stores a snapshot, so an instance that starts
+   * from its args can't have missed a tick.
    */
   protected claimHasNextTick(_: Timer, origin: ImageOrigin): boolean {
     return origin === "args"
   }
 
   /**
-   * Returns the timers for the process's first registry entry. The timers that `init` has set count before they are
-   * stored, since an instance without their state would set them again.
+   * Returns the timers for the process's first claim. The timers that `init` has set count before they are stored,
+   * since an instance without their state would set them again.
    */
   override timersForNewClaim(): List.TimerList {
     const { image, status } = this.process

@@ -14,7 +14,7 @@ import type { Attachments } from "./image/image.ts"
 
 /**
  * How long messages wait while the start of `run` is delayed after a failover. Usually `run` waits only until the
- * process's registry entry is stored.
+ * process's claim is stored.
  */
 const MAX_WAIT_FOR_RUN_MS = 500
 

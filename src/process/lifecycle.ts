@@ -2,9 +2,9 @@
  * The life cycle of a process. This is the only module that changes a status; `status.ts` has the transitions, and the
  * table that drives the stop sequence.
  *
- * A process serves once its registry entry (its claim) is written. Whatever makes it stop serving runs the same
- * sequence of steps, and a later stop overtakes an earlier one. A frozen process then resumes or is closed, a passive
- * process wakes with its next message, and a crashed process restarts under a higher epoch.
+ * A process serves once its claim is written. Whatever makes it stop serving runs the same sequence of steps, and a
+ * later stop overtakes an earlier one. A frozen process then resumes or is closed, a passive process wakes with its
+ * next message, and a crashed process restarts under a higher epoch.
  *
  * - Beyond its `restartLimit`, a process fails permanently. With a durable name it keeps its data, and rejects messages
  *   for a growing pause.
@@ -177,8 +177,7 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
 
   /**
    * Whether the process is being frozen, and is waiting for its own code to finish. That code may still change the
-   * process's groups, aliases and metadata although the name is locked, since the registry entry is read only
-   * afterwards.
+   * process's groups, aliases and metadata although the name is locked, since the claim is read only afterwards.
    */
   get acceptsOwnChanges(): boolean {
     return this.step === "handlers" || this.step === "streams" || this.step === "run"
@@ -516,8 +515,8 @@ export class Lifecycle<P extends ManagedProcess<P>> implements Status.LifecycleF
         snapshots.current === undefined
     }
     if (image !== "commit if needed") return image === "commit"
-    // A move first commits if this instance has not stored a snapshot yet. Until then, its registry entry doesn't list
-    // the earlier instances, so replicas keep their snapshots. The target would take such a snapshot for that of a
+    // A move first commits if this instance has not stored a snapshot yet. Until then, its claim doesn't list the
+    // earlier instances, so replicas keep their snapshots. The target would take such a snapshot for that of a
     // conflicting instance if it runs 0.3.0, or if further moves displace the snapshot from the bounded ancestry.
     if (snapshots.isStoreUnread || (isAtomic && snapshots.isFirstWriteDue && snapshots.storage.hasStore)) return true
     // A move also commits the changes of turns and streams, since their writes to collections don't move with the

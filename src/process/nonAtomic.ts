@@ -2,8 +2,8 @@
  * The _image_ (the state and the other data of a snapshot) and the timers of a process that has periodic snapshots, or
  * none. `atomic.ts` has those of a process that stores each turn.
  *
- * - The process's registry entry (its claim) holds the timers, and is updated immediately after each change. A timer is
- *   consumed however its handler ends.
+ * - The process's claim holds the timers, and is updated immediately after each change. A timer is consumed however its
+ *   handler ends.
  * - Only a message with an idempotency key has a turn, which can be rolled back only while it runs.
  * - A crash may lose any change since the last snapshot, so no single change is tracked or reported.
  */
@@ -15,8 +15,8 @@ import { ProcessImage, type Turn } from "./processImage.ts"
 import { type ImageOrigin, type TimedProcess, Timetable } from "./timers/timetable.ts"
 
 /**
- * A process can go to sleep between two ticks of a timer with at least this period, so its registry entry is updated
- * after each such tick.
+ * A process can go to sleep between two ticks of a timer with at least this period, so its claim is updated after each
+ * such tick.
  */
 const LONG_PERIOD_MS = 30_000
 
@@ -51,7 +51,7 @@ export class NonAtomicImage extends ProcessImage {
   protected recovered(): void {}
 }
 
-/** Manages the timers of a process that doesn't store each turn. The process's registry entry holds the timers. */
+/** Manages the timers of a process that doesn't store each turn. The process's claim holds the timers. */
 export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> {
   protected claimHasNextTick({ everyMs = Infinity }: Timer, origin: ImageOrigin): boolean {
     return this.process.hosted.durable === true && origin !== "move" && everyMs >= LONG_PERIOD_MS
@@ -78,8 +78,8 @@ export class NonAtomicTimetable<P extends TimedProcess<P>> extends Timetable<P> 
     const { image } = this.process
     const { length } = image.timers
     this.consume(envelope, exit)
-    // The registry entry isn't updated after each tick of a timer with a short period, since the next tick can be
-    // computed from any earlier tick.
+    // The claim isn't updated after each tick of a timer with a short period, since the next tick can be computed from
+    // any earlier tick.
     const isShortTick = (envelope.firing!.everyMs ?? Infinity) < LONG_PERIOD_MS && image.timers.length === length
     if (!isShortTick) this.publish()
   }

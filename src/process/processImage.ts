@@ -117,8 +117,8 @@ class ImageHistory {
   /** The encoded working state, or `undefined` if the state has been set since it was encoded. */
   packed: PackedState | undefined
   /**
-   * The timers in the stored snapshot or in the registry entry. Until the process has started, these are the timers of
-   * its previous instance.
+   * The timers in the stored snapshot or in the claim. Until the process has started, these are the timers of its
+   * previous instance.
    */
   committedTimers: TimerList = NO_AGENDA.timers
   journal: Map<Writer | string, UnstoredChanges> | undefined
@@ -271,7 +271,7 @@ export abstract class ProcessImage {
     return this.#history.stored
   }
 
-  /** The timers that may fire, and that the process's registry entry lists. */
+  /** The timers that may fire, and that the process's claim lists. */
   abstract get committedTimers(): TimerList
 
   /** The versions, the unstored changes and the running turns. */
@@ -363,7 +363,7 @@ export abstract class ProcessImage {
     this.set({ agenda: { ...this.#parts.agenda ?? NO_AGENDA, ...change } })
   }
 
-  /** Lets timers fire that the process's registry entry lists, although this instance has not stored them. */
+  /** Lets timers fire that the process's claim lists, although this instance has not stored them. */
   commitTimers(timers: TimerList): void {
     if (timers !== this.#history.committedTimers) this.writableHistory.committedTimers = timers
   }

@@ -579,8 +579,8 @@ export class ProcessSnapshots {
   }
 
   /**
-   * Commits a change of metadata, groups, aliases or the lease that was already applied to the registry entry. The
-   * commit never waits for a turn, since that turn may have made the change.
+   * Commits a change of metadata, groups, aliases or the lease that was already applied to the claim. The commit never
+   * waits for a turn, since that turn may have made the change.
    */
   commitClaimChange(order: Order): Effect.Effect<void> {
     if (!this.storage.storesClaimChangesInRow(this.#process)) return Effect.void

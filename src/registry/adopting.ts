@@ -3,9 +3,9 @@
  * handle messages. Its name is unregistered when its scope closes. If other nodes unregister the name earlier, because
  * this node seemed dead, the name is registered again.
  *
- * A node has one adoption of a name at a time, and a registry entry for the adopted name only while it has that
- * adoption. So an adoption accepts only the registration that it waits for, and is unregistered by a local write, which
- * needs neither a store nor another node.
+ * A node has one adoption of a name at a time, and a claim for the adopted name only while it has that adoption. So an
+ * adoption accepts only the registration that it waits for, and is unregistered by a local write, which needs neither a
+ * store nor another node.
  */
 import { Effect, Exit, Fiber, Latch, Scope } from "effect"
 import type { AdoptOptions, ReplaceOptions } from "../Registry.ts"
@@ -100,14 +100,14 @@ class Adoption implements Adopted {
   /** The id of the latest registration that this adoption has requested. */
   #requestedId: RegistrationId | undefined
   /**
-   * Whether this node's registry entry for the name belongs to this adoption. If not, a notification that the name was
+   * Whether this node's claim for the name belongs to this adoption. If not, a notification that the name was
    * unregistered or lost concerns another holder.
    */
   #ownsClaim = false
   #epoch = 0
   /**
-   * The registry entry that this adoption had when it lost its name. Its metadata, groups and aliases are restored with
-   * the name.
+   * The claim that this adoption had when it lost its name. Its metadata, groups and aliases are restored with the
+   * name.
    */
   #lostClaim: Claim | undefined
 
@@ -220,9 +220,7 @@ class Adoption implements Adopted {
 
   // ---- ending
 
-  /**
-   * Unregisters this adoption. Only its own registry entry is removed, since the name may have another holder by now.
-   */
+  /** Unregisters this adoption. Only its own claim is removed, since the name may have another holder by now. */
   end(isReplaced = false): Effect.Effect<void> {
     if (this.#status === "over") return Effect.void
     const { core: { adopted, names, parts: { processes } }, deletionSequence } = this.#parts

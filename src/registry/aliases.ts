@@ -1,8 +1,8 @@
 /**
  * An alias is an additional name of a process. The alias's registrar (the node that handles the registrations of that
  * name) makes sure that it is unique, but after a network partition two processes may have the same alias. A process
- * that is registered under that name wins. Otherwise the winner is the process whose registry entry comes first by
- * `compareClaims`. The nodes of the other processes remove the alias from their registry entries.
+ * that is registered under that name wins. Otherwise the winner is the process whose claim comes first by
+ * `compareClaims`. The nodes of the other processes remove the alias from their claims.
  */
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Core } from "../node/core.ts"
@@ -10,7 +10,7 @@ import type { Slot } from "../node/directory/nameEntries.ts"
 
 /**
  * Removes the alias from this node's processes that have lost a conflict about the name or one of its aliases. Each
- * node changes only its own registry entries.
+ * node changes only its own claims.
  */
 export const resolveAliasConflicts = (core: Core, slot: Slot): void => {
   const { directory } = core.parts

@@ -1,6 +1,6 @@
 /**
- * Changes of registrations: metadata, groups, aliases, links and leases (failure history H28 in protocol.md). They are sent to
- * the node that runs the process (the _holder_), which is the only node that writes its registry entry (its _claim_).
+ * Changes of registrations: metadata, groups, aliases, links and leases (failure history H28 in protocol.md). They are
+ * sent to the node that runs the process (the _holder_), which is the only node that writes its claim.
  */
 import { Effect, Exit, Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"
@@ -85,8 +85,8 @@ export class Changes {
   change(sworm: string, name: string, change: Change): Effect.Effect<void, NotRegistered | Unavailable> {
     return Effect.withFiber((fiber) => {
       const process = this.#core.parts.processes.get(sworm, name)
-      // A process has no registry entry until its `init` has finished, so the changes that `init` makes are saved for
-      // that entry. Other callers must wait, since the start may fail.
+      // A process has no claim until its `init` has finished, so the changes that `init` makes are saved for that
+      // claim. Other callers must wait, since the start may fail.
       const isInit = process?.status === "starting" && fiber.getRef(CurrentProcess) === process
       if (isInit) return Effect.sync(() => process.addEarlyChange(change))
       return this.starts.unlessCycle(sworm, name, Effect.asVoid(this.changeAndLocate(sworm, name, change)))
@@ -118,8 +118,8 @@ export class Changes {
   }
 
   /**
-   * Applies a change to a process's registry entry, and returns which node has written the change, and at which
-   * version. If the process was registered at an epoch above `maxLife`, it counts as not registered.
+   * Applies a change to a process's claim, and returns which node has written the change, and at which version. If the
+   * process was registered at an epoch above `maxLife`, it counts as not registered.
    */
   changeAndLocate(
     sworm: string,

@@ -27,17 +27,14 @@ const OUTCOME_TIMEOUT_MS = 10_000
 
 type TombstoneWrite = Extract<Parameters<Core["names"]["apply"]>[2], { readonly _tag: "End" }>
 
-/**
- * Limits a tombstone to the registrations of one registry entry (claim), instead of all known registrations of the
- * name.
- */
+/** Limits a tombstone to the registrations of one claim, instead of all known registrations of the name. */
 export interface TombstoneScope {
   readonly claim: Claim | undefined
   /** Whether a transaction has already deleted the process in the store. */
   readonly isStored: boolean
   /** Whether only this instance has failed, so that other instances may continue. */
   readonly isFailure?: boolean | undefined
-  /** Whether the registry entry belongs to an adopted process that another `adopt` is about to replace. */
+  /** Whether the claim belongs to an adopted process that another `adopt` is about to replace. */
   readonly isReplaced?: boolean | undefined
 }
 
@@ -170,8 +167,8 @@ export class DeletionSequence {
   // ---- tombstones
 
   /**
-   * Returns the tombstone for all known registrations of a name whose process is deleted (failure history H26 in protocol.md). With
-   * `ended`, the tombstone covers only the registrations of that one registry entry.
+   * Returns the tombstone for all known registrations of a name whose process is deleted (failure history H26 in
+   * protocol.md). With `ended`, the tombstone covers only the registrations of that one claim.
    */
   tombstoneOf(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): TombstoneWrite {
     const { authority, directory } = this.#core.parts

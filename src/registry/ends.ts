@@ -116,8 +116,8 @@ export class Ends {
   }
 
   /**
-   * Removes this node's instance of a process that was deleted elsewhere. The registry entries of other nodes stay,
-   * since they may belong to a new process with the same name.
+   * Removes this node's instance of a process that was deleted elsewhere. The claims of other nodes stay, since they
+   * may belong to a new process with the same name.
    */
   removeLocalInstance(sworm: string, name: string): Effect.Effect<void> {
     return Effect.suspend(() => {

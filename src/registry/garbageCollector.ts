@@ -55,13 +55,12 @@ interface CollectionRound {
   readonly sinceMs: number
   readonly versions: VersionVector
   /**
-   * For each tombstone, the registry entries (the slot) of its name, with the number of changes that the name had at
-   * the start of the round.
+   * For each tombstone, the slot of its name, with the number of changes that the name had at the start of the round.
    */
   readonly tombs: ReadonlyArray<readonly [Slot, changes: number]>
 }
 
-/** A scan of all registry entries that a dead node has written (its section), for data that no living node has. */
+/** A scan of a dead node's section, for data that no living node has. */
 interface SectionSearch {
   /** The keys up to this version have been scanned. */
   after: number
@@ -74,12 +73,12 @@ interface SectionSearch {
 }
 
 /**
- * Why the registry entries of a dead node must be retained: a pending failover, an entry that another node has to copy,
- * or `tombAge`.
+ * Why the section of a dead node must be retained: a pending failover, an entry that another node has to copy, or
+ * `tombAge`.
  */
 type RetentionReason = "takeover" | "copy" | "time"
 
-/** Removes the registry entries of dead nodes, and old tombstones, once no node needs them. */
+/** Removes the sections of dead nodes, and old tombstones, once no node needs them. */
 export class GarbageCollector {
   readonly #core: Core
   /**
@@ -292,7 +291,7 @@ export class GarbageCollector {
     const leftover = neededPartOfDeadEntry(slot.entries, slot.view, section, entry, this.#deadSections)
     if (leftover._tag === "Claim") {
       const { convergence, directory } = this.#core.parts
-      // An outdated entry of a durable process can be dropped. The entry that replaced it was erased when the process
+      // An outdated claim of a durable process can be dropped. The claim that replaced it was erased when the process
       // went to sleep, so only the store knows the process now.
       if (directory.isStored(sworm) && convergence?.isSuperseded(section) === true) return undefined
       return this.#preserveClaim(slot, section, entry.claim!)
@@ -319,8 +318,8 @@ export class GarbageCollector {
   }
 
   /**
-   * Preserves a process that no node can start now, after its node was evicted: copies its registry entry to this
-   * node's section, in case the evicted node returns (rule R11 in protocol.md).
+   * Preserves a process that no node can start now, after its node was evicted: copies its claim to this node's
+   * section, in case the evicted node returns (rule R11 in protocol.md).
    */
   #preserveClaim({ name, sworm, view }: Slot, section: SectionId, claim: Claim): boolean {
     const core = this.#core
@@ -329,7 +328,7 @@ export class GarbageCollector {
     if (claim.spec === undefined || core.names.entry(sworm, name)?.claim !== undefined) return false
     const registrations = registrationsOf(view.claims)
     const epoch = core.names.nextEpoch(sworm, name)
-    // The copied entry names the evicted node as the one that should run the process. If that node returns without the
+    // The copied claim names the evicted node as the one that should run the process. If that node returns without the
     // process, it gives the name up (rule R8 in protocol.md).
     core.names.apply(sworm, name, { _tag: "Decline", from: claim, epoch, registrations, successor: section })
     return true
@@ -451,7 +450,7 @@ export class GarbageCollector {
     this.#core.names.apply(sworm, name, { _tag: "Drop", but: [] })
   }
 
-  /** Whether some registry entry of the name still needs the tombstone of these registrations. */
+  /** Whether some claim of the name still needs the tombstone of these registrations. */
   #doesEntryNeedTombstone({ entries, view }: Slot, registrations: ReadonlyArray<string>): boolean {
     const isStillClaimed = view.claims.some(({ claim }) => registrations.some((id) => claim.registrations.includes(id)))
     return isStillClaimed ||

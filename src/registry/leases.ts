@@ -65,8 +65,8 @@ export class Leases {
   }
 
   /**
-   * Starts, restarts or removes a lease. This is called before each change of a registry entry of this node, but not
-   * when the backend or a rejoin takes the entry away.
+   * Starts, restarts or removes a lease. This is called before each change of a claim of this node, but not when the
+   * backend or a rejoin takes the claim away.
    */
   onClaimChange(sworm: string, name: string, claim: Claim | undefined, previousClaim?: Claim): void {
     const leaseMs = leaseMsOf(claim)
@@ -78,7 +78,7 @@ export class Leases {
     if (leaseMsOf(previousClaim) === undefined || areDifferentLives(previousClaim!.registrations, registrations)) {
       this.prolong(sworm, name)
     }
-    // The `merged` lists are compared by value, since a registry entry that is decoded again has a new array.
+    // The `merged` lists are compared by value, since a claim that is decoded again has a new array.
     if (existingLease?.leaseMs === leaseMs && areSameItems(existingLease.merged, merged)) return
     const endsAtMs = this.#nowMs() + leaseMs
     const lease = { sworm, name, leaseMs, merged, endsAtMs, atMs: endsAtMs, isCancelled: false, ring: this.#onAlarm }

@@ -1,8 +1,8 @@
 /**
- * Confirms that the processes which `whereisOrRegister` and `ensureAll` have found are not being deleted. A registry
- * entry can outlast the response to a `stop`, until its tombstone has arrived or while the process waits for its sends.
- * The process's node therefore has to confirm the process. The lookup of a process that is being deleted is retried
- * until the name is free for the next registration.
+ * Confirms that the processes which `whereisOrRegister` and `ensureAll` have found are not being deleted. A claim can
+ * outlast the response to a `stop`, until its tombstone has arrived or while the process waits for its sends. The
+ * process's node therefore has to confirm the process. The lookup of a process that is being deleted is retried until
+ * the name is free for the next registration.
  */
 import { Effect, Exit, Option } from "effect"
 import { tryQuickRequest } from "../node/attempts.ts"

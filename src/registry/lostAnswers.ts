@@ -100,8 +100,8 @@ export class LostResponses {
       onSuccess: (found): Effect.Effect<Registered | typeof AGAIN, NameTaken> => {
         if (found === undefined) return again
         if (!("waitsAt" in found)) {
-          // The wait also ends when a tombstone arrives, since the registry entry never arrives if the process has been
-          // deleted meanwhile.
+          // The wait also ends when a tombstone arrives, since the claim never arrives if the process has been deleted
+          // meanwhile.
           const hasArrived = (): boolean =>
             Math.max(directory.slot(sworm, name)?.top?.claim.epoch ?? -1, directory.view(sworm, name).endedEpoch) >=
               found.epoch

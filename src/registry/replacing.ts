@@ -26,7 +26,7 @@ export const endEarlierAdoption = (
   const { ref } = nameTaken
   if (ref.name !== name) return Effect.fail(nameTaken)
   const [topClaim] = core.parts.directory.view(ref.sworm, name).claims
-  // The attempt is retried if the current holder's registry entry has not arrived here yet, or has just been removed.
+  // The attempt is retried if the current holder's claim has not arrived here yet, or has just been removed.
   if (topClaim === undefined || topClaim.claim.epoch < ref.epoch) return again
   const { continuity, epoch, mode, registrations } = topClaim.claim
   const node = nodeOf(topClaim.section)

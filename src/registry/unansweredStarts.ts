@@ -58,8 +58,8 @@ export class UnansweredStarts {
   }
 
   /**
-   * Asks the host whether the start is still in progress. If it isn't, and the host has no registry entry for the name,
-   * the name is free.
+   * Asks the host whether the start is still in progress. If it isn't, and the host has no claim for the name, the name
+   * is free.
    */
   resolve(sworm: string, name: string, { section }: UnansweredStart): Effect.Effect<void> {
     const response = tryQuickRequest(this.#core, nodeOf(section), Method.starting, { sworm, name })

@@ -285,9 +285,8 @@ export class Unregistering {
   })
 
   /**
-   * Unregisters a process that has failed permanently, and therefore has no registry entry. The tombstone's epoch is
-   * above that of the failure, so that every node regards the report of the failure as outdated, and its author drops
-   * it.
+   * Unregisters a process that has failed permanently, and therefore has no claim. The tombstone's epoch is above that
+   * of the failure, so that every node regards the report of the failure as outdated, and its author drops it.
    */
   #deleteFailedProcess(sworm: string, name: string): Effect.Effect<WritePosition | typeof AGAIN, NotRegistered> {
     const { names, operations, parts: { directory, node } } = this.#core

@@ -18,7 +18,7 @@ const BATCH_SIZE = 500
 type IsHomeNode = (sworm: string, name: string, type: string) => boolean
 
 interface OrphanSearch {
-  /** The search has examined the dead node's registry entries up to this version. */
+  /** The search has examined the dead node's section up to this version. */
   afterVersion: number
   /**
    * Whether members or hosts have changed since the search began. If so, the search runs again, because homes may have
@@ -27,7 +27,7 @@ interface OrphanSearch {
   isOutdated: boolean
 }
 
-/** Finds the names of dead nodes that this node must take over, among the registry's compactly encoded entries. */
+/** Finds the names of dead nodes that this node must take over, in cold storage. */
 export class ColdOrphans {
   readonly #core: Core
   readonly #isHome: IsHomeNode

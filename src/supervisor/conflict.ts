@@ -1,8 +1,7 @@
 /**
  * Conflict resolution (rule R7 in protocol.md). After a network partition, two instances of a process can be running.
- * The instance whose registry entry (claim) is first in the order of `compareClaims` survives, and merges the state of
- * the other. This file implements the side of the superseded instance, and `merging.ts` implements the side of the
- * survivor.
+ * The instance whose claim is first in the order of `compareClaims` survives, and merges the state of the other. This
+ * file implements the side of the superseded instance, and `merging.ts` implements the side of the survivor.
  *
  * ```text
  *   superseded instance                 surviving instance

@@ -1,7 +1,7 @@
 /**
- * Linked processes restart and fail together, on whichever nodes they run. Each node watches the registry entries
- * (claims) of the processes that its own processes are linked to, and compares the timestamps of their failures. The
- * check looks at the current entries instead of at events, so a lost message can't cause a missed restart.
+ * Linked processes restart and fail together, on whichever nodes they run. Each node watches the claims of the
+ * processes that its own processes are linked to, and compares the timestamps of their failures. The check looks at the
+ * current claims instead of at events, so a lost message can't cause a missed restart.
  */
 import type { Link } from "../protocol/rules/claims.ts"
 import type { LocalProcess } from "../process/localProcess.ts"
@@ -24,10 +24,7 @@ export class Links {
     this.#core = core
   }
 
-  /**
-   * Restarts the processes that are linked to a name whose registry entry (claim) has changed, if that change shows a
-   * failure.
-   */
+  /** Restarts the processes that are linked to a name whose claim has changed, if that change shows a failure. */
   onClaimChanged({ sworm, view }: Slot): void {
     const link = view.claims[0]?.claim.extras?.link
     if (link !== undefined) this.#scheduleCheck(sworm, link.names)

@@ -1,7 +1,7 @@
 /**
  * Conflict resolution (rule R7 in protocol.md) on the node of the surviving instance, which merges the state of the
  * superseded instance. `conflict.ts` describes the whole exchange. A request can arrive several times, so an instance
- * that the survivor's registry entry (claim) already lists as merged is not merged again.
+ * that the survivor's claim already lists as merged is not merged again.
  */
 import { Effect, Exit, Metric } from "effect"
 import { type Claim, compareClaims, type Held, union } from "../protocol/rules/claims.ts"
@@ -33,8 +33,8 @@ export const resolvedConflicts = Metric.counter("sworm_conflicts_settled", {
 })
 
 /**
- * The maximum number of merged instances that a registry entry lists. A superseded instance finds itself in that list
- * long before so many later merges have pushed it out.
+ * The maximum number of merged instances that a claim lists. A superseded instance finds itself in that list long
+ * before so many later merges have pushed it out.
  */
 const MAX_MERGED = 64
 
@@ -47,7 +47,7 @@ const RETRY_LATER_REPLY: MergeReply = { ok: false, version: 0 }
  */
 export type RaisedInstances = WeakMap<LocalProcess, Set<SectionId>>
 
-/** The superseded instance's registry entry, and the ancestors of its state that the entry doesn't list yet. */
+/** The superseded instance's claim, and the ancestors of its state that the claim doesn't list yet. */
 type Loser = Pick<SupersededImage, "claim" | "section" | "unlistedAncestry">
 
 /** Merges the states that the losers of conflicts send into the surviving instances on this node. */
@@ -108,8 +108,8 @@ export class ConflictMerger {
       if (claim === undefined || (claim.mode !== "adopted" && process === undefined)) {
         return Exit.succeed(RETRY_LATER_REPLY)
       }
-      // A process is not merged into an adopted name. The adopted name gives way as soon as the process's registry
-      // entry arrives here.
+      // A process is not merged into an adopted name. The adopted name gives way as soon as the process's claim arrives
+      // here.
       if (claim.mode === "adopted" && theirs.claim.mode !== "adopted") return Exit.succeed(RETRY_LATER_REPLY)
       // The merge waits while the process has yet to run its `init` after a move, because that `init` would replace the
       // merged state.
@@ -142,8 +142,7 @@ export class ConflictMerger {
         core.reports.emit({ _tag: "StateLost", ref: process!.ref, detail: detail + undecodable })
       }
       return Effect.flatMapEager(process?.lifecycle.freeze("merge") ?? Exit.void, (): Effect.Effect<MergeReply> => {
-        // The registry entry is read again, because a handler may have changed the entry or deleted the process before
-        // it froze.
+        // The claim is read again, because a handler may have changed the claim or deleted the process before it froze.
         const claim = core.names.entry(sworm, name)?.claim
         if (claim === undefined || (process !== undefined && !process.lifecycle.isStopped)) {
           return Exit.succeed(RETRY_LATER_REPLY)

@@ -58,8 +58,8 @@ interface OutdatedInstance {
 }
 
 /**
- * Returns the registry entry (claim) from the name store if it is a rival of `claim`: another node has registered the
- * same name concurrently, and its write was stored first.
+ * Returns the claim from the name store if it is a rival of `claim`: another node has registered the same name
+ * concurrently, and its write was stored first.
  */
 const rivalOf = ({ registrations, stored }: OutdatedInstance, claim: Claim | undefined): Claim | undefined =>
   claim !== undefined && includesAll(claim.registrations, registrations) && isRival(stored.claim, claim)
@@ -211,7 +211,7 @@ export class OutdatedInstances {
         )
     ))
     // If the other instance is in the registry, conflict resolution merges the two, so nothing is done here. A released
-    // registry entry doesn't count, because it has no instance and remains for as long as a member is dead.
+    // claim doesn't count, because it has no instance and remains for as long as a member is dead.
     const isOtherInRegistry = directory.view(sworm, name).claims.some(({ claim: { mode }, section }) =>
       section !== node.section && mode !== "released" && !directory.isGone(section)
     )

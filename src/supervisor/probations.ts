@@ -1,7 +1,7 @@
 /**
  * Detects processes that kill their nodes. After a failover, the process is on probation under the rules of
- * `protocol/rules/suspicion.ts`: each attempt at its work (a timer, a send or `run`) is first recorded in its registry
- * entry. If this node dies, that record, the _mark_, tells the next node which work was running.
+ * `protocol/rules/suspicion.ts`: each attempt at its work (a timer, a send or `run`) is first recorded in its claim. If
+ * this node dies, that record, the _mark_, tells the next node which work was running.
  */
 import { Effect } from "effect"
 import type { Core } from "../node/core.ts"
@@ -43,8 +43,8 @@ const followsOutage = ({ parts }: Core, { atMs }: Rules.Suspicion): boolean => {
 }
 
 /**
- * Returns the registry entry (claim) with one more failover counted against the process, if the process may have work
- * that a new node repeats, such as timers, sends or `run`.
+ * Returns the claim with one more failover counted against the process, if the process may have work that a new node
+ * repeats, such as timers, sends or `run`.
  */
 export const countTakeover = (core: Core, process: LocalProcess, claim: Claim): Claim => {
   const { suspicion, timers } = extrasOf(claim)
@@ -66,8 +66,8 @@ interface ProbationParts {
 }
 
 /**
- * Returns a function that begins the probation of a process, if its registry entry says that the process is suspected
- * of killing nodes.
+ * Returns a function that begins the probation of a process, if its claim says that the process is suspected of killing
+ * nodes.
  */
 export const makeProbations = (
   core: Core,
@@ -88,8 +88,8 @@ export const makeProbations = (
 }
 
 /**
- * A trial: the time during which a suspected process's registry entry records an attempt at its work, so that a death
- * of the node is blamed on that attempt. Attempts that run concurrently with `run` share the trial of `run`.
+ * A trial: the time during which a suspected process's claim records an attempt at its work, so that a death of the
+ * node is blamed on that attempt. Attempts that run concurrently with `run` share the trial of `run`.
  */
 interface ProbationTrial extends Suspect {
   readonly firstAttempt: Attempt
@@ -104,9 +104,7 @@ class ProcessProbation implements Probation {
   readonly #process: LocalProcess
   #suspicion: Rules.Suspicion
   readonly #watchedUntilMs: number
-  /**
-   * The attempts at work that wait for their trial, for the registry entry to be stored, or for the quarantine to end.
-   */
+  /** The attempts at work that wait for their trial, for the claim to be stored, or for the quarantine to end. */
   #waitingAttempts: ReadonlyArray<Attempt> = []
   #claimStatus: "unknown" | "awaited" | "stored" = "unknown"
   #trial: ProbationTrial | undefined
@@ -171,10 +169,7 @@ class ProcessProbation implements Probation {
     for (const attempt of this.#takeWaiting()) this.attempt(attempt)
   }
 
-  /**
-   * Waits until the process's registry entry (claim) is stored, because its count of failovers must survive the death
-   * of this node.
-   */
+  /** Waits until the process's claim is stored, because its count of failovers must survive the death of this node. */
   #awaitClaim(): void {
     if (this.#claimStatus !== "unknown") return
     this.#claimStatus = "awaited"
@@ -211,8 +206,7 @@ class ProcessProbation implements Probation {
   #awaitTrial(firstAttempt: Attempt): void {
     if (this.#trial !== undefined) return
     const { core, suspectQueue } = this.#parts
-    // The trial begins after a yield, because the previous trial may end while its process's registry entry is being
-    // changed.
+    // The trial begins after a yield, because the previous trial may end while its process's claim is being changed.
     const begin = (isApart: boolean): void =>
       core.parts.fork(Effect.map(Effect.yieldNow, () => this.#markAndBegin(trial, isApart)))
     const trial: ProbationTrial = this.#trial = { firstAttempt, begin, markedMs: undefined, endAlarm: undefined }

@@ -57,8 +57,8 @@ export class Resetting {
     const { core, givenUps, takeovers } = this.#parts
     const { directory } = core.parts
     const isFreed = !directory.isClaimed(sworm, name) && givenUps.find(sworm, name) !== undefined
-    // A durable name without a registry entry may be asleep: a permanent failure doesn't free such a name, so its
-    // process must be woken from the name store.
+    // A durable name without a claim may be asleep: a permanent failure doesn't free such a name, so its process must
+    // be woken from the name store.
     const maySleep = directory.isStored(sworm) && !directory.isClaimed(sworm, name)
     const shouldResume = directory.ref(sworm, name) !== undefined || maySleep || (dropState && !isFreed)
     return shouldResume

@@ -107,7 +107,7 @@ const isServing = ({ mode }: Claim): boolean => mode === "live" || mode === "ado
 /**
  * Publishes the names that other nodes on this side of the network partition held, and that the cluster doesn't know.
  * If those nodes are dead, any host can then start the processes. `hasLostClaims` says whether the cluster lacks the
- * registry entries of a node.
+ * claims of a node.
  */
 const preserveNamesOfOthers = (
   core: Core,
@@ -125,7 +125,7 @@ const preserveNamesOfOthers = (
   }
 }
 
-/** Whether a registry entry says that its process waits to be started, by any host or by the node `holder`. */
+/** Whether a claim says that its process waits to be started, by any host or by the node `holder`. */
 const isWaiting = ({ mode, successor }: Claim, holder?: SectionId): boolean =>
   mode === "released" && (successor === undefined || successor === holder)
 
@@ -222,7 +222,7 @@ const withNewRegistration = (core: Core, own: OwnName, waitingRegistrations: Rea
 }
 
 /**
- * Returns the registry entry with which a process resumes under its old registrations. If those have been deleted, or a
+ * Returns the claim with which a process resumes under its old registrations. If those have been deleted, or a
  * duplicate instance exists, the reconciler handles that later.
  */
 const withOldRegistrations = (core: Core, own: OwnName): OwnName => {
@@ -242,8 +242,8 @@ const writeClaim = (core: Core, finalStates: FinalStates, { claim: newClaim, nam
     return void core.names.apply(sworm, name, { _tag: "Start", claim: core.names.withEarlyChanges(process, newClaim) })
   }
   if (newClaim.mode !== "live") return void core.names.apply(sworm, name, { _tag: "Start", claim: newClaim })
-  // A crashed process could not restart while it had no registry entry, so the name is released, and its home node
-  // starts the process.
+  // A crashed process could not restart while it had no claim, so the name is released, and its home node starts the
+  // process.
   if (process !== undefined) finalStates.exit(process, "superseded")
   const { epoch, registrations } = newClaim
   core.names.apply(sworm, name, { _tag: "Decline", from: newClaim, epoch, registrations, successor: undefined })

@@ -1,8 +1,8 @@
 /**
- * Tracks instances that are moving to this node, and lack the registry entry (claim) of their source node (rule R6 in
- * protocol.md). The source may have erased that entry, because another instance serves or because the process has
- * fallen asleep. The entry may also be in flight, and the source may have handed the only copy of the state to this
- * node, so the instances wait up to `handoffTimeout`.
+ * Tracks instances that are moving to this node, and lack the claim of their source node (rule R6 in protocol.md). The
+ * source may have erased that claim, because another instance serves or because the process has fallen asleep. The
+ * claim may also be in flight, and the source may have handed the only copy of the state to this node, so the instances
+ * wait up to `handoffTimeout`.
  */
 import type { Core } from "../node/core.ts"
 import type { Slot } from "../node/directory/nameEntries.ts"
@@ -11,7 +11,7 @@ import type { DurableNames } from "../storage/names/durableNames.ts"
 import { canSleep } from "../storage/names/leavingMemory.ts"
 import { later } from "../util/alarms.ts"
 
-/** Limits how long an instance that is moving here waits for the registry entry of its source node. */
+/** Limits how long an instance that is moving here waits for the claim of its source node. */
 export class SourceWaits {
   readonly #core: Core
   readonly #durable: DurableNames
@@ -25,8 +25,8 @@ export class SourceWaits {
   }
 
   /**
-   * Returns whether an instance should keep waiting for the registry entry of its source node. The first call starts
-   * the timeout.
+   * Returns whether an instance should keep waiting for the claim of its source node. The first call starts the
+   * timeout.
    */
   awaits(process: LocalProcess): boolean {
     // An instance doesn't wait on a strict backend, which delivers all registry entries in order, so a missing entry
@@ -59,8 +59,8 @@ export class SourceWaits {
   }
 
   /**
-   * Whether an instance that is moving here has waited in vain for the registry entry of its source node. The instance
-   * then closes even if the instance with the higher epoch has died, because it would block the failover.
+   * Whether an instance that is moving here has waited in vain for the claim of its source node. The instance then
+   * closes even if the instance with the higher epoch has died, because it would block the failover.
    */
   isOverdue({ name, sworm, view }: Slot): boolean {
     const process = this.#core.parts.processes.get(sworm, name)

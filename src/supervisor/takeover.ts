@@ -253,8 +253,8 @@ export class Takeovers {
   }
 
   /**
-   * Waits briefly for the registry entry (claim) of the node that has started the process, so that the reconciler
-   * doesn't act on outdated data.
+   * Waits briefly for the claim of the node that has started the process, so that the reconciler doesn't act on
+   * outdated data.
    */
   #awaitNewClaim({ name, sworm }: Slot): Effect.Effect<void> {
     const { directory } = this.#core.parts
@@ -325,8 +325,8 @@ export class Takeovers {
         ? this.#startHere(currentSlot!, currentDecision, { ...options, moved })
         : Effect.undefined
     })
-    // If the registry entry is older than the name store's record, the entry is replaced and nothing starts. That
-    // change makes the reconciler check the name again.
+    // If the claim is older than the name store's record, the claim is replaced and nothing starts. That change makes
+    // the reconciler check the name again.
     const startUnlessStale = Effect.matchEffect(
       Effect.suspend(() => replaceStale(this.#core, this.#parts.durable, slot)),
       {
@@ -398,8 +398,8 @@ export class Takeovers {
         return Effect.undefined
       }
       const { changes } = slot
-      // A reset keeps the timers from the stored row. The registry entry of a lost node may have earlier timers, which
-      // would make the name's record overdue.
+      // A reset keeps the timers from the stored row. The claim of a lost node may have earlier timers, which would
+      // make the name's record overdue.
       const timersOf = ({ from }: TakeOver): TimerList =>
         extrasOf(recalled === undefined || from.extras?.timers.length ? withTimersOfRow(stored?.row, from) : from)
           .timers
@@ -418,7 +418,7 @@ export class Takeovers {
         onSuccess: (process) => {
           const currentDecision = decideAgain()
           // The failover is checked again: during `init`, a live instance may have appeared, the process may have been
-          // deleted, or a newer registry entry may have arrived.
+          // deleted, or a newer claim may have arrived.
           const isStillValid = currentDecision !== undefined && areSameTimers(timers, timersOf(currentDecision))
           return isStillValid ? taken(process, currentDecision) : Effect.as(core.launcher.abandon(process), undefined)
         }
@@ -465,7 +465,7 @@ export class Takeovers {
 
   /**
    * Reads the stored row of a durable process whose type no longer has a snapshot option, because the row may have
-   * later timers than the registry entry (claim).
+   * later timers than the claim.
    */
   #readTimersFromRow(slot: Slot, claim: Claim): Effect.Effect<Recovery> | undefined {
     const { durable, rows } = this.#parts
@@ -481,7 +481,7 @@ export class Takeovers {
     )
   }
 
-  /** Writes the registry entry (claim) of a process that has started from a snapshot or from its args. */
+  /** Writes the claim of a process that has started from a snapshot or from its args. */
   #writeClaim(
     process: LocalProcess,
     { epoch: minEpoch, from, registrations }: TakeOver,
@@ -542,8 +542,8 @@ export class Takeovers {
 }
 
 /**
- * Removes the listed snapshot from a registry entry (claim) if the process's stored row is still empty. A registration
- * made by a transaction lists a snapshot before anything is stored, but no state has been lost or needs merging.
+ * Removes the listed snapshot from a claim if the process's stored row is still empty. A registration made by a
+ * transaction lists a snapshot before anything is stored, but no state has been lost or needs merging.
  */
 const withoutSnapshotIfEmpty = (process: LocalProcess, claim: Claim, row: ProcessRow | undefined): Claim => {
   if (row === undefined || !isEmptyRow(row) || !sharesRegistration(row, claim.registrations)) return claim
@@ -552,18 +552,18 @@ const withoutSnapshotIfEmpty = (process: LocalProcess, claim: Claim, row: Proces
 }
 
 /**
- * Returns the registry entry (claim) of a process after a failover. The entry's link records a failure, so that the
- * linked processes restart.
+ * Returns the claim of a process after a failover. The claim's link records a failure, so that the linked processes
+ * restart.
  */
 const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, recalled: Recalled | undefined): Claim => {
   const { aliases, link, replicas } = extrasOf(claim)
   const { authority, hasSnapshotStore, isAlone } = core.parts
   // Aliases that another process has taken while this process slept are dropped, because a strict backend would reject
-  // the whole registry entry.
+  // the whole claim.
   const lostAliases = aliases.filter((alias) => authority?.isOthers(process.sworm, alias, process.name))
   for (const alias of lostAliases) core.reports.emit({ _tag: "AliasLost", ref: process.ref, alias })
-  // A process that wakes from its stored row lists that snapshot in its registry entry now instead of at its first
-  // commit, unless another instance may have replaced the row.
+  // A process that wakes from its stored row lists that snapshot in its claim now instead of at its first commit,
+  // unless another instance may have replaced the row.
   const isFromRow = hasSnapshotStore && replicas?.epoch === LOST_REPLICAS.epoch && recalled?.isAheadOfStore === false &&
     (authority !== undefined || isAlone())
   const after = process.snapshots?.ancestry.after
@@ -571,8 +571,8 @@ const claimAfterTakeover = (core: Core, process: LocalProcess, claim: Claim, rec
     aliases: lostAliases.length === 0 ? aliases : aliases.filter((alias) => !lostAliases.includes(alias)),
     isDown: false,
     link: link === undefined ? undefined : core.linkedFailures.recordRestart(process, link, true),
-    // If the process type takes no snapshots, the new registry entry omits the replicas, which were written only for
-    // this failover.
+    // If the process type takes no snapshots, the new claim omits the replicas, which were written only for this
+    // failover.
     replicas: after && (isFromRow ? { ...LOST_REPLICAS, epoch: claim.epoch, after } : replicas)
   })
 }

@@ -34,8 +34,8 @@ export class UnsettledNames {
   }
 
   /**
-   * Yields the names that the reconciler must check after a change of members. `coldOrphans.ts` finds the names whose
-   * registry entries are compactly encoded.
+   * Yields the names that the reconciler must check after a change of members. `coldOrphans.ts` finds the names in cold
+   * storage.
    */
   *slots(): Generator<Slot> {
     const { members, sections } = this.#core.parts

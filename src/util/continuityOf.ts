@@ -8,7 +8,7 @@ import { sharedByCopies } from "./sharedByCopies.ts"
 export interface TokenHolder {
   /**
    * Identifies the lineage of the process's state, which changes when the process starts again from its args. The value
-   * is `undefined` while the process has no registry entry.
+   * is `undefined` while the process has no claim.
    */
   readonly continuity: number | undefined
   /**

@@ -82,7 +82,7 @@ export class PeerKnowledge {
   /**
    * Whether some peer has dropped a dead node's replicated data (`section`), at the version that this node has or at a
    * later version, and this node has all the data that the peer had at that time. In that case, every write that
-   * replaced one of the dead node's registry entries has reached this node too, or was erased on purpose.
+   * replaced one of the dead node's claims has reached this node too, or was erased on purpose.
    */
   isSuperseded(section: SectionId): boolean {
     const replica = this.#replica

@@ -67,7 +67,7 @@ export interface AuthorityParts extends MovingStatesParts {
   readonly onRefused: (name: string) => void
   /**
    * Declines to run a process that another node has released to this node, so that the node chosen by placement starts
-   * the process. `releasedClaim` is the registry entry that the other node has left behind.
+   * the process. `releasedClaim` is the claim that the other node has left behind.
    */
   readonly declines: (name: string, releasedClaim: Claim, epoch: number) => void
 }
@@ -78,10 +78,7 @@ export class StoreAuthority implements Authority {
   readonly store: string
   readonly letsSleep: boolean
   readonly #parts: AuthorityParts
-  /**
-   * The names that this node has acquired for starting processes, and for which it has not written a registry entry (a
-   * claim) yet.
-   */
+  /** The names that this node has acquired for starting processes, and for which it has not written a claim yet. */
   readonly #acquiredNames = new Set<string>()
   /**
    * The requests for names that `reserve` has sent, and that `acquire` has not taken over yet. Invariant: each name is
@@ -155,7 +152,7 @@ export class StoreAuthority implements Authority {
     return Effect.flatMap(this.#acquire(sworm, name, minEpoch), (granted): Effect.Effect<Acquired> => {
       const { before, state } = granted
       // The higher of the two epochs is used, since an earlier reservation may have requested a lower epoch than
-      // `minEpoch`. The store learns of the higher epoch when the process's registry entry is written.
+      // `minEpoch`. The store learns of the higher epoch when the process's claim is written.
       const epoch = Math.max(minEpoch, granted.epoch)
       if (state !== undefined) this.#parts.sections.noteMoveState(key)
       const moveState = state === undefined ? undefined : decodeState(state)
@@ -170,8 +167,8 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Whether the move of a process to `moveEpoch` is unfinished, which means that no registry entry (claim) shows an
-   * instance that has served from the state that the move has stored.
+   * Whether the move of a process to `moveEpoch` is unfinished, which means that no claim shows an instance that has
+   * served from the state that the move has stored.
    *
    * The name's epoch in the store proves nothing, since an abandoned start also raises that epoch. A released claim at
    * `moveEpoch` doesn't count either: a target node that loses its lease or its quorum releases its prepared claim,
@@ -320,16 +317,16 @@ export class StoreAuthority implements Authority {
     const { record, revision } = known
     if (record._tag !== "Held") return
     // The name is not freed until the watch has caught up, since the name's ownership record may have arrived before
-    // its registry entries (claims). The next sweep checks the name again.
+    // its claims. The next sweep checks the name again.
     if (!record.isNew && mirror.appliedRevision < revision) return
     const releasedClaim = this.#claimReleasedToSelf(name)
     if (releasedClaim !== undefined && !record.isNew) {
       // Another node has released the process to this node, and all other nodes are waiting for this node to resume it.
-      // This node therefore declines explicitly, at an epoch above that of the released registry entry.
+      // This node therefore declines explicitly, at an epoch above that of the released claim.
       return this.#parts.declines(name, releasedClaim, Math.max(record.epoch, releasedClaim.epoch + 1))
     }
-    // The name is deleted if it has no registry entry (claim), since no node would know which process to start.
-    // Otherwise the name stays registered, without an owner.
+    // The name is deleted if it has no claim, since no node would know which process to start. Otherwise the name stays
+    // registered, without an owner.
     const hasEnded = record.isNew || !this.#parts.sections.isClaimed(name)
     this.#parts.commits.add({
       requests: [[name, hasEnded ? { _tag: "Free" } : { _tag: "Pass", to: "", epoch: record.epoch }]],
@@ -339,8 +336,7 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Returns the name's highest-ranking registry entry (claim), if another node has released the process to this node
-   * with that entry.
+   * Returns the name's highest-ranking claim, if another node has released the process to this node with that claim.
    */
   #claimReleasedToSelf(name: string): Claim | undefined {
     const [topClaim] = this.#parts.sections.claimsOf(name).sort(compareClaims)
@@ -350,8 +346,8 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Called when this node has written the registry entry (claim) of a started process. From then on, that entry
-   * determines whether the name is in use.
+   * Called when this node has written the claim of a started process. From then on, that claim determines whether the
+   * name is in use.
    */
   claimed(name: string): void {
     this.#dropAcquisition(name)
@@ -384,8 +380,8 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Frees the names that have neither a live owner nor a registry entry (orphans), and the names that this node owns
-   * but doesn't use. The backend calls this method periodically.
+   * Frees the names that have neither a live owner nor a claim (orphans), and the names that this node owns but doesn't
+   * use. The backend calls this method periodically.
    */
   sweep(): void {
     const { commits, isBusy } = this.#parts
@@ -407,26 +403,26 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Whether a name has neither a live owner nor a registry entry (a claim), and would therefore count as registered
-   * forever. An orphan remains if the store has rejected a deletion because another node had just acquired the name, or
-   * if that node died before it saw the deletion.
+   * Whether a name has neither a live owner nor a claim, and would therefore count as registered forever. An orphan
+   * remains if the store has rejected a deletion because another node had just acquired the name, or if that node died
+   * before it saw the deletion.
    */
   #isOrphan(name: string): boolean {
     const { leaseClock, mirror, sections } = this.#parts
     const known = mirror.names.get(name)
     if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
     // A newly acquired name doesn't count as an orphan until its owner has had time to reconnect and to store the
-    // name's first registry entry. The owner may already have run the process: release 0.3.0 doesn't wait for that
-    // entry, and neither does a process whose stored row is the source of truth.
+    // name's first claim. The owner may already have run the process: release 0.3.0 doesn't wait for that claim, and
+    // neither does a process whose stored row is the source of truth.
     if (known.record.isNew && leaseClock.sessionMs < RECONNECT_GRACE_MS) return false
     return mirror.appliedRevision >= known.revision && this.#isNameUnused(name) && !sections.isClaimed(name)
   }
 
   admits(process: LocalProcess, epoch: number): boolean {
     const key = nameKey(process.sworm, process.name)
-    // A process waits until the store has this node's first registry entry (claim) for it, for two reasons. Without the
-    // entry, an outage would free a new name, and a second registration would compete with this process's state. And
-    // after a failover, the next owner wouldn't know that this node has a state to fetch.
+    // A process waits until the store has this node's first claim for it, for two reasons. Without the claim, an outage
+    // would free a new name, and a second registration would compete with this process's state. And after a failover,
+    // the next owner wouldn't know that this node has a state to fetch.
     //
     // A process whose row in the snapshot store is the source of truth (`isCached`) needn't wait, since that row
     // prevents both problems.

@@ -36,11 +36,11 @@ const STORED_TIMEOUT_MS = 5000
 export interface SectionsParts {
   /** The name of the store, for errors and logs. */
   readonly store: string
-  /** Called when this node has written the registry entry (claim) of a running or adopted process. */
+  /** Called when this node has written the claim of a running or adopted process. */
   readonly onClaimed: (key: string) => void
   /**
-   * Called when the store has accepted this node's first registry entry (claim) for a name, or its first entry since
-   * this node released the name.
+   * Called when the store has accepted this node's first claim for a name, or its first claim since this node released
+   * the name.
    */
   readonly onFirstAccepted: (key: string) => void
   readonly replica: Replica
@@ -49,8 +49,7 @@ export interface SectionsParts {
   readonly commits: Commits
   readonly deadlines: Alarms
   /**
-   * Called when the store has rejected a registry entry (claim) because another node owns the name. The entry has
-   * already been reverted.
+   * Called when the store has rejected a claim because another node owns the name. The claim has already been reverted.
    */
   readonly onRefused: (key: string) => void
 }
@@ -74,13 +73,13 @@ export class StoreSections implements Contract {
   /** For each name, the last registry entry of this node that the store has accepted. */
   readonly #acceptedEntries = new Map<string, unknown>()
   /**
-   * The names of the processes that have moved to this node and are already serving, while their registry entries in
-   * the store still say `"prepared"`.
+   * The names of the processes that have moved to this node and are already serving, while their claims in the store
+   * still say `"prepared"`.
    */
   readonly #namesServingEarly = new Set<string>()
   /**
    * The names that this node has acquired while the store held a state from an earlier move. A name is removed when the
-   * store accepts its next live registry entry, which deletes that state.
+   * store accepts its next live claim, which deletes that state.
    */
   readonly #namesWithMoveState = new Set<string>()
   /** The versions of the most recent writes that the store has rejected. */
@@ -150,24 +149,21 @@ export class StoreSections implements Contract {
     return this.replica.write(key, value)
   }
 
-  /** Whether the store has accepted a registry entry (claim) of this node for a name, in any mode. */
+  /** Whether the store has accepted a claim of this node for a name, in any mode. */
   hasAcceptedClaim(key: string): boolean {
     return (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim !== undefined
   }
 
-  /**
-   * Whether the store has accepted a registry entry (claim) of this node for a name, and that entry is not marked as
-   * released.
-   */
+  /** Whether the store has accepted a claim of this node for a name, and that claim is not marked as released. */
   #hasUnreleasedClaim(key: string): boolean {
     const claim = (this.#acceptedEntries.get(key) as NameEntry | undefined)?.claim
     return claim !== undefined && claim.mode !== "released"
   }
 
   /**
-   * Whether a process has aliases, and the store has not yet accepted the process's first registry entry (claim). The
-   * store rejects that entry while another operation has reserved or acquired one of the aliases. If the process were
-   * already serving, the rejection would close it in the middle of a turn.
+   * Whether a process has aliases, and the store has not yet accepted the process's first claim. The store rejects that
+   * claim while another operation has reserved or acquired one of the aliases. If the process were already serving, the
+   * rejection would close it in the middle of a turn.
    */
   awaitsAliases(key: string): boolean {
     const claim = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim
@@ -175,8 +171,8 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Notes that a move has left the process's state in the store, so that writing the name's next live registry entry
-   * deletes that state.
+   * Notes that a move has left the process's state in the store, so that writing the name's next live claim deletes
+   * that state.
    */
   noteMoveState(key: string): void {
     this.#namesWithMoveState.add(key)
@@ -282,13 +278,13 @@ export class StoreSections implements Contract {
     const before = this.#acceptedEntries.get(key) as NameEntry | undefined
     if (!isNameRejected && !key.startsWith("n")) return void this.write(key, before)
     const { extras, mode } = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim ?? {}
-    // If the store has rejected only an alias, the process's previous registry entry (claim) is restored. If there is
-    // no previous entry, the code below closes the process, which then starts again.
+    // If the store has rejected only an alias, the process's previous claim is restored. If there is no previous claim,
+    // the code below closes the process, which then starts again.
     if (!isNameRejected && before?.claim !== undefined && before.claim.mode !== "released") {
       // The current timers are preserved, since the turns that changed them may already have sent their responses.
       return void this.write(key, { ...before, claim: withExtras(before.claim, { timers: extras?.timers ?? [] }) })
     }
-    // The rejected registry entry is removed, but two parts of the previous entry are written back: its deletion marker
+    // The rejected entry is removed, but two parts of the previous entry are written back: its deletion marker
     // (tombstone), and its claim if another node still needs that claim to start the process.
     const preservedClaim = mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined
     this.#acceptedEntries.delete(key)
@@ -439,7 +435,7 @@ export class StoreSections implements Contract {
     }
     const { reason } = tombstone
     // A tombstone for a failure is outdated if this node doesn't own the name, since a failure ends only the failed
-    // instance. A later instance may exist even without a registry entry, because it may be sleeping.
+    // instance. A later instance may exist even without a claim, because it may be sleeping.
     if (!this.#owns(key) && (reason === "GivenUp" || reason === "Crashed")) return true
     // A deletion that never reached the store is outdated in two cases in which another node has an instance of the
     // process. If the deletion was due to an expired lease of the name, that instance may have renewed the lease. If
@@ -452,9 +448,9 @@ export class StoreSections implements Contract {
   #rewriteAsReleased(key: string, claim: Claim | undefined, tombstone: NameEntry["tombstone"]): void {
     const isEnded = tombstone !== undefined &&
       claim?.registrations.every((reg) => tombstone.registrations.includes(reg))
-    // The registry entry is written back as released, so that any node can resume the process. The entry of a deleted
-    // process is dropped. So is the entry of an adopted process, which no other node can resume: its program must
-    // register it again.
+    // The claim is written back as released, so that any node can resume the process. The claim of a deleted process is
+    // dropped. So is the claim of an adopted process, which no other node can resume: its program must register it
+    // again.
     const released = claim === undefined || isEnded === true || claim.mode === "adopted"
       ? undefined
       : { ...claim, mode: "released" as const, successor: undefined }
@@ -474,9 +470,9 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Returns the registry entry (claim) that this node must leave in the store for a name that it no longer owns. The
-   * new owner may die before it writes its own entry. Until then, this node's entry is the only record of which process
-   * to start, and of which node has the process's state.
+   * Returns the claim that this node must leave in the store for a name that it no longer owns. The new owner may die
+   * before it writes its own claim. Until then, this node's claim is the only record of which process to start, and of
+   * which node has the process's state.
    */
   #claimToPreserve(key: string, claim: Claim | undefined): Claim | undefined {
     const record = this.#parts.mirror.names.get(key)?.record
@@ -488,7 +484,7 @@ export class StoreSections implements Contract {
     return this.claimsOf(key).some(isLater) ? undefined : claim
   }
 
-  /** Returns the registry entries (claims) that any node has for a name. */
+  /** Returns the claims that any node has for a name. */
   claimsOf(key: string): Array<Held> {
     return [...this.replica.sections()].flatMap((section) => {
       const claim = (this.replica.get(section, key) as NameEntry | undefined)?.claim
@@ -496,10 +492,7 @@ export class StoreSections implements Contract {
     })
   }
 
-  /**
-   * Whether any node has a registry entry (claim) for the name that no deletion marker (tombstone) in the store has
-   * cancelled.
-   */
+  /** Whether any node has a claim for the name that no deletion marker (tombstone) in the store has cancelled. */
   isClaimed(key: string): boolean {
     const { replica } = this
     const deletedRegistrations = [...replica.sections()].flatMap((section) => {

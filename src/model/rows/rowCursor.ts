@@ -66,8 +66,8 @@ export class RowCursor {
    */
   base: RowBase | undefined
   /**
-   * The changes of metadata, groups, aliases and lease that the process's registry entry already has, and that its row
-   * in the snapshot store may still lack.
+   * The changes of metadata, groups, aliases and lease that the process's claim already has, and that its row in the
+   * snapshot store may still lack.
    */
   orders: ReadonlyArray<Order> = EMPTY_LIST
   /** This flag is set while `reset` waits for its commit, which overwrites any stored state. */

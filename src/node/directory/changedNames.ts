@@ -44,8 +44,8 @@ export class ChangedNames {
   }
 
   /**
-   * Removes the oldest queue entry, and returns the slot (the registry entries) of its name. Returns `undefined` if the
-   * queue is empty, or if the name has changed again since it was queued, which makes the queue entry obsolete.
+   * Removes the oldest queue entry, and returns the slot of its name. Returns `undefined` if the queue is empty, or if
+   * the name has changed again since it was queued, which makes the queue entry obsolete.
    */
   take(): Slot | undefined {
     const block = this.#blocks[0]

@@ -52,10 +52,7 @@ export interface DirectoryListener {
    * act.
    */
   readonly onName: (slot: Slot) => void
-  /**
-   * Called when a name has lost its last claim (the registry entry that says where its process runs), before any caller
-   * or watcher is notified.
-   */
+  /** Called when a name has lost its last claim, before any caller or watcher is notified. */
   readonly onVacant: (slot: Slot, last: Claim | undefined) => void
   /**
    * Returns a predicate for the names of other nodes on which some data of this node depends, or `undefined` if there
@@ -75,8 +72,8 @@ export interface DirectoryOptions extends RestingOptions, HistoryOptions {
 }
 
 /**
- * This node's index of the registry, which answers where each process runs. A _claim_ is a node's registry entry for a
- * name, and a _section_ holds all entries that one boot of a node has written.
+ * This node's index of the registry, which answers where each process runs. A _claim_ says that a node runs a name's
+ * process, and a _section_ holds all entries that one boot of a node has written.
  */
 export class Directory {
   readonly #options: DirectoryOptions
@@ -238,8 +235,8 @@ export class Directory {
   }
 
   /**
-   * Whether the registry entry of a new process may be written straight to compact cold storage. That requires that
-   * nothing on this node watches or waits for the name.
+   * Whether the claim of a new process may be written straight to compact cold storage. That requires that nothing on
+   * this node watches or waits for the name.
    */
   mayWriteToColdStorage(sworm: string, name: string): boolean {
     return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_CLAIMS_FRACTION) &&
@@ -247,9 +244,7 @@ export class Directory {
       this.watches.watched(sworm)?.(name) !== true && this.#listener?.isAwaited(sworm)?.(name) !== true
   }
 
-  /**
-   * Updates the counts, lists and history for a new process whose registry entry was written straight to cold storage.
-   */
+  /** Updates the counts, lists and history for a new process whose claim was written straight to cold storage. */
   indexColdClaim(sworm: string, name: string, section: SectionId, { continuity, epoch }: Claim): void {
     const holder = new ColdNameHolder(sworm, name, section, epoch, continuity)
     this.#getOrAddSworm(sworm).countColdArrivals(section, 1)
@@ -296,10 +291,7 @@ export class Directory {
     )
   }
 
-  /**
-   * Returns the registry entries (the slot) of a name, for reading only. A name in cold storage stays there, and gets a
-   * temporary slot.
-   */
+  /** Returns the slot of a name, for reading only. A name in cold storage stays there, and gets a temporary slot. */
   #readSlot(sworm: string, name: string): Slot | undefined {
     const slot = this.warmSlot(sworm, name)
     if (slot !== undefined || this.#isLastNameUnknown || this.#restingNames.isEmpty) return slot
@@ -326,7 +318,7 @@ export class Directory {
 
   // ---- one name
 
-  /** Returns the registry entries (the slot) of a name, and takes the name out of cold storage if necessary. */
+  /** Returns the slot of a name, and takes the name out of cold storage if necessary. */
   slot(sworm: string, name: string): Slot | undefined {
     const slot = this.warmSlot(sworm, name)
     if (slot !== undefined || this.#isLastNameUnknown || this.#restingNames.isEmpty) return slot
@@ -336,7 +328,7 @@ export class Directory {
     return restoredSlot
   }
 
-  /** Returns the registry entries (the slot) of a name, or `undefined` if the name is unknown or in cold storage. */
+  /** Returns the slot of a name, or `undefined` if the name is unknown or in cold storage. */
   warmSlot(sworm: string, name: string): Slot | undefined {
     if (name !== this.#lastName || sworm !== this.#lastSworm) {
       this.#lastName = name
@@ -352,18 +344,14 @@ export class Directory {
     return this.#readSlot(sworm, name)?.view ?? EMPTY_VIEW
   }
 
-  /**
-   * Returns the registry entry (the claim) that takes precedence among those of a name, whether or not a node is
-   * running the process.
-   */
+  /** Returns the claim that takes precedence among those of a name, whether or not a node is running the process. */
   firstClaim(sworm: string, name: string): Claim | undefined {
     return this.#readSlot(sworm, name)?.first
   }
 
   /**
-   * Returns the registry entry (the claim) that describes a registered process. Normally this is the claim that takes
-   * precedence. If there is none, but a node is about to continue or replace the process, the previous claim is
-   * returned.
+   * Returns the claim that describes a registered process. Normally this is the claim that takes precedence. If there
+   * is none, but a node is about to continue or replace the process, the previous claim is returned.
    */
   registeredClaim(sworm: string, name: string): Claim | undefined {
     const slot = this.#readSlot(sworm, name)
@@ -392,7 +380,7 @@ export class Directory {
       this.bestWithAlias(sworm, name) !== undefined
   }
 
-  /** Whether an adopted process has been replaced by another `adopt`, whose registry entry has yet to arrive. */
+  /** Whether an adopted process has been replaced by another `adopt`, whose claim has yet to arrive. */
   awaitsSuccessor(sworm: string, name: string): boolean {
     return this.replacements.size > 0 &&
       this.replacements.get(keyOf(sworm, name))?.epoch === this.view(sworm, name).highestEpoch
@@ -435,7 +423,7 @@ export class Directory {
     return undefined
   }
 
-  /** Returns the registry entries (the slot) of the process that has this name or alias. */
+  /** Returns the slot of the process that has this name or alias. */
   resolve(sworm: string, name: string): Slot | undefined {
     const names = this.#findSworm(sworm)
     const slot = this.#readSlot(sworm, name)
@@ -600,8 +588,8 @@ export class Directory {
   }
 
   /**
-   * Yields the registry entries (the slot) of each name of one sworm or of all sworms, omitting the first `skipped`
-   * names. The slots are for reading only.
+   * Yields the slot of each name of one sworm or of all sworms, omitting the first `skipped` names. The slots are for
+   * reading only.
    */
   *slots(sworm?: string, skipped = 0): Generator<Slot> {
     let position = 0

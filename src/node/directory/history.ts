@@ -73,7 +73,7 @@ export class History {
     this.#add({ atMs: wallMs(), sworm: slot.sworm, name: slot.name, before, after, endReason, fate })
   }
 
-  /** Records the start of a process under a new name. The time is taken from the timestamp in its registry entry. */
+  /** Records the start of a process under a new name. The time is taken from the timestamp in its claim. */
   recordStart(sworm: string, name: string, after: NotedHolder): void {
     const atMs = stampMillis(after.claim.continuity)
     this.#add({ atMs, sworm, name, before: undefined, after, endReason: undefined })

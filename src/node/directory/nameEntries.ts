@@ -93,10 +93,7 @@ export class Slot {
     return this.#otherEntries.length === 0 ? this.#entry : undefined
   }
 
-  /**
-   * The claim (a node's registry entry for this name) that ranks highest according to `compareClaims`, whether or not
-   * its process is serving.
-   */
+  /** The claim that ranks highest according to `compareClaims`, whether or not its process is serving. */
   get first(): Claim | undefined {
     const { only } = this
     // Nearly all names have one entry and no tombstone, so this case avoids building the view.
@@ -111,9 +108,9 @@ export class Slot {
   }
 
   /**
-   * The claim (registry entry) of the node that holds the name, even if that node is dead. A claim that its node has
-   * released doesn't count. A claim whose epoch isn't above a tombstone's is ignored until its node raises the epoch,
-   * so that no observer sees epochs decrease (failure history H17 in protocol.md).
+   * The claim of the node that holds the name, even if that node is dead. A claim that its node has released doesn't
+   * count. A claim whose epoch isn't above a tombstone's is ignored until its node raises the epoch, so that no
+   * observer sees epochs decrease (failure history H17 in protocol.md).
    */
   get top(): Held | undefined {
     if (this.#cachedTop !== null) return this.#cachedTop

@@ -8,7 +8,7 @@ import { addCount } from "../../util/addCount.ts"
 
 const byName = (a: ProcessRef, b: ProcessRef): number => compareText(a.name, b.name)
 
-/** Yields the registry entries (the slot) and the effective claim of each process that runs on a living node. */
+/** Yields the slot and the effective claim of each process that runs on a living node. */
 export function* presentNames(directory: Directory, sworm: string): Generator<readonly [Slot, Held]> {
   for (const slot of directory.slots(sworm)) {
     const { top } = slot

@@ -20,7 +20,7 @@ type HolderShards = ReadonlyArray<Map<string, ColdNameHolder>>
 const shardOf = (name: string): number =>
   (name.charCodeAt(name.length - 1) + name.charCodeAt(name.length >> 1)) & SHARD_COUNT - 1
 
-/** The location of a process whose registry entry is in compact cold storage. */
+/** The location of a process whose claim is in compact cold storage. */
 export class ColdNameHolder implements Location {
   readonly name: string
   readonly section: SectionId

@@ -28,8 +28,8 @@ export const CoolFrom: Context.Reference<number> = Context.Reference("sworm/Cool
 })
 
 /**
- * The registry entries of this node's new processes go straight to cold storage once the node knows this fraction of
- * `CoolFrom` names. That doesn't slow down a failover, which reads the copies of those entries on other nodes.
+ * The claims of this node's new processes go straight to cold storage once the node knows this fraction of `CoolFrom`
+ * names. That doesn't slow down a failover, which reads the copies of those claims on other nodes.
  */
 export const OWN_CLAIMS_FRACTION: number = 1 / 10
 
@@ -63,10 +63,7 @@ export class RestingNames {
   readonly #changedNames = new ChangedNames()
   /** The names that were in use when they were due for cold storage, and have been queued again. */
   readonly #postponedNames = new ChangedNames()
-  /**
-   * The temporary slots (decoded registry entries) of names that were recently read from cold storage, by sworm and
-   * name.
-   */
+  /** The temporary slots of names that were recently read from cold storage, by sworm and name. */
   readonly #cachedSlots = new Map<string, Slot>()
   readonly #holders = new RecentHolders()
 

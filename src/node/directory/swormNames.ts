@@ -116,8 +116,8 @@ export class SwormNames {
 }
 
 /**
- * Returns the registry entry (the claim) whose groups and aliases are indexed. No node needs to be serving under that
- * claim, because a process keeps its groups and aliases while it moves, and after another of its instances has failed.
+ * Returns the claim whose groups and aliases are indexed. No node needs to be serving under that claim, because a
+ * process keeps its groups and aliases while it moves, and after another of its instances has failed.
  */
 const indexedClaim = (slot: Slot): Claim | undefined =>
   slot.first ?? (slot.isEmpty ? undefined : slot.view.suspended?.[0]?.claim)

@@ -19,10 +19,7 @@ import { haveRegistrationsEnded, overlap } from "../../protocol/rules/lives.ts"
 import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 import { getOrInsert } from "../../util/getOrInsert.ts"
 
-/**
- * The most sleeping processes per sworm whose last registry entries are retained, so that watchers can report their
- * deletion.
- */
+/** The most sleeping processes per sworm whose last claims are retained, so that watchers can report their deletion. */
 const MAX_SLEEPERS = 10_000
 
 /** The methods of the directory that watches use to read the registry. */
@@ -49,8 +46,8 @@ export interface MonitoredProcess {
 interface Watcher {
   readonly target: WatchTarget
   /**
-   * The names (as slots) whose changes haven't been reported to the watcher yet, each with the registry entry that was
-   * reported last.
+   * The names (as slots) whose changes haven't been reported to the watcher yet, each with the claim that was reported
+   * last.
    */
   readonly pending: Map<Slot, Held | undefined>
   /** The monitored process, or `undefined` for a watch. Monitors also react to changes of the membership. */
@@ -62,7 +59,7 @@ interface Watcher {
 export class Watches {
   readonly #index: NameIndex
   readonly #watchers = new Map<string, Set<Watcher>>()
-  /** The last registry entries (claims) of watched processes that have recently gone to sleep, by sworm and name. */
+  /** The last claims of watched processes that have recently gone to sleep, by sworm and name. */
   readonly #sleepingClaims = new Map<string, OrderedMap<string, Held>>()
 
   constructor(names: NameIndex) {
@@ -90,9 +87,8 @@ export class Watches {
   }
 
   /**
-   * Returns the last registry entry (claim) of a sleeping process that has just been deleted. The entry is needed
-   * because a node that was partitioned can delete the process and later deliver only the tombstone, which doesn't
-   * describe the process.
+   * Returns the last claim of a sleeping process that has just been deleted. The claim is needed because a node that
+   * was partitioned can delete the process and later deliver only the tombstone, which doesn't describe the process.
    */
   #takeClaimOfDeletedSleeper(slot: Slot): Held | undefined {
     const sleepers = this.#sleepingClaims.get(slot.sworm)
@@ -247,16 +243,16 @@ export class Watches {
       return countForeignMerges(top) > countForeignMerges(before.held) ? "Merged" : "Crashed"
     }
     if (this.#index.isGone(section) && isSameRegistration(before.held, top)) return "NodeLost"
-    // If the old node still has a live registry entry, there are two instances. That is a conflict, unless the new
-    // instance is the prepared target of a move.
+    // If the old node still has a live claim, there are two instances. That is a conflict, unless the new instance is
+    // the prepared target of a move.
     const claimOnOldNode = slot.entryOf(section)?.claim
     const isConflict = claimOnOldNode?.mode === "live" && claimOnOldNode.epoch >= claim.epoch &&
       top.claim.mode !== "prepared"
     if (section !== top.section && (isConflict || top.claim.merged.includes(claimId(claim.epoch, section)))) {
       return "Superseded"
     }
-    // When one adopted process replaces another, the new registry entry may arrive before the old entry's tombstone. An
-    // adopted entry on the old node therefore also counts as replaced.
+    // When one adopted process replaces another, the new claim may arrive before the old claim's tombstone. An adopted
+    // claim on the old node therefore also counts as replaced.
     const isReplaced = slot.view.tombed.includes(replacementMarkerAtEpoch(claim.epoch)) ||
       (section !== top.section && claimOnOldNode?.mode === "adopted")
     if (isReplaced && top.claim.mode === "adopted") return "Superseded"
@@ -274,7 +270,7 @@ type ChangeReason = DownReason | "Moved" | "Merged"
 const countForeignMerges = ({ claim: { merged }, section }: Held): number =>
   merged.filter((id) => sectionOfClaim(id) !== section).length
 
-/** Whether two registry entries (claims) stem from the same call of `register`, and so describe the same process. */
+/** Whether two claims stem from the same call of `register`, and so describe the same process. */
 const isSameRegistration = (a: Held, b: Held): boolean =>
   overlap(a.claim.registrations.map(originOf), b.claim.registrations.map(originOf))
 

@@ -13,7 +13,7 @@ type Offers = Pick<Directory, "firstClaim" | "offer">
 export const takesSends = (directory: Offers, sworm: string, section: SectionId): boolean =>
   directory.offer(sworm, section)?.types.some((type) => unmarkedType(type) !== type) === true
 
-/** Whether the registry entry of a process says that the process has stored data about sends. */
+/** Whether the claim of a process says that the process has stored data about sends. */
 export const hasSendsMark = (directory: Offers, sworm: string, name: string): boolean =>
   directory.firstClaim(sworm, name)?.extras?.hasSends === true
 

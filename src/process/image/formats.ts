@@ -5,7 +5,7 @@
  *
  * Older releases have no agenda, and read the attachments as a list of remembered responses. The agenda and the ledger
  * are therefore the first entries of that list, disguised as responses that expired long ago. Older releases drop both
- * entries, and use the timers in the process's registry entry.
+ * entries, and use the timers in the process's claim.
  */
 import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../../model/hosted/hosted.ts"

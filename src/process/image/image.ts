@@ -29,7 +29,7 @@ export interface Attachments {
   readonly answers?: KeyedAnswers | undefined
   /**
    * The timers and the pending `stop`, or `undefined` until the process has had a timer. If a snapshot has no agenda,
-   * the timers in the process's registry entry are used.
+   * the timers in the process's claim are used.
    */
   readonly agenda?: Agenda | undefined
   /**
@@ -76,8 +76,8 @@ export interface GivenState extends Image {
 export const NO_AGENDA: Agenda = { timers: [], ended: [], isStopping: false }
 
 /**
- * Builds an agenda from the timers in a registry entry or in the name store. The time of a repeated timer may be
- * outdated there, so its next tick is computed from `wallMs`.
+ * Builds an agenda from the timers in a claim or in the name store. The time of a repeated timer may be outdated there,
+ * so its next tick is computed from `wallMs`.
  */
 export const agendaOfClaim = (timers: TimerList, wallMs: number): Agenda => ({
   ...NO_AGENDA,

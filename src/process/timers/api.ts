@@ -18,8 +18,7 @@ import { CurrentWriter, type Writer } from "../processImage.ts"
 import { decodeSchedule, encodeSchedule, nextInSchedule } from "./cron.ts"
 import type { Timetable } from "./timetable.ts"
 
-// These limits apply to each process, since its registry entry contains its timers, and every node holds every registry
-// entry.
+// These limits apply to each process, since its claim contains its timers, and every node holds every claim.
 const MAX_TIMERS = 64
 const MAX_TIMER_BYTES = 32 * 1024
 const MAX_ID_BYTES = 1024

@@ -3,7 +3,7 @@ import { Cron, DateTime, Option } from "effect"
 import type { Timer } from "../../protocol/rules/claims.ts"
 import { scheduleOf, type TimerList } from "../../protocol/rules/timers.ts"
 
-/** Encodes a `Cron` as a string for a registry entry or a snapshot. */
+/** Encodes a `Cron` as a string for a claim or a snapshot. */
 export const encodeSchedule = (cron: Cron.Cron): string => {
   const { days, hours, minutes, months, onDstOverlap, seconds, tz, weekdays } = cron
   const fields = { seconds, minutes, hours, days, months, weekdays, onDstOverlap }

@@ -1,7 +1,7 @@
 /**
  * Sets, fires and consumes the timers of a process. The timers are stored in the process's `image` (its data), so this
- * class has no state of its own. The registry entry (the claim) and the alarms are updated from the committed timers,
- * and the registry entry is read only once, when the process starts.
+ * class has no state of its own. The claim and the alarms are updated from the committed timers, and the claim is read
+ * only once, when the process starts.
  *
  * A timer that fires stays in the image until its handler has ended. Its message is therefore not forwarded by a move,
  * and doesn't survive a restart. The timer fires again instead.
@@ -68,8 +68,7 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   // ---- the claim and the alarms
 
   /**
-   * Gives a new instance the timers in the registry entry of the previous instance, unless its snapshot has timers of
-   * its own.
+   * Gives a new instance the timers in the claim of the previous instance, unless its snapshot has timers of its own.
    */
   inherit(claimedTimers: List.TimerList, origin: ImageOrigin): void {
     const { image } = this.process
@@ -80,20 +79,17 @@ export abstract class Timetable<P extends TimedProcess<P>> {
       image.setAgenda(agendaOfClaim(List.withMissedTicks(claimedTimers, 0, wallMs, isExact), wallMs))
     }
     // A moved process may bring the timers of a turn that was never stored, so its committed timers are taken from the
-    // previous node's registry entry.
+    // previous node's claim.
     image.commitTimers(origin === "move" ? List.withoutWake(claimedTimers) : image.timers)
     this.process.owner.checkTimers?.(this.process)
   }
 
-  /** Returns the timers for the first registry entry of this instance. */
+  /** Returns the timers for the first claim of this instance. */
   timersForNewClaim(): List.TimerList {
     return this.process.image.committedTimers
   }
 
-  /**
-   * Copies the committed timers to the process's registry entry and to its record in the name store, and sets the
-   * alarms.
-   */
+  /** Copies the committed timers to the process's claim and to its record in the name store, and sets the alarms. */
   publish(): void {
     const process = this.process
     if (process.status === "starting" || process.status === "closed") return
@@ -359,8 +355,8 @@ export abstract class Timetable<P extends TimedProcess<P>> {
   // ---- for the two implementations
 
   /**
-   * Whether the registry entry from which a new instance inherits a repeated timer has the exact time of the next tick,
-   * rather than the time of some earlier tick.
+   * Whether the claim from which a new instance inherits a repeated timer has the exact time of the next tick, rather
+   * than the time of some earlier tick.
    */
   protected abstract claimHasNextTick(timer: Timer, origin: ImageOrigin): boolean
 

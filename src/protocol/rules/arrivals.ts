@@ -89,8 +89,8 @@ export const mergePacked = (
 }
 
 /**
- * Whether an incoming registry entry (a claim) must be decoded into an object, because this node depends on its name,
- * or because the section still records an earlier deletion of its key.
+ * Whether an incoming claim must be decoded into an object, because this node depends on its name, or because the
+ * section still records an earlier deletion of its key.
  */
 const isNeeded = (section: Section, arrivals: Arrivals, bytes: Uint8Array, claim: PlainClaim): boolean => {
   const { nameFrom, nameTo, shape } = claim

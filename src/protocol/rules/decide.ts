@@ -1,8 +1,8 @@
 /**
- * Reconciliation of one name. `decide` compares the registry entries (claims and tombstones) that all nodes have
- * written for the name with the process on this node, and returns this node's next step (rules R3 to R8 in
- * protocol.md). It runs whenever an entry or a member changes. All nodes order claims alike, so they converge without a
- * leader. This module is pure, and `supervisor/reconciler.ts` carries the decisions out.
+ * Reconciliation of one name. `decide` compares the claims and tombstones that all nodes have written for the name with
+ * the process on this node, and returns this node's next step (rules R3 to R8 in protocol.md). It runs whenever an
+ * entry or a member changes. All nodes order claims alike, so they converge without a leader. This module is pure, and
+ * `supervisor/reconciler.ts` carries the decisions out.
  *
  * In the normal case a name has one claim, its node is alive and runs the process, and nothing is to be done.
  * Otherwise:
@@ -45,8 +45,8 @@ export interface LocalState {
    */
   readonly handoffSourceSection: SectionId | undefined
   /**
-   * If this node has an instance that is prepared as the target of a handoff, the epoch of the registry entry that the
-   * source node offered.
+   * If this node has an instance that is prepared as the target of a handoff, the epoch of the claim that the source
+   * node offered.
    */
   readonly handoffSourceEpoch?: number | undefined
   /**
@@ -76,8 +76,8 @@ export type Decision =
    */
   | { readonly _tag: "Reregister"; readonly epoch: number }
   /**
-   * Failover: no living node runs the process. This node starts the process from the registry entry `from`, at `epoch`
-   * or higher (rule R4 in protocol.md).
+   * Failover: no living node runs the process. This node starts the process from the claim `from`, at `epoch` or higher
+   * (rule R4 in protocol.md).
    */
   | {
     readonly _tag: "TakeOver"
@@ -101,8 +101,8 @@ export type Decision =
    */
   | { readonly _tag: "Bury"; readonly epoch: number; readonly registrations: ReadonlyArray<string> }
   /**
-   * This node's instance keeps running, and its registry entry gets this epoch and these registrations (rules R4 and R5
-   * in protocol.md).
+   * This node's instance keeps running, and its claim gets this epoch and these registrations (rules R4 and R5 in
+   * protocol.md).
    */
   | {
     readonly _tag: "Renew"
@@ -117,8 +117,8 @@ export type Decision =
    */
   | { readonly _tag: "GoLive" }
   /**
-   * The process is frozen although no handoff is under way, or an aborted handoff has left its target's registry entry
-   * behind with a higher epoch. This node's instance serves again, at `epoch` (rule R6 in protocol.md).
+   * The process is frozen although no handoff is under way, or an aborted handoff has left its target's claim behind
+   * with a higher epoch. This node's instance serves again, at `epoch` (rule R6 in protocol.md).
    */
   | { readonly _tag: "Resume"; readonly epoch: number }
   /**
@@ -127,20 +127,20 @@ export type Decision =
    */
   | { readonly _tag: "Settle"; readonly survivor: Held }
   /**
-   * The surviving instance has merged this instance's state. This node closes its instance, and marks its registry
-   * entry as released (rule R7 in protocol.md).
+   * The surviving instance has merged this instance's state. This node closes its instance, and marks its claim as
+   * released (rule R7 in protocol.md).
    */
   | {
     readonly _tag: "Close"
     /**
-     * This flag is set if this node doesn't have the registry entry of the handoff's source node, and presumes that the
-     * entry was erased. The entry may still be in flight instead (rule R6 in protocol.md).
+     * This flag is set if this node doesn't have the claim of the handoff's source node, and presumes that the claim
+     * was erased. The claim may still be in flight instead (rule R6 in protocol.md).
      */
     readonly isPresumed?: boolean
   }
   /**
-   * The registry entry `by` supersedes this node's entry, whose instance no longer serves. This node erases its entry
-   * once every node has received `by` (rule R8 in protocol.md).
+   * The claim `by` supersedes this node's claim, whose instance no longer serves. This node erases its claim once every
+   * node has received `by` (rule R8 in protocol.md).
    */
   | { readonly _tag: "Erase"; readonly by: Held }
 
@@ -176,8 +176,8 @@ export const decide = (view: NameView, ownEntry: NameEntry | undefined, local: L
 }
 
 /**
- * Decides what to do when tombstones list all registrations of this node's registry entry. A running instance continues
- * if the tombstones only record a failure or an expired lease on another node.
+ * Decides what to do when tombstones list all registrations of this node's claim. A running instance continues if the
+ * tombstones only record a failure or an expired lease on another node.
  */
 const decideForEndedRegistration = (view: NameView, ownClaim: Claim, local: LocalState): Decision | undefined => {
   const mayContinue = ownClaim.registrations.some((id) => view.lapsed.includes(id)) &&
@@ -212,9 +212,9 @@ const conflictsWithProcess = ({ claims }: NameView, adopted: Claim): boolean =>
   claims.some(({ claim }) => claim.mode !== "adopted" && !includesAll(adopted.registrations, claim.registrations))
 
 /**
- * Whether no node will resume a process that its node has released: the registry entry names no successor, the
- * successor is dead, or the successor is this node and has no instance. Otherwise this node waits for the successor's
- * entry, even if the releasing node is dead.
+ * Whether no node will resume a process that its node has released: the claim names no successor, the successor is
+ * dead, or the successor is this node and has no instance. Otherwise this node waits for the successor's claim, even if
+ * the releasing node is dead.
  */
 const hasNoSuccessor = (
   { claim: { mode, successor } }: Held,
@@ -261,7 +261,7 @@ const includesPreparedState = ({ claim }: Held, { handoffSourceSection }: LocalS
 
 /**
  * Whether the instance that this node has prepared for a handoff may serve, because the source node has released the
- * name to this node or is dead. If the source's registry entry is unknown, neither is proved.
+ * name to this node or is dead. If the source's claim is unknown, neither is proved.
  */
 const mayGoLive = (view: NameView, local: LocalState, prepared: Claim): boolean => {
   const { isGone, handoffSourceSection, self } = local
@@ -275,8 +275,8 @@ const mayGoLive = (view: NameView, local: LocalState, prepared: Claim): boolean 
 }
 
 /**
- * Decides what to do when the node with the highest-ranking registry entry is dead, or has released the name without a
- * successor that resumes the process.
+ * Decides what to do when the node with the highest-ranking claim is dead, or has released the name without a successor
+ * that resumes the process.
  */
 const decideForLostHolder = (view: NameView, topClaim: Held, local: LocalState): Decision | undefined => {
   const { isGone, isHome, running, self } = local
@@ -289,7 +289,7 @@ const decideForLostHolder = (view: NameView, topClaim: Held, local: LocalState):
   const survivor = view.claims.find((held) => isServing(held) && !isGone(held.section))
   if (survivor !== undefined) {
     // If the surviving instance is on another node, this node declines a name that was released to it. The other node's
-    // registry entry ranks lower, so that node waits for the decline.
+    // claim ranks lower, so that node waits for the decline.
     if (survivor.section !== self) return declineDecision
     return running !== "no" ? { _tag: "Renew", epoch, registrations } : undefined
   }
@@ -310,10 +310,7 @@ const decideForLostHolder = (view: NameView, topClaim: Held, local: LocalState):
   return { _tag: "TakeOver", epoch, registrations, from: from.claim }
 }
 
-/**
- * Decides what to do when this node has the highest-ranking registry entry for the name, and has an instance of the
- * process.
- */
+/** Decides what to do when this node has the highest-ranking claim for the name, and has an instance of the process. */
 const decideAsHolder = (view: NameView, topClaim: Held, local: LocalState): Decision | undefined => {
   const { isGone, running, self } = local
   const epoch = view.highestEpoch + 1
@@ -334,10 +331,7 @@ const decideAsHolder = (view: NameView, topClaim: Held, local: LocalState): Deci
   return undefined
 }
 
-/**
- * Decides what to do when this node has the highest-ranking registry entry for the name, but has no instance of the
- * process.
- */
+/** Decides what to do when this node has the highest-ranking claim for the name, but has no instance of the process. */
 const decideWithoutInstance = (view: NameView, topClaim: Held, local: LocalState): Decision | undefined => {
   const { isGone, isHome, self } = local
   // This node waits for the successor of a released process, unless no successor will resume the process. The successor
@@ -353,7 +347,7 @@ const decideWithoutInstance = (view: NameView, topClaim: Held, local: LocalState
   return { _tag: "TakeOver", epoch: view.highestEpoch + 1, registrations, from: from.claim }
 }
 
-/** Decides what to do when the registry entry of another living node ranks before this node's entry. */
+/** Decides what to do when the claim of another living node ranks before this node's claim. */
 const decideWhenOutranked = (
   view: NameView,
   topClaim: Held,
@@ -362,14 +356,14 @@ const decideWhenOutranked = (
 ): Decision | undefined => {
   const { isGone, running, self } = local
   if (running === "live" || running === "frozen") {
-    // If an aborted handoff has left its target's registry entry behind, the process continues here, and takes an epoch
-    // above that entry's epoch.
+    // If an aborted handoff has left its target's claim behind, the process continues here, and takes an epoch above
+    // that claim's epoch.
     const servesElsewhere = view.claims.some((held) =>
       held.section !== self && isServing(held) && !isGone(held.section)
     )
     if (topClaim.claim.mode === "prepared" && !servesElsewhere) return { _tag: "Resume", epoch: view.highestEpoch + 1 }
     // If other nodes have reserved the name for this node, and this node had resumed the process before it received
-    // their registry entry, the process takes an epoch above that entry's epoch (rule R11 in protocol.md).
+    // their claim, the process takes an epoch above that claim's epoch (rule R11 in protocol.md).
     if (topClaim.claim.mode === "released" && topClaim.claim.successor === self) {
       return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
     }
@@ -396,20 +390,20 @@ const decideWhenOutranked = (
       if (isServing(topClaim)) return { _tag: "GoLive" }
       return { _tag: "Renew", epoch: view.highestEpoch + 1, registrations: registrationsOf(view.claims) }
     }
-    // This node waits as long as it has the registry entry of the handoff's source node, because the source's release
-    // of the name may still be in flight. Waiting is safe, because the source eventually releases the name, takes a
-    // higher epoch, or dies.
+    // This node waits as long as it has the claim of the handoff's source node, because the source's release of the
+    // name may still be in flight. Waiting is safe, because the source eventually releases the name, takes a higher
+    // epoch, or dies.
     const by = view.claims.find((other) => isServing(other) && supersedesOwn(other))
     if (by === undefined || handoffSourceClaim(view, local) !== undefined) return undefined
     return by.claim.continuity > ownClaim.continuity ? { _tag: "GoLive" } : { _tag: "Close", isPresumed: true }
   }
-  // This node keeps its released registry entry while the successor's instance is still prepared, because the successor
-  // may not have learned yet that it may serve.
+  // This node keeps its released claim while the successor's instance is still prepared, because the successor may not
+  // have learned yet that it may serve.
   const successor = view.claims.find(({ section }) => section === ownClaim.successor)
   if (successor?.claim.mode === "prepared" && !isGone(successor.section)) return undefined
-  // Two kinds of registry entry don't allow this node to erase its own entry. One is a prepared entry: if that handoff
-  // is aborted, this node's entry is all that is left of the name. The other is a released entry with the same state
-  // lineage: its instance may never have served, and this node's entry then shows where the state is.
+  // Two kinds of claim don't allow this node to erase its own claim. One is a prepared claim: if that handoff is
+  // aborted, this node's claim is all that is left of the name. The other is a released claim with the same state
+  // lineage: its instance may never have served, and this node's claim then shows where the state is.
   const maySupersede = ({ continuity, mode }: Claim) =>
     mode !== "prepared" && (mode !== "released" || continuity !== ownClaim.continuity)
   const by = view.claims.find((other) => maySupersede(other.claim) && supersedesOwn(other))

@@ -92,10 +92,9 @@ const writeItem = (cold: ColdNames, item: StoredEntry | number, writer: EntryWri
 }
 
 /**
- * Returns the registry entries that a peer lacks, as one delta for each section (the entries that one boot of a node
- * has written). The result holds about `maxBytes` of entries. A single entry that is larger than `maxBytes` is still
- * returned. A delta may stop before the end of its section, but never skips an entry. Sections that the peer has
- * dropped (`droppedVersions`) are left out.
+ * Returns the registry entries that a peer lacks, as one delta for each section. The result holds about `maxBytes` of
+ * entries. A single entry that is larger than `maxBytes` is still returned. A delta may stop before the end of its
+ * section, but never skips an entry. Sections that the peer has dropped (`droppedVersions`) are left out.
  */
 export const missingDeltas = <Entries>(
   sections: Iterable<readonly [SectionId, Section]>,

@@ -1,8 +1,8 @@
 /**
- * The record of a durable name in a `NameStore`, which holds the name's last registry entry (its claim) and its ended
- * registrations. `applyWrite` decides how a write changes the stored record, since both sides of a network partition
- * may write. Of two claims, the higher epoch wins, and with equal epochs the first write wins. A deletion wins against
- * any epoch, and so does the first of two registrations. The expiry of a lease wins only up to its epoch.
+ * The record of a durable name in a `NameStore`, which holds the name's last claim and its ended registrations.
+ * `applyWrite` decides how a write changes the stored record, since both sides of a network partition may write. Of two
+ * claims, the higher epoch wins, and with equal epochs the first write wins. A deletion wins against any epoch, and so
+ * does the first of two registrations. The expiry of a lease wins only up to its epoch.
  */
 import { extrasOf, nextFiringMs, withExtras } from "./claimExtras.ts"
 import { wakeAt, withMissedTicks, withNextTicks } from "./timers.ts"
@@ -31,7 +31,7 @@ export interface DurableName {
   readonly epoch: number
   /** The section id of the node that has written `claim`. */
   readonly holder: SectionId
-  /** The process's last registry entry, or `undefined` if the process was deleted. */
+  /** The process's last claim, or `undefined` if the process was deleted. */
   readonly claim: Claim | undefined
   readonly ended: ReadonlyArray<EndedRegistration>
   /**
@@ -46,10 +46,7 @@ export interface DurableName {
   readonly renewedMs?: number | undefined
 }
 
-/**
- * One write of a node to a name's record in the name store: the process's registry entry (its claim), ended
- * registrations, or both.
- */
+/** One write of a node to a name's record in the name store: the process's claim, ended registrations, or both. */
 export interface NameWrite {
   readonly holder: SectionId
   readonly atMs: number
@@ -81,8 +78,8 @@ export interface NameWrite {
 }
 
 /**
- * The outcome of a write to the name store. `"outdated"` means that the registry entry of another instance has
- * priority. `"ended"` means that another node has ended the writer's registrations.
+ * The outcome of a write to the name store. `"outdated"` means that the claim of another instance has priority.
+ * `"ended"` means that another node has ended the writer's registrations.
  */
 export type WriteOutcome = "written" | "outdated" | "ended"
 
@@ -127,12 +124,12 @@ export const deletionOf = (
   epoch: record.epoch
 })
 
-/** Whether the registry entry shows that no snapshot of the process has been taken yet. */
+/** Whether the claim shows that no snapshot of the process has been taken yet. */
 export const isUnstored = (claim: Claim): boolean => claim.extras?.replicas === undefined
 
 /**
- * Whether the stored registry entry (`record`) belongs to another registration of the name, which was made while
- * `claim` was on its way to the name store.
+ * Whether the stored claim (`record`) belongs to another registration of the name, which was made while `claim` was on
+ * its way to the name store.
  */
 export const isRival = (record: Claim | undefined, claim: Claim): record is Claim =>
   record !== undefined && isUnstored(claim) && !hasLife(claim) && !overlap(claim.registrations, record.registrations)
@@ -151,9 +148,9 @@ export const withoutLapseMarks = (listedIds: ReadonlyArray<string>): ReadonlyArr
 export const LOST_REPLICAS: Replicas = { epoch: 0, seq: 0, nodes: [], after: [] }
 
 /**
- * Returns a registry entry (claim) in the form for the name store. That form omits the replica nodes, which are gone by
- * the time that the entry is read again. `dueMs` is the time of a timer that the process's stored snapshot may have,
- * but that the entry doesn't show.
+ * Returns a claim in the form for the name store. That form omits the replica nodes, which are gone by the time that
+ * the claim is read again. `dueMs` is the time of a timer that the process's stored snapshot may have, but that the
+ * claim doesn't show.
  */
 export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim => {
   const { replicas, timers } = extrasOf(claim)
@@ -166,16 +163,16 @@ export const claimToStore = (claim: Claim, wallMs = 0, dueMs = Infinity): Claim 
 }
 
 /**
- * Whether a change of a registry entry only replaces the replica nodes of an earlier epoch by the first replica nodes
- * of the current epoch. The name's record in the name store then needs no write.
+ * Whether a change of a claim only replaces the replica nodes of an earlier epoch by the first replica nodes of the
+ * current epoch. The name's record in the name store then needs no write.
  */
 export const isRelisted = (before: Claim | undefined, after: Claim | undefined): boolean =>
   before?.mode === "live" && after?.epoch === before.epoch &&
   (before.extras?.replicas?.epoch ?? Infinity) < after.epoch && after.extras?.replicas?.epoch === after.epoch
 
 /**
- * Returns the registry entry (claim) with which a sleeping process wakes. Its timers include one message for each
- * repeated timer that was due during the sleep.
+ * Returns the claim with which a sleeping process wakes. Its timers include one message for each repeated timer that
+ * was due during the sleep.
  */
 export const claimToWake = (claim: Claim, dueMs: number | undefined, wallMs: number): Claim => {
   const { timers } = extrasOf(claim)
@@ -271,7 +268,7 @@ export const applyWrite = (
   return [isReplaced ? { ...after, forcedEndMs: atMs } : after, "written"]
 }
 
-/** Whether a name's record still has the flag `hasSends` after the write of a registry entry that lacks the flag. */
+/** Whether a name's record still has the flag `hasSends` after the write of a claim that lacks the flag. */
 export const hasPreservedMark = (after: DurableName, { claim }: NameWrite): boolean =>
   claim !== undefined && claim.extras?.hasSends !== true && after.claim?.extras?.hasSends === true
 

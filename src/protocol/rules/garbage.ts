@@ -1,7 +1,7 @@
 /**
- * Garbage collection of tombstones and of the registry entries of dead nodes (rules R9 and R10 in protocol.md), as far
- * as one node can decide it from its own copy of the registry. This module is pure, and its caller checks what all
- * other nodes have.
+ * Garbage collection of tombstones and of the sections of dead nodes (rules R9 and R10 in protocol.md), as far as one
+ * node can decide it from its own copy of the registry. This module is pure, and its caller checks what all other nodes
+ * have.
  */
 import {
   asTombstoneEntries,
@@ -14,10 +14,7 @@ import {
 } from "./claims.ts"
 import type { SectionId } from "./ids.ts"
 
-/**
- * What this node knows about the sections of dead nodes. A section holds the registry entries that one node has
- * written.
- */
+/** What this node knows about the sections of dead nodes. */
 export interface DeadSections {
   readonly isGone: (section: SectionId) => boolean
   /**
@@ -91,8 +88,8 @@ export const neededPartOfDeadEntry = (
 }
 
 /**
- * Whether a tombstone invalidates the registry entry (claim) of any node except `section`. Without the tombstone, that
- * claim would become valid again.
+ * Whether a tombstone invalidates the claim of any node except `section`. Without the tombstone, that claim would
+ * become valid again.
  */
 export const covers = (entries: Entries, view: NameView, tombstone: Tombstone, section?: SectionId): boolean => {
   for (const [other, { claim }] of entries) {

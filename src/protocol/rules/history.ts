@@ -1,9 +1,9 @@
-/** The history of a name, merged from what several nodes have observed and from the name's registry entry. */
+/** The history of a name, merged from what several nodes have observed and from the name's claim. */
 import type { Claim } from "./claims.ts"
 import { nodeOf, type SectionId } from "./ids.ts"
 import { stampMillis } from "./stamp.ts"
 
-/** The parts of a node's registry entry (its claim) that distinguish one instance of a process from another. */
+/** The parts of a node's claim that distinguish one instance of a process from another. */
 export interface NotedHolder {
   readonly section: SectionId
   readonly claim: Pick<Claim, "epoch" | "continuity"> & Partial<Pick<Claim, "mode" | "merged">>
@@ -46,8 +46,8 @@ const OBSERVER_RANK = { holder: 0, witness: 1, late: 2 } as const
 /** One node's report of an event in the history of a name, as it is sent to other nodes. */
 export interface HistoryReport {
   /**
-   * The epoch and the section id of the registry entry that appeared or disappeared. Together they identify the event
-   * on all nodes.
+   * The epoch and the section id of the claim that appeared or disappeared. Together they identify the event on all
+   * nodes.
    */
   readonly epoch: number
   readonly section: SectionId
@@ -180,7 +180,7 @@ const compareReports = (a: HistoryReport, b: HistoryReport): number =>
 
 /**
  * Returns the latest events in the history of a name, oldest first, each as reported by the node that knows most.
- * `claim` is the name's current registry entry.
+ * `claim` is the name's current claim.
  */
 export const historyOf = (reports: Iterable<HistoryReport>, claim: Claim | undefined): ReadonlyArray<Happened> => {
   const bestReports = new Map<string, HistoryReport>()
@@ -192,7 +192,7 @@ export const historyOf = (reports: Iterable<HistoryReport>, claim: Claim | undef
   const history = [...bestReports.values()].sort(compareReports).map(({ atMs, what }): Happened => ({ atMs, what }))
   const registeredMs = claim === undefined ? Infinity : stampMillis(claim.start)
   // If no report goes back as far as the registration, an event for the registration is added, with the time from the
-  // registry entry.
+  // claim.
   if (registeredMs < (history[0]?.atMs ?? Infinity) - MAX_UPDATE_DELAY_MS) {
     history.unshift({ atMs: registeredMs, what: "registered" })
   }

@@ -16,7 +16,7 @@ const LIFE_PREFIX = "#"
 const isLife = (id: RegistrationId): boolean => id[0] === LIFE_PREFIX
 
 export const withLife = (registrations: Registrations, life: number): Registrations =>
-  // This uses `concat`, because a spread would reserve room for 16 more items in the array of each registry entry.
+  // This uses `concat`, because a spread would reserve room for 16 more items in the array of each claim.
   registrations.concat(`${LIFE_PREFIX}${life}`)
 
 export const withoutLives = (registrations: Registrations): Registrations => registrations.filter((id) => !isLife(id))
@@ -31,9 +31,7 @@ export const highestLifeNumber = (registrations: Registrations): number => {
   return life
 }
 
-/**
- * Whether a registry entry or a stored snapshot belongs to a life, which is a numbered registration of a durable name.
- */
+/** Whether a claim or a stored snapshot belongs to a life, which is a numbered registration of a durable name. */
 export const hasLife = (holder: { readonly registrations: Registrations } | undefined): boolean =>
   holder !== undefined && holder.registrations.findLast(isLife) !== undefined
 

@@ -15,8 +15,8 @@
  * A section has one writer, so there are no conflicts: the higher version wins, and copies converge. Deltas are
  * contiguous: a copy rejects a delta that begins above its own version, so no copy ever has a gap.
  *
- * The registry entries of other nodes that rarely change are held as bytes, in cold storage (`coldNames.ts`). These
- * entries are merged (`arrivals.ts`) and sent (`deltas.ts`) without an object for each.
+ * The claims of other nodes that rarely change are held as bytes, in cold storage (`coldNames.ts`). These claims are
+ * merged (`arrivals.ts`) and sent (`deltas.ts`) without an object for each.
  *
  * An erased key leaves a deletion marker until every node has that marker (`sweep`). The section of a dead node is
  * dropped when no node needs it any more (`bury`).
@@ -67,8 +67,8 @@ export class Replica {
   readonly #sections = new Map<SectionId, Section>()
   readonly #onChange: OnChange
   /**
-   * The last versions of the sections (registry entries) of dead nodes that this node has dropped. Such a section is
-   * not accepted from peers again up to that version (rule R9 in protocol.md).
+   * The last versions of the sections of dead nodes that this node has dropped. Such a section is not accepted from
+   * peers again up to that version (rule R9 in protocol.md).
    */
   readonly #droppedVersions = new Map<SectionId, number>()
   /** The sections of the registry that were dropped, but whose entries are still being discarded in batches. */
@@ -135,7 +135,7 @@ export class Replica {
     return place === undefined ? undefined : this.#coldNames.read(place)
   }
 
-  /** Reads only which node holds a name, from the name's registry entry in cold storage. */
+  /** Reads only which node holds a name, from the name's claim in cold storage. */
   coldHolder(sworm: string, name: string): ColdHolder | undefined {
     const place = this.#coldNames.find(sworm, name)
     return place === undefined ? undefined : this.#coldNames.holderAt(place)
@@ -407,8 +407,8 @@ export class Replica {
   }
 
   /**
-   * Merges a delta, a range of versions of another node's registry entries. Returns `false`, and stores nothing, if
-   * earlier versions are missing here.
+   * Merges a delta, a range of versions of another node's section. Returns `false`, and stores nothing, if earlier
+   * versions are missing here.
    */
   apply(delta: AnyDelta): boolean {
     return this.applyDeltaUpToLimit(delta, Infinity) !== "gap"
@@ -450,8 +450,8 @@ export class Replica {
   }
 
   /**
-   * Drops the registry entries (the section) of a dead node once nothing depends on them, and remembers the section's
-   * version (rule R9 in protocol.md).
+   * Drops the section of a dead node once nothing depends on them, and remembers the section's version (rule R9 in
+   * protocol.md).
    */
   bury(id: SectionId): void {
     const section = this.#sections.get(id)

@@ -15,10 +15,7 @@ import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Snapshot } from "./snapshots.ts"
 import { type Generations, NO_GENERATIONS } from "./collections.ts"
 
-/**
- * The parts of a process's registry entry that other code can change from outside the process: metadata, groups and
- * aliases.
- */
+/** The parts of a process's claim that other code can change from outside the process: metadata, groups and aliases. */
 export interface ClaimDetails {
   readonly metadata: unknown
   readonly groups: ReadonlyArray<string>
@@ -44,7 +41,7 @@ export interface RowHead {
   readonly registrations: ReadonlyArray<RegistrationId>
   /** The latest registrations of the name that have ended. Their instances may still run. */
   readonly ended: ReadonlyArray<RegistrationId>
-  /** The process's metadata, groups and aliases, or `undefined` if only its registry entry has them. */
+  /** The process's metadata, groups and aliases, or `undefined` if only its claim has them. */
   readonly details: ClaimDetails | undefined
   readonly collections: Generations
   /**
@@ -231,8 +228,8 @@ export const detailsOf = (claim: Claim, claimVersion: number): ClaimDetails => (
 })
 
 /**
- * Returns a registry entry (claim) with the metadata, groups and aliases from the snapshot store, and with the
- * requested changes (`orders`) that the store lacks.
+ * Returns a claim with the metadata, groups and aliases from the snapshot store, and with the requested changes
+ * (`orders`) that the store lacks.
  */
 export const withDetails = (
   claim: Claim,
@@ -241,8 +238,8 @@ export const withDetails = (
 ): Claim => orders.reduce<Claim>(applyChange, withExtras({ ...claim, groups, metadata }, { aliases }))
 
 /**
- * Returns the registry entry (claim) of an instance that has taken over the state in a stored row. If the row belongs
- * to another registration of the name, the groups and aliases of both are merged, as in a conflict.
+ * Returns the claim of an instance that has taken over the state in a stored row. If the row belongs to another
+ * registration of the name, the groups and aliases of both are merged, as in a conflict.
  */
 export const claimAfter = (row: ProcessRow, claim: Claim, orders: ReadonlyArray<Order>): Claim => {
   const { details, registrations } = row.head

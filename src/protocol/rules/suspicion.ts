@@ -1,7 +1,7 @@
 /**
  * Finds a process whose own work kills its node. Sworm retries timers, stored sends and `run` after a failover, so such
- * a process would kill one node after the other. The process's registry entry (its claim) carries the evidence from
- * node to node, and into the store.
+ * a process would kill one node after the other. The process's claim carries the evidence from node to node, and into
+ * the store.
  *
  * 1. The claim of a takeover, which is written anyway, counts the takeovers in quick succession.
  * 2. From the second takeover on, a mark is stored before each attempt, and removed after it.

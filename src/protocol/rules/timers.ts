@@ -3,8 +3,8 @@
  * again if its node is lost meanwhile.
  *
  * In a process's own data (its image), the time of a repeated timer is exact, because each tick advances it. If only
- * the process's registry entry has the timer, the time just gives the phase, except for the cases that
- * `Timetable.inherit` lists.
+ * the process's claim has the timer, the time just gives the phase, except for the cases that `Timetable.inherit`
+ * lists.
  */
 import { nextFiringMs } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"
@@ -131,7 +131,7 @@ export const consumeTimer = (
     : timers.map((other) => other === timer ? { ...timer, atMs: nextMs } : other)
 }
 
-/** Gives each repeated timer from a registry entry the time of its next tick. */
+/** Gives each repeated timer from a claim the time of its next tick. */
 export const withNextTicks = (timers: TimerList, wallMs: number): TimerList =>
   timers.map((timer) =>
     timer.everyMs === undefined ? timer : { ...timer, atMs: nextFiringMs(timer.atMs, timer.everyMs, wallMs) }

@@ -13,7 +13,7 @@
  *               Serve                 End, from any state: a tombstone, and no claim
  * ```
  *
- * In the normal case a process is started at its registrar's request, changes its entry, and is deleted. When the
+ * In the normal case a process is started at its registrar's request, changes its claim, and is deleted. When the
  * process moves, the target prepares an instance, the source releases its claim, and the target serves (two-phase
  * handoff). After a failover the new home starts the name above every epoch known of it. After a network partition two
  * live claims meet: the first in order merges the other, which is released. `decide` says which event is due when a
@@ -49,7 +49,7 @@ import {
 import type { RegistrationId, SectionId } from "./ids.ts"
 import type { Suspicion } from "./suspicion.ts"
 
-/** The parts of a registry entry (claim) that are merged from another instance of its process. */
+/** The parts of a claim that are merged from another instance of its process. */
 export type MergedClaim =
   & Pick<Claim, "registrations" | "groups" | "extras" | "merged">
   & Partial<Pick<Claim, "metadata">>
@@ -80,8 +80,8 @@ export type Transition =
   /** This node hands the process over to its successor. Without a successor, the name's home starts the process. */
   | { readonly _tag: "Release"; readonly successor: SectionId | undefined }
   /**
-   * This node rejects a process that it won't run. The node writes a released registry entry above all known epochs, so
-   * that the successor or the name's home starts the process.
+   * This node rejects a process that it won't run. The node writes a released claim above all known epochs, so that the
+   * successor or the name's home starts the process.
    */
   | {
     readonly _tag: "Decline"
@@ -109,8 +109,7 @@ export type Transition =
   | { readonly _tag: "Drop"; readonly but: ReadonlyArray<string> }
 
 /**
- * A change of a registry entry: either a `Change` that any node may request, or a change that only the process's own
- * node makes.
+ * A change of a claim: either a `Change` that any node may request, or a change that only the process's own node makes.
  */
 export type ClaimChange =
   | Change
@@ -170,10 +169,7 @@ const applyClaimChange = (claim: Claim, change: ClaimChange): Claim => {
   }
 }
 
-/**
- * Returns the node's registry entry (claim) after an event, or `undefined` if the event is not allowed in the claim's
- * current state.
- */
+/** Returns the node's claim after an event, or `undefined` if the event is not allowed in the claim's current state. */
 const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefined => {
   switch (event._tag) {
     case "Start":
@@ -216,7 +212,7 @@ const claimAfter = (claim: Claim | undefined, event: Transition): Claim | undefi
 }
 
 /**
- * Returns what the process does once an event is written to the registry. The process begins to serve at the entry's
+ * Returns what the process does once an event is written to the registry. The process begins to serve at the claim's
  * epoch (`"serve"`), or takes that epoch while it keeps running (`"rise"`).
  */
 export const processActionAfterTransition = (event: Transition): "serve" | "rise" | undefined => {

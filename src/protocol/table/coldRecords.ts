@@ -1,6 +1,6 @@
 /**
- * The byte layout of the registry entries in cold storage (`coldNames.ts`), and of the chunks of memory that hold them.
- * Each entry is one record.
+ * The byte layout of the claims in cold storage (`coldNames.ts`), and of the chunks of memory that hold them. Each
+ * claim is one record.
  *
  * A record has a header of seven bytes, and numbers of variable length, most of them as differences:
  *
@@ -11,31 +11,28 @@
  */
 import { FIRST_PLACE } from "./placeIndex.ts"
 
-/** The offset of the total length within an encoded registry entry. */
+/** The offset of the total length within a record. */
 export const LENGTH_AT = 1
-/** The offset of the shape's number within an encoded registry entry. */
+/** The offset of the shape's number within a record. */
 export const SHAPE_AT = 3
-/** The offset of the name's length within an encoded registry entry. */
+/** The offset of the name's length within a record. */
 export const NAME_LENGTH_AT = 5
-/** The offset of the name within an encoded registry entry. Numbers, args, metadata and groups follow the name. */
+/** The offset of the name within a record. Numbers, args, metadata and groups follow the name. */
 export const NAME_AT = 7
 
-/**
- * The flags in the first byte of an encoded registry entry. The two highest bits say how many bytes at the entry's end
- * are padding.
- */
+/** The flags in the first byte of a record. The two highest bits say how many bytes at the record's end are padding. */
 export const REMOVED = 1
 /** This flag means that metadata and groups follow the args. */
 export const HAS_METADATA = 2
 /** Shifting an entry's first byte right by this many bits gives the number of padding bytes at its end. */
 export const PADDING_SHIFT = 6
 
-/** A chunk of memory to which encoded registry entries are appended. */
+/** A chunk of memory to which records are appended. */
 export interface LogChunk {
   readonly bytes: Uint8Array
   /**
-   * The `epoch` and `start` of the first registry entry in this chunk. All entries in the chunk store only their
-   * differences from these values.
+   * The `epoch` and `start` of the first record in this chunk. All records in the chunk store only their differences
+   * from these values.
    */
   readonly epoch: number
   readonly start: number

@@ -1,10 +1,10 @@
 /**
- * Hashes of names for the hash table that finds registry entries in cold storage. Equal names of different sworms have
- * different hashes.
+ * Hashes of names for the hash table that finds claims in cold storage. Equal names of different sworms have different
+ * hashes.
  */
 import { type HashKey, keyedHash } from "./keyedHash.ts"
 
-/** The registry entry of a longer name is not held as bytes in cold storage, and stays an object. */
+/** The claim of a longer name is not held as bytes in cold storage, and stays an object. */
 export const MAX_NAME_BYTES = 512
 /** The most sworms whose hash salts are cached. The cache is limited because peers choose the names of sworms. */
 const MAX_SALTS = 1024

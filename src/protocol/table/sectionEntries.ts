@@ -1,6 +1,6 @@
 /**
- * The registry entries that one node has written (its section). The entries of processes are indexed by sworm and name,
- * so that updating an entry doesn't build a key string.
+ * The registry entries of one section. The entries of processes are indexed by sworm and name, so that updating an
+ * entry doesn't build a key string.
  */
 import { nameKey, parseKey } from "../wire/entries.ts"
 import { LargeMap } from "./largeMap.ts"

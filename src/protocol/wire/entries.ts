@@ -1,7 +1,7 @@
 /**
- * Encodes the registry's entries as positional arrays: the entries of processes (claims), tombstones, hosted sworms and
- * permanently failed processes. Also encodes the changes of groups, aliases, metadata, timers and links that nodes
- * request from the node that runs a process.
+ * Encodes the registry's entries as positional arrays: claims, tombstones, hosted sworms and permanently failed
+ * processes. Also encodes the changes of groups, aliases, metadata, timers and links that nodes request from the node
+ * that runs a process.
  */
 import type {
   Claim,
@@ -40,7 +40,7 @@ import {
 import { splitSuspicion, withSuspicion } from "./suspicion.ts"
 import * as Wire from "./formats.ts"
 
-// ---- registry entries of processes (claims); their frequent parts are encoded by hand, for speed
+// ---- claims; their frequent parts are encoded by hand, for speed
 
 const MODES: ReadonlyArray<Mode> = ["live", "prepared", "released", "adopted"]
 export const RESTARTS = ["permanent", "transient", "temporary"] as const

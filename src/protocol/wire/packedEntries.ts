@@ -1,7 +1,7 @@
 /**
  * Registry entries in the encoded form in which frames carry them: key, version, value, key, … The bytes are parsed
- * once, when they are validated. That yields a table with the offsets and numeric fields of the simple entries
- * (`PlainClaim`), from which those entries are merged without an object for each.
+ * once, when they are validated. That yields a table with the offsets and numeric fields of the plain claims, from
+ * which those claims are merged without an object for each.
  */
 import { msgpack } from "./codec.ts"
 import type { NameEntry } from "../rules/claims.ts"
@@ -13,13 +13,11 @@ import { asCount, asText, fail } from "./reading.ts"
 export type DecodedEntry = readonly [key: string, version: number, value: unknown]
 
 interface EntryTable {
-  /**
-   * One item for each registry entry: the shared fields of a simple entry (`PlainClaim`), or else the decoded entry.
-   */
+  /** One item for each registry entry: the shared fields of a plain claim, or else the decoded entry. */
   readonly rows: ReadonlyArray<ClaimShape | DecodedEntry>
   /**
    * `FIELDS_PER_ENTRY` numbers for each registry entry. The first number is the entry's version, and the others are set
-   * only for a simple entry (`PlainClaim`).
+   * only for a plain claim.
    */
   readonly fields: ReadonlyArray<number>
   readonly highestEpoch: number
@@ -80,8 +78,8 @@ export class PackedEntries {
   }
 
   /**
-   * Returns the registry entry at an index if it is a simple entry (`PlainClaim`). All `PackedEntries` share the result
-   * object, so the result is valid only until the next call of `claimAt` on any of them.
+   * Returns the registry entry at an index if it is a plain claim. All `PackedEntries` share the result object, so the
+   * result is valid only until the next call of `claimAt` on any of them.
    */
   claimAt(index: number): PlainClaim | undefined {
     const { fields, rows } = this.#table

@@ -1,6 +1,6 @@
 /**
  * The evidence that a process kills its nodes (`Suspicion`) is encoded as a timer that is never due, because earlier
- * releases reject additional fields in a registry entry, but preserve such a timer.
+ * releases reject additional fields in a claim, but preserve such a timer.
  */
 import type { Extras, Timer } from "../rules/claims.ts"
 import type { Suspicion } from "../rules/suspicion.ts"
@@ -34,7 +34,7 @@ const fromTimer = ({ payload }: Timer): Suspicion => {
 
 /**
  * Removes the pseudo-timer that carries a `Suspicion` from a list of timers. An earlier release may have copied that
- * timer from the registry entry into the process's snapshot.
+ * timer from the claim into the process's snapshot.
  */
 export const ownTimers = (timers: ReadonlyArray<Timer>): ReadonlyArray<Timer> =>
   timers.filter(({ id }) => id !== SUSPICION_TIMER_ID)

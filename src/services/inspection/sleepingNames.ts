@@ -1,6 +1,5 @@
 /**
- * Reads the registry entry (claim) of a durable process from the process's node or from the stores, without waking the
- * process.
+ * Reads the claim of a durable process from the process's node or from the stores, without waking the process.
  */
 import { Effect } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"
@@ -27,15 +26,15 @@ export const summaryOf = (name: string, claim: Claim): ClaimSummary => {
 }
 
 /**
- * Reads a summary of a process's registry entry: its type, aliases, groups, metadata and timers. A string result is the
- * reason why the store can't be read.
+ * Reads a summary of a process's claim: its type, aliases, groups, metadata and timers. A string result is the reason
+ * why the store can't be read.
  */
 type ReadAsleep = (engine: InspectedParts, sworm: string, name: string) => Effect.Effect<ReplyOf<typeof Method.asleep>>
 
 /**
- * Reads the summary of a process on this node. If the process runs here, its registry entry in memory is used.
- * Otherwise, the name's record in the name store is combined with the process's row in the snapshot store, because the
- * record may lack the latest changes of timers.
+ * Reads the summary of a process on this node. If the process runs here, its claim in memory is used. Otherwise, the
+ * name's record in the name store is combined with the process's row in the snapshot store, because the record may lack
+ * the latest changes of timers.
  */
 export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durable, rows, waking }, sworm, name) {
   if (!durable.storesNamesOf(sworm)) return `the node has stopped hosting "${sworm}"`
@@ -47,8 +46,8 @@ export const readAsleep: ReadAsleep = Effect.fnUntraced(function* ({ core, durab
 }, Effect.catch(Effect.succeed))
 
 /**
- * Reads the summary of a sleeping process's stored registry entry. Returns `undefined` both if the name doesn't exist
- * and if the read fails.
+ * Reads the summary of a sleeping process's stored claim. Returns `undefined` both if the name doesn't exist and if the
+ * read fails.
  */
 export const findAsleep = (...args: Parameters<typeof requestAsleep>): Effect.Effect<ClaimSummary | undefined> =>
   Effect.map(requestAsleep(...args), (result) => typeof result === "object" ? result : undefined)

@@ -95,8 +95,7 @@ export class Committer implements StorageOwner<LocalProcess> {
   }
 
   /**
-   * Commits a snapshot. Step 1: if the process uses sends, records that in its registry entry (claim), so that no node
-   * drops the sends.
+   * Commits a snapshot. Step 1: if the process uses sends, records that in its claim, so that no node drops the sends.
    */
   commit(process: LocalProcess, taken: TakenSnapshot): CommitStep {
     const commit: CommitInProgress = { process, taken }
@@ -161,7 +160,7 @@ export class Committer implements StorageOwner<LocalProcess> {
     return Plain.andThen(written, this, this.#writeClaim, commit)
   }
 
-  /** Step 5: updates the process's registry entry (claim), which tells a failover where the snapshots are. */
+  /** Step 5: updates the process's claim, which tells a failover where the snapshots are. */
   #writeClaim(written: RowOutcome, commit: PreparedCommit): CommitStep {
     const { claim, process, taken, withRecord } = commit
     if (written === "without the record") return this.commit(process, taken)
@@ -169,8 +168,8 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { lives, sharing } = this.#parts
     const isListed = withRecord ? this.#updateClaimAfterRecord(commit) : this.#listReplicas(commit)
     if (!hasLife(claim)) lives.convert(process, claim.epoch)
-    // If the stored row is the process's source of truth (`isCached`), the commit succeeds even if the registry entry
-    // wasn't updated. A rollback would leave the state behind the collection entries that were just stored.
+    // If the stored row is the process's source of truth (`isCached`), the commit succeeds even if the claim wasn't
+    // updated. A rollback would leave the state behind the collection entries that were just stored.
     return isListed || sharing.isCached(process) ? storedStep : failedStep
   }
 
@@ -219,7 +218,7 @@ export class Committer implements StorageOwner<LocalProcess> {
 
   /**
    * Whether the process's row in the snapshot store also stores changes of groups, aliases and metadata. A strict
-   * backend needs no such copy, because its database has the only registry entry.
+   * backend needs no such copy, because its database has the only claim.
    */
   storesClaimChangesInRow({ type }: LocalProcess): boolean {
     return this.#parts.core.parts.authority === undefined && this.#parts.sharing.canCache(type)

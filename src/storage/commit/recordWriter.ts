@@ -95,8 +95,8 @@ export class RecordWriter {
   }
 
   /**
-   * Updates the process's registry entry (claim) after the name's record was written together with the row. The update
-   * doesn't write the record again.
+   * Updates the process's claim after the name's record was written together with the row. The update doesn't write the
+   * record again.
    */
   follow(process: LocalProcess, before: Claim, taken: TakenSnapshot, listReplicas: () => boolean): boolean {
     const { core: { names, parts }, durable } = this.#parts
@@ -136,7 +136,7 @@ export class RecordWriter {
     return this.confirm(process)
   }
 
-  /** Waits until the name's record in the name store matches the process's registry entry (claim). */
+  /** Waits until the name's record in the name store matches the process's claim. */
   settled(process: LocalProcess): Effect.Effect<CommitOutcome> {
     const { durable, outdated } = this.#parts
     if (!durable.storesNamesOf(process.sworm) || (durable.isSettled && !outdated.has(process))) return storedExit

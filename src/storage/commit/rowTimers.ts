@@ -36,8 +36,8 @@ export const rowOfLastInstance = <Row extends ProcessRow>(
 ): Row | undefined => row !== undefined && row.epoch >= (record?.epoch ?? 0) ? row : undefined
 
 /**
- * Returns the registry entry (claim) with the timers from the process's stored row, if the row has any. Timers from
- * `init` exist only in the claim until the process has stored a snapshot.
+ * Returns the claim with the timers from the process's stored row, if the row has any. Timers from `init` exist only in
+ * the claim until the process has stored a snapshot.
  */
 export const withTimersOfRow = (row: ProcessRow | undefined, claim: Claim): Claim => {
   const agenda = row !== undefined && sharesRegistration(row, claim.registrations)

@@ -83,8 +83,8 @@ export class BesideAuthority {
   }
 
   /**
-   * Writes to the name store what happened before this node began to use that store for the sworm: this node's registry
-   * entries (claims), and all deletions (tombstones), which their nodes may not have stored.
+   * Writes to the name store what happened before this node began to use that store for the sworm: this node's claims,
+   * and all deletions (tombstones), which their nodes may not have stored.
    */
   #storeKnownEntries(sworm: string): void {
     const { core: { parts: { sections: { replica } } }, durable } = this.#parts

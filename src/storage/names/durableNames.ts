@@ -53,28 +53,25 @@ export class DurableNames {
   readonly #deadlines: Alarms
   /** Sworms with durable names that this node hosts. */
   readonly #sworms = new Set<string>()
-  /**
-   * For each process, its registry entry (claim) as it was before the first change of metadata that the name store has
-   * rejected.
-   */
+  /** For each process, its claim as it was before the first change of metadata that the name store has rejected. */
   readonly #claimBeforeRejection = new WeakMap<object, Claim>()
   /**
-   * The registry entries (claims) of new registrations whose records a transaction has already stored, so that they
-   * need no further write. Each is removed from this set when it reaches the registry.
+   * The claims of new registrations whose records a transaction has already stored, so that they need no further write.
+   * Each is removed from this set when it reaches the registry.
    */
   readonly #alreadyStoredClaims = new WeakSet<Claim>()
   #nextChange: Deferred.Deferred<void> | undefined
   /**
-   * The process whose registry entry is being updated to match its stored record, so that the update needs no write to
-   * the name store.
+   * The process whose claim is being updated to match its stored record, so that the update needs no write to the name
+   * store.
    */
   #processWithoutWrites: NamedProcess | undefined
-  /** Is called for each registry entry (claim) that the name store has rejected. */
+  /** Is called for each claim that the name store has rejected. */
   readonly onRefusal: Port<NameWriterParts["refused"]> = new Port()
 
   /**
-   * Is called when a name's stored record keeps the flag `hasSends`, although the registry entry that was written lacks
-   * the flag.
+   * Is called when a name's stored record keeps the flag `hasSends`, although the claim that was written lacks the
+   * flag.
    */
   readonly onMarkPreserved: Port<NameWriterParts["markPreserved"]> = new Port()
 
@@ -114,7 +111,7 @@ export class DurableNames {
     return this.#store !== undefined && isInMemory(this.#store) && this.#core.parts.isAlone()
   }
 
-  /** Completes when this node next writes the registry entry of a durable name, or when the cluster changes. */
+  /** Completes when this node next writes the claim of a durable name, or when the cluster changes. */
   nextChange(): Effect.Effect<void> {
     return Deferred.await(this.#nextChange ??= Deferred.makeUnsafe())
   }
@@ -177,8 +174,8 @@ export class DurableNames {
   }
 
   /**
-   * Queues a write of this node's registry entry (claim) to the name store. `renewedMs` is the time at which the name's
-   * lease was renewed, if it was.
+   * Queues a write of this node's claim to the name store. `renewedMs` is the time at which the name's lease was
+   * renewed, if it was.
    */
   claimed(sworm: string, name: string, claim: Claim | undefined, renewedMs?: number): void {
     if (claim?.mode !== "live" || !this.storesNamesOf(sworm)) return
@@ -200,16 +197,16 @@ export class DurableNames {
   }
 
   /**
-   * Returns the name's record for a registry entry (claim) with these `extras`, so that a transaction can write the
-   * record together with the process's row.
+   * Returns the name's record for a claim with these `extras`, so that a transaction can write the record together with
+   * the process's row.
    */
   lend({ name, sworm }: NamedProcess, claim: Claim, extras: Partial<Extras>): LentRecord | undefined {
     return this.#writer!.lend(sworm, name, this.#writeOf(sworm, name, claim), withExtras(claim, extras))
   }
 
   /**
-   * Runs `change` without writing to the name store. `change` must only update the process's registry entry to match
-   * the stored record.
+   * Runs `change` without writing to the name store. `change` must only update the process's claim to match the stored
+   * record.
    */
   runWithoutRecordWrites<A>(process: NamedProcess, change: () => A): A {
     this.#processWithoutWrites = this.#writer!.settled(process.sworm, process.name) === undefined ? process : undefined
@@ -361,8 +358,8 @@ export class DurableNames {
   })
 
   /**
-   * Remembers a name's record that a transaction has written, so that the matching registry entry (claim) needs no
-   * write, and the next write needs no read.
+   * Remembers a name's record that a transaction has written, so that the matching claim needs no write, and the next
+   * write needs no read.
    */
   rememberWrittenRecord(record: WrittenName, claim: Claim): void {
     this.#alreadyStoredClaims.add(claim)

@@ -50,10 +50,10 @@ const MAX_SLEEPS_PER_PASS = 500
 const MAX_SLEEPS_PER_OVERLOADED_PASS = 4
 /** A timer that is due within this time keeps its process in memory. */
 const TIMER_HORIZON_MS = 30_000
-/** How long a passive process stays in memory while other members still have the registry entries of a dead node. */
+/** How long a passive process stays in memory while other members still have the section of a dead node. */
 const DEAD_SECTION_WAIT_MS = 30_000
 
-/** Whether a registry entry (claim) has a link or a lease, either of which prevents its process from sleeping. */
+/** Whether a claim has a link or a lease, either of which prevents its process from sleeping. */
 const hasLinkOrLease = (claim: Claim | undefined): boolean =>
   claim?.extras?.link !== undefined || claim?.extras?.leaseMs !== undefined
 
@@ -89,8 +89,8 @@ export class LeavingMemory {
   }
 
   /**
-   * Called when this node has changed its registry entry (claim) of a name. A passive process that has lost its link or
-   * lease may sleep now.
+   * Called when this node has changed its claim of a name. A passive process that has lost its link or lease may sleep
+   * now.
    */
   claimed(sworm: string, name: string, claim: Claim | undefined, previousClaim: Claim | undefined): void {
     const process = hasLinkOrLease(previousClaim) && !hasLinkOrLease(claim)
@@ -160,9 +160,7 @@ export class LeavingMemory {
       !this.#core.operations.hasOperationInProgress(sworm, name)
   }
 
-  /**
-   * Returns this node's registry entry (claim) for the process, provided that no other node has an entry for the name.
-   */
+  /** Returns this node's claim for the process, provided that no other node has an entry for the name. */
   #onlyClaim({ epoch, name, sworm }: LocalProcess): Claim | undefined {
     const slot = this.#core.parts.directory.slot(sworm, name)
     const claim = slot?.only === undefined ? undefined : this.#core.names.entry(sworm, name)?.claim

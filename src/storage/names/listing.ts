@@ -151,7 +151,7 @@ export class Listing {
 
   /**
    * Returns the groups of a process from the registry, if the registry is more current than the name store. On gossip,
-   * a registry entry without a running instance doesn't count, since that entry may be older than the stored record.
+   * a claim without a running instance doesn't count, since that claim may be older than the stored record.
    */
   #newerGroups(sworm: string, name: string): ReadonlyArray<string> | undefined {
     const { authority, directory } = this.#core.parts

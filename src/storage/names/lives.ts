@@ -94,8 +94,8 @@ export class Lives {
   }
 
   /**
-   * Whether a registry entry (claim) belongs to a life, a registration that a transaction must delete, and this node
-   * has the store for that transaction.
+   * Whether a claim belongs to a life, a registration that a transaction must delete, and this node has the store for
+   * that transaction.
    */
   has(sworm: string, claim: Claim | undefined): boolean {
     return hasLife(claim) && this.#durable.storesNamesOf(sworm) && this.#hasStore
@@ -130,7 +130,7 @@ export class Lives {
   /**
    * Gives a registration a life number if it has none, so that a transaction will delete it. The process has just
    * committed under `epoch`, so every later life of the name gets a higher number. A process that is being moved or
-   * merged is skipped, since its registry entry must stay as it was sent to the other node.
+   * merged is skipped, since its claim must stay as it was sent to the other node.
    */
   convert(process: LocalProcess, epoch: number): void {
     const { names, operations } = this.#core

@@ -66,14 +66,9 @@ export interface NameWriterParts {
    * The call precedes the write, because the store's response, or this node, may be lost afterwards.
    */
   readonly endedByForce?: ((sworm: string, name: string, epoch: number) => void) | undefined
-  /**
-   * Is called when a stored record keeps the flag `hasSends`, although the registry entry that was written lacks the
-   * flag.
-   */
+  /** Is called when a stored record keeps the flag `hasSends`, although the claim that was written lacks the flag. */
   readonly markPreserved?: ((sworm: string, name: string) => void) | undefined
-  /**
-   * Whether deleting the process of this registry entry (claim) leaves a row in the snapshot store that must be erased.
-   */
+  /** Whether deleting the process of this claim leaves a row in the snapshot store that must be erased. */
   readonly hasRow?: ((sworm: string, claim: Claim) => boolean) | undefined
   readonly access: StoreAccess
   readonly recent: RecentRecords

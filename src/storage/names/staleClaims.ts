@@ -1,7 +1,7 @@
 /**
- * Handles stale registry entries (claims) in a strict backend. The backend still has the claims of a cluster that has
- * stopped, and the cluster may have run on another backend since. Only the name store has seen those changes, so a
- * failover compares the claim of a lost node with the name's record in that store.
+ * Handles stale claims in a strict backend. The backend still has the claims of a cluster that has stopped, and the
+ * cluster may have run on another backend since. Only the name store has seen those changes, so a failover compares the
+ * claim of a lost node with the name's record in that store.
  */
 import { Effect, Exit } from "effect"
 import { union } from "../../protocol/rules/claims.ts"
@@ -12,9 +12,9 @@ import type { Slot } from "../../node/directory/nameEntries.ts"
 import type { DurableNames } from "./durableNames.ts"
 
 /**
- * Checks whether the registry entries (claims) of a name are older than its record in the name store. If so, replaces
- * them by the record's claim or marks them as deleted, and returns `true`. Fails if the record can't be read, or if
- * the previous instance is still on this node. This node must own the name.
+ * Checks whether the claims of a name are older than its record in the name store. If so, replaces them by the record's
+ * claim or marks them as deleted, and returns `true`. Fails if the record can't be read, or if the previous instance is
+ * still on this node. This node must own the name.
  */
 export const replaceStale = (core: Core, durable: DurableNames, slot: Slot): Effect.Effect<boolean, string> => {
   const { name, sworm, view } = slot

@@ -1,8 +1,8 @@
 /**
  * Wakes the durable processes that no node has in its registry, after a restart of the whole cluster or because they
  * fell asleep. A node that hosts the sworm reads the name's record from the name store, and publishes the record's
- * registry entry (claim) as released, without a successor. The rest is an ordinary failover: the home node starts the
- * process from its stored state.
+ * claim as released, without a successor. The rest is an ordinary failover: the home node starts the process from its
+ * stored state.
  *
  * On a strict backend, the node must own the name before it trusts the record. There, the epoch of a start is above all
  * earlier epochs, so the store would not reject an instance that began from an outdated record. Each change of the
@@ -109,7 +109,7 @@ export class Waking {
   readonly #prefetchedLookUps: ReadAhead<Effect.Effect<LookUpResult, string>>
   /**
    * Starts a sleeping process on this node. The node must hold the name's lock, own the name, and be the successor in
-   * its registry entry.
+   * its claim.
    */
   readonly starter: Port<(sworm: string, name: string) => Effect.Effect<unknown>> = new Port()
 
@@ -371,8 +371,8 @@ export class Waking {
   }
 
   /**
-   * Acquires a name from the strict backend, and restores its registry entry (claim) from the name store. `successor`
-   * is this node if this node will start the process. The result doesn't wait for `init`.
+   * Acquires a name from the strict backend, and restores its claim from the name store. `successor` is this node if
+   * this node will start the process. The result doesn't wait for `init`.
    */
   #acquireAndWake(authority: Authority, sworm: string, name: string, successor?: SectionId): Effect.Effect<Woken> {
     const { names, operations, parts: { directory, fork } } = this.#core
@@ -414,15 +414,12 @@ export class Waking {
     })
   }
 
-  /**
-   * Whether the node that last ran the process still has a registry entry (claim) for it, which has not reached this
-   * node yet.
-   */
+  /** Whether the node that last ran the process still has a claim for it, which has not reached this node yet. */
   #isClaimedByHolder(sworm: string, name: string, holder: SectionId): Effect.Effect<boolean> {
     const { members, node, requests } = this.#core.parts
     const id = nodeOf(holder)
-    // The comparison includes the boot (a section is a node id with its boot), since a member that has restarted no
-    // longer has its earlier registry entries.
+    // The comparison uses the section id, which includes the boot, since a member that has restarted no longer has its
+    // earlier claims.
     const isPresent = members.view().present.some((member) => sectionOf(member) === holder)
     if (holder === node.section || !isPresent) return Exit.succeed(false)
     // A failed request counts as "yes", so that the process isn't started twice. Before the caller retries, the other
@@ -431,8 +428,8 @@ export class Waking {
   }
 
   /**
-   * Publishes a sleeping process's stored registry entry (claim) from this node, so that `successor`, or else the home
-   * node, starts the process.
+   * Publishes a sleeping process's stored claim from this node, so that `successor`, or else the home node, starts the
+   * process.
    */
   restore(sworm: string, { claim, name, record }: Sleeping, successor?: SectionId): void {
     const core = this.#core
@@ -476,8 +473,8 @@ export class Waking {
       if (found === undefined) return Exit.succeed(record && deletionOf(record))
       this.restore(sworm, found, successor)
       if (successor !== undefined) return Exit.succeed("woken")
-      // The wake waits until a strict backend has accepted the restored registry entry, which must happen before anyone
-      // can delete the process.
+      // The wake waits until a strict backend has accepted the restored claim, which must happen before anyone can
+      // delete the process.
       const { authority, sections: { replica } } = this.#core.parts
       return Effect.as(authority?.accepted(replica.version(replica.own)) ?? Effect.void, "woken")
     })

@@ -1,8 +1,8 @@
 /**
- * Sets the flag `hasSends` (the _mark_) in a process's registry entry (claim) while its stored data may include pending
- * sends or remembered senders. A marked name is always due, so the process is woken after the loss of all nodes, and
- * doesn't sleep. The mark is sent as part of the process type, and hosts without durable names don't offer the marked
- * type, so no marked process is placed on them.
+ * Sets the flag `hasSends` (the _mark_) in a process's claim while its stored data may include pending sends or
+ * remembered senders. A marked name is always due, so the process is woken after the loss of all nodes, and doesn't
+ * sleep. The mark is sent as part of the process type, and hosts without durable names don't offer the marked type, so
+ * no marked process is placed on them.
  *
  * The mark is stored before the first snapshot with such data, or in the same transaction, and is removed after the
  * last such snapshot.
@@ -33,9 +33,9 @@ export class Marks {
   }
 
   /**
-   * Whether the process's record in the name store may still have the `hasSends` flag although its registry entry
-   * doesn't. That happens if an earlier instance moved or died while it was removing the flag. A deletion would then
-   * count as forced, and senders couldn't know the outcome of their sends.
+   * Whether the process's record in the name store may still have the `hasSends` flag although its claim doesn't. That
+   * happens if an earlier instance moved or died while it was removing the flag. A deletion would then count as forced,
+   * and senders couldn't know the outcome of their sends.
    */
   mayFlagRemainInRecord(process: LocalProcess): boolean {
     return process.image.parts.ledger !== undefined && process.isServing &&
@@ -55,8 +55,8 @@ export class Marks {
   }
 
   /**
-   * Removes the `hasSends` flag from the process's registry entry. Returns whether its record in the name store has
-   * been updated, too.
+   * Removes the `hasSends` flag from the process's claim. Returns whether its record in the name store has been
+   * updated, too.
    */
   remove(process: LocalProcess): Effect.Effect<boolean> {
     const { epoch, name, sworm } = process
@@ -86,7 +86,7 @@ export class Marks {
 
   /**
    * Waits until the hosts without durable names have seen the process's `hasSends` flag. Otherwise they could take the
-   * process over after a network partition, based on the last registry entry that they have seen.
+   * process over after a network partition, based on the last claim that they have seen.
    */
   #awaitNonDurableHosts({ name, sworm, type }: LocalProcess, version: number): Effect.Effect<boolean> {
     const { hosts, parts: { authority, node, requests } } = this.#core
@@ -94,7 +94,7 @@ export class Marks {
     const nonDurableHosts = authority === undefined
       ? hosts.of(sworm, type.name).filter(({ id }) => !durableHostIds.has(id))
       : []
-    // A host responds to this request only once it has received this version of this node's registry entries.
+    // A host responds to this request only once it has received this version of this node's section.
     const awaitHost = ({ id }: { readonly id: string }) =>
       requests.ask(id, Method.ended, { name, section: node.section, version }, QUICK_REQUEST_TIMEOUT_MS)
     return Effect.isSuccess(Effect.forEach(nonDurableHosts, awaitHost, { concurrency: "unbounded", discard: true }))

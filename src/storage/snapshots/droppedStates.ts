@@ -74,8 +74,8 @@ export const reportDropped = (
 }
 
 /**
- * Reports the timers that another instance's registry entry (claim) has and this instance's entry lacks. This is for
- * conflicts in which the timers are not merged together with the states.
+ * Reports the timers that another instance's claim has and this instance's claim lacks. This is for conflicts in which
+ * the timers are not merged together with the states.
  */
 export const reportClaimedTimers = (
   core: Core,

@@ -1,6 +1,6 @@
 /**
  * Says, for each reason why an instance closes while its process continues elsewhere or later, what happens to its
- * state and its registry entry. `finalStates.ts` carries these plans out.
+ * state and its claim. `finalStates.ts` carries these plans out.
  */
 import type { StopReason } from "../../Process.ts"
 
@@ -13,10 +13,7 @@ export interface ExitPlan {
    * replica. `"parked"` keeps the data in `FinalStates`, where the next instance can fetch it.
    */
   readonly image: "retained" | "parked" | "dropped"
-  /**
-   * What happens to the instance's registry entry. The caller needs the name's lock only for `"released after the
-   * close"`.
-   */
+  /** What happens to the instance's claim. The caller needs the name's lock only for `"released after the close"`. */
   readonly claim: "released after the close" | "released" | "erased"
   /**
    * The reason to report if the state is lost. The field is absent if another instance or the store has all needed
@@ -59,7 +56,7 @@ export const EXIT_PLANS = {
   refused: { reason: "Superseded", commits: false, image: "dropped", claim: "released", why: "the backend has refused its claim" },
   /** The process has fallen asleep on the node that offered it. A released claim would start it from that old offer. */
   sourceAsleep: { reason: "Superseded", commits: false, image: "dropped", claim: "erased" },
-  /** An idle process goes to sleep, after its state and its registry entry have been stored. */
+  /** An idle process goes to sleep, after its state and its claim have been stored. */
   asleep: { reason: "Idle", commits: false, image: "dropped", claim: "erased" }
 } as const satisfies Record<string, ExitPlan>
 

@@ -79,8 +79,8 @@ export const snapshotOfMove = (
     after: withMergedStates(ancestors, [{ holder, epoch, seq: Infinity }]),
     takenMs: parts.wallMs(),
     continuity: claim.continuity,
-    // The moved state has all acknowledged changes if an `"eachCall"` process's registry entry lists no snapshot yet,
-    // because such a process acknowledges nothing before that.
+    // The moved state has all acknowledged changes if an `"eachCall"` process's claim lists no snapshot yet, because
+    // such a process acknowledges nothing before that.
     isComplete: type.options.snapshot?.everyMs === 0 && claim.extras?.replicas === undefined,
     type: type.name,
     state: bytesOf(packImage(encoded, decodeAttachments(type, answers, currentMoment(parts)))),

@@ -99,8 +99,8 @@ export class FinalStates {
   // ---- exits
 
   /**
-   * Begins to close an instance immediately, by the plan for `cause`. If that plan releases the registry entry after
-   * the close, the caller must run the returned effect. Otherwise, the effect only waits for the process's hooks.
+   * Begins to close an instance immediately, by the plan for `cause`. If that plan releases the claim after the close,
+   * the caller must run the returned effect. Otherwise, the effect only waits for the process's hooks.
    */
   exit(process: LocalProcess, cause: ExitCause, move?: Departure, mayCommit = true): Effect.Effect<void> {
     const { closings, reports } = this.#core
@@ -155,8 +155,8 @@ export class FinalStates {
     const packed = needsFinalState || (why && process.snapshots)
       ? finalImage(process, leavingSource !== undefined)
       : undefined
-    // A parked state gets the higher of two epochs. The registry entry's epoch is above the instance's if a failed move
-    // has raised it, and the instance couldn't resume because the node had no lease.
+    // A parked state gets the higher of two epochs. The claim's epoch is above the instance's if a failed move has
+    // raised it, and the instance couldn't resume because the node had no lease.
     const id = {
       continuity,
       epoch: shouldPark ? Math.max(epoch, process.epoch) : core.names.nextEpoch(sworm, name),
@@ -196,7 +196,7 @@ export class FinalStates {
 
   /**
    * Returns the state that this node has kept (parked) for a process, to the node that starts the process next. Returns
-   * nothing if the state is older than `epoch`, the epoch of this node's registry entry.
+   * nothing if the state is older than `epoch`, the epoch of this node's claim.
    */
   take(sworm: string, name: string, epoch: number): ReadonlyArray<Snapshot> {
     const { authority, changed, directory, node, processes } = this.#core.parts
@@ -205,8 +205,8 @@ export class FinalStates {
     if (authority?.holds() === false && (processes.get(sworm, name)?.status ?? "closed") !== "closed") changed.emit()
     const state = this.#states.get(keyOf(sworm, name))
     if (state?.snapshot === undefined || state.snapshot.epoch < epoch) return []
-    // The state of an instance that never finished moving here is returned only if no other live node has a registry
-    // entry for the name. The source of that move may have resumed, or have chosen another target.
+    // The state of an instance that never finished moving here is returned only if no other live node has a claim for
+    // the name. The source of that move may have resumed, or have chosen another target.
     const isOtherLiveClaim = ({ section }: Held): boolean => section !== node.section && !directory.isGone(section)
     if ((state.source ?? node.section) !== node.section && directory.view(sworm, name).claims.some(isOtherLiveClaim)) {
       return []
@@ -248,8 +248,8 @@ export class FinalStates {
     const { continuity, epoch, holder } = snapshot
     const view = this.#core.parts.directory.view(ref.sworm, ref.name)
     const claims = view.claims.filter(({ claim }) => overlap(claim.registrations, registrations))
-    // Without a registry entry, the process was deleted or is asleep. Unless it was deleted at this state's epoch,
-    // another instance has run since, so the state is lost if nobody has fetched it.
+    // Without a claim, the process was deleted or is asleep. Unless it was deleted at this state's epoch, another
+    // instance has run since, so the state is lost if nobody has fetched it.
     if (claims.length === 0) return !wasFetched && view.endedEpoch !== epoch
     // For an instance that never finished moving here, a claim at the same epoch counts as later, because the source
     // may have offered that epoch to another node.

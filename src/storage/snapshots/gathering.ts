@@ -151,10 +151,10 @@ export class Gathering {
   }
 
   /**
-   * Returns the registry entries (claims) of the nodes that may have kept the state of a closed instance, latest first.
-   * If the latest claim is released, there can be several candidates, because that claim doesn't show which instance
-   * ran last: the target of a move may already have served, and a claim that was restored from the name store has never
-   * had an instance.
+   * Returns the claims of the nodes that may have kept the state of a closed instance, latest first. If the latest
+   * claim is released, there can be several candidates, because that claim doesn't show which instance ran last: the
+   * target of a move may already have served, and a claim that was restored from the name store has never had an
+   * instance.
    */
   holdersOf({ name, sworm, view }: Slot): ReadonlyArray<Held> {
     const { authority, members, node, processes } = this.#core.parts
@@ -269,7 +269,7 @@ export class Gathering {
 
 /**
  * Yields the ids of the states that an instance includes once it has merged these snapshots and the instances with
- * these registry entries.
+ * these claims.
  */
 export function* includedStatesOf(snapshots: Snapshots, held: ReadonlyArray<Held>): Generator<HolderState> {
   yield* snapshots

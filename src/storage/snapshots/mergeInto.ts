@@ -16,9 +16,9 @@ export interface OtherInstance {
    */
   readonly isTaken?: boolean | undefined
   /**
-   * The timers in the other instance's registry entry, for use if its data includes no timers. If this field is
-   * `undefined`, the process's committed timers are used. Its current timers are not, because they may come from a turn
-   * that is being abandoned.
+   * The timers in the other instance's claim, for use if its data includes no timers. If this field is `undefined`, the
+   * process's committed timers are used. Its current timers are not, because they may come from a turn that is being
+   * abandoned.
    */
   readonly claimed?: TimerList | undefined
 }
@@ -31,8 +31,8 @@ export const isBlank = ({ snapshots }: LocalProcess, { extras }: Pick<Claim, "ex
   snapshots?.isAtomic === true && snapshots.packed === undefined && extras?.replicas === undefined
 
 /**
- * Whether the process's stored row is the source of truth for its metadata, groups and aliases, so that the registry
- * entries of two instances must not be merged.
+ * Whether the process's stored row is the source of truth for its metadata, groups and aliases, so that the claims of
+ * two instances must not be merged.
  */
 export const hasDetailsInRow = (process: LocalProcess | undefined, mine: Claim, theirs: Claim): boolean =>
   process?.snapshots?.row.hasDetails === true && includesAll(mine.registrations, theirs.registrations)

@@ -68,10 +68,7 @@ export interface Recalled extends GivenState {
   /** Whether the state contains the changes of every acknowledged call. */
   readonly isComplete: boolean
   readonly after: ReadonlyArray<ClaimId>
-  /**
-   * The ids of the closed instances whose final states this state continues. The next registry entry lists them as
-   * merged.
-   */
+  /** The ids of the closed instances whose final states this state continues. The next claim lists them as merged. */
   readonly merged: ReadonlyArray<ClaimId>
   /**
    * The deduplication tables of the merged instances. A table's responses apply only if the state includes the changes
@@ -304,8 +301,8 @@ export class Recall {
   }
 
   /**
-   * Returns the metadata, groups and aliases from the stored row, unless the registry entry of the node that wrote the
-   * row is at least as new. That entry may include changes that arrived while the store was unavailable.
+   * Returns the metadata, groups and aliases from the stored row, unless the claim of the node that wrote the row is at
+   * least as new. That claim may include changes that arrived while the store was unavailable.
    */
   #newerDetails({ name, sworm, view: { claims: [topClaim] } }: Slot, row: ProcessRow): ClaimDetails | undefined {
     const { details } = row.head
@@ -357,7 +354,7 @@ export class Recall {
     return this.takesSnapshots(slot.sworm, spec) || this.listedReplicas(slot).length > 0
   }
 
-  /** Returns the replica nodes that the registry entries (claims) of a name list. */
+  /** Returns the replica nodes that the claims of a name list. */
   listedReplicas({ view }: Slot): ReadonlyArray<SectionId> {
     return view.claims.flatMap(({ claim }) => extrasOf(claim).replicas?.nodes ?? [])
   }
@@ -437,9 +434,9 @@ export class Recall {
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
     const view = directory.view(sworm, name)
-    // A stored row stays valid if a registry entry still continues its state history, even if a tombstone covers the
-    // row. Only an explicit deletion may invalidate a stored state, not an exceeded restart limit or the late tombstone
-    // of an earlier registration.
+    // A stored row stays valid if a claim still continues its state history, even if a tombstone covers the row. Only
+    // an explicit deletion may invalidate a stored state, not an exceeded restart limit or the late tombstone of an
+    // earlier registration.
     const isLineageClaimed = (candidate: Snapshot): boolean =>
       held.some(({ claim }) => claim.continuity === candidate.continuity)
     const isValid = (candidate: Snapshot): boolean =>

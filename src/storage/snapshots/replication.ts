@@ -236,8 +236,8 @@ export class SnapshotReplication {
   }
 
   /**
-   * Lists the replicas of a committed snapshot in the process's registry entry (claim), so that former replicas drop
-   * their snapshots. Returns `false` if the process's epoch has changed since the snapshot.
+   * Lists the replicas of a committed snapshot in the process's claim, so that former replicas drop their snapshots.
+   * Returns `false` if the process's epoch has changed since the snapshot.
    */
   list(process: LocalProcess, { after, epoch, seq }: Snapshot, selected: ReadonlyArray<SectionId>): boolean {
     const claim = this.#core.names.claimOf(process)

@@ -29,7 +29,7 @@ export const MAX_READS = 24
  */
 const DELETION_RETRY_POLICY = { times: 2, schedule: Schedule.spaced(50) }
 
-/** Whether the process of a registry entry (claim) may have a row in the snapshot store. */
+/** Whether the process of a claim may have a row in the snapshot store. */
 export const mayHaveRow = ({ parts }: Core, sworm: string, claim: Claim): boolean =>
   parts.hasSnapshotStore && claim.mode !== "adopted" && (extrasOf(claim).replicas !== undefined ||
     parts.processes.hosted(sworm)?.types.get(claim.spec?.type ?? "")?.options.snapshot !== undefined)

@@ -78,8 +78,8 @@ export class SnapshotMerger {
   }
 
   /**
-   * Returns the registry entries (claims) of duplicate instances on dead nodes whose states have not been merged into
-   * the instance on this node.
+   * Returns the claims of duplicate instances on dead nodes whose states have not been merged into the instance on this
+   * node.
    */
   unmergedStates(slot: Slot): ReadonlyArray<Held> {
     if (slot.only !== undefined) return NO_CLAIMS
@@ -205,8 +205,8 @@ export class SnapshotMerger {
     const side = decodeInstanceImage(type, row, currentMoment(parts))
     if (isUndecodableImage(side)) return side
     const handled = decodeHandled(row.handled, parts.nowMs())
-    // If the row has no timers, only those in the published registry entry are used. Timers that this node hasn't
-    // published come from commits, which the store must have lost in that case.
+    // If the row has no timers, only those in the published claim are used. Timers that this node hasn't published come
+    // from commits, which the store must have lost in that case.
     const claimed = parts.directory.entryAt(parts.node.section, sworm, name)?.claim?.extras?.timers ?? []
     mergeInto(this.#core, process, claim, side, { isBehind: true, isTaken: true, claimed })
     applyHandled(parts, sworm, name, process, handled, { isComplete: false, isUnstored: true })

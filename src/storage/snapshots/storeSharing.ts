@@ -92,9 +92,9 @@ export class StoreSharing {
   }
 
   /**
-   * Whether all hosts of a sworm use this node's snapshot store. The nodes of the registry entries in `held` must do
-   * so, too, even if they are dead. A node of an earlier release doesn't say which store it uses, and so doesn't count
-   * as sharing.
+   * Whether all hosts of a sworm use this node's snapshot store. The nodes of the claims in `held` must do so, too,
+   * even if they are dead. A node of an earlier release doesn't say which store it uses, and so doesn't count as
+   * sharing.
    */
   isShared(sworm: string, held: ReadonlyArray<Held> = []): boolean {
     return !this.doHostsUseDifferentStores(sworm) && this.#isSharedNow(sworm, held)
@@ -111,7 +111,7 @@ export class StoreSharing {
       const { id, tickets: [ticket] } = Tickets.parseStoreLog(text)
       // A dead node whose ticket has this store's id no longer counts as using another store: the store may have lost
       // the ticket, and a dead node can't write a new one. `isShared` still checks that node for the names in its
-      // registry entries.
+      // claims.
       const isLost = id === this.#log!.id && this.#core.parts.members.isGone(section)
       if (isLost || this.#log!.tickets.includes(ticket!)) foreignHosts.delete(section)
       else this.#recordForeignTicket(foreignHosts, section)

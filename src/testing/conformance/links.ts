@@ -37,8 +37,7 @@ const registerLinked = (
       yield* clientAt(clients, name).client(Probe, name).Add({ by: 5 })
     }
     yield* client.link({ strategy, names })
-    // A link is replicated as part of each process's registry entry, so the case waits until all nodes have the
-    // entries.
+    // A link is replicated as part of each process's claim, so the case waits until all nodes have the claims.
     for (const name of names) yield* awaitFoundOnNode(clients, name, nodeOf(name))
     for (const name of names) yield* equal(yield* countOf(fixture, client, name), 5, `"${name}" at first`)
   })

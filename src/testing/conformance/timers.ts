@@ -155,8 +155,8 @@ export const cases: ReadonlyArray<ConformanceCase> = [
     yield* lostProbe.After({ id: "later", millis: 200, what: "later" })
     yield* lostProbe.Every({ id: "every", millis: 15, what: "every" })
     yield* awaitReceived(fixture, "lost@c,b", "every")
-    // The case sets metadata as a marker, and waits until the other nodes see it. Updates of a process's registry entry
-    // are replicated in order, so those nodes then also have the process's timers.
+    // The case sets metadata as a marker, and waits until the other nodes see it. Updates of a process's claim are
+    // replicated in order, so those nodes then also have the process's timers.
     yield* onC.setMetadata("lost@c,b", "seen")
     for (const client of [onA, onB]) {
       yield* eventuallyThat(
