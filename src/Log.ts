@@ -105,14 +105,14 @@ type LogFields<State> = { [Key in keyof State]: State[Key] extends Log ? Key : n
 
 const CONCURRENCY = { concurrency: 16 }
 /**
- * How many parts (the stored segments of a log) one request reads from the store. That is about 512 KiB, unless single
- * entries are larger than the usual size of a part.
+ * How many parts of a log one request reads from the store. That is about 512 KiB, unless single entries are larger
+ * than the usual size of a part.
  */
 const PARTS_PER_REQUEST = 64
 
 /**
  * Removes entries from the log's tail (its newest entries, which are in the state) if they have already been written to
- * the store as parts (segments). `storedPartKeys` has the keys of the written parts.
+ * the store as parts. `storedPartKeys` has the keys of the written parts.
  */
 const withoutStoredEntries = (log: Log, storedPartKeys: ReadonlyArray<string>): Log =>
   storedPartKeys.length === 0
@@ -126,8 +126,8 @@ const readParts = Effect.fnUntraced(function* (store: LogParts, name: string, ke
 })
 
 /**
- * Returns the entries of a log from the index `from` onwards. Reads the stored parts (segments) from the newest
- * backwards, and stops once the result reaches back to `from`.
+ * Returns the entries of a log from the index `from` onwards. Reads the stored parts from the newest backwards, and
+ * stops once the result reaches back to `from`.
  */
 const readFrom = Effect.fnUntraced(function* (store: LogParts, name: string, log: Log, from: number) {
   let [entries, firstReadIndex, unreadPartCount] = [log.tail, log.sealed, log.parts]

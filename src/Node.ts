@@ -87,8 +87,8 @@ export const make: (options?: NodeOptions) => Effect.Effect<Node, InvalidInput> 
     yield* checkRuntime
     const id = yield* checkId(options.id ?? `${options.host ?? "node"}-${yield* randomSuffix}`)
     const cluster = yield* checkId(options.cluster ?? "default")
-    // The boot is at least 1, although a `TestClock` begins at 0. The id of this node's section (its part of the
-    // registry) is built from the boot, and requires a positive number.
+    // The boot is at least 1, although a `TestClock` begins at 0. The id of this node's section is built from the boot,
+    // and requires a positive number.
     const boot = Math.max(1, yield* Clock.currentTimeMillis)
     return { id, boot, cluster, labels: options.labels ?? {}, section: sectionId(id, boot) }
   }

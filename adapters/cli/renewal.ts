@@ -1,7 +1,7 @@
 /**
- * Performs a rolling restart (a _renewal_) of the nodes of `sworm run`, without losing state. An additional node starts
- * with the new code. If that node becomes ready, it takes over processes while the other nodes are replaced one by one,
- * and then leaves. If it doesn't become ready, the nodes with the previous code keep running.
+ * Performs a rolling restart of the nodes of `sworm run`, without losing state. An additional node starts with the new
+ * code. If that node becomes ready, it takes over processes while the other nodes are replaced one by one, and then
+ * leaves. If it doesn't become ready, the nodes with the previous code keep running.
  */
 import { Deferred, Effect } from "effect"
 import { type LocalNodes, log, portAdvice, READY_WITHIN, type RunningNode } from "./nodes.ts"

@@ -26,15 +26,15 @@ export type SyncMessage =
    */
   | { readonly _tag: "Hash"; readonly hash: number }
   /**
-   * Lists the version of each section (the replicated data of one node) that the sender has. If `wants` is set, the
-   * receiver responds with its own digest.
+   * Lists the version of each section that the sender has. If `wants` is set, the receiver responds with its own
+   * digest.
    */
   | {
     readonly _tag: "Digest"
     readonly versions: ReadonlyMap<string, number>
     /**
-     * The replicated data (sections) of dead nodes that the sender has dropped, with the last version of each section
-     * (rule R9 in protocol.md).
+     * The sections of dead nodes that the sender has dropped, with the last version of each section (rule R9 in
+     * protocol.md).
      */
     readonly buried: ReadonlyMap<string, number>
     readonly synced: boolean
@@ -55,7 +55,7 @@ export type SyncMessage =
     readonly awaited: boolean
     readonly floor: number
   }
-  /** Acknowledges that the sender has stored the receiver's own replicated data (its section) up to this version. */
+  /** Acknowledges that the sender has stored the receiver's own section up to this version. */
   | { readonly _tag: "Stored"; readonly version: number }
   /** Confirms that the sender's state has the same hash as the receiver's. */
   | { readonly _tag: "Same"; readonly hash: number }

@@ -14,7 +14,7 @@ interface ConditionRule {
   /** The subject of the condition's findings. `sworm status` shows only findings with one of these two subjects. */
   readonly of: "store" | "processes"
   readonly isCritical?: true
-  /** The kinds of problems (obstacles) that nodes report for this condition, with the advice for each kind. */
+  /** The kinds of obstacles that nodes report for this condition, with the advice for each kind. */
   readonly advice: Readonly<Partial<Record<ObstacleKind | ObservedKind, string>>>
 }
 
@@ -145,7 +145,7 @@ const rules: Readonly<Record<ConditionName, ConditionRule>> = {
  */
 const CLUSTER_WIDE_KINDS: ReadonlyArray<string> = ["unreadable state", "waiting name", "dead member"]
 
-/** The current problems (obstacles) that one node reports, such as a failing store or a quarantined process. */
+/** The current obstacles that one node reports, such as a failing store or a quarantined process. */
 export interface NodeObstacles {
   readonly node: string
   readonly obstacles: ReadonlyArray<Obstacle>
@@ -160,10 +160,7 @@ export interface ConditionFinding extends Finding {
 /** Formats node ids as a comma-separated list in quotes. */
 export const quoteNodes = (nodes: ReadonlyArray<string>): string => nodes.map((node) => `"${node}"`).join(", ")
 
-/**
- * Extracts the current problems (obstacles) from each node's report. The list is empty for a node that hasn't
- * responded.
- */
+/** Extracts the current obstacles from each node's report. The list is empty for a node that hasn't responded. */
 export const obstaclesInReports = (reports: NodeReports): ReadonlyArray<NodeObstacles> =>
   reports.map((report) => ({ node: report.node, obstacles: "error" in report ? [] : report.problems?.obstacles ?? [] }))
 
@@ -190,8 +187,8 @@ const summaryOf = (
 }
 
 /**
- * Returns one finding for each kind of problem (obstacle) that the nodes report, regardless of how many nodes and
- * processes are affected.
+ * Returns one finding for each kind of obstacle that the nodes report, regardless of how many nodes and processes are
+ * affected.
  */
 export const conditionsOf = (nodes: ReadonlyArray<NodeObstacles>): ReadonlyArray<ConditionFinding> => {
   const allObstacles = nodes.flatMap(({ node, obstacles }) => obstacles.map((obstacle) => ({ ...obstacle, node })))

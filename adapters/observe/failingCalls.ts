@@ -13,8 +13,8 @@ const MIN_FAILURES = 5
 type Totals = ReadonlyArray<MessageTotals>
 
 /**
- * Returns a problem report (`Obstacle`) if too many calls have failed between the totals of a minute ago and the
- * current totals. Both arrays list the messages in the same order, with new messages at the end.
+ * Returns an `Obstacle` if too many calls have failed between the totals of a minute ago and the current totals. Both
+ * arrays list the messages in the same order, with new messages at the end.
  */
 export const failingCalls = (node: string, before: Totals, now: Totals): Obstacle | undefined => {
   const failingMessages = now

@@ -1,6 +1,6 @@
 /**
  * Turns the measurements that the nodes have recorded into the time series of `/overview`. Each node records one
- * _point_ of measurements for each period of `POINT_MS`, and the periods are numbered (`slot`).
+ * _point_ of measurements for each period of `POINT_MS`, and `slot` is the number of a period.
  */
 import { type NodeRecord, type Point, POINT_MS } from "../../src/services/inspection/clusterRecord.ts"
 import { addSparse, makeLatencies, percentile } from "../../src/util/latencies.ts"

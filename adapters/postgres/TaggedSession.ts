@@ -22,7 +22,7 @@ export interface Login {
   readonly close: Effect.Effect<void>
 }
 
-/** The common prefix of the SQL comments (tags) that Sworm puts before its statements to identify their sender. */
+/** The common prefix of the tags that Sworm puts before its statements to identify their sender. */
 export const TAG_PREFIX = "/* sworm "
 
 /**
@@ -39,8 +39,8 @@ const runDetached = <A, E>(work: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.flatMap(Effect.forkDetach(work, { startImmediately: true }), Fiber.join)
 
 /**
- * Runs SQL statements on one connection, and prefixes each with a comment (the tag) by which `pg_stat_activity` shows
- * who has sent it.
+ * Runs SQL statements on one connection, and prefixes each with a _tag_, an SQL comment by which `pg_stat_activity`
+ * shows who has sent it.
  */
 export class TaggedSession {
   readonly #driver: DriverSession
@@ -112,8 +112,8 @@ export class TaggedSession {
         (listenScope) => Effect.forkDetach(Scope.close(listenScope, Exit.void))
       )
       const notifications = yield* runDetached(Scope.provide(this.#driver.listen(channel), scope))
-      // The driver sends `LISTEN` without this session's identifying comment (its tag), so a trivial statement makes
-      // `pg_stat_activity` show the tag again.
+      // The driver sends `LISTEN` without this session's tag, so a trivial statement makes `pg_stat_activity` show the
+      // tag again.
       yield* this.query("select 1")
       return notifications
     })

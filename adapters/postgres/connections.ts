@@ -57,10 +57,7 @@ export interface ServerConnections {
    * `LISTEN`.
    */
   readonly listen: ((channel: string) => Effect.Effect<Notifications, PostgresError, Scope.Scope>) | undefined
-  /**
-   * Whether a notification with this server process id comes from the session through which this node writes
-   * (`changes`).
-   */
+  /** Whether a notification with this server process id comes from the session through which this node writes. */
   readonly isOwnSession?: ((processId: number) => boolean) | undefined
 }
 
@@ -213,8 +210,7 @@ const makeDedicatedConnections = (logins: Logins): Effect.Effect<ServerConnectio
   Effect.gen(function* () {
     const congestion = new Congestion(steadyMs(yield* Clock.Clock))
     // After a lost connection has been replaced, the node's other connections are checked too. The connection for
-    // writes (`changes`) doesn't trigger this check, because a write may time out on a lock while all connections are
-    // healthy.
+    // writes doesn't trigger this check, because a write may time out on a lock while all connections are healthy.
     const onReplaced = (lostSinceMs: number): void => {
       logins.lostSinceMs = Math.max(logins.lostSinceMs, lostSinceMs)
       logins.connectionReplaced.emit()

@@ -8,9 +8,9 @@ import { type PgRow, TAG_PREFIX } from "./TaggedSession.ts"
 const QUERY_TIMEOUT_MS = 5000
 
 /**
- * The `FROM` clause that selects leftover sessions (orphans): other sessions whose last statement begins with one of
- * the identifying comments in `$1`. Behind a pooler, which is recognized because it invents the process id in `$2`, an
- * idle session belongs to the pool and is not selected.
+ * The `FROM` clause that selects orphaned sessions: other sessions whose last statement begins with one of the tags in
+ * `$1`. Behind a pooler, which is recognized because it invents the process id in `$2`, an idle session belongs to the
+ * pool and is not selected.
  */
 const FROM_ORPHANS_SQL =
   `from pg_stat_activity a join json_array_elements_text($1::text::json) tag on starts_with(a.query, tag)

@@ -1,6 +1,6 @@
 /**
- * Keeps a hub attached to its room. It turns the room's stream of events (the _feed_) into frames for the clients, and
- * reports to the room which sockets this server has.
+ * Keeps a hub attached to its room. It turns the room's feed into frames for the clients, and reports to the room which
+ * sockets this server has.
  */
 import { Cause, Deferred, Effect, Exit, Latch, Random, Stream } from "effect"
 import { SwormError } from "../../mod.ts"

@@ -102,7 +102,7 @@ export interface RoomSignal extends Audience {
 }
 
 /**
- * An item of the stream (_feed_) from a room to a web server. The stream begins with the log entries that the server
+ * An item of the _feed_, the stream from a room to a web server. The stream begins with the log entries that the server
  * has missed, followed by `head` with the room's registered name. If the log no longer has those entries, the stream
  * begins with `gap` instead.
  */

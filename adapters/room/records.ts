@@ -1,7 +1,6 @@
 /**
  * The stored data of a room: its connections, and a log of its latest entries. Both are collections, so they commit
- * with the turn. An in-memory value of the process (`Process.memo`) caches the connections and the log's position, so a
- * turn reads nothing from the store.
+ * with the turn. `Process.memo` caches the connections and the log's position, so a turn reads nothing from the store.
  */
 import { Effect, HashMap, Iterable, Random, Schema } from "effect"
 import { Collection, Process } from "../../mod.ts"

@@ -59,8 +59,8 @@ const summaryOf = (
 }
 
 /**
- * Logs the problems of the node (its conditions) when the option `observe` is off. This is skipped in virtual time,
- * where it would slow down tests that simulate months.
+ * Logs the node's conditions when the option `observe` is off. This is skipped in virtual time, where it would slow
+ * down tests that simulate months.
  */
 const logConditions = Effect.when(watchNode, Effect.map(Effect.context<never>(), isInRealTime))
 

@@ -4,9 +4,9 @@
  *
  * Each side pings soon after it has sent data and received nothing, and occasionally on an idle connection. Each ping
  * has a number, and its pong proves that everything sent before the ping has arrived. If the pong is overdue, the
- * connection is first suspected (`doubted`), and the node dials another connection. If no pong arrives until the
- * timeout, the connection is `silent` and gets closed. The time needed to transfer large messages doesn't count, nor
- * does the time for which this node was stalled.
+ * connection is first suspected, and the node dials another connection. If no pong arrives until the timeout, the
+ * connection is `silent` and gets closed. The time needed to transfer large messages doesn't count, nor does the time
+ * for which this node was stalled.
  */
 
 /** The result of checking a connection. */

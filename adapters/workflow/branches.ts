@@ -66,8 +66,8 @@ export interface BranchesParts {
 }
 
 /**
- * Delivers stored results to the concurrent branches of one run of a workflow's body (a pass), and detects when all
- * branches are waiting and no step is running.
+ * Delivers stored results to the concurrent branches of one pass, and detects when all branches are waiting and no step
+ * is running.
  */
 export class Branches {
   readonly fibers: FiberTree = new FiberTree()

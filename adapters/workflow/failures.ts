@@ -1,6 +1,6 @@
 /**
- * Describes why a run of a workflow's body (a pass) has failed, for logs and for lists of executions. Errors that a
- * workflow declares in its schema are ordinary results, and are not described.
+ * Describes why a pass has failed, for logs and for lists of executions. Errors that a workflow declares in its schema
+ * are ordinary results, and are not described.
  */
 import { Cause, Exit, Predicate } from "effect"
 import { type JournalEntry, type StepName, stepOf } from "./entries.ts"
@@ -36,10 +36,7 @@ interface FailedStep extends StepName {
   readonly isCompensation: boolean
 }
 
-/**
- * Collects the failures during one run of a workflow's body (a pass), in order to explain why the execution has failed
- * or is stuck.
- */
+/** Collects the failures during one pass, in order to explain why the execution has failed or is stuck. */
 export class PassFailures {
   /** The steps whose latest attempt has failed. */
   readonly #failedSteps = new Map<string, FailedStep>()

@@ -8,8 +8,8 @@ import { Process } from "../../mod.ts"
 import type { ExecutionSelf } from "./turns.ts"
 
 /**
- * The number of journal entries and awaited results from which a waiting workflow stays in memory (is parked). A
- * smaller workflow is cheap to replay, so it suspends instead. Tests lower this number.
+ * The number of journal entries and awaited results from which a waiting workflow is parked in memory. A smaller
+ * workflow is cheap to replay, so it suspends instead. Tests lower this number.
  */
 export const MinParkedSize: Context.Reference<number> = Context.Reference("sworm/workflow/MinParkedSize", {
   defaultValue: (): number => 100
@@ -31,7 +31,7 @@ const MAX_PARKED_MS = 5 * 60_000
  */
 const KEEP_AWAKE_MS = 3000
 
-/** Describes a run of a workflow's body (a pass) that waits in memory for a result instead of suspending. */
+/** Describes a pass that waits in memory for a result instead of suspending. */
 export interface ParkedPass {
   /** The length of the journal when the pass was parked. */
   readonly entries: number

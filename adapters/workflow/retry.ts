@@ -23,7 +23,7 @@ export interface RetryableFailure {
   readonly message: string
 }
 
-/** The parts of a workflow's current run (its pass) that decide whether the calls of that workflow are retried. */
+/** The parts of a workflow's current pass that decide whether the calls of that workflow are retried. */
 export interface CallingPass {
   readonly isAbandoned: boolean
   readonly isStopping: boolean

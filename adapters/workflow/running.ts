@@ -53,8 +53,8 @@ export class RunningExecution {
   readonly #self: ExecutionSelf
   readonly #journal: Journal
   /**
-   * The runs of the workflow's body (passes), with the current pass last. A suspended pass stays in this list while its
-   * scope is open, which lasts until the execution finishes.
+   * The passes of the workflow, with the current pass last. A suspended pass stays in this list while its scope is
+   * open, which lasts until the execution finishes.
    */
   #passes: Array<Pass> = []
   /**
@@ -282,8 +282,8 @@ export class RunningExecution {
   )
 
   /**
-   * Closes the scopes of all runs of the workflow's body (passes), latest first. The scopes are closed with a success,
-   * so the compensations that earlier passes have registered do nothing.
+   * Closes the scopes of all passes, latest first. The scopes are closed with a success, so the compensations that
+   * earlier passes have registered do nothing.
    */
   #closeScopes(): Effect.Effect<void> {
     const openPasses = this.#passes.filter(({ instance }) => instance.scope.state._tag === "Open").reverse()

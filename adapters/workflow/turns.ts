@@ -1,6 +1,6 @@
 /**
  * Changes the state of an execution. Each change runs in a turn, and also updates the process's timers and its busy
- * flag (`Process.markBusy`) to match the new state.
+ * mark to match the new state.
  */
 import { Clock, Deferred, Effect, Latch, Ref } from "effect"
 import { Log, Process, type SwormError } from "../../mod.ts"

@@ -49,8 +49,8 @@ export const stayingMembers = ({ parts: { members, node } }: Core): ReadonlyArra
   members.view().present.filter(({ id, status }) => id !== node.id && status !== "leaving")
 
 /**
- * True if another member is warming, or has synced within `joinGrace`. This node may not know yet which sworms such a
- * member hosts.
+ * True if another member is in its initial sync, or has synced within `joinGrace`. This node may not know yet which
+ * sworms such a member hosts.
  */
 const hasNewMember = (core: Core): boolean => {
   const before = core.parts.members.previous()

@@ -1,7 +1,7 @@
 /**
- * Rebalancing (redistribution): moves this node's processes to the nodes that placement prefers now. A round begins
- * after each change of the cluster, and is repeated until everything has moved. Processes of sworms that have lost
- * their quorum are stopped in place (`stopping.ts`).
+ * Rebalancing: moves this node's processes to the nodes that placement prefers now. A round begins after each change of
+ * the cluster, and is repeated until everything has moved. Processes of sworms that have lost their quorum are stopped
+ * in place (`stopping.ts`).
  */
 import { Effect, Latch, type Scope } from "effect"
 import type { Hosted } from "../model/hosted/hosted.ts"

@@ -155,8 +155,8 @@ export const retrying = <A, E>(
 }
 
 /**
- * Identifies a write to the registry by the writing node's section (the part of the registry that only that node
- * writes), and by the version that the write has in that section.
+ * Identifies a write to the registry by the writing node's section, and by the version that the write has in that
+ * section.
  */
 export interface WritePosition {
   readonly section: SectionId

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import type { CoreParts } from "./parts.ts"
 
 /**
- * Returns a function that starts moving unchanged names to the registry's compact cold storage. The first batch runs
+ * Returns a function that starts moving unchanged names to the registry's cold storage. The first batch runs
  * synchronously, and further batches run in the background, yielding between them.
  */
 export const makeColdStorageTrigger = ({ directory, fork, sections }: CoreParts): () => void => {

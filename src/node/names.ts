@@ -186,8 +186,8 @@ export class Names {
   }
 
   /**
-   * Writes the claim of a new process straight to compact cold storage, if nothing on this node depends on its name. A
-   * process with snapshots is excluded, because its claim would change again immediately.
+   * Writes the claim of a new process straight to cold storage, if nothing on this node depends on its name. A process
+   * with snapshots is excluded, because its claim would change again immediately.
    */
   #writeCold(sworm: string, name: string, entry: NameEntry): number | undefined {
     const { directory, processes, sections } = this.#parts

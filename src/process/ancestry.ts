@@ -22,7 +22,7 @@ export class Ancestry {
    */
   #ancestorClaims: ReadonlyArray<ClaimId> = this.#mergedClaims
 
-  /** The ids of the instances (their claims) whose states have been merged into the state of this instance. */
+  /** The claim ids of the instances whose states have been merged into the state of this instance. */
   get after(): ReadonlyArray<ClaimId> {
     return this.#mergedClaims
   }

@@ -68,7 +68,7 @@ export class Arrival {
     return this.#preparedAtMs
   }
 
-  /** The section id (node id and boot) of the node from which the process is moving, until this instance serves. */
+  /** The section id of the node from which the process is moving, until this instance serves. */
   get handoffSourceSection(): SectionId | undefined {
     return this.#source
   }

@@ -1,6 +1,6 @@
 /**
- * The _image_ (the state and the other data that a snapshot contains) and the timers of an _atomic_ process, which
- * stores each turn before it replies (`snapshot: "eachCall"`). `nonAtomic.ts` has those of all other processes.
+ * The image and the timers of an _atomic_ process, which stores each turn before it replies (`snapshot: "eachCall"`).
+ * `nonAtomic.ts` has those of all other processes.
  *
  * - Timers and `stop` are part of the stored image, and a timer counts only once it is stored.
  * - A turn can be rolled back until it is stored, even if it has changed the state in place.

@@ -1,6 +1,6 @@
 /**
- * The _image_ (the state and the other data of a snapshot) and the timers of a process that has periodic snapshots, or
- * none. `atomic.ts` has those of a process that stores each turn.
+ * The image and the timers of a process that has periodic snapshots, or none. `atomic.ts` has those of a process that
+ * stores each turn.
  *
  * - The process's claim holds the timers, and is updated immediately after each change. A timer is consumed however its
  *   handler ends.

@@ -4,12 +4,12 @@
  *
  * - All code of the process shares one _working_ image, so a stream and a handler see each other's changes.
  * - `seal` freezes the working image for a commit. `markStored` makes a sealed image the _stored_ image.
- * - A _writer_ is the turn of a handler with its forks, or a stream. Changes by `run`, hooks and other fibers are
- *   _loose_.
+ * - A _writer_ is the turn of a handler with its forks, or a stream. Changes by `run`, hooks and other fibers are made
+ *   _outside a turn_.
  *
  * Each change and each seal gets the next version, and a journal records which writer has made the changes that are not
- * stored yet. A rollback therefore knows what it removes: it fails the writers that have lost a change, repeats loose
- * changes of timers and loose calls of `stop`, and logs a loose change of the state.
+ * stored yet. A rollback therefore knows what it removes: it fails the writers that have lost a change. Of the changes
+ * made outside a turn, it repeats changes of timers and calls of `stop`, and logs the loss of a change of the state.
  */
 import { Context, Effect, Exit, Fiber, Ref } from "effect"
 import type { HostedType } from "../model/hosted/hosted.ts"

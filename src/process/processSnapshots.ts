@@ -59,8 +59,8 @@ export const CHANGE_OUTSIDE_TURN_DELAY_MS = 1000
 const OVERLOADED_FIRST_MS = 10_000
 
 /**
- * How long a change of metadata, groups, aliases or a lease (an `Order`) waits for its commit. After that time, the
- * change succeeds anyway, and is committed later.
+ * How long a change of metadata, groups, aliases or a lease waits for its commit. After that time, the change succeeds
+ * anyway, and is committed later.
  */
 export const CLAIM_CHANGE_TIMEOUT_MS = 2000
 
@@ -82,13 +82,13 @@ export interface SnapshottedProcess extends ImageOwner {
 }
 
 /**
- * Whether `commitLedger` may store a change to the process's data about sends. That is also allowed while a freeze
- * waits for the handlers, since the state is captured only after they have finished, and while a restart waits.
+ * Whether `commitLedger` may store a change to the process's ledger. That is also allowed while a freeze waits for the
+ * handlers, since the state is captured only after they have finished, and while a restart waits.
  */
 export const mayCommitLedger = ({ lifecycle, status }: ImageOwner): boolean =>
   status === "running" || lifecycle.step === "handlers" || lifecycle.awaitsRestart
 
-/** Returns a stored image with other data about sends. */
+/** Returns a stored image with another ledger. */
 const replaceLedger = (base: StoredImage, ledger: Ledger | undefined): StoredImage =>
   ledger === undefined || ledger === base.image.ledger
     ? base
@@ -497,8 +497,8 @@ export class ProcessSnapshots {
   }
 
   /**
-   * Whether the process waits for its restart, and has stored data about sends. Its commits then store the changes of
-   * that data with the previous snapshot, so that no deletion has to wait for the restart.
+   * Whether the process waits for its restart, and has a stored ledger. Its commits then store the changes of the
+   * ledger with the previous snapshot, so that no deletion has to wait for the restart.
    */
   get commitsOnlyLedger(): boolean {
     const { image, lifecycle } = this.#process
@@ -534,9 +534,9 @@ export class ProcessSnapshots {
   }
 
   /**
-   * Stores a change to the process's data about sends (its ledger), without waiting for the running turn, and without
-   * that turn's changes. The data in memory gets the change at the same moment, so no later commit undoes it. If a
-   * commit is in progress, that commit may store the change instead.
+   * Stores a change to the process's ledger, without waiting for the running turn, and without that turn's changes. The
+   * data in memory gets the change at the same moment, so no later commit undoes it. If a commit is in progress, that
+   * commit may store the change instead.
    *
    * Returns whether the store has the latest snapshot. With `needsProof`, only a write that begins after this call
    * counts.

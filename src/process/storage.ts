@@ -71,8 +71,8 @@ export interface StorageOwner<P> {
   /** Whether the process's row in the snapshot store also holds its metadata, groups, aliases and lease renewals. */
   storesClaimChangesInRow(process: P): boolean
   /**
-   * Whether the process's row in the snapshot store is the source of truth, so that the instance is only a cache of
-   * that row.
+   * Whether the process is store-backed: its row in the snapshot store is the source of truth, and the instance is only
+   * a cache of that row.
    */
   isCached(process: P): boolean
   /** Whether the process is deleted by a single transaction that covers both the snapshot store and the name store. */
@@ -103,7 +103,7 @@ export const WAKE_AFTER_STOP_MS = 10_000
 
 /**
  * Returns the time at which a process has to be awake for its next timer or its pending `stop`. `atMs` is the time at
- * which the agenda was stored.
+ * which the timer state was stored.
  */
 export const dueMsOf = (agenda: Agenda | undefined, atMs: number): number =>
   agenda === undefined

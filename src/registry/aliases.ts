@@ -1,8 +1,8 @@
 /**
- * An alias is an additional name of a process. The alias's registrar (the node that handles the registrations of that
- * name) makes sure that it is unique, but after a network partition two processes may have the same alias. A process
- * that is registered under that name wins. Otherwise the winner is the process whose claim comes first by
- * `compareClaims`. The nodes of the other processes remove the alias from their claims.
+ * An alias is an additional name of a process. The alias's registrar makes sure that it is unique, but after a network
+ * partition two processes may have the same alias. A process that is registered under that name wins. Otherwise the
+ * winner is the process whose claim comes first by `compareClaims`. The nodes of the other processes remove the alias
+ * from their claims.
  */
 import { extrasOf } from "../protocol/rules/claimExtras.ts"
 import type { Core } from "../node/core.ts"

@@ -1,6 +1,6 @@
 /**
  * Changes of registrations: metadata, groups, aliases, links and leases (failure history H28 in protocol.md). They are
- * sent to the node that runs the process (the _holder_), which is the only node that writes its claim.
+ * sent to the process's holder, which is the only node that writes its claim.
  */
 import { Effect, Exit, Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"

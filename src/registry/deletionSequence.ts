@@ -198,10 +198,7 @@ export class DeletionSequence {
     return { _tag: "End", registrations, epoch, reason, isStored }
   }
 
-  /**
-   * Waits, for a limited time, until a tombstone of this node is replicated, and has reached the node that handles the
-   * name's registrations.
-   */
+  /** Waits, for a limited time, until a tombstone of this node is replicated, and has reached the name's registrar. */
   awaitPublished(name: string, version: number): Effect.Effect<void> {
     const { node: { section }, sections } = this.#core.parts
     const stored = sections.stored(version, `unregister "${name}"`)

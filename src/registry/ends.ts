@@ -1,7 +1,6 @@
 /**
  * Decides when `unregister` or an expired lease may delete a process of this node (rule R2 and failure history H26 in
- * protocol.md), and then runs the `DeletionSequence`. A process whose registration is stored by transactions (a _life_)
- * is deleted in the store first.
+ * protocol.md), and then runs the `DeletionSequence`. A transactional process is deleted in the store first.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Claim, union } from "../protocol/rules/claims.ts"
@@ -88,9 +87,8 @@ export class Ends {
   }
 
   /**
-   * Deletes a process whose lease has expired. If the process's row in the snapshot store is the source of truth, the
-   * deletion is committed there first. The lease starts over instead if another instance has written, or if the
-   * database is unavailable.
+   * Deletes a process whose lease has expired. The deletion of a store-backed process is first committed to its row.
+   * The lease starts over instead if another instance has written, or if the database is unavailable.
    */
   #deleteExpired(sworm: string, name: string, lease: ExpiredLease): Effect.Effect<void> {
     const { names, operations, parts: { nowMs, processes } } = this.#core

@@ -10,9 +10,7 @@ const START_TIMEOUT_MS = 30_000
 /** The time that is added to the timeout of `init` for the requests between nodes and for replication. */
 const MARGIN_MS = 5000
 
-/**
- * Returns how long the registrar (the node that handles a name's registrations) waits for the host to start a process.
- */
+/** Returns how long the registrar waits for the host to start a process. */
 export const startTimeoutMillis = (spec: Spec | undefined): number =>
   Math.min(MAX_WAIT_MS, Math.max(START_TIMEOUT_MS, spec?.options?.startTimeoutMs ?? 0) + MARGIN_MS)
 

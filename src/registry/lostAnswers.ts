@@ -21,7 +21,7 @@ export class LostResponses {
   readonly #core: Core
   readonly #registrationId: RegistrationId
   readonly #registration: Registration
-  /** The registrars (the nodes that handle the name's registrations) whose responses have timed out. */
+  /** The registrars whose responses have timed out. */
   #silentRegistrars: Set<SectionId> | undefined
   /**
    * The `continuity` of the process that had the name before the first request. The value identifies that process

@@ -1,6 +1,5 @@
 /**
- * Notifies registrars (the nodes that handle the registrations of names) of unregistered names, so that all nodes can
- * register those names again.
+ * Notifies registrars of unregistered names, so that all nodes can register those names again.
  */
 import { Effect, Exit } from "effect"
 import { nodeOf } from "../protocol/rules/ids.ts"

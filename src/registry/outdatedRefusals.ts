@@ -25,8 +25,8 @@ export const requestWithCatchUp = <A, E>(
 }
 
 /**
- * Whether the registrar (the node that handles a name's registrations) may have rejected a registration for lack of
- * information about other nodes. Its information about the name itself is current, since that came with the request.
+ * Whether the registrar may have rejected a registration for lack of information about other nodes. Its information
+ * about the name itself is current, since that came with the request.
  */
 export const mayBeOutdated = (error: RegisterError, name: string): boolean =>
   error._tag === "Unavailable" || error._tag === "TooManyProcesses" ||

@@ -2,10 +2,9 @@
  * Shares the renewals of a lease during a network partition. Each side may run an instance, and if one instance's lease
  * expires, the stored state of both is deleted.
  *
- * A process whose row in the snapshot store is the source of truth therefore commits its renewals, which makes the
- * store reject a deletion by the other instance. Other durable processes have only their record in the name store.
- * While a member is unreachable, their renewals are written to that record, which an instance reads before its lease
- * expires.
+ * A store-backed process therefore commits its renewals, which makes the store reject a deletion by the other instance.
+ * Other durable processes have only their record in the name store. While a member is unreachable, their renewals are
+ * written to that record, which an instance reads before its lease expires.
  */
 import { Effect } from "effect"
 import type { DurableNames } from "../storage/names/durableNames.ts"

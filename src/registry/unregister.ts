@@ -1,6 +1,6 @@
 /**
- * The caller's side of `unregister` (rule R2 and failure history H2 in protocol.md), which sends requests to the process's node,
- * its _holder_ (`ends.ts`) until there is an outcome.
+ * The caller's side of `unregister` (rule R2 and failure history H2 in protocol.md), which sends requests to the
+ * process's holder (see `ends.ts`) until there is an outcome.
  */
 import { Effect, Exit, Fiber } from "effect"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"
@@ -302,8 +302,8 @@ export class Unregistering {
   // ---- requests
 
   /**
-   * Returns the node that deletes a process which no node runs. That is the node that handles the name's registrations
-   * or, if the deletion is a transaction, a host, since only hosts have the store.
+   * Returns the node that deletes a process which no node runs. That is the name's registrar or, if the deletion is a
+   * transaction, a host, since only hosts have the store.
    */
   #nodeToDeleteOrphan(sworm: string, name: string): SectionId | undefined {
     const { directory, members } = this.#core.parts

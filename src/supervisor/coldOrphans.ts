@@ -1,7 +1,7 @@
 /**
- * Searches the compactly encoded part of the registry (cold storage), which has nearly all names of a dead node, for
- * the names whose home is this node. Those names are decoded so that the reconciler can restart their processes. The
- * other names stay in cold storage, because only the home acts on a name.
+ * Searches the registry's cold storage, which has nearly all names of a dead node, for the names whose home is this
+ * node. Those names are decoded so that the reconciler can restart their processes. The other names stay in cold
+ * storage, because only the home acts on a name.
  */
 import { Effect } from "effect"
 import type { SectionId } from "../protocol/rules/ids.ts"
@@ -27,7 +27,7 @@ interface OrphanSearch {
   isOutdated: boolean
 }
 
-/** Finds the names of dead nodes that this node must take over, in cold storage. */
+/** Searches cold storage for the names of dead nodes that this node must take over. */
 export class ColdOrphans {
   readonly #core: Core
   readonly #isHome: IsHomeNode

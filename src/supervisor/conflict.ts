@@ -327,9 +327,8 @@ export class ConflictResolver {
       sworm,
       name,
       section: parts.node.section,
-      // An instance that has acknowledged nothing reports a state history (`continuity`) that is no older than the
-      // survivor's. The older history wins, so its initial state would otherwise replace what the survivor has
-      // acknowledged.
+      // An instance that has acknowledged nothing reports a `continuity` that is no older than the survivor's. The
+      // older lineage wins, so its initial state would otherwise replace what the survivor has acknowledged.
       claim: { ...claim, continuity: Math.max(claim.continuity, survivorClaim?.continuity ?? 0) },
       withState: isEncoded,
       state: isEncoded ? encoded.value : null,

@@ -115,15 +115,15 @@ export class ConflictMerger {
       // merged state.
       const mayFreeze = process === undefined || process.isMovable ||
         (process.isFrozen && process.deferredStart === undefined)
-      // Instances of different registrations (lives) of a durable name are not merged: the later registration makes the
-      // other instance stop.
+      // Instances of different lives of a durable name are not merged: the later registration makes the other instance
+      // stop.
       const isOtherRegistration = hasLife(claim) && hasLife(theirs.claim) &&
         !overlap(claim.registrations, theirs.claim.registrations)
       if (!mayFreeze || isOtherRegistration) return Exit.succeed(RETRY_LATER_REPLY)
       if (claim.merged.includes(id)) return this.#commitMerge(process, id)
       if (compareClaims({ section: core.parts.node.section, claim }, theirs) > 0) return Exit.succeed(RETRY_LATER_REPLY)
-      // If the stored row is the process's source of truth, the sent state is ignored, because the row already has
-      // every change that either instance has acknowledged.
+      // If the process is store-backed, the sent state is ignored, because the row already has every change that either
+      // instance has acknowledged.
       const isCached = process !== undefined && this.#sharing.isCached(process)
       const mergeLastSnapshot = (withState && !isCached) || process === undefined
         ? undefined
@@ -254,7 +254,7 @@ export class ConflictMerger {
 
   /**
    * Merges the other instance's state into the process. Returns whose state the process now has, which decides whose
-   * state history (`continuity`) continues.
+   * lineage continues.
    */
   #mergeImages(
     process: LocalProcess,

@@ -278,8 +278,8 @@ export class OutdatedInstances {
     names.attempt(sworm, name, {
       _tag: "Merge",
       epoch: Math.max(epoch + 1, names.nextEpoch(sworm, name)),
-      // If another node has registered the name first, this instance adopts that rival's state history (`continuity`),
-      // and then takes the rival's state from the store.
+      // If another node has registered the name first, this instance adopts that rival's `continuity`, and then takes
+      // the rival's state from the store.
       continuity: (rivalOf(instance, claim) ?? claim).continuity,
       ...other === undefined ? {} : {
         other: {

@@ -1,7 +1,7 @@
 /**
- * Decides which processes that are suspected of killing nodes try their work (their trials) concurrently. A suspect's
- * rank is the number of node deaths blamed on it. The highest rank goes first, an eighth of its suspects at a time. So
- * each further death narrows the search, and no suspect waits for more than eight trials of its own rank.
+ * Decides which processes that are suspected of killing nodes run their trials concurrently. A suspect's rank is the
+ * number of node deaths blamed on it. The highest rank goes first, an eighth of its suspects at a time. So each further
+ * death narrows the search, and no suspect waits for more than eight trials of its own rank.
  */
 import { OrderedMap } from "../protocol/table/orderedMap.ts"
 

@@ -506,8 +506,8 @@ export class Takeovers {
     ) {
       process.snapshots.expectLateWrite()
     }
-    // Without a snapshot, the state history continues only for an `"eachCall"` process that never stored one, because
-    // that process has acknowledged nothing. A reset begins a new history.
+    // Without a snapshot, the lineage continues only for an `"eachCall"` process that never stored one, because that
+    // process has acknowledged nothing. A reset begins a new lineage.
     const continuesLineage = recalled?.isComplete ??
       (!isAnew && process.isAtomic && extrasOf(from).replicas === undefined)
     const claim: Claim = {
@@ -516,8 +516,8 @@ export class Takeovers {
       registrations,
       mode: "live",
       merged: recalled?.merged ?? [],
-      // A complete snapshot contains every acknowledged call, so the state history continues, and callers without a
-      // response may retry.
+      // A complete snapshot contains every acknowledged call, so the lineage continues, and callers without a response
+      // may retry.
       continuity: continuesLineage ? recalled?.continuity ?? from.continuity : stamps.next(wallMs()),
       spec,
       metadata,

@@ -5,7 +5,7 @@
 import { Effect, Scope } from "effect"
 import { forkInScope } from "./forkInScope.ts"
 
-/** A scheduled callback that `Alarms` calls (rings) when it is due. */
+/** A scheduled callback that `Alarms` calls when it is due. */
 export interface Alarm {
   /** When the alarm is due, by the clock of its `Alarms`. The time must not change while the alarm is set. */
   atMs: number
@@ -23,7 +23,7 @@ const MAX_DELAY_MS = 60_000
  */
 const COMPACTION_THRESHOLD = 64
 
-/** Schedules many timeouts (alarms) with a single timer of the runtime. */
+/** Schedules many alarms with a single timer of the runtime. */
 export class Alarms {
   readonly #nowMs: () => number
   readonly #maxDelayMs: number

@@ -13,7 +13,7 @@ export interface Job {
   readonly call?: (Deadline & { refuse(reason: string): void }) | undefined
 }
 
-/** A FIFO queue (a lane) of jobs that wait for the processor. The `Pacer` gives each lane time slices. */
+/** A FIFO queue of jobs that wait for the processor. The `Pacer` gives each lane time slices. */
 export class WorkLane {
   readonly #nowMs: () => number
   readonly #onAdded: () => void

@@ -1,8 +1,8 @@
 /**
  * Shares a node's processor between the program's code and the node itself. Handlers, starts and closes run immediately
- * until they have held the event loop for a slice of time. Further work waits in queues (lanes), each of which gets a
- * slice in each turn of the loop. Renewals, heartbeats, acknowledgements and replies never wait there, so a busy node
- * stays a member.
+ * until they have held the event loop for a slice of time. Further work waits in lanes, each of which gets a slice in
+ * each turn of the loop. Renewals, heartbeats, acknowledgements and replies never wait there, so a busy node stays a
+ * member.
  *
  * Code that finishes quickly is worth neither a queue nor a reading of the clock. While all of the program's code is
  * quick, only a sample of it is measured, and only the messages from other nodes wait in a queue.
@@ -16,8 +16,8 @@ import { WorkLane } from "./lane.ts"
 
 const SLICE_MS = 5
 /**
- * The time slice of a queue of work (a lane) is half of the time for which the lane has waited, up to this limit, so
- * that other work can't starve the lane.
+ * The time slice of a lane is half of the time for which the lane has waited, up to this limit, so that other work
+ * can't starve the lane.
  */
 const MAX_SLICE_MS = 25
 /** After long time slices, the queues of work pause for this fraction of the time that they have used. */

@@ -93,7 +93,7 @@ const setTimer = (
   return () => alarms.cancel(alarm)
 }
 
-/** Keeps timeouts (`Alarms`) firing after the scope that ran their timer has closed. */
+/** Keeps `Alarms` firing after the scope that ran their timer has closed. */
 export const keepAlarmsRunning = (alarms: Alarms): Effect.Effect<void> =>
   Effect.map(
     Effect.context<never>(),

@@ -2,8 +2,7 @@
  * Collects the last writes of a dead node before its processes are taken over.
  *
  * A write is acknowledged as soon as one other node has stored it. If the writer then dies, that node may have the only
- * copy. All members therefore first exchange what they have of the dead node's replicated data (its section), which
- * takes one round trip.
+ * copy. All members therefore first exchange what they have of the dead node's section, which takes one round trip.
  */
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { After } from "../../../src/util/alarms.ts"
@@ -30,7 +29,7 @@ export class LastWrites {
     this.#after = after
   }
 
-  /** Asks all members for their newest copy of a dead node's replicated data (`section`). */
+  /** Asks all members for their newest copy of a dead node's section. */
   start(section: SectionId): void {
     if (this.#replication.replica.version(section) === 0) return
     this.#pendingSinceMs.set(section, this.#nowMs())
@@ -40,9 +39,7 @@ export class LastWrites {
     this.check()
   }
 
-  /**
-   * Whether another member may still have newer writes of this section, which is the replicated data of a dead node.
-   */
+  /** Whether another member may still have newer writes of this section of a dead node. */
   isPending(section: SectionId): boolean {
     return this.#pendingSinceMs.has(section)
   }

@@ -28,10 +28,7 @@ import type { ResolvedGossipOptions } from "../Options.ts"
 
 /** Membership as the gossip backend uses it. */
 export interface GossipMembers extends Members {
-  /**
-   * Whether the node that wrote this section of the replicated data has been evicted. Only the same boot of the node
-   * counts.
-   */
+  /** Whether the node that wrote this section has been evicted. Only the same boot of the node counts. */
   readonly isForgotten: (section: SectionId) => boolean
   /**
    * Evicts the member that has been dead longest, if it has been dead for at least `minDeadMs`, and returns its id
@@ -52,7 +49,7 @@ export interface GossipMembers extends Members {
    * confirmed.
    */
   readonly retainedIds: () => ReadonlyArray<string>
-  /** Whether the node that wrote this section of the replicated data was ever a member, as far as this node knows. */
+  /** Whether the node that wrote this section was ever a member, as far as this node knows. */
   readonly isKnown: (section: SectionId) => boolean
   /**
    * Whether a member's messages are accepted. An evicted member is ignored until it rejoins (rule R11 in protocol.md).

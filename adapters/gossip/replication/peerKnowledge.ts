@@ -1,6 +1,6 @@
 /**
- * Tracks which version of each section (the replicated data of one node) each peer has reported. Garbage collection
- * relies on these reports, so that it deletes nothing that a member may still lack (rules R9 and R10 in protocol.md).
+ * Tracks which version of each section each peer has reported. Garbage collection relies on these reports, so that it
+ * deletes nothing that a member may still lack (rules R9 and R10 in protocol.md).
  */
 import type { SectionId } from "../../../src/protocol/rules/ids.ts"
 import type { Visitor } from "../../../src/protocol/rules/visitors.ts"
@@ -16,19 +16,19 @@ export interface PeerState {
   versions: Map<SectionId, number> | undefined
   /** When the peer last reported its versions. */
   reportedAtMs: number
-  /** The replicated data (sections) of dead nodes that the peer has dropped, according to the peer's last digest. */
+  /** The sections of dead nodes that the peer has dropped, according to the peer's last digest. */
   buried: VersionVector
-  /** The version up to which this node's own replicated data has been sent to the peer. */
+  /** The version up to which this node's own section has been sent to the peer. */
   sentVersion: number
-  /** The version up to which the peer has acknowledged this node's own replicated data. */
+  /** The version up to which the peer has acknowledged this node's own section. */
   confirmedVersion: number
   /** The version up to which this node has requested an immediate acknowledgement. */
   ackRequestedVersion: number
   /** Whether the last push was truncated to limit its size. The rest follows after the peer's acknowledgement. */
   isAwaitingAck: boolean
   /**
-   * For each section of the replicated data, the version up to which deltas were recently sent to the peer. The peer's
-   * last digest may not include these deltas yet.
+   * For each section, the version up to which deltas were recently sent to the peer. The peer's last digest may not
+   * include these deltas yet.
    */
   inFlight: Map<SectionId, number>
   inFlightSinceMs: number
@@ -40,7 +40,7 @@ export interface ReplicationView {
   /** Returns the ids of all other members for which data is retained, including dead members. */
   readonly everyone: () => ReadonlyArray<string>
   readonly isSyncedPeer: (node: string) => boolean
-  /** Whether the node that wrote this section of the replicated data was ever a member. */
+  /** Whether the node that wrote this section was ever a member. */
   readonly isKnown: (section: SectionId) => boolean
   readonly isGone: (section: SectionId) => boolean
   /**
@@ -69,9 +69,8 @@ export class PeerKnowledge {
   }
 
   /**
-   * Whether some peer has dropped a dead node's replicated data (`section`), at the version that this node has or at a
-   * later version. A peer drops a section only after live nodes have copied the section's tombstones (the markers of
-   * deleted registrations) into their own sections.
+   * Whether some peer has dropped a dead node's section, at the version that this node has or at a later version. A
+   * peer drops a section only after live nodes have copied the section's tombstones into their own sections.
    */
   isDischarged(section: SectionId): boolean {
     const version = this.#replica.version(section)
@@ -80,9 +79,9 @@ export class PeerKnowledge {
   }
 
   /**
-   * Whether some peer has dropped a dead node's replicated data (`section`), at the version that this node has or at a
-   * later version, and this node has all the data that the peer had at that time. In that case, every write that
-   * replaced one of the dead node's claims has reached this node too, or was erased on purpose.
+   * Whether some peer has dropped a dead node's section, at the version that this node has or at a later version, and
+   * this node has all the data that the peer had at that time. In that case, every write that replaced one of the dead
+   * node's claims has reached this node too, or was erased on purpose.
    */
   isSuperseded(section: SectionId): boolean {
     const replica = this.#replica
@@ -94,7 +93,7 @@ export class PeerKnowledge {
     )
   }
 
-  /** Whether every member has reported that it doesn't have this section of the replicated data. */
+  /** Whether every member has reported that it doesn't have this section. */
   isBuriedByAll(section: SectionId): boolean {
     return this.#view.everyone().every((id) => {
       const versions = this.#peers.get(id)?.versions

@@ -10,8 +10,8 @@ import type { Roster } from "./roster.ts"
 const hasSameBootAndRejoins = (a: Update, b: Update): boolean => a.boot === b.boot && lifeOf(a) === lifeOf(b)
 
 /**
- * Whether `update` describes a member that this node considers alive, with the same boot and the same number of rejoins
- * (`life`).
+ * Whether `update` describes a member that this node considers alive, with the same boot and the same number of
+ * rejoins.
  */
 const isAliveLocally = (roster: Roster, update: Update): boolean => {
   const knownMember = roster.living(update.id)

@@ -2,9 +2,9 @@
  * The member list, which contains this node and all other members, and a separate record of the members that were
  * dropped.
  *
- * A member is dropped when it has been gone for `forgetAfterMs`, but it can be evicted (`forgotten`) earlier. The last
- * known state of a dropped member is remembered, in order to recognize outdated updates and the member's return. Data
- * for an evicted member is retained until all members have confirmed the eviction (rule R11 in protocol.md).
+ * A member is dropped when it has been gone for `forgetAfterMs`, but it can be evicted earlier. The last known state of
+ * a dropped member is remembered, in order to recognize outdated updates and the member's return. Data for an evicted
+ * member is retained until all members have confirmed the eviction (rule R11 in protocol.md).
  */
 import { hash32 } from "../../../src/protocol/rules/hash.ts"
 import { bootOf, nodeOf, type SectionId } from "../../../src/protocol/rules/ids.ts"
@@ -42,7 +42,7 @@ export class Roster {
   readonly #droppedMembers = new Map<string, MemberRecord>()
   /** A cache of the most recently evicted ids, which many lookups read. */
   #recentEvictions: ReadonlyArray<string> | undefined
-  /** How often each member has rejoined after an eviction (its `life` counter), as reported by the member itself. */
+  /** How often each member has rejoined after an eviction, as reported by the member itself. */
   readonly #reportedRejoinCounts = new Map<string, number>()
   /** The members whose member list has matched this node's list since the last eviction. */
   readonly #agreeingMembers = new Set<string>()
@@ -224,8 +224,8 @@ export class Roster {
   recordAgreement(id: string): void {
     this.#agreeingMembers.add(id)
     const member = this.#members.get(id)
-    // The member's count of rejoins (`life`) is recorded as confirmed, because the member's own list contains that
-    // count and equals this node's list.
+    // The member's count of rejoins is recorded as confirmed, because the member's own list contains that count and
+    // equals this node's list.
     if (member !== undefined) this.recordRejoinCount(member)
   }
 
@@ -306,7 +306,7 @@ export class Roster {
     return member === undefined ? this.#droppedMembers.get(id) : member.forgotten === true ? member : undefined
   }
 
-  /** Records how often a member has rejoined after an eviction (`life`), as reported by the member itself. */
+  /** Records how often a member has rejoined after an eviction, as reported by the member itself. */
   recordRejoinCount(update: Update): void {
     if (lifeOf(update) > 0) this.#reportedRejoinCounts.set(update.id, lifeOf(update))
   }
@@ -327,8 +327,7 @@ export class Roster {
   }
 
   /**
-   * Whether the node that wrote a section of the replicated data has died, left or restarted since. The result is
-   * `false` for an unknown node.
+   * Whether the node that wrote a section has died, left or restarted since. The result is `false` for an unknown node.
    */
   hasGone(section: SectionId): boolean {
     const cachedResult = this.#hasGoneCache.get(section)

@@ -14,9 +14,9 @@
  *   refutes the suspicion with a higher incarnation, or is declared dead. Each confirmation by another member shortens
  *   the timeout. A death needs two observers, unless there is no second observer (failure history H19 in protocol.md).
  * - A member whose port refuses connections is declared dead as soon as a second observer is refused as well.
- * - A member that stays dead is evicted (`forgotten`). No data is retained for that member, and its messages are
- *   ignored until it rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have
- *   evicted each other, `reunion.ts` picks the side that rejoins.
+ * - A member that stays dead is evicted. No data is retained for that member, and its messages are ignored until it
+ *   rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have evicted each
+ *   other, `reunion.ts` picks the side that rejoins.
  */
 import { Detector } from "./detector.ts"
 import {
@@ -312,10 +312,7 @@ export class Swim {
     this.#applyAll(from, updates, now, acceptsEvictions)
   }
 
-  /**
-   * Rejoins after an eviction. This node adopts the member list of `from`, and increments its own count of rejoins
-   * (`life`).
-   */
+  /** Rejoins after an eviction. This node adopts the member list of `from`, and increments its own count of rejoins. */
   #rejoin(from: string, updates: ReadonlyArray<Update>, now: number): void {
     const self = this.self
     const ourSide = [...this.members.values()].filter(({ id, status }) => id !== self.id && status !== "left")

@@ -380,7 +380,7 @@ export class StoreAuthority implements Authority {
   }
 
   /**
-   * Frees the names that have neither a live owner nor a claim (orphans), and the names that this node owns but doesn't
+   * Frees orphaned names, which have neither a live owner nor a claim, and the names that this node owns but doesn't
    * use. The backend calls this method periodically.
    */
   sweep(): void {
@@ -413,7 +413,7 @@ export class StoreAuthority implements Authority {
     if (known?.record._tag !== "Held" || mirror.members.has(known.record.holder)) return false
     // A newly acquired name doesn't count as an orphan until its owner has had time to reconnect and to store the
     // name's first claim. The owner may already have run the process: release 0.3.0 doesn't wait for that claim, and
-    // neither does a process whose stored row is the source of truth.
+    // neither does a store-backed process.
     if (known.record.isNew && leaseClock.sessionMs < RECONNECT_GRACE_MS) return false
     return mirror.appliedRevision >= known.revision && this.#isNameUnused(name) && !sections.isClaimed(name)
   }
@@ -424,8 +424,7 @@ export class StoreAuthority implements Authority {
     // would free a new name, and a second registration would compete with this process's state. And after a failover,
     // the next owner wouldn't know that this node has a state to fetch.
     //
-    // A process whose row in the snapshot store is the source of truth (`isCached`) needn't wait, since that row
-    // prevents both problems.
+    // A store-backed process needn't wait, since its row prevents both problems.
     const lacksClaim = this.isNew(process.sworm, process.name) || !this.#parts.sections.hasAcceptedClaim(key)
     const awaitsClaim = lacksClaim && !process.snapshots?.storage.isCached(process)
     if (this.#isOwnedHere(key) && this.holds() && !awaitsClaim && !this.#parts.sections.awaitsAliases(key)) {

@@ -1,6 +1,6 @@
 /**
- * Replicates entries through the store. This node writes its entries to its own key range (its section) in the store,
- * and acquires the names that it claims in the same transaction. The entries of other nodes arrive through the watch.
+ * Replicates entries through the store. This node writes its entries to its section, a key range in the store, and
+ * acquires the names that it claims in the same transaction. The entries of other nodes arrive through the watch.
  *
  * A write takes effect locally at once, and is pending until the store accepts it. If another node owns the name, the
  * store rejects the write. The entry then reverts to its last accepted value, and the process stops.
@@ -85,8 +85,8 @@ export class StoreSections implements Contract {
   /** The versions of the most recent writes that the store has rejected. */
   readonly #rejectedVersions = new Set<number>()
   /**
-   * The versions of recently written deletion markers (tombstones) that may have deleted nothing, because the name was
-   * already gone from the store.
+   * The versions of recently written tombstones that may have deleted nothing, because the name was already gone from
+   * the store.
    */
   readonly #lateTombstoneVersions = new Set<number>()
   /**
@@ -204,7 +204,7 @@ export class StoreSections implements Contract {
     if (claim === undefined) {
       const tombstone = entry?.tombstone === acceptedEntry?.tombstone ? undefined : entry?.tombstone
       // If this write erases an entry that released the name, this write passes the name on, since the erased entry may
-      // never have been sent. If this write has a deletion marker (tombstone), the name is deleted instead.
+      // never have been sent. If this write has a tombstone, the name is deleted instead.
       const before = (this.replica.get(this.replica.own, key) as NameEntry | undefined)?.claim
       if (tombstone === undefined && before?.mode === "released") {
         return [[key, { _tag: "Pass", to: before.successor ?? "", epoch: before.epoch }]]
@@ -240,9 +240,9 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Whether the write of a deletion marker (tombstone) has found its name already deleted, either by another node or by
-   * an earlier attempt whose response was lost. The result is `false` for a process that ran on this node, since only
-   * this node can delete that process.
+   * Whether the write of a tombstone has found its name already deleted, either by another node or by an earlier
+   * attempt whose response was lost. The result is `false` for a process that ran on this node, since only this node
+   * can delete that process.
    */
   #isLateTombstone(key: string, entry: NameEntry | undefined, deleted: ReadonlyArray<string>): boolean {
     if (entry?.tombstone === undefined || entry.claim !== undefined || deleted.includes(key)) return false
@@ -284,8 +284,8 @@ export class StoreSections implements Contract {
       // The current timers are preserved, since the turns that changed them may already have sent their responses.
       return void this.write(key, { ...before, claim: withExtras(before.claim, { timers: extras?.timers ?? [] }) })
     }
-    // The rejected entry is removed, but two parts of the previous entry are written back: its deletion marker
-    // (tombstone), and its claim if another node still needs that claim to start the process.
+    // The rejected entry is removed, but two parts of the previous entry are written back: its tombstone, and its claim
+    // if another node still needs that claim to start the process.
     const preservedClaim = mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined
     this.#acceptedEntries.delete(key)
     this.#rewriteAsReleased(key, preservedClaim, before?.tombstone)
@@ -406,8 +406,8 @@ export class StoreSections implements Contract {
       const claim = isOwnedHere ? latest : this.#claimToPreserve(key, before)
       const isOutdated = entry?.tombstone !== undefined && this.#isTombstoneOutdated(key, entry.tombstone)
       const tombstone = (isOutdated ? inStore : entry)?.tombstone
-      // An entry that the store has without a claim is marked as accepted, so that rewriting its deletion marker
-      // (tombstone) doesn't free the name a second time. The name may belong to a later registration by now.
+      // An entry that the store has without a claim is marked as accepted, so that rewriting its tombstone doesn't free
+      // the name a second time. The name may belong to a later registration by now.
       if (inStore !== undefined && before === undefined && !isOwnedHere) this.#acceptedEntries.set(key, inStore)
       else this.#acceptedEntries.delete(key)
       this.#rewriteAsReleased(key, claim, tombstone)
@@ -424,8 +424,8 @@ export class StoreSections implements Contract {
   }
 
   /**
-   * Whether a deletion marker (tombstone) in this node's memory is outdated after a lost lease, so that the tombstone
-   * in the store applies instead.
+   * Whether a tombstone in this node's memory is outdated after a lost lease, so that the tombstone in the store
+   * applies instead.
    */
   #isTombstoneOutdated(key: string, tombstone: Tombstone): boolean {
     // The store's version wins for the deletion of a durable process, and for a deletion that the store had accepted.
@@ -492,7 +492,7 @@ export class StoreSections implements Contract {
     })
   }
 
-  /** Whether any node has a claim for the name that no deletion marker (tombstone) in the store has cancelled. */
+  /** Whether any node has a claim for the name that no tombstone in the store has cancelled. */
   isClaimed(key: string): boolean {
     const { replica } = this
     const deletedRegistrations = [...replica.sections()].flatMap((section) => {

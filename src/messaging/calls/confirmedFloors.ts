@@ -1,5 +1,5 @@
 /**
- * Tracks which call floors other nodes have confirmed. A call floor is the sequence number below which all calls of one
+ * Tracks which watermarks other nodes have confirmed. A watermark is the sequence number below which all calls of one
  * calling node have finished; see `process/image/handled.ts`.
  */
 import type { Floors } from "../../process/image/handled.ts"
@@ -9,13 +9,13 @@ import { getOrInsert } from "../../util/getOrInsert.ts"
 
 /**
  * The maximum number of nodes whose confirmations are remembered. Beyond this number, all confirmations are forgotten,
- * and the call floors are sent again.
+ * and the watermarks are sent again.
  */
 const MAX_TARGETS = 64
 
 /**
- * Remembers which call floors each node has already received, so that ten thousand moves to one node send them only
- * once. A call floor is the sequence number below which all calls of one calling node have finished.
+ * Remembers which watermarks each node has already received, so that ten thousand moves to one node send them only
+ * once.
  */
 export class ConfirmedWatermarks {
   readonly #dispatch: LocalDispatch
@@ -30,10 +30,7 @@ export class ConfirmedWatermarks {
     return [...this.#dispatch.calls.floors()].filter(([caller, floor]) => floor > (confirmed?.get(caller) ?? 0))
   }
 
-  /**
-   * Records that the `target` node has received these call floors (the sequence numbers below which all calls have
-   * finished).
-   */
+  /** Records that the `target` node has received these watermarks. */
   confirm(target: SectionId, floors: Floors): void {
     if (floors.length === 0) return
     if (!this.#confirmed.has(target) && this.#confirmed.size >= MAX_TARGETS) this.#confirmed.clear()

@@ -1,6 +1,6 @@
 /**
- * Queues the messages of other nodes while this node is busy, so that the node's scheduler (the pacer) can run them
- * later. A call and all its duplicates share one entry in the queue.
+ * Queues the messages of other nodes while this node is busy, so that the node's pacer can run them later. A call and
+ * all its duplicates share one entry in the queue.
  */
 import { CALL } from "../../protocol/wire/callFrames.ts"
 import type { SectionId } from "../../protocol/rules/ids.ts"

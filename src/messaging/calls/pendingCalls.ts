@@ -15,9 +15,9 @@ const RESEND_MS = 500
  */
 const SUSPENSION_MS = 500
 /**
- * Receivers may forget all calls below this node's lowest pending sequence number (the floor), so one slow call makes
- * them remember many. Once this many calls above the floor have finished, each call also lists the open calls to its
- * process, so that the receiver can forget the others.
+ * Receivers may forget all calls below this node's watermark, which is its lowest pending sequence number, so one slow
+ * call makes them remember many. Once this many calls above the watermark have finished, each call also lists the open
+ * calls to its process, so that the receiver can forget the others.
  */
 const MAX_LAG = 8
 
@@ -48,7 +48,7 @@ export class PendingCalls {
   readonly #calls = new Map<number, PendingAttempt>()
   /**
    * The sequence numbers of the pending calls to each process name, in ascending order. This index exists only while
-   * `openCallsTo` needs it, which is while a slow call keeps the floor from advancing.
+   * `openCallsTo` needs it, which is while a slow call keeps the watermark from advancing.
    */
   #seqsByName: Map<string, Set<number>> | undefined
   readonly #possibleHolders = new Map<number, Set<SectionId>>()

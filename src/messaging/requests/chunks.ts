@@ -184,8 +184,8 @@ export class OutgoingChunks {
   }
 
   /**
-   * Adapts the number of chunks in flight (the window) to the link's round-trip time, because chunks would queue on a
-   * slow link and delay all other messages.
+   * Adapts the number of chunks in flight to the link's round-trip time, because chunks would queue on a slow link and
+   * delay all other messages.
    */
   #adaptWindow(receiver: ChunkReceiver, tookMs: number): void {
     receiver.averageMs = (receiver.averageMs + tookMs) / 2

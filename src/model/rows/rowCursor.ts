@@ -34,9 +34,7 @@ export interface RowBase {
   /** The keys of the blocks of remembered responses (for idempotency keys) that are stored beside the row. */
   readonly blocks: ReadonlyArray<string>
   readonly logs: ReadonlyArray<PartsOfLog>
-  /**
-   * The keys of the log parts (batches of entries) that are already stored, but whose entries are still in the state.
-   */
+  /** The keys of the log parts that are already stored, but whose entries are still in the state. */
   readonly parts: ReadonlyArray<string>
   /** The key of the task that this instance has queued to expire its stored responses. */
   readonly expiry?: string | undefined

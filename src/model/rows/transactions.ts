@@ -20,7 +20,7 @@ export const ITEMS = ""
  */
 export type ItemWrite = readonly [key: string, value: Uint8Array | undefined]
 
-/** One atomic write to the snapshot store: a process's row, and the values (items) that are stored beside it. */
+/** One atomic write to the snapshot store: a process's row, and the items that are stored beside it. */
 export interface RowCommit {
   readonly sworm: string
   readonly name: string
@@ -52,7 +52,7 @@ export interface RowRange {
 
 export type RangeEntry = readonly [name: string, data: Uint8Array]
 
-/** Selects values that are stored beside a process's row (items) by a range of keys, or by at most 1,024 keys. */
+/** Selects the items of a process's row by a range of keys, or by at most 1,024 keys. */
 export type ItemQuery = Omit<RowRange, "sworm"> | { readonly keys: ReadonlyArray<string> }
 
 export interface FoundItems {

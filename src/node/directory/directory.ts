@@ -43,8 +43,8 @@ const EMPTY_VIEW: NameView = {
 /** The callbacks through which the directory notifies and queries the higher layers. */
 export interface DirectoryListener {
   /**
-   * True if a name must not be moved to compact cold storage, because an operation on the name is in progress, or its
-   * process is in a transitional status.
+   * True if a name must not be moved to cold storage, because an operation on the name is in progress, or its process
+   * is in a transitional status.
    */
   readonly isInUse: (slot: Slot) => boolean
   /**
@@ -66,7 +66,7 @@ export interface DirectoryListener {
 }
 
 export interface DirectoryOptions extends RestingOptions, HistoryOptions {
-  /** Names are moved to compact cold storage only once this node knows at least this many names. */
+  /** Names are moved to cold storage only once this node knows at least this many names. */
   readonly coolFrom: number
   readonly listener: Port<DirectoryListener>
 }
@@ -209,7 +209,7 @@ export class Directory {
   }
 
   /**
-   * Returns the callbacks that put the registry entries from another node straight into compact cold storage. Returns
+   * Returns the callbacks that put the registry entries from another node straight into cold storage. Returns
    * `undefined` if the entries must be indexed individually, in slots. `expected` is the number of keys that a joining
    * node is about to receive.
    */
@@ -235,8 +235,8 @@ export class Directory {
   }
 
   /**
-   * Whether the claim of a new process may be written straight to compact cold storage. That requires that nothing on
-   * this node watches or waits for the name.
+   * Whether the claim of a new process may be written straight to cold storage. That requires that nothing on this node
+   * watches or waits for the name.
    */
   mayWriteToColdStorage(sworm: string, name: string): boolean {
     return this.isUnknown(sworm, name) && !this.#hasFewNames(OWN_CLAIMS_FRACTION) &&
@@ -277,10 +277,7 @@ export class Directory {
     return this.#restingNames.isWaiting
   }
 
-  /**
-   * Moves a batch of names that haven't changed recently to compact cold storage, and returns whether more names are
-   * due.
-   */
+  /** Moves a batch of names that haven't changed recently to cold storage, and returns whether more names are due. */
   cool(): boolean {
     return this.#restingNames.cool(
       (slot) => this.#listener?.isInUse(slot) === true || this.watches.isPending(slot),
@@ -478,7 +475,7 @@ export class Directory {
     return slot === undefined || holder === undefined || this.#options.isGone(holder) ? Option.none() : slot.found
   }
 
-  /** Returns the location of a process if its name is in compact cold storage, as most names of a large cluster are. */
+  /** Returns the location of a process if its name is in cold storage, as most names of a large cluster are. */
   coldNameHolder(sworm: string, name: string): ColdNameHolder | undefined {
     return this.#restingNames.recentHolder(sworm, name) ?? this.#readHolder(sworm, name)
   }

@@ -24,19 +24,13 @@ export class Slot {
    * entries.
    */
   changes = 0
-  /**
-   * Whether the name is in compact cold storage. If so, this object is a temporary copy that later changes don't
-   * update.
-   */
+  /** Whether the name is in cold storage. If so, this object is a temporary copy that later changes don't update. */
   isCold = false
   #view: NameView | undefined
   /** The cached values of `top` and `found`. A `#cachedTop` of `null` means that `top` hasn't been computed yet. */
   #cachedTop: Held | undefined | null = null
   #cachedRef: Option.Option<ProcessRef> | undefined
-  /**
-   * The section (node id and boot) of the node that runs the process. The value is valid only after `found` has been
-   * computed.
-   */
+  /** The section id of the node that runs the process. The value is valid only after `found` has been computed. */
   #holderSection: SectionId | undefined
 
   constructor(sworm: string, name: string) {
@@ -146,10 +140,7 @@ export class Slot {
     return Option.getOrUndefined(this.found)
   }
 
-  /**
-   * The section (node id and boot) of the node that holds the name. Once `found` is cached, this getter computes
-   * nothing.
-   */
+  /** The section id of the node that holds the name. Once `found` is cached, this getter computes nothing. */
   get holder(): SectionId | undefined {
     return this.#cachedRef === undefined ? this.top?.section : this.#holderSection
   }

@@ -1,4 +1,4 @@
-/** Builds a node's directory (its index of the registry) from the backend's membership and replicated entries. */
+/** Builds a node's directory from the backend's membership and replicated entries. */
 import { Clock, Effect } from "effect"
 import type { Backend } from "../../membership/backend.ts"
 import { sectionOf } from "../../membership/views.ts"

@@ -1,6 +1,6 @@
 /**
- * Caches the locations of processes whose names are in compact cold storage, so that frequent lookups don't have to
- * decode the same entry each time.
+ * Caches the locations of processes whose names are in cold storage, so that frequent lookups don't have to decode the
+ * same entry each time.
  */
 import { Option } from "effect"
 import type { Location } from "../../messaging/calls/locator.ts"
@@ -20,7 +20,7 @@ type HolderShards = ReadonlyArray<Map<string, ColdNameHolder>>
 const shardOf = (name: string): number =>
   (name.charCodeAt(name.length - 1) + name.charCodeAt(name.length >> 1)) & SHARD_COUNT - 1
 
-/** The location of a process whose claim is in compact cold storage. */
+/** The location of a process whose claim is in cold storage. */
 export class ColdNameHolder implements Location {
   readonly name: string
   readonly section: SectionId

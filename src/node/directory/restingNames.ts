@@ -1,7 +1,7 @@
 /**
  * Manages resting names, which are names that haven't changed for a while. A node has an entry for every name of the
- * cluster, so resting names move to the replica's compact cold storage (`protocol/table/coldNames.ts`), and lose their
- * slots. On a node with many names, new names start in cold storage. Reading a cold name creates a temporary slot, and
+ * cluster, so resting names move to the replica's cold storage (`protocol/table/coldNames.ts`), and lose their slots.
+ * On a node with many names, new names start in cold storage. Reading a cold name creates a temporary slot, and
  * changing it first takes it out of cold storage.
  */
 import { Context } from "effect"
@@ -35,7 +35,7 @@ export const OWN_CLAIMS_FRACTION: number = 1 / 10
 
 /**
  * If more names than this are waiting to go to cold storage, the oldest go there immediately. During a mass start, the
- * index objects (slots) of idle names would otherwise take most of the memory.
+ * slots of idle names would otherwise take most of the memory.
  */
 const MAX_QUEUED_NAMES = 50_000
 /** The most names that one batch moves to cold storage. A batch takes about a millisecond. */
@@ -55,7 +55,7 @@ export interface RestingOptions {
   readonly isGone: (section: SectionId) => boolean
 }
 
-/** Moves names that haven't changed for a while to compact cold storage, and reads them from there. */
+/** Moves names that haven't changed for a while to cold storage, and reads them from there. */
 export class RestingNames {
   readonly #options: RestingOptions
   /** Whether this node knows so few names that none goes to cold storage. */

@@ -45,10 +45,7 @@ export interface MonitoredProcess {
 
 interface Watcher {
   readonly target: WatchTarget
-  /**
-   * The names (as slots) whose changes haven't been reported to the watcher yet, each with the claim that was reported
-   * last.
-   */
+  /** The slots whose changes haven't been reported to the watcher yet, each with the claim that was reported last. */
   readonly pending: Map<Slot, Held | undefined>
   /** The monitored process, or `undefined` for a watch. Monitors also react to changes of the membership. */
   readonly process: MonitoredProcess | undefined

@@ -9,11 +9,11 @@ import type { Hosts } from "./hosts.ts"
 
 type Offers = Pick<Directory, "firstClaim" | "offer">
 
-/** Whether a node hosts the sworm, and can run processes that have stored data about sends (`hasSends`). */
+/** Whether a node hosts the sworm, and can run processes that have a ledger. */
 export const takesSends = (directory: Offers, sworm: string, section: SectionId): boolean =>
   directory.offer(sworm, section)?.types.some((type) => unmarkedType(type) !== type) === true
 
-/** Whether the claim of a process says that the process has stored data about sends. */
+/** Whether the claim of a process says that the process has a ledger. */
 export const hasSendsMark = (directory: Offers, sworm: string, name: string): boolean =>
   directory.firstClaim(sworm, name)?.extras?.hasSends === true
 

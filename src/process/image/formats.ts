@@ -1,11 +1,11 @@
 /**
  * The encoded forms of a process's _image_: its state and its _attachments_, which are the remembered responses, the
- * _agenda_ (timers and a pending `stop`) and the _ledger_ (data about sends). A move and a conflict send the state as
- * plain data, and the attachments as bytes beside it; a snapshot packs both into bytes (`packedState.ts`).
+ * timer state and the ledger. A move and a conflict send the state as plain data, and the attachments as bytes beside
+ * it; a snapshot packs both into bytes (`packedState.ts`).
  *
- * Older releases have no agenda, and read the attachments as a list of remembered responses. The agenda and the ledger
- * are therefore the first entries of that list, disguised as responses that expired long ago. Older releases drop both
- * entries, and use the timers in the process's claim.
+ * Older releases have no timer state, and read the attachments as a list of remembered responses. The timer state and
+ * the ledger are therefore the first entries of that list, disguised as responses that expired long ago. Older releases
+ * drop both entries, and use the timers in the process's claim.
  */
 import { Exit, SchemaAST } from "effect"
 import type { HostedType, PlainCodec } from "../../model/hosted/hosted.ts"
@@ -92,8 +92,8 @@ const encodedParts = new WeakMap<object, Uint8Array>()
 const MIN_CACHED_BYTES = 1024
 
 /**
- * Encodes the timers (the agenda) or the sends (the ledger) as an entry of the list of remembered responses. Large
- * results are cached by the identity of `part`, since every change replaces that object.
+ * Encodes the timer state or the ledger as an entry of the list of remembered responses. Large results are cached by
+ * the identity of `part`, since every change replaces that object.
  */
 const encodeEntry = <Part extends object>(id: string, part: Part, encode: (part: Part) => unknown): Uint8Array => {
   const bytes = encodedParts.get(part) ?? msgpack.encode([id, 0, 0, encode(part)])
@@ -199,8 +199,8 @@ export const packSavepoint = ({ answers, image, state }: Savepoint): PackedState
   withAttachments(state, attachedBytes(image, answers))
 
 /**
- * Replaces the data about sends (the ledger) in a packed snapshot that already has such data. Nothing else is encoded
- * again, since a running turn may have changed the state or the responses in place.
+ * Replaces the ledger in a packed snapshot that already has a ledger. Nothing else is encoded again, since a running
+ * turn may have changed the state or the responses in place.
  */
 export const withLedger = (packed: PackedState, ledger: Ledger): PackedState =>
   withRecentResponses(packed as StateWithAnswers, (recent) => {

@@ -108,8 +108,8 @@ const readFloors = (encoded: unknown): Floors =>
   })
 
 /**
- * Records each caller's floor: the sequence number below which the caller waits for no response, so that late retries
- * of those calls are not executed.
+ * Records each caller's watermark: the sequence number below which the caller waits for no response, so that late
+ * retries of those calls are not executed.
  */
 export const applyFloors = <P>({ dispatch }: Pick<HandledTables<P>, "dispatch">, floors: Floors): void => {
   for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)

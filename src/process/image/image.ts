@@ -28,8 +28,8 @@ export interface Attachments {
   /** The remembered responses to messages with an idempotency key. */
   readonly answers?: KeyedAnswers | undefined
   /**
-   * The timers and the pending `stop`, or `undefined` until the process has had a timer. If a snapshot has no agenda,
-   * the timers in the process's claim are used.
+   * The timers and the pending `stop`, or `undefined` until the process has had a timer. If a snapshot has no timer
+   * state, the timers in the process's claim are used.
    */
   readonly agenda?: Agenda | undefined
   /**
@@ -72,12 +72,12 @@ export interface GivenState extends Image {
   readonly ageMs?: number | undefined
 }
 
-/** The agenda of a process that has no timers, and has not called `stop`. */
+/** The timer state of a process that has no timers, and has not called `stop`. */
 export const NO_AGENDA: Agenda = { timers: [], ended: [], isStopping: false }
 
 /**
- * Builds an agenda from the timers in a claim or in the name store. The time of a repeated timer may be outdated there,
- * so its next tick is computed from `wallMs`.
+ * Builds the timer state from the timers in a claim or in the name store. The time of a repeated timer may be outdated
+ * there, so its next tick is computed from `wallMs`.
  */
 export const agendaOfClaim = (timers: TimerList, wallMs: number): Agenda => ({
   ...NO_AGENDA,

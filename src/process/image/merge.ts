@@ -56,8 +56,8 @@ const joinedForms = (mine: StateForm | undefined, theirs: StateForm | undefined)
 const joinedAttachments = (mine: Attachments, theirs: Attachments): Attachments => ({
   answers: KeyedAnswers.merge(mine.answers, theirs.answers),
   agenda: joinedAgendas(mine.agenda, theirs.agenda),
-  // The ledgers (data about sends) aren't merged. A process type whose instances are merged can have a ledger only from
-  // an earlier deployment, in which the type could make sends.
+  // The ledgers aren't merged. A process type whose instances are merged can have a ledger only from an earlier
+  // deployment, in which the type could make sends.
   ledger: mine.ledger ?? theirs.ledger
 })
 

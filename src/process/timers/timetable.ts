@@ -1,7 +1,7 @@
 /**
- * Sets, fires and consumes the timers of a process. The timers are stored in the process's `image` (its data), so this
- * class has no state of its own. The claim and the alarms are updated from the committed timers, and the claim is read
- * only once, when the process starts.
+ * Sets, fires and consumes the timers of a process. The timers are stored in the process's image, so this class has no
+ * state of its own. The claim and the alarms are updated from the committed timers, and the claim is read only once,
+ * when the process starts.
  *
  * A timer that fires stays in the image until its handler has ended. Its message is therefore not forwarded by a move,
  * and doesn't survive a restart. The timer fires again instead.

@@ -10,8 +10,7 @@ import { nameText, type PlainClaim } from "../wire/plainClaims.ts"
 import type { Section } from "../table/section.ts"
 
 /**
- * Callbacks for names whose incoming registry entries are stored as bytes (in cold storage), without a call of the
- * `OnChange` listener.
+ * Callbacks for names whose incoming registry entries go to cold storage, without a call of the `OnChange` listener.
  */
 export interface Arrivals {
   /** Whether something on this node depends on the name, so that `OnChange` has to report it. */

@@ -46,8 +46,8 @@ interface CallerRecord {
   /** The highest number among the calls that have left or reached this node together with their process. */
   lastMoved: number
   /**
-   * The caller's watermarks for individual processes, where these are above its overall watermark (`floor`). Responses
-   * that the caller no longer needs according to these watermarks are dropped lazily.
+   * The caller's watermarks for individual processes, where these are above its overall watermark. Responses that the
+   * caller no longer needs according to these watermarks are dropped lazily.
    */
   readonly processWatermarks: Map<string, { readonly calls: OpenCalls; readonly deadlineMs: number }>
   /** The time since which this record has contained nothing but the caller's low watermark. */
@@ -240,9 +240,7 @@ export class CallTable {
     })
   }
 
-  /**
-   * Yields each caller with its low watermark (`floor`), the lowest call number for which the caller may still wait.
-   */
+  /** Yields each caller with its watermark, the lowest call number for which the caller may still wait. */
   *floors(): Generator<readonly [caller: SectionId, floor: number]> {
     for (const [id, { floor }] of this.#callers) if (floor > 0) yield [id, floor]
   }

@@ -4,8 +4,7 @@
  * collection. Clearing a collection drops its generation, which takes constant time, and a background sweeper deletes
  * the items later.
  *
- * Uncommitted writes form a linked list in the process's in-memory data (its image), so rolling back a turn also rolls
- * back its writes.
+ * Uncommitted writes form a linked list in the process's image, so rolling back a turn also rolls back its writes.
  */
 
 export const MAX_KEY_BYTES = 512

@@ -402,8 +402,8 @@ const decideWhenOutranked = (
   const successor = view.claims.find(({ section }) => section === ownClaim.successor)
   if (successor?.claim.mode === "prepared" && !isGone(successor.section)) return undefined
   // Two kinds of claim don't allow this node to erase its own claim. One is a prepared claim: if that handoff is
-  // aborted, this node's claim is all that is left of the name. The other is a released claim with the same state
-  // lineage: its instance may never have served, and this node's claim then shows where the state is.
+  // aborted, this node's claim is all that is left of the name. The other is a released claim with the same
+  // `continuity`: its instance may never have served, and this node's claim then shows where the state is.
   const maySupersede = ({ continuity, mode }: Claim) =>
     mode !== "prepared" && (mode !== "released" || continuity !== ownClaim.continuity)
   const by = view.claims.find((other) => maySupersede(other.claim) && supersedesOwn(other))

@@ -59,7 +59,7 @@ const decodeItem = (cold: ColdNames, item: StoredEntry | number): DecodedEntry =
 
 /**
  * Returns a function that reads entries from a section, and encodes them into `writer`. The function allocates no
- * objects for entries that are held as bytes (in cold storage).
+ * objects for entries that are in cold storage.
  */
 export const packedCut =
   (cold: ColdNames, writer: EntryWriter): Cut<PackedEntries> => (section, from, maxBytes, isFirst) => {

@@ -100,8 +100,8 @@ export const endedRegistrationsOfRecord = (record: DurableName | undefined): Rea
 
 /**
  * Whether a name's record in the name store proves that these registrations have ended permanently. A record that shows
- * a different registration is such a proof, because a durable registration (a life) stays in the record until it ends.
- * The exception is a record that was restored from a backup older than the registration.
+ * a different registration is such a proof, because a life stays in the record until it ends. The exception is a record
+ * that was restored from a backup older than the registration.
  */
 export const recordProvesEnded = (
   record: DurableName | undefined,
@@ -128,15 +128,15 @@ export const deletionOf = (
 export const isUnstored = (claim: Claim): boolean => claim.extras?.replicas === undefined
 
 /**
- * Whether the stored claim (`record`) belongs to another registration of the name, which was made while `claim` was on
+ * Whether the stored claim `record` belongs to another registration of the name, which was made while `claim` was on
  * its way to the name store.
  */
 export const isRival = (record: Claim | undefined, claim: Claim): record is Claim =>
   record !== undefined && isUnstored(claim) && !hasLife(claim) && !overlap(claim.registrations, record.registrations)
 
 /**
- * Returns the registration ids that a tombstone lists, without the prefix that marks an id as ended for only one
- * instance (lapsed).
+ * Returns the registration ids that a tombstone lists, without the prefix that marks an id as _lapsed_, which means
+ * ended for only one instance.
  */
 export const withoutLapseMarks = (listedIds: ReadonlyArray<string>): ReadonlyArray<RegistrationId> =>
   listedIds.map((id) => isLapse(id) ? lapsedIn(id) : id)
@@ -203,8 +203,8 @@ export const combineWrites = (before: NameWrite, after: NameWrite): NameWrite =>
 }
 
 /**
- * Whether a durable registration (a life) that the name store doesn't have may have ended so long ago that its record
- * was removed. Otherwise the store has lost the record.
+ * Whether a life that the name store doesn't have may have ended so long ago that its record was removed. Otherwise the
+ * store has lost the record.
  */
 const mayHaveExpiredFromStore = ({ atMs, claim, livedMs = atMs }: NameWrite): boolean =>
   hasLife(claim) && atMs - livedMs >= END_RETENTION_MS
@@ -237,8 +237,8 @@ export const applyWrite = (
   const survivingClaim = before?.claim === undefined || haveRegistrationsEnded(before.claim.registrations, endedIds)
     ? undefined
     : before.claim
-  // While a durable registration (a life) exists, the late deletion of another registration doesn't raise the record's
-  // epoch. Otherwise the writes of the current registration would count as outdated.
+  // While a life exists, the late deletion of another registration doesn't raise the record's epoch. Otherwise the
+  // writes of the current registration would count as outdated.
   const epoch = Math.max(before?.epoch ?? 0, hasLife(survivingClaim) ? 0 : endedEpoch)
   const mayLoseSends = survivingClaim === undefined || write.dropsSenders === true
   const forcedEndMs = mayLoseSends && before?.claim?.extras?.hasSends === true ? atMs : before?.forcedEndMs

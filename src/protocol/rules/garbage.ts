@@ -50,8 +50,8 @@ export type Leftover =
    */
   | { readonly _tag: "Claim" }
   /**
-   * No living node's tombstone lists these ended registrations, so the node that handles the name's registrations (its
-   * registrar) must copy them into a tombstone of its own.
+   * No living node's tombstone lists these ended registrations, so the name's registrar must copy them into a tombstone
+   * of its own.
    */
   | { readonly _tag: "Tombstone"; readonly tombstone: Tombstone }
 

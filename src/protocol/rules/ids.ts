@@ -67,8 +67,7 @@ export const replacementMarkerAtEpoch = (epoch: number): string => `${REPLACING_
 
 /**
  * A marker that is listed among the registration ids in a tombstone. The marker means that the tombstone's reason
- * `Unregistered` applies only to an adopted process, so earlier registrations that had ended for only one instance
- * (lapsed) may still continue.
+ * `Unregistered` applies only to an adopted process, so earlier registrations that had lapsed may still continue.
  */
 export const ADOPTION_ENDED_MARKER = "="
 
@@ -79,8 +78,8 @@ export const originOf = (id: RegistrationId): RegistrationId =>
   id[0] === CONTINUATION_DELIMITER ? id.slice(id.indexOf(CONTINUATION_DELIMITER, 1) + 1) : id
 
 /**
- * Returns the new registration id of an instance that continues after its registration has ended for another instance
- * (has lapsed). The new id includes the original id, so that a late `unregister` still ends the registration.
+ * Returns the new registration id of an instance that continues after its registration has lapsed. The new id includes
+ * the original id, so that a late `unregister` still ends the registration.
  */
 export const continuationOf = (id: RegistrationId, epoch: number): RegistrationId =>
   `${CONTINUATION_DELIMITER}${epoch}${CONTINUATION_DELIMITER}${originOf(id)}`

@@ -21,10 +21,7 @@ export const withLife = (registrations: Registrations, life: number): Registrati
 
 export const withoutLives = (registrations: Registrations): Registrations => registrations.filter((id) => !isLife(id))
 
-/**
- * Returns the highest number of a life (a registration of a durable name) among registration ids, or 0 if no id is such
- * a number.
- */
+/** Returns the highest number of a life among registration ids, or 0 if no id is such a number. */
 export const highestLifeNumber = (registrations: Registrations): number => {
   let life = 0
   for (const id of registrations) if (isLife(id)) life = Math.max(life, Number(id.slice(LIFE_PREFIX.length)))
@@ -38,23 +35,16 @@ export const hasLife = (holder: { readonly registrations: Registrations } | unde
 export const overlap = (a: Registrations, b: Registrations): boolean => a.some((id) => b.includes(id))
 
 /**
- * Whether two instances must not be merged: they share no registration, and at least one instance belongs to a life (a
- * numbered registration of a durable name).
+ * Whether two instances must not be merged: they share no registration, and at least one instance belongs to a life.
  */
 export const areDifferentLives = (a: Registrations, b: Registrations): boolean =>
   (a.some(isLife) || b.some(isLife)) && !overlap(a, b)
 
-/**
- * Whether both lists belong to numbered registrations of a durable name (lives), and `later` was registered after
- * `earlier`.
- */
+/** Whether both lists belong to lives, and `later` was registered after `earlier`. */
 export const isLaterLife = (later: Registrations, earlier: Registrations): boolean =>
   earlier.some(isLife) && highestLifeNumber(later) > highestLifeNumber(earlier) && !overlap(later, earlier)
 
-/**
- * Whether all of `registrations` are in `ended`. A numbered registration of a durable name (a life) also counts as
- * ended if a later life has ended.
- */
+/** Whether all of `registrations` are in `ended`. A life also counts as ended if a later life has ended. */
 export const haveRegistrationsEnded = (registrations: Registrations, ended: Registrations): boolean => {
   const life = ended.length === 0 ? 0 : highestLifeNumber(registrations)
   if (life === 0) return registrations.every((id) => ended.includes(id))

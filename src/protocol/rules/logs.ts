@@ -16,7 +16,7 @@ const PART_LENGTH = 8 * 1024
 /** Each entry counts this much in addition to its length, so that empty entries fill a part, too. */
 const ENTRY_OVERHEAD_BYTES = 8
 
-/** Identifies the parts (batches of entries) that a log has in the store: the log's id, and the number of parts. */
+/** Identifies the parts that a log has in the store: the log's id, and the number of parts. */
 export interface PartsOfLog {
   /** The id is empty until the log has an entry. */
   readonly id: string
@@ -38,7 +38,7 @@ export const partKey = ({ id }: PartsOfLog, part: number): string => `log ${part
 export const partKeysOf = (log: PartsOfLog): ReadonlyArray<string> =>
   Array.from({ length: log.parts }, (_, at) => partKey(log, at))
 
-/** Splits the log's latest entries (`tail`) into parts, and returns the parts that are full and can be stored. */
+/** Splits the log's `tail` into parts, and returns the parts that are full and can be stored. */
 export const fullParts = ({ tail }: LogValue): ReadonlyArray<ReadonlyArray<string>> => {
   const parts: Array<ReadonlyArray<string>> = []
   let [from, length] = [0, 0]

@@ -3,9 +3,8 @@
  * that is connected to both.
  *
  * A relay forwards only between nodes to which it is directly connected, so a route has at most one relay and can't
- * loop. A direct connection that has proved unreliable is only tested ("on trial"), beside the relayed connection
- * (`trials.ts`). This module is pure: it takes connection events and the time, and returns frames and changes of
- * reachability.
+ * loop. A direct connection that has proved unreliable is only tested, beside the relayed connection (`trials.ts`).
+ * This module is pure: it takes connection events and the time, and returns frames and changes of reachability.
  */
 import { hash32 } from "./hash.ts"
 import {
@@ -73,8 +72,8 @@ export class Relays {
   readonly #limits: RelayLimits
   readonly #directConnections = new Map<string, DirectConnection>()
   /**
-   * The unreliable direct connections that are being tested (on trial) while a relayed connection carries the traffic.
-   * Of the two nodes, the node with the lower id decides when the direct connection is used again.
+   * The unreliable direct connections that are being tested while a relayed connection carries the traffic. Of the two
+   * nodes, the node with the lower id decides when the direct connection is used again.
    */
   readonly #connectionsOnTrial = new Map<string, Trial>()
   readonly #trials = new Trials()

@@ -107,8 +107,8 @@ export interface Precondition {
   /** The version that the next commit gives to the stored row. */
   readonly version: number
   /**
-   * `"due"` means that the writer must first make the store reject writes below `version` (fence the row), and then
-   * read the row again. `"set"` means that the writer has done so.
+   * `"due"` means that the writer must first fence the row against writes below `version`, and then read the row again.
+   * `"set"` means that the writer has done so.
    */
   readonly fence: "none" | "due" | "set"
   /** The number of consecutive commits that were rejected although the row was unchanged. */
@@ -228,8 +228,8 @@ export const detailsOf = (claim: Claim, claimVersion: number): ClaimDetails => (
 })
 
 /**
- * Returns a claim with the metadata, groups and aliases from the snapshot store, and with the requested changes
- * (`orders`) that the store lacks.
+ * Returns a claim with the metadata, groups and aliases from the snapshot store, and with the pending changes that the
+ * store lacks.
  */
 export const withDetails = (
   claim: Claim,

@@ -1,8 +1,8 @@
 /**
- * Resolves conflicts between two running programs (boots, or `Run`s) that use the same node id. Members are identified
- * by their ids, so only one boot of an id can take part in a cluster. A second boot stays out of the cluster for as
- * long as the first is alive, and then joins under a higher boot number, since members accept the highest number. This
- * module is pure: it takes observations about other boots, and returns actions.
+ * Resolves conflicts between two boots that use the same node id. Members are identified by their ids, so only one boot
+ * of an id can take part in a cluster. A second boot stays out of the cluster for as long as the first is alive, and
+ * then joins under a higher boot number, since members accept the highest number. This module is pure: it takes
+ * observations about other boots, and returns actions.
  */
 import { isGone, type MemberRecord } from "./members.ts"
 

@@ -127,9 +127,8 @@ export const EMPTY_LEDGER: Ledger = {
 }
 
 /**
- * Returns the first `Ledger` (the outbox and the records of senders) of a process. The ledger treats all earlier sends
- * as possible duplicates, and all earlier tickets as expired, because the process may have had a ledger that a node of
- * an earlier release has erased.
+ * Returns the first `Ledger` of a process. The ledger treats all earlier sends as possible duplicates, and all earlier
+ * tickets as expired, because the process may have had a ledger that a node of an earlier release has erased.
  */
 export const firstLedger = (wallMs: number): Ledger => {
   const now = Math.floor(wallMs) * NUMBERS_PER_MS
@@ -141,8 +140,8 @@ export const isInUse = (ledger: Ledger | undefined): boolean =>
   ledger !== undefined && ledger.pending.length + ledger.senders.length > 0
 
 /**
- * Makes a harmless change to a process's stored data about sends (its ledger), which forces a commit. The turn's
- * response then proves that the store still accepts this instance.
+ * Makes a harmless change to a process's ledger, which forces a commit. The turn's response then proves that the store
+ * still accepts this instance.
  */
 export const touchedLedger = (ledger: Ledger): Ledger => ({ ...ledger, lastNumber: ledger.lastNumber + 1 })
 

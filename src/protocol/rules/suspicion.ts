@@ -18,8 +18,8 @@ const TAKEOVERS_BEFORE_MARKING = 2
 const DEATHS_BEFORE_QUARANTINE = 2
 const MIN_TRIAL_MS = 5000
 /**
- * A suspected process runs its work under observation (a trial), while other suspected processes wait. The time limit
- * of a trial is therefore short for the first failovers, and doubles with each later failover.
+ * A suspected process runs its work in a trial, while other suspected processes wait. The time limit of a trial is
+ * therefore short for the first failovers, and doubles with each later failover.
  */
 const SHORT_TRIAL_MS = 15_000
 /** The number of failovers after which the time limit for observing a suspected process begins to double. */

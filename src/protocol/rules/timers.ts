@@ -2,9 +2,8 @@
  * The list of a process's timers. A timer that is due stays in the list until its message has been handled, so it fires
  * again if its node is lost meanwhile.
  *
- * In a process's own data (its image), the time of a repeated timer is exact, because each tick advances it. If only
- * the process's claim has the timer, the time just gives the phase, except for the cases that `Timetable.inherit`
- * lists.
+ * In a process's image, the time of a repeated timer is exact, because each tick advances it. If only the process's
+ * claim has the timer, the time just gives the phase, except for the cases that `Timetable.inherit` lists.
  */
 import { nextFiringMs } from "./claimExtras.ts"
 import type { Timer } from "./claims.ts"

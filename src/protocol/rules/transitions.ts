@@ -98,10 +98,7 @@ export type Transition =
     readonly registrations: ReadonlyArray<string>
     readonly epoch: number
     readonly reason: EndReason
-    /**
-     * Whether the stores have already recorded this deletion, as they always have for a numbered registration of a
-     * durable name (a life).
-     */
+    /** Whether the stores have already recorded this deletion, as they always have for a life. */
     readonly isStored?: boolean | undefined
   }
   | { readonly _tag: "Inherit"; readonly tombstone: Tombstone }
@@ -126,9 +123,7 @@ export type ClaimChange =
   | { readonly _tag: "Sends"; readonly hasSends: boolean }
   /** A process that is suspected of killing nodes begins or finishes an attempt of the suspected work. */
   | { readonly _tag: "Suspicion"; readonly suspicion: Suspicion }
-  /**
-   * An adopted name was registered again, and gets back its groups and its optional parts (`extras`), such as aliases.
-   */
+  /** An adopted name was registered again, and gets back its groups and its `extras`, such as aliases. */
   | { readonly _tag: "Restore"; readonly groups: Claim["groups"]; readonly extras: Claim["extras"] }
 
 /**

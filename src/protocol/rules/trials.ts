@@ -14,8 +14,8 @@ const RELIABLE_AFTER_MS = 60_000
  */
 const TOLERATED_LOSSES = 2
 /**
- * An unreliable direct connection is used again (passes its trial) when it is this many times as old as the
- * longest-lived of the lost connections.
+ * An unreliable direct connection is used again when it is this many times as old as the longest-lived of the lost
+ * connections.
  */
 const TRIAL_AGE_FACTOR = 4
 const MIN_TRIAL_MS = 2000

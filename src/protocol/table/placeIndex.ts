@@ -1,14 +1,14 @@
 /**
- * A hash table from the 32-bit hashes of names to the addresses (places) of their records in cold storage. The table is
- * divided into segments that grow one at a time, so that no growth takes long. After the key directory of Bitcask
- * (Sheehy and Smith, 2010).
+ * A hash table from the 32-bit hashes of names to the places of their records in cold storage. The table is divided
+ * into segments that grow one at a time, so that no growth takes long. After the key directory of Bitcask (Sheehy and
+ * Smith, 2010).
  */
 
 /** Marks an unused slot of the hash table. No record has this address. */
 export const EMPTY = 0
 /** Marks a slot of the hash table whose record was removed. No record has this address. */
 const REMOVED = 1
-/** The lowest address (place) that a record can have, since lower values mark unused slots. */
+/** The lowest place that a record can have, since lower values mark unused slots. */
 export const FIRST_PLACE = 2
 
 /**
@@ -25,7 +25,7 @@ const MIN_SLOTS = 64
 const EMPTY_TABLE = new Int32Array(2)
 const PREFETCH_SINK = new Int32Array(1)
 
-/** Finds the addresses (places) of records in cold storage by the hashes of their names. */
+/** Finds the places of records in cold storage by the hashes of their names. */
 export class PlaceIndex {
   /** Each segment is a table of (hash, place) pairs with linear probing. */
   readonly #tables: Array<Int32Array> = Array.from({ length: SEGMENTS }, () => EMPTY_TABLE)

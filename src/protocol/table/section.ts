@@ -1,7 +1,6 @@
 /**
  * A section is the part of the registry that one node writes: keys with their values and versions, and a log of the
- * writes in version order. An entry that is held as bytes (in cold storage) appears only in the log, as its numeric
- * address.
+ * writes in version order. An entry that is in cold storage appears only in the log, as its place.
  */
 import type { ColdName } from "./coldNames.ts"
 import { SectionEntries, type StoredEntry } from "./sectionEntries.ts"

@@ -275,8 +275,8 @@ export interface Offer {
 }
 
 /**
- * A metadata value that belongs to a sworm as a whole. The entry with the latest timestamp (`stamp`) wins, and an entry
- * without a value erases the value.
+ * A metadata value that belongs to a sworm as a whole. The entry with the latest timestamp wins, and an entry without a
+ * value erases the value.
  */
 export interface MetaEntry {
   readonly stamp: number
@@ -379,8 +379,8 @@ export const parseStoreKey = (key: string): string | undefined => key[0] === STO
 export const ROW_STORE_KEY = "rows"
 
 /**
- * The registry key by which a node announces that it supports numbered registrations of durable names (lives), and that
- * it reads the timers of such processes from the snapshot store.
+ * The registry key by which a node announces that it supports lives, and that it reads the timers of transactional
+ * processes from the snapshot store.
  */
 export const LIVES_KEY = "lives"
 

@@ -6,10 +6,7 @@
 import { Packr } from "msgpackr/pack"
 
 const SLAB_BYTES = 8192
-/**
- * Small values are encoded into a shared buffer (a slab). The packer begins a new slab when fewer bytes than this are
- * free.
- */
+/** Small values are encoded into a shared slab. The packer begins a new slab when fewer bytes than this are free. */
 const MIN_FREE_BYTES = 2048
 /** An upper bound for the bytes of a value without its contents, such as a number or the header of an array. */
 const MAX_HEADER_BYTES = 16

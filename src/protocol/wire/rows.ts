@@ -1,7 +1,7 @@
 /**
  * The stored form of a process's row in the snapshot store, which is a snapshot and a header (`RowHead`). Earlier
- * releases require a snapshot of exactly ten fields, so the header is disguised as an expired call, the first of the
- * snapshot's handled calls. Those releases can read such a row, and write rows without a header.
+ * releases require a snapshot of exactly ten fields, so the header is disguised as an expired call, the first in the
+ * snapshot's deduplication table. Those releases can read such a row, and write rows without a header.
  */
 import { type ClaimDetails, commitId, NO_HEAD, type ProcessRow, type RowHead } from "../rules/rows.ts"
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from "../rules/snapshots.ts"

@@ -1,6 +1,6 @@
 /**
- * Encodes a process's stored data about sends (its `Ledger`), and the deliveries and receipts of sends, as positional
- * arrays. Later versions may append fields.
+ * Encodes a process's ledger, and the deliveries and receipts of sends, as positional arrays. Later versions may append
+ * fields.
  */
 import type { KnownSender, Ledger, Receipt, Refusal, SendBatch, StoredSend } from "../rules/sends.ts"
 import { RESTARTS } from "./entries.ts"

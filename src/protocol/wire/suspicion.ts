@@ -1,6 +1,6 @@
 /**
- * The evidence that a process kills its nodes (`Suspicion`) is encoded as a timer that is never due, because earlier
- * releases reject additional fields in a claim, but preserve such a timer.
+ * A `Suspicion` is encoded as a timer that is never due, because earlier releases reject additional fields in a claim,
+ * but preserve such a timer.
  */
 import type { Extras, Timer } from "../rules/claims.ts"
 import type { Suspicion } from "../rules/suspicion.ts"

@@ -8,8 +8,8 @@ import type { MemberRecord } from "../../protocol/rules/members.ts"
 import { Unavailable } from "../../SwormError.ts"
 
 /**
- * Returns the dead members that the gossip backend has not evicted yet. Idle processes and the markers of deleted
- * processes (tombstones) stay in memory, in case these members return.
+ * Returns the dead members that the gossip backend has not evicted yet. Idle processes and tombstones stay in memory,
+ * in case these members return.
  */
 export const awaitedMembers = ({ parts: { convergence, members } }: Core): ReadonlyArray<MemberRecord> =>
   convergence === undefined

@@ -168,8 +168,8 @@ export class Committer implements StorageOwner<LocalProcess> {
     const { lives, sharing } = this.#parts
     const isListed = withRecord ? this.#updateClaimAfterRecord(commit) : this.#listReplicas(commit)
     if (!hasLife(claim)) lives.convert(process, claim.epoch)
-    // If the stored row is the process's source of truth (`isCached`), the commit succeeds even if the claim wasn't
-    // updated. A rollback would leave the state behind the collection entries that were just stored.
+    // If the process is store-backed, the commit succeeds even if the claim wasn't updated. A rollback would leave the
+    // state behind the collection entries that were just stored.
     return isListed || sharing.isCached(process) ? storedStep : failedStep
   }
 

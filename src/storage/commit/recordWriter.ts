@@ -48,7 +48,7 @@ const timersOf = (claim: Claim, { image }: TakenSnapshot): TimerList => image.ag
 
 /**
  * Returns when the process has to run next, for a timer or for its deletion, or `Infinity` if the snapshot changes
- * neither (its `agenda`). Also remembers that the store may contain this due time.
+ * neither. Also remembers that the store may contain this due time.
  */
 const recordDueTime = ({ image, snapshots }: LocalProcess, { image: { agenda }, takenMs }: TakenSnapshot): number => {
   const dueMs = agenda === image.stored?.image.agenda ? Infinity : dueMsOf(agenda, takenMs)

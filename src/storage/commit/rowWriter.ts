@@ -303,8 +303,8 @@ export class RowWriter {
       outdated.onRowWriteRejected(process, row)
     } else if (taken === undefined) return STORED
     // The row says that the process was deleted, so this instance stops. The exception is a registration that may only
-    // have expired, for example with its lease: unless its row is the source of truth, that process survives once the
-    // network partition heals.
+    // have expired, for example with its lease: unless the process is store-backed, it survives once the network
+    // partition heals.
     else if (sharing.isCached(process) || !canExpire(process, claim)) outdated.endedElsewhere(process)
     if (verdict !== "end" && cursor.orders.length > 0) yield* this.#storePendingClaimChanges(process, claim, row)
     return SUPERSEDED
@@ -360,8 +360,8 @@ export class RowWriter {
   })
 
   /**
-   * Applies an outdated instance's unstored changes of groups, aliases and metadata (its `orders`) to the stored row,
-   * so that these changes needn't wait until that instance can commit.
+   * Applies an outdated instance's pending changes of groups, aliases and metadata to the stored row, so that these
+   * changes needn't wait until that instance can commit.
    */
   readonly #storePendingClaimChanges = Effect.fnUntraced({ self: this }, function* (
     this: RowWriter,

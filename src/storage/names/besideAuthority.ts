@@ -84,7 +84,7 @@ export class BesideAuthority {
 
   /**
    * Writes to the name store what happened before this node began to use that store for the sworm: this node's claims,
-   * and all deletions (tombstones), which their nodes may not have stored.
+   * and all tombstones, which their nodes may not have stored.
    */
   #storeKnownEntries(sworm: string): void {
     const { core: { parts: { sections: { replica } } }, durable } = this.#parts
@@ -100,8 +100,8 @@ export class BesideAuthority {
   }
 
   /**
-   * Writes a deletion (tombstone) to the name store if it comes from a node that doesn't use that store. Otherwise, the
-   * deleted process would come back.
+   * Writes a tombstone to the name store if it comes from a node that doesn't use that store. Otherwise, the deleted
+   * process would come back.
    */
   onEntry(section: SectionId, key: string, value: unknown): void {
     const { core, durable } = this.#parts

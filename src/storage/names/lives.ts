@@ -3,8 +3,8 @@
  * deleted. One transaction writes both the process's row and the name's record, so the store decides whether a process
  * exists. The registry's claim or tombstone is written afterwards, and only notifies the other nodes.
  *
- * A process has a life only if its name is durable, its stored row is its source of truth, and one store has both the
- * rows and the records.
+ * A process has a life only if its name is durable, the process is store-backed, and one store has both the rows and
+ * the records.
  *
  * Failures:
  * - The response to a transaction is lost: the transaction is retried under the same id, which does no harm.
@@ -40,14 +40,14 @@ import { possibleHosts } from "../snapshots/formerHolders.ts"
 import { indexEntriesOf } from "../snapshots/indexEntries.ts"
 
 /**
- * The result of storing a new registration (a life): the process's first row, `"refused"` if the name's stored data has
- * changed since it was read, or `"over"` if this registration has already been deleted.
+ * The result of storing a new life: the process's first row, `"refused"` if the name's stored data has changed since it
+ * was read, or `"over"` if this registration has already been deleted.
  */
 export type Beginning = RowBase | "refused" | "over"
 
 /**
- * The result of deleting a registration (a life). `"over"` means that it had been deleted before. `"bound"` means that
- * it was not deleted, since the store may still have its pending sends, or its records of received sends.
+ * The result of deleting a life. `"over"` means that it had been deleted before. `"bound"` means that it was not
+ * deleted, since the store may still have its pending sends, or its records of received sends.
  */
 export type EndOfLife = "ended" | "over" | "bound"
 
@@ -94,8 +94,8 @@ export class Lives {
   }
 
   /**
-   * Whether a claim belongs to a life, a registration that a transaction must delete, and this node has the store for
-   * that transaction.
+   * Whether a claim belongs to a life, which a transaction must delete, and this node has the store for that
+   * transaction.
    */
   has(sworm: string, claim: Claim | undefined): boolean {
     return hasLife(claim) && this.#durable.storesNamesOf(sworm) && this.#hasStore
@@ -146,8 +146,8 @@ export class Lives {
   // ---- beginning
 
   /**
-   * Stores a new registration (a life) with a transaction, provided that the name is free, and the stored row is still
-   * the one from which the process has started.
+   * Stores a new life with a transaction, provided that the name is free, and the stored row is still the one from
+   * which the process has started.
    */
   readonly begin = Effect.fnUntraced({ self: this }, function* (
     this: Lives,

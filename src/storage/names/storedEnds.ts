@@ -122,8 +122,8 @@ export class StoredEnds {
   }
 
   /**
-   * Returns whether the strict backend accepts the deletion (tombstone) of a process. A rejected tombstone is reverted.
-   * If this node's lease expires first, the tombstone is written again under the next lease, and the wait continues.
+   * Returns whether the strict backend accepts the tombstone of a process. A rejected tombstone is reverted. If this
+   * node's lease expires first, the tombstone is written again under the next lease, and the wait continues.
    */
   #isAccepted(sworm: string, name: string, epoch: number): Effect.Effect<boolean> {
     const { directory, sections } = this.#core.parts

@@ -1,5 +1,5 @@
 /**
- * Sets the flag `hasSends` (the _mark_) in a process's claim while its stored data may include pending sends or
+ * Marks a process's claim with the flag `hasSends` while the process's stored data may include pending sends or
  * remembered senders. A marked name is always due, so the process is woken after the loss of all nodes, and doesn't
  * sleep. The mark is sent as part of the process type, and hosts without durable names don't offer the marked type, so
  * no marked process is placed on them.

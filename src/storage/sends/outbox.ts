@@ -23,7 +23,7 @@ import { withIndexCheck } from "../../process/indexedTurn.ts"
  */
 export interface OwnSend {
   readonly epoch: number
-  /** The id of the receiver's state history (its lineage) before the send was stored, if this node knew that id. */
+  /** The id of the receiver's lineage before the send was stored, if this node knew that id. */
   readonly continuity: number | undefined
   isTried: boolean
   mayHaveArrived: boolean

@@ -22,7 +22,7 @@ const FIRST_PAUSE_MS = 100
 export const MAX_PAUSE_MS = 6400
 /** The tolerated clock difference between a sender and the node that deletes its receiver. */
 const MAX_CLOCK_SKEW_MS = 60 * 60_000
-/** The maximum number of receivers for which a node remembers the id of the state history (lineage). */
+/** The maximum number of receivers for which a node remembers the lineage. */
 const MAX_LINEAGES = 50_000
 
 /**
@@ -47,10 +47,7 @@ export interface PostParts {
 /** Gives senders and receivers access to the cluster: calls them, starts receivers, and checks for deletions. */
 export class Post {
   readonly #parts: PostParts
-  /**
-   * An LRU cache with the id of each receiver's state history (its lineage), which changes when the receiver starts
-   * over from its args.
-   */
+  /** An LRU cache with each receiver's lineage, which changes when the receiver starts over from its args. */
   readonly #lineages = new OrderedMap<string, number>(MAX_LINEAGES)
   readonly #deliveryPermits = new KeyedSemaphore(MAX_CONCURRENT_DELIVERIES)
 
@@ -59,9 +56,9 @@ export class Post {
   }
 
   /**
-   * Returns the id of the state history (lineage) that a receiver has reported in a receipt. A receiver sends a receipt
-   * only once its name is stored. The registry isn't used, because it has the lineage earlier, while other nodes may
-   * still find the name absent and return a send.
+   * Returns the lineage that a receiver has reported in a receipt. A receiver sends a receipt only once its name is
+   * stored. The registry isn't used, because it has the lineage earlier, while other nodes may still find the name
+   * absent and return a send.
    */
   lineageOf(receiver: SendAddress): number | undefined {
     const continuity = this.#lineages.get(keyOf(receiver.sworm, receiver.name))

@@ -9,8 +9,8 @@ import { droppedByMerge, ownId, type TimerList } from "../../protocol/rules/time
 type InstanceIdentity = Pick<InstanceImage, "section" | "continuity">
 
 /**
- * Whether a conflict between two instances drops no acknowledged change. If both instances continue the same state
- * history (`continuity`), the store has all changes that an `"eachCall"` instance has acknowledged.
+ * Whether a conflict between two instances drops no acknowledged change. If both instances have the same `continuity`,
+ * the store has all changes that an `"eachCall"` instance has acknowledged.
  */
 const isAllStored = (
   { parts }: Core,

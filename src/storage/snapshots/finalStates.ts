@@ -34,7 +34,7 @@ const PARKING_WARNING = "have to stop here. This node keeps their states until t
  * can be garbage-collected.
  */
 interface FinalState extends Loss {
-  /** The state itself, if this node keeps (parks) it for the next instance. Otherwise, the value is `undefined`. */
+  /** The state itself, if this node parks it for the next instance. Otherwise, the value is `undefined`. */
   readonly snapshot: Snapshot | undefined
   readonly registrations: ReadonlyArray<RegistrationId>
   /**
@@ -59,7 +59,7 @@ export const needsLastCommit = ({ hosted, isAtomic, snapshots }: LocalProcess): 
   isAtomic || (hosted.durable === true && snapshots !== undefined)
 
 /**
- * Whether a process type's state may be missing from the store, so that a node should keep (park) the state of a closed
+ * Whether a process type's state may be missing from the store, so that a node should park the state of a closed
  * instance in memory. Replicas are no substitute, since their nodes may have had to stop, too.
  */
 export const isParkable = ({ parts }: Core, { hasState, options }: HostedType): boolean =>
@@ -195,7 +195,7 @@ export class FinalStates {
   }
 
   /**
-   * Returns the state that this node has kept (parked) for a process, to the node that starts the process next. Returns
+   * Returns the state that this node has parked for a process, to the node that starts the process next. Returns
    * nothing if the state is older than `epoch`, the epoch of this node's claim.
    */
   take(sworm: string, name: string, epoch: number): ReadonlyArray<Snapshot> {

@@ -1,6 +1,6 @@
 /**
- * Removes callers that have long been gone from a snapshot's table of handled calls. The table has no timestamps, so
- * each wake would otherwise renew their entries, and a stored snapshot would list every node that has ever called its
+ * Removes callers that have long been gone from a snapshot's deduplication table. The table has no timestamps, so each
+ * wake would otherwise renew their entries, and a stored snapshot would list every node that has ever called its
  * process.
  */
 import type { CoreParts } from "../../node/parts.ts"
@@ -12,7 +12,7 @@ import { OrderedMap } from "../../protocol/table/orderedMap.ts"
 
 const MAX_TRACKED_CALLERS = 2000
 
-/** Decodes a snapshot's table of handled calls, without the entries of callers that left the cluster long ago. */
+/** Decodes a snapshot's deduplication table, without the entries of callers that left the cluster long ago. */
 export class FormerCallers {
   readonly #parts: Pick<CoreParts, "members" | "nowMs" | "wallMs">
   /**

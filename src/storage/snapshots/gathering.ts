@@ -151,10 +151,10 @@ export class Gathering {
   }
 
   /**
-   * Returns the claims of the nodes that may have kept the state of a closed instance, latest first. If the latest
-   * claim is released, there can be several candidates, because that claim doesn't show which instance ran last: the
-   * target of a move may already have served, and a claim that was restored from the name store has never had an
-   * instance.
+   * Returns the claims of the nodes that may have parked or retained the state of a closed instance, latest first. If
+   * the latest claim is released, there can be several candidates, because that claim doesn't show which instance ran
+   * last: the target of a move may already have served, and a claim that was restored from the name store has never had
+   * an instance.
    */
   holdersOf({ name, sworm, view }: Slot): ReadonlyArray<Held> {
     const { authority, members, node, processes } = this.#core.parts
@@ -195,8 +195,8 @@ export class Gathering {
   }
 
   /**
-   * Fetches the state that a process's previous node has kept (parked) after closing its instance. If there is no such
-   * state, queries the replicas that count as gone only because they have no lease.
+   * Fetches the state that a process's previous node has parked after closing its instance. If there is no such state,
+   * queries the replicas that count as gone only because they have no lease.
    */
   fetchParked(slot: Slot, nextEpoch: number): Effect.Effect<Snapshots> {
     const { authority, hasSnapshotStore, members } = this.#core.parts

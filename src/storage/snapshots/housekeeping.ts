@@ -55,8 +55,8 @@ const entryCleanupTask = (
 ): RangeEntry => [sweepKey(0, generation), encodeFields(["entries", generation])]
 
 /**
- * Returns the store key of a process's directory: an item that lists its collections, with the id of the state history
- * (`continuity`) to which they belong.
+ * Returns the store key of a process's directory: an item that lists its collections, with the `continuity` of the
+ * state to which they belong.
  */
 export const directoryKey = ({ name, sworm }: NamedProcess): string => `collections ${keyOf(sworm, name)}`
 

@@ -1,8 +1,7 @@
 /**
  * Prevents a node from starting while live nodes of another backend or of an older release use its store, because both
- * would run every process. Nodes show that they use a store by renewing a heartbeat entry in it, the _mark_. A killed
- * node leaves the mark behind, so only a renewal proves that a node is alive. An unavailable store doesn't prevent the
- * start.
+ * would run every process. Nodes show that they use a store by renewing a heartbeat in it. A killed node leaves its
+ * heartbeat behind, so only a renewal proves that a node is alive. An unavailable store doesn't prevent the start.
  */
 import { Clock, Context, Effect } from "effect"
 import { Node } from "../../Node.ts"
@@ -15,16 +14,16 @@ import * as Mark from "./storeMark.ts"
 export const GOSSIP = "gossip"
 
 /**
- * The name of this node's backend, as it is written in the store's heartbeat entry (the mark). Later releases must not
- * change these names.
+ * The name of this node's backend, as it is written in the store's heartbeat. Later releases must not change these
+ * names.
  */
 export const OwnBackend: Context.Reference<string> = Context.Reference<string>("sworm/OwnBackend", {
   defaultValue: () => GOSSIP
 })
 
 /**
- * Whether a node writes the store's heartbeat entry (the mark) when it starts, instead of at its first snapshot. A node
- * that runs only a singleton takes no snapshots.
+ * Whether a node writes the store's heartbeat when it starts, instead of at its first snapshot. A node that runs only a
+ * singleton takes no snapshots.
  */
 export const MarksAtStart: Context.Reference<boolean> = Context.Reference("sworm/MarksAtStart", {
   defaultValue: () => false
@@ -32,12 +31,12 @@ export const MarksAtStart: Context.Reference<boolean> = Context.Reference("sworm
 
 const POLL_MS = 250
 /**
- * The longest gap between two renewals of the store's heartbeat entry. A node skips a renewal if another node has just
- * made one.
+ * The longest gap between two renewals of the store's heartbeat. A node skips a renewal if another node has just made
+ * one.
  */
 const MAX_RENEWAL_GAP_MS = 2 * Mark.RENEW_MS + Mark.MARK_TIMEOUT_MS
 
-/** Fails if nodes of another backend keep renewing the store's heartbeat entry (the mark). */
+/** Fails if nodes of another backend keep renewing the store's heartbeat. */
 export const requireOneBackend = Effect.fnUntraced(function* (store: SnapshotStore) {
   const lastMark = yield* awaitNoOtherBackend(store)
   const [{ cluster, id }, name, atMs] = [yield* Node, yield* OwnBackend, yield* Clock.currentTimeMillis]
@@ -50,8 +49,8 @@ export const requireOneBackend = Effect.fnUntraced(function* (store: SnapshotSto
 })
 
 /**
- * Waits until the store's heartbeat entry (the mark) doesn't belong to another backend, or hasn't been renewed for too
- * long, and returns that entry. Fails if the other backend keeps renewing the entry.
+ * Waits until the store's heartbeat doesn't belong to another backend, or hasn't been renewed for too long, and returns
+ * that heartbeat. Fails if the other backend keeps renewing the heartbeat.
  */
 const awaitNoOtherBackend = Effect.fnUntraced(function* (store: SnapshotStore) {
   const ownBackend = yield* OwnBackend
@@ -60,8 +59,8 @@ const awaitNoOtherBackend = Effect.fnUntraced(function* (store: SnapshotStore) {
     const mark = yield* undefinedOnFailure(() => Mark.readMark(store))
     if (mark === undefined || silentMs > MAX_RENEWAL_GAP_MS || !(yield* isIncompatible(mark))) return mark
     if (mark.atMs !== seenMarks.at(-1)?.atMs) {
-      // The start fails once the first node renews the mark, or the mark has changed twice. A single write by a second
-      // node proves nothing: it may be that node's last write, after giving up its lease.
+      // The start fails once the first node renews the heartbeat, or the heartbeat has changed twice. A single write by
+      // a second node proves nothing: it may be that node's last write, after giving up its lease.
       if (seenMarks.length > 1 || seenMarks[0]?.node === mark.node) return yield* incompatibilityError(ownBackend, mark)
       if (seenMarks.push(mark) === 1) yield* info(`This node waits to see whether "${mark.node}" still uses its store`)
       silentMs = 0
@@ -71,8 +70,8 @@ const awaitNoOtherBackend = Effect.fnUntraced(function* (store: SnapshotStore) {
 })
 
 /**
- * Whether the store's heartbeat entry (the mark) is recent, and comes from another backend or from an older release in
- * this cluster. The marks of older releases name no backend.
+ * Whether the store's heartbeat is recent, and comes from another backend or from an older release in this cluster. The
+ * heartbeats of older releases name no backend.
  */
 const isIncompatible = Effect.fnUntraced(function* (mark: Mark.StoreMark) {
   if (Mark.ageOfMark(mark, yield* Clock.currentTimeMillis) >= Mark.EXPIRY_MS) return false

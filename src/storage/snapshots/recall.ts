@@ -124,9 +124,9 @@ export interface StoredState {
 }
 
 /**
- * Drops the snapshots of earlier registrations (lives) of the name, because the registry may no longer know of their
- * deletion. If the current registration has an empty row in the store, the process has acknowledged nothing, so all
- * snapshots are dropped.
+ * Drops the snapshots of earlier lives of the name, because the registry may no longer know of their deletion. If the
+ * current registration has an empty row in the store, the process has acknowledged nothing, so all snapshots are
+ * dropped.
  */
 const snapshotsOfCurrentLife = (
   found: Snapshots,
@@ -261,8 +261,8 @@ export class Recall {
     const gatherAll = Effect.flatMapEager(this.#gathering.fetchParked(slot, epoch), withParked)
     const recovered = Effect.map(gatherAll, (gathered): Recovery => {
       const { failure, stored: row } = gathered
-      // If the stored row is the process's source of truth, or has collections, the row is used alone. Snapshots from
-      // replicas only replace a row that is missing or damaged.
+      // If the process is store-backed, or its row has collections, the row is used alone. Snapshots from replicas only
+      // replace a row that is missing or damaged.
       const isRowAuthoritative = row?.isComplete === true && row.head.version > 0 &&
         (isCached || row.head.collections.size > 0)
       const found = this.#mergeSnapshots(
@@ -434,8 +434,8 @@ export class Recall {
   ): Recalled | UndecodableSnapshot | undefined {
     const { directory, wallMs } = this.#core.parts
     const view = directory.view(sworm, name)
-    // A stored row stays valid if a claim still continues its state history, even if a tombstone covers the row. Only
-    // an explicit deletion may invalidate a stored state, not an exceeded restart limit or the late tombstone of an
+    // A stored row stays valid if a claim still continues its lineage, even if a tombstone covers the row. Only an
+    // explicit deletion may invalidate a stored state, not an exceeded restart limit or the late tombstone of an
     // earlier registration.
     const isLineageClaimed = (candidate: Snapshot): boolean =>
       held.some(({ claim }) => claim.continuity === candidate.continuity)
@@ -464,8 +464,8 @@ export class Recall {
           ? side
           : mergeImages({ type: hosted, sworm, name }, merged, side, (text) =>
             this.#core.reports.warnAbout({ sworm, name }, text))
-        // A dropped state is not reported if both states have the same history (`continuity`), because it may just be
-        // an earlier snapshot.
+        // A dropped state is not reported if both states have the same `continuity`, because it may just be an earlier
+        // snapshot.
         const isCombined = next !== merged && next !== side
         if (merged !== undefined && (isCombined || merged.continuity !== side.continuity)) {
           reportDropped(this.#core, { type: hosted, sworm, name }, [merged, side], next)

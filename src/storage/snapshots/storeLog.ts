@@ -12,8 +12,8 @@ const STORE_LOG_KEY = "store id"
 const MAX_TICKETS = 128
 
 /**
- * A snapshot store's id, and the random strings (tickets) that starting nodes have added to the store. The stored form
- * is `id count ticket…`, newest ticket first. A node announces the log up to its own ticket.
+ * A snapshot store's id, and the random tickets that starting nodes have added to the store. The stored form is
+ * `id count ticket…`, newest ticket first. A node announces the log up to its own ticket.
  */
 export interface StoreLog {
   readonly id: string

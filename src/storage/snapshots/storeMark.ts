@@ -1,6 +1,6 @@
 /**
- * The _mark_ is a heartbeat entry in a snapshot store, which says which cluster uses the store. `storeUse.ts` renews
- * the mark, and `oneBackend.ts` reads it when a node starts.
+ * The _heartbeat_ is an entry in a snapshot store, which says which cluster uses the store. `storeUse.ts` renews the
+ * heartbeat, and `oneBackend.ts` reads it when a node starts.
  */
 import { Effect } from "effect"
 import type { SnapshotStore } from "../../SnapshotStore.ts"

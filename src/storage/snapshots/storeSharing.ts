@@ -3,9 +3,9 @@
  * in its store and announces it (`storeLog.ts`), and the other nodes look for that ticket in their own stores. If the
  * store loses a node's ticket, for example in a database failover, the node draws a new one.
  *
- * Only with a shared store is an `"eachCall"` process _cached_, which means that its stored row is the source of truth.
- * The row has every change that the process has acknowledged, so the process loads the row instead of merging states,
- * and needs no replicas.
+ * Only with a shared store is an `"eachCall"` process _store-backed_, which means that its stored row is the source of
+ * truth. The row has every change that the process has acknowledged, so the process loads the row instead of merging
+ * states, and needs no replicas.
  */
 import { Deferred, Effect, Schedule, Semaphore } from "effect"
 import type { HostedType } from "../../model/hosted/hosted.ts"
@@ -23,9 +23,8 @@ import type { StoreRequestFailure } from "./storeRequests.ts"
 
 const RETRY_MS = 1000
 /**
- * What a node announces instead of its ticket (the random string that identifies its store) while the store is
- * unavailable. The placeholder counts as a valid ticket, or a start during an outage would weaken the guarantees on all
- * nodes.
+ * What a node announces instead of its ticket while the store is unavailable. The placeholder counts as a valid ticket,
+ * or a start during an outage would weaken the guarantees on all nodes.
  */
 const PENDING_TICKET = ""
 
@@ -199,26 +198,23 @@ export class StoreSharing {
     }))
   }
 
-  /**
-   * Whether the stored row is the source of truth for processes of this type, provided that all hosts share the store.
-   */
+  /** Whether processes of this type are store-backed, provided that all hosts share the store. */
   canCache({ implementation, options }: HostedType): boolean {
     return this.#rows !== undefined && options.snapshot?.everyMs === 0 && implementation?.resolveConflict === undefined
   }
 
   /**
-   * Whether the stored row is the source of truth for processes of this type. That always holds for a type with
-   * collections, whatever is known about the other hosts, because replicas don't have the entries of collections.
+   * Whether processes of this type are store-backed. That always holds for a type with collections, whatever is known
+   * about the other hosts, because replicas don't have the entries of collections.
    */
   caches(sworm: string, type: HostedType, held: ReadonlyArray<Held> = []): boolean {
     return this.canCache(type) && (this.isShared(sworm, held) || collectionsOf(type.declared).size > 0)
   }
 
   /**
-   * Whether the stored row is the source of truth for this process, so that its state in memory is only a cache. Apart
-   * from the cases of `caches`, that holds if the process has collection entries, which include responses that overflow
-   * its state. It also holds if a transaction has registered the process (`hasLife`), which requires a store that all
-   * hosts share.
+   * Whether this process is store-backed, so that its state in memory is only a cache. Apart from the cases of
+   * `caches`, that holds if the process has collection entries, which include responses that overflow its state. It
+   * also holds if the process is transactional, which requires a store that all hosts share.
    */
   isCached(process: LocalProcess): boolean {
     const { snapshots, sworm, type } = process

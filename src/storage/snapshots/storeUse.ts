@@ -1,8 +1,8 @@
 /**
  * Guards a snapshot store against use by two clusters, which would continue each other's processes and reject each
- * other's writes by their epochs. A heartbeat entry in the store, the _mark_, names the cluster that uses the store.
- * Other clusters don't use the store until the mark is removed or expires. The mark only catches configuration
- * mistakes: it is the epochs that prevent older snapshots from replacing newer ones.
+ * other's writes by their epochs. A heartbeat in the store names the cluster that uses the store. Other clusters don't
+ * use the store until the heartbeat is removed or expires. The heartbeat only catches configuration mistakes: it is the
+ * epochs that prevent older snapshots from replacing newer ones.
  */
 import { Effect, Semaphore } from "effect"
 import type { Core } from "../../node/core.ts"
@@ -22,7 +22,7 @@ export const isStandalone = ({ isAlone, isOneProgram }: Core["parts"]): boolean 
 export const SECOND_PROGRAM_ADVICE: string =
   "Run one program at a time on this database, or join the programs with the options listen and peers of Setup"
 
-/** Renews this cluster's heartbeat entry (the mark) in the snapshot store, and detects another cluster's entry. */
+/** Renews this cluster's heartbeat in the snapshot store, and detects another cluster's heartbeat. */
 export class StoreUse {
   readonly #core: Core
   readonly #store: SnapshotStore
@@ -31,8 +31,8 @@ export class StoreUse {
   /** True if this node's check has found that no other cluster uses the store. */
   #isUsedByOwnCluster = false
   /**
-   * Whether this node has begun to check and renew the store's heartbeat entry periodically, which happens on the first
-   * use of the store.
+   * Whether this node has begun to check and renew the store's heartbeat periodically, which happens on the first use
+   * of the store.
    */
   #isRenewing = false
   #lockoutReason: string | undefined
@@ -44,8 +44,8 @@ export class StoreUse {
   }
 
   /**
-   * Sets the backend name that this node writes into the store's heartbeat entry. With `shouldMarkNow`, the heartbeats
-   * start immediately instead of on the first use of the store.
+   * Sets the backend name that this node writes into the store's heartbeat. With `shouldMarkNow`, the heartbeats start
+   * immediately instead of on the first use of the store.
    */
   setBackendNameInMark(backend: string, shouldMarkNow: boolean): void {
     this.#backend = backend
@@ -142,7 +142,7 @@ export class StoreUse {
   }
 
   /**
-   * Removes the cluster's heartbeat entry from the store when the last node leaves, so that another cluster may use the
+   * Removes the cluster's heartbeat from the store when the last node leaves, so that another cluster may use the
    * store.
    */
   get end(): Effect.Effect<void> {

@@ -67,8 +67,7 @@ export const cases: ReadonlyArray<ConformanceCase> = [
       `the next copy of a process that ${how} starts when the last one has closed, on the same node or on another`,
       function* ([a, b, c], fixture) {
         const [onA, onB, onC] = yield* fixture.hostAll([a, b, c], LocalSworm, slowHooks)
-        // The case uses six names, because each name has a registrar (the node that decides its registrations), and the
-        // registrars should be on different nodes.
+        // The case uses six names, because each name has a registrar, and the registrars should be on different nodes.
         yield* Effect.forEach([onA, onB, onC, onA, onB, onC], (nextClient, i) =>
           Effect.gen(function* () {
             const name = `${how} ${i}`

@@ -1,4 +1,4 @@
-/** Draws vertical lines ("marks") on the charts at the times when nodes joined, left or died. */
+/** Draws vertical marks on the charts at the times when nodes joined, left or died. */
 import type uPlot from "uplot"
 import type { HappenedEvent, HappenedResponse } from "../../responses.ts"
 import { formatTime } from "./format.ts"

@@ -189,8 +189,8 @@ const event = fields({
 })
 
 /**
- * A position in a node's recorded metrics and events: the node's section id (its id and boot), the time slot of its
- * last data point, and the version of its event log.
+ * A position in a node's recorded metrics and events: the node's section id, the time slot of its last data point, and
+ * the version of its event log.
  */
 export const recordPosition = { section: text, slot: count, version: count }
 
