@@ -1,6 +1,6 @@
 /**
- * Changes of registrations: metadata, groups, aliases, links and leases (failure history H28 in protocol.md). They are
- * sent to the process's holder, which is the only node that writes its claim.
+ * Changes of registrations: metadata, groups, aliases, links and leases. They are sent to the process's holder, which
+ * is the only node that writes its claim (failure history H28 in protocol.md).
  */
 import { Effect, Exit, Fiber } from "effect"
 import type { Location } from "../messaging/calls/locator.ts"

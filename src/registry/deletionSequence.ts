@@ -167,8 +167,9 @@ export class DeletionSequence {
   // ---- tombstones
 
   /**
-   * Returns the tombstone for all known registrations of a name whose process is deleted (failure history H26 in
-   * protocol.md). With `ended`, the tombstone covers only the registrations of that one claim.
+   * Returns the tombstone for all known registrations of a name whose process is deleted. If the claim were only
+   * erased, a stale copy of it could start the process again (failure history H26 in protocol.md). With `ended`, the
+   * tombstone covers only the registrations of that one claim.
    */
   tombstoneOf(sworm: string, name: string, reason: EndReason, ended?: TombstoneScope): TombstoneWrite {
     const { authority, directory } = this.#core.parts

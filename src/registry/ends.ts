@@ -1,6 +1,6 @@
 /**
- * Decides when `unregister` or an expired lease may delete a process of this node (rule R2 and failure history H26 in
- * protocol.md), and then runs the `DeletionSequence`. A transactional process is deleted in the store first.
+ * Decides when `unregister` or an expired lease may delete a process of this node (rule R2 in protocol.md), and then
+ * runs the `DeletionSequence`. A transactional process is deleted in the store first.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Claim, union } from "../protocol/rules/claims.ts"

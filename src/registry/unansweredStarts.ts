@@ -1,7 +1,7 @@
 /**
  * Start requests that have timed out. The host may still be starting the process, and would then take the name. Until
  * the outcome is known, the registrar grants the name to no other registration, and starts this registration on no
- * other host (failure history H14 in protocol.md).
+ * other host, since either could create a second instance (failure history H14 in protocol.md).
  */
 import { Effect } from "effect"
 import { nodeOf, type RegistrationId, type SectionId } from "../protocol/rules/ids.ts"

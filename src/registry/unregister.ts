@@ -1,6 +1,6 @@
 /**
- * The caller's side of `unregister` (rule R2 and failure history H2 in protocol.md), which sends requests to the
- * process's holder (see `ends.ts`) until there is an outcome.
+ * The caller's side of `unregister` (rule R2 in protocol.md), which sends requests to the process's holder (see
+ * `ends.ts`) until there is an outcome.
  */
 import { Effect, Exit, Fiber } from "effect"
 import { nodeOf, type SectionId } from "../protocol/rules/ids.ts"

@@ -1,8 +1,8 @@
 /**
  * Implements flap damping. Each time that a node is declared dead and returns, the other nodes take over its processes
- * and then hand them back. If this happens repeatedly, the node announces itself as not synced until it has been stable
- * for a while. Like a joining node, it then runs no processes and registers no names. All members agree on this state,
- * because the node announces it itself (failure history H19 in protocol.md).
+ * and then hand them back (failure history H19 in protocol.md). If this happens repeatedly, the node announces itself
+ * as not synced until it has been stable for a while. Like a joining node, it then runs no processes and registers no
+ * names. All members agree on this state, because the node announces it itself.
  */
 import { Effect } from "effect"
 import { warn } from "../../../src/util/log.ts"

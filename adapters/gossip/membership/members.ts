@@ -52,7 +52,8 @@ export interface GossipMembers extends Members {
   /** Whether the node that wrote this section was ever a member, as far as this node knows. */
   readonly isKnown: (section: SectionId) => boolean
   /**
-   * Whether a member's messages are accepted. An evicted member is ignored until it rejoins (rule R11 in protocol.md).
+   * Whether a member's messages are accepted. An evicted member is ignored until it rejoins, since it may have claims
+   * of deleted processes (rule R11 in protocol.md).
    */
   readonly isAccepted: (id: string) => boolean
   /**

@@ -44,7 +44,8 @@ export interface ReplicationView {
   readonly isKnown: (section: SectionId) => boolean
   readonly isGone: (section: SectionId) => boolean
   /**
-   * Whether a member's messages are accepted. An evicted member is ignored until it rejoins (rule R11 in protocol.md).
+   * Whether a member's messages are accepted. An evicted member is ignored until it rejoins, since it may have claims
+   * of deleted processes (rule R11 in protocol.md).
    */
   readonly isAccepted: (node: string) => boolean
 }

@@ -236,7 +236,8 @@ export class Detector {
 
   #onSuspicionTimeout(id: string, suspicion: MemberSuspicion, now: number): void {
     // The member is declared dead if two nodes got no response from it, or if no other node could probe it. This node's
-    // own failed probe counts as one of the two, unless the member has responded since (failure history H19 in protocol.md).
+    // own failed probe counts as one of the two, unless the member has responded since. With a single observer, one
+    // broken connection would cause repeated failovers (failure history H19 in protocol.md).
     if (suspicion.observers.size >= 2 || this.#roster.helpers(id).length === 0) return this.declareDead(id, now)
     suspicion.deadline = now + this.#config.suspicionMaxMs
     if (!this.#probes.isProbed(id)) {

@@ -12,7 +12,8 @@
  * Failures:
  * - A member that does not ack is pinged through `indirectProbes` other members, and then suspected. The member either
  *   refutes the suspicion with a higher incarnation, or is declared dead. Each confirmation by another member shortens
- *   the timeout. A death needs two observers, unless there is no second observer (failure history H19 in protocol.md).
+ *   the timeout. A death needs two observers wherever a second one exists, so that one broken connection doesn't cause
+ *   repeated failovers (failure history H19 in protocol.md).
  * - A member whose port refuses connections is declared dead as soon as a second observer is refused as well.
  * - A member that stays dead is evicted. No data is retained for that member, and its messages are ignored until it
  *   rejoins with a higher `life` (rule R11 in protocol.md). If the sides of a network partition have evicted each

@@ -1,6 +1,7 @@
 /**
  * The receiver's side of casts: each process handles them in the order in which their sender numbered them, each at
- * most once. A cast for a process that is elsewhere is forwarded (failure history H22 in protocol.md).
+ * most once. A cast for a process that is elsewhere is forwarded, so a later cast can arrive first (failure history H22
+ * in protocol.md).
  */
 import type { Effect, Exit } from "effect"
 import { CastLog, type CastNumber, type CastProgress } from "../../protocol/rules/casts.ts"

@@ -1,8 +1,8 @@
 /**
  * Reconciliation of one name. `decide` compares the claims and tombstones that all nodes have written for the name with
- * the process on this node, and returns this node's next step (rules R3 to R8 in protocol.md). It runs whenever an
- * entry or a member changes. All nodes order claims alike, so they converge without a leader. This module is pure, and
- * `supervisor/reconciler.ts` carries the decisions out.
+ * the process on this node, and returns this node's next step, such as a failover or a merge (rules R3 to R8 in
+ * protocol.md). It runs whenever an entry or a member changes. All nodes order claims alike, so they converge without a
+ * leader. This module is pure, and `supervisor/reconciler.ts` carries the decisions out.
  *
  * In the normal case a name has one claim, its node is alive and runs the process, and nothing is to be done.
  * Otherwise:

@@ -34,7 +34,8 @@ export const bootOf = (section: SectionId): number => partsOf(section).boot
 
 /**
  * Identifies a registration. The caller of `register` creates the id, and retries, failovers, handoffs and conflict
- * resolution preserve it (failure history H12 in protocol.md).
+ * resolution preserve it, so that a retry or a late duplicate of the request is recognized (failure history H12 in
+ * protocol.md).
  */
 export type RegistrationId = string
 
@@ -85,8 +86,8 @@ export const continuationOf = (id: RegistrationId, epoch: number): RegistrationI
   `${CONTINUATION_DELIMITER}${epoch}${CONTINUATION_DELIMITER}${originOf(id)}`
 
 /**
- * The fencing token of a process: epoch, boot and node. Epochs alone are not unique (failure history H8 in
- * protocol.md).
+ * The fencing token of a process: epoch, boot and node. Epochs alone are not unique, since two nodes, or two boots of
+ * one node, can use the same epoch (failure history H8 in protocol.md).
  */
 export type ClaimId = string
 

@@ -1,8 +1,8 @@
 /**
  * Collects the snapshots of a name from the store and from other nodes. It waits longer for the nodes that the claim
- * lists as replicas, and each node that responds rejects snapshots of earlier epochs from then on (failure history H23 in
- * docs/internals/protocol.md). It also fetches the state that the last instance has parked on its node
- * (`finalStates.ts`).
+ * lists as replicas, and each node that responds rejects snapshots of earlier epochs from then on. It asks other nodes
+ * too, since the replicas may have been chosen under another view of the members (failure history H23 in protocol.md).
+ * It also fetches the state that the last instance has parked on its node (`finalStates.ts`).
  */
 import { Effect } from "effect"
 import { type Held, union } from "../../protocol/rules/claims.ts"

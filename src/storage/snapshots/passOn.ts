@@ -1,6 +1,5 @@
 /**
- * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds (failure history H23 in
- * docs/internals/protocol.md).
+ * Makes a leaving node wait, for a limited time, until other replicas have the snapshots that it holds.
  */
 import { Effect } from "effect"
 import { extrasOf } from "../../protocol/rules/claimExtras.ts"

@@ -1,7 +1,6 @@
 /**
- * Restores the state of a process that is about to start, from the store or from the snapshots of a lost node (failure history
- * H23 in docs/internals/protocol.md). After a network partition, several instances may have acknowledged calls, so
- * their states are merged.
+ * Restores the state of a process that is about to start, from the store or from the snapshots of a lost node. After a
+ * network partition, several instances may have acknowledged calls, so their states are merged.
  */
 import { Deferred, Effect, Exit } from "effect"
 import { type Held, registrationsOf, type Spec, union } from "../../protocol/rules/claims.ts"

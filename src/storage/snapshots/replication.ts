@@ -1,7 +1,7 @@
 /**
- * Replicates the snapshots of this node's processes (failure history H23 in docs/internals/protocol.md). The replicas of a name
- * are the next nodes in its placement order. Once all of them have a snapshot, the claim lists these nodes, so that a
- * failover waits for their responses (`recall.ts`).
+ * Replicates the snapshots of this node's processes. The replicas of a name are the next nodes in its placement order.
+ * Once all of them have a snapshot, the claim lists these nodes, so that a failover waits for their responses
+ * (`recall.ts`), even if the members have changed since (failure history H23 in protocol.md).
  */
 import { Effect, Exit, Metric } from "effect"
 import type { Candidate } from "../../Placement.ts"

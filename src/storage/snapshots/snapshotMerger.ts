@@ -1,7 +1,7 @@
 /**
- * Merges snapshots into a running process: those of a duplicate instance that died before the conflict was resolved
- * (failure history H23 in docs/internals/protocol.md), and the row that another instance has committed to the snapshot
- * store. A store-backed process merges nothing, and loads the row instead.
+ * Merges snapshots into a running process: those of a duplicate instance that died before the conflict was resolved,
+ * and the row that another instance has committed to the snapshot store. A store-backed process merges nothing, and
+ * loads the row instead.
  */
 import { Effect } from "effect"
 import type { Claim, Held } from "../../protocol/rules/claims.ts"
