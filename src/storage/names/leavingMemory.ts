@@ -4,7 +4,7 @@
  *
  * A passive process, which already needs less memory than a running one, stays in the registry:
  * - on gossip, while a member is dead but not evicted, since it may return with changes that only its instance has.
- *   This doesn't apply to a cached process, whose row has all changes;
+ *   This doesn't apply to a store-backed process, whose row has all changes;
  * - while another node has an entry of the name, since that entry would bring an older claim back;
  * - while a member still has the section of a dead node that this node has dropped, which may contain such an entry.
  *   This wait is limited, since a large cluster whose nodes are often replaced always has such a section;
