@@ -76,7 +76,10 @@ export interface StoredImage extends Checkpoint {
 
 /** The current data of a process, which all of its code shares and changes. */
 interface WorkingImage extends Image {
-  /** Whether the code has called `stop`, which takes effect after the current message. */
+  /**
+   * Whether the code has called `stop`, which takes effect after the current message. This flag is never stored.
+   * `markStopping` records the call for the store as `isStopping`, so either flag or both can be set.
+   */
   readonly isStopDue?: boolean | undefined
 }
 
@@ -98,33 +101,50 @@ const NO_TURNS: ReadonlyArray<Turn> = []
  * snapshots need this object.
  */
 class ImageHistory {
+  /** The latest version. It never decreases, not even in a rollback, so no version is used twice. */
   version = 0
-  /** The version of the data that was most recently frozen for a commit. */
+  /** The version of the data that was most recently frozen for a commit. Invariant: `sealed <= version`. */
   sealed = 0
   /**
    * Commits of versions up to this one must not be stored, since the process has replaced its data, for example after a
    * crash.
+   *
+   * Invariant: `lastVoidedVersion <= version`, and the value never decreases.
    */
   lastVoidedVersion = 0
+  /** Invariant: `lastVoidedVersion < stored.version <= version`, so the stored image is never void. */
   stored: StoredImage | undefined
   /** The checkpoint before the running turn. A rollback needs it only as long as no snapshot is stored. */
   initial: Checkpoint | undefined
   /**
    * The last version of the data that has no changes of an unfinished turn, and is therefore safe to commit. It is
    * needed only as long as no snapshot is stored.
+   *
+   * Invariant: only an atomic process has this value.
    */
   beforeTurn: SealedImage | undefined
-  /** The encoded working state, or `undefined` if the state has been set since it was encoded. */
+  /**
+   * The encoded working state, or `undefined` if the state has been set since it was encoded.
+   *
+   * Invariant: only an atomic process has this value.
+   */
   packed: PackedState | undefined
   /**
    * The timers in the stored snapshot or in the claim. Until the process has started, these are the timers of its
    * previous instance.
    */
   committedTimers: TimerList = NO_AGENDA.timers
+  /**
+   * The unstored changes, by author.
+   *
+   * Invariant: the map is never empty, and `last <= version` for each author.
+   */
   journal: Map<Writer | string, UnstoredChanges> | undefined
   /**
    * Whether the process has moved here with an unstored change that was made outside a turn. No rollback removes that
    * change, so `journal` doesn't list it.
+   *
+   * Invariant: `hasInheritedChange` implies that the process is atomic. The flag is set only on arrival.
    */
   hasInheritedChange = false
   /** The turns that have not ended, the outermost first. */
@@ -185,6 +205,7 @@ export type HistoryView = Readonly<
   >
 >
 
+/** The shared history of all processes that need none. Invariant: its fields keep their initial values. */
 const NO_HISTORY = new ImageHistory()
 const NO_PARTS: Omit<WorkingImage, "state"> = {}
 const WRITTEN_PARTS = ["agenda", "ledger", "lastWrite", "isStopDue"] as const
@@ -205,7 +226,11 @@ export const STATE = "state"
 export abstract class ProcessImage {
   protected readonly process: ImageOwner
   #ref: Ref.Ref<unknown> | undefined
-  /** The state until `ref` is first read. Many processes never get a message, and need no `Ref`. */
+  /**
+   * The state until `ref` is first read. Many processes never get a message, and need no `Ref`.
+   *
+   * Invariant: the value is `undefined` while `#ref` exists.
+   */
   #stateBeforeRef: unknown
   /**
    * The state that `init` has returned, so that `isInitial` can tell whether a start from the args would lose anything.
@@ -836,6 +861,7 @@ export class Turn extends Writer {
   readonly kind = "turn"
   readonly #name: string
   #phase: "running" | "ended" | "answered" | "interrupted" = "running"
+  /** Invariant: neither of these flags is ever cleared. They don't exclude each other, and don't change `#phase`. */
   #isVoid = false
   #isHalfDone = false
   #recordHalfDone: (() => void) | undefined

@@ -135,7 +135,12 @@ class PendingSnapshot implements TakenSnapshot {
   }
 }
 
-/** Takes the snapshots of one process, writes them in order, and tracks what the store and the replicas have. */
+/**
+ * Takes the snapshots of one process, writes them in order, and tracks what the store and the replicas have.
+ *
+ * The flags record separate facts, and several can be set together. For example, the first write after a rejection and
+ * a merge runs with both `#isRejectedByStore` and `#isChangeDue`.
+ */
 export class ProcessSnapshots {
   readonly plan: SnapshotPlan
   readonly ancestry: Ancestry = new Ancestry()
@@ -146,40 +151,70 @@ export class ProcessSnapshots {
   /** The lock that prevents a later snapshot from overtaking an earlier snapshot. */
   readonly lock: CommitLock = new CommitLock()
   readonly #process: SnapshottedProcess
+  /** The number of writes that this instance has begun. Writes hold `lock`, so they finish in this order. */
   #seq = 0
+  /**
+   * A failover sets this flag, and the empty first turn or any successful write clears it.
+   *
+   * Invariant: `#expectsLateWrite` implies `isAtomic`.
+   */
   #expectsLateWrite = false
   /**
    * The id of the last snapshot that this instance has written, or `undefined` until it has written the state with
-   * which it started.
+   * which it started. `begin` and `forget` clear the id, since they replace that state.
+   *
+   * Invariant: `#lastSnapshotId.seq <= #seq`.
    */
   #lastSnapshotId: SnapshotId | undefined
   /**
    * The id of the last snapshot in which this instance has changed something. This is `undefined` as long as the
-   * process has the data with which it started.
+   * process has the data with which it started, and is never cleared.
+   *
+   * Invariant: `#lastChangeId.seq <= #lastSnapshotId.seq`, if both exist.
    */
   #lastChangeId: SnapshotId | undefined
   /**
    * `expire` increments the first counter to request that the snapshot be written again. The second counter is the
    * value that the first had when the last successful write began.
+   *
+   * Invariant: `#confirmedRewriteCount <= #rewriteRequestCount`, and equality implies `isStored`.
    */
   #rewriteRequestCount = 0
   #confirmedRewriteCount = -1
   /**
    * Whether the store may have a newer snapshot than this instance knows to be stored, because a write hasn't been
-   * confirmed.
+   * confirmed. Even an unchanged snapshot has to be written then.
+   *
+   * Invariant: the flag is set exactly if the write of a changed snapshot has begun since the last successful write and
+   * the last `#disownCommits`. A failed write leaves the flag set, since that write may have reached the store.
    */
   #mayStoreBeAhead = false
+  /**
+   * No timer fires while this flag is set. Only `#clearRejection` clears it, so a successful write is not enough.
+   *
+   * Invariant: `#isRejectedByStore` implies `isAtomic`.
+   */
   #isRejectedByStore = false
   /**
    * Whether the process has a change that no turn has made, such as the result of a merge, and that has yet to be
    * written.
+   *
+   * Invariant: only a successful write clears the flag, and that write becomes `#lastChangeId`.
    */
   #isChangeDue = false
-  /** Whether the process restarts from its args while the replicas still have an earlier state. */
+  /**
+   * Whether the process restarts from its args while the replicas still have an earlier state.
+   *
+   * Invariant: the flag is set exactly if `forget` has found a snapshot since the last `begin`. It is therefore cleared
+   * when the new state exists, which is before that state is written.
+   */
   #isReset = false
-  /** Whether a periodic snapshot became due while a message was being handled. */
+  /**
+   * Whether a scheduled snapshot became due while a message was being handled. Only `handled` reads the flag, so it has
+   * no effect on an atomic process.
+   */
   #isSnapshotOverdue = false
-  /** Whether a warning was logged that the state can't be encoded. */
+  /** Whether the last scheduled snapshot couldn't be encoded. Only the first of a series of such failures is logged. */
   #hasWarnedOfEncoding = false
   /**
    * The earliest due time of a timer in any other snapshot that the store may have, while this instance can't be sure
@@ -188,7 +223,11 @@ export class ProcessSnapshots {
   #earliestPossibleDueMs = Infinity
   /** Nodes whose calls the process has handled. There are few, and even an empty `Set` takes 150 bytes. */
   #callers: ReadonlyArray<SectionId> = NONE
-  /** The callbacks that `onceStored` has registered, which wait for this instance's first snapshot write. */
+  /**
+   * The callbacks that `onceStored` has registered, which wait for this instance's first snapshot write.
+   *
+   * Invariant: the array is never empty, and exists only if `isAtomic`.
+   */
   #firstWriteCallbacks: Array<(isStored: boolean) => void> | undefined
 
   constructor(plan: SnapshotPlan, process: SnapshottedProcess, storage: StorageOwner<SnapshottedProcess>) {
@@ -801,10 +840,15 @@ export class TurnCommits {
   readonly #process: SnapshottedProcess
   readonly #snapshots: ProcessSnapshots
   #turns = NO_TURNS
-  /** The process's data after the last of the turns that are waiting for their commit. */
+  /**
+   * The process's data after the last of the turns that are waiting for their commit.
+   *
+   * Invariant: `#latestImage` exists exactly if `#turns.length > 0`.
+   */
   #latestImage: SealedImage | undefined
-  /** The commit that is under way. */
+  /** The commit that is under way. Invariant: it exists only if `#turns.length > 0`. */
   #runningCommit: RunningCommit | undefined
+  /** Whether further replies of the last commit are about to be sent. No commit begins while this flag is set. */
   #isReplying = false
   /** The responses to remote calls that were stored with the last snapshot. */
   #lastStoredResponses: ReadonlyArray<MovedCall> | undefined

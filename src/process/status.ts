@@ -3,7 +3,7 @@
  *
  * | from                                     | to                  | when                                                       |
  * | ---------------------------------------- | ------------------- | ---------------------------------------------------------- |
- * | `starting`                               | `running`           | its claim is written                                       |
+ * | `starting`                               | `running`           | its claim is written, and the backend lets it serve        |
  * | `starting`                               | `prepared`          | a move has brought its state                               |
  * | `prepared`                               | `running`, `waking` | the move is committed; `waking` if its start was deferred  |
  * | `running`                                | `passive`           | it is idle for `idleTimeout`                               |
@@ -20,7 +20,10 @@ import type { Effect, Exit } from "effect"
 import type { StopReason } from "../Process.ts"
 
 export type ProcessStatus =
-  /** `init` runs for the first time, and the process is not registered yet. */
+  /**
+   * The instance has not served yet. It runs its first `init`, and then its claim is written. On a strict backend, it
+   * may keep this status although its name is already visible, until `Authority.admits` lets it serve.
+   */
   | "starting"
   /** The process is the target of a move, and serves once the move is committed. */
   | "prepared"
