@@ -92,6 +92,14 @@ export class SnapshotReplication {
     )
   }
 
+  /**
+   * Returns the replicas for the next commit. A commit omits replicas only if the next instance can read the snapshot
+   * from the store, and for one of two reasons:
+   *
+   * - The replicas add nothing, because the process is store-backed, and its type doesn't ask for replicas.
+   * - Waiting for a replica could prevent the write to the store, which comes afterwards. That applies to the replicas
+   *   that have failed (`#requiredReplicas`), and to all if no time is left to try one (`#isClosingWithoutReplicas`).
+   */
   replicasOf(process: LocalProcess): ReadonlyArray<SectionId> {
     if (process.snapshots?.plan.hasOwnReplicas !== true && this.#sharing.isCached(process)) return NONE
     if (this.#isClosingWithoutReplicas(process)) return NONE
