@@ -34,6 +34,10 @@
  * | `End`     |                                      | none; the tombstone gains these registrations   | R2, R3, R4  |
  * | `Inherit` |                                      | unchanged; a dead node's tombstone is adopted   | R9          |
  * | `Drop`    | a tombstone                          | unchanged; the tombstone is dropped or reduced  | R10         |
+ *
+ * The rules are those of protocol.md: registration (R1), deletion (R2), claims that a tombstone covers (R3), failover
+ * (R4), raising an epoch (R5), moves (R6), conflicts (R7), released claims (R8), dropping the sections of dead nodes
+ * (R9), dropping tombstones (R10), eviction (R11) and replication (R12).
  */
 import { applyChange, type Change, withExtras } from "./claimExtras.ts"
 import {
