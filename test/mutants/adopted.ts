@@ -25,14 +25,14 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "after a split, the earlier of two adoptions may keep the name",
     rule: "R7",
     edits: edit("src/protocol/rules/decide.ts", "ownClaim.continuity > topClaim.claim.continuity", "false"),
-    test: ["test/engine/registry/replacing.long.test.ts", "both sides of a split"]
+    test: ["test/engine/registry/replacing.long.test.ts", "sides of a partition have adopted"]
   },
   {
     id: "adopted-replaces-process",
     what: "an adopt with replace ends a process",
     rule: "R1",
     edits: edit("src/registry/replacing.ts", 'mode !== "adopted" || ', ""),
-    test: ["test/engine/registry/replacing.long.test.ts", "leaves a process"]
+    test: ["test/engine/registry/replacing.long.test.ts", "or alias of a regular process"]
   },
   {
     id: "adopted-replaces-later",
@@ -85,7 +85,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "an adoption ends with the process that had its name",
     rule: "R2",
     edits: edit(adopting, "if (this.#ownsClaim) this.#parts", "this.#parts"),
-    test: [scopes, "follows a durable process"]
+    test: [scopes, "on its node at the same time"]
   },
   {
     id: "adopted-end-is-stored",
@@ -114,7 +114,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
       `isLost = ownEntry!.mode === "adopted"`,
       `isLost = ownEntry!.mode === "adopted" && reason === "OwnerGone"`
     ),
-    test: [scopes, "another holder has come and gone"]
+    test: [scopes, "is restored when its node returns"]
   },
   {
     id: "adopted-lost-twice",
@@ -139,7 +139,7 @@ export const adoptedMutants: ReadonlyArray<Mutant> = [
     what: "a node that rejoins registers a name whose scope has closed",
     rule: "R11",
     edits: edit(returning, "!== ownName.adopted) continue", "=== null) continue"),
-    test: [scopes, "while its forgotten node rejoins"]
+    test: [scopes, "while its evicted node rejoins"]
   },
   {
     id: "adopted-kept-for-others",

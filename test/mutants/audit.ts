@@ -10,20 +10,20 @@ export const auditMutants: ReadonlyArray<Mutant> = [
     what: "an idle copy ignores the due work of its lost rival",
     rule: "durable names: audit",
     edits: edit(audit, "if (dueMs < wallMs() - AUDIT_MS) return true", "void dueMs, wallMs"),
-    test: [lostSide, "fires the timers that the rival has stored"]
+    test: [lostSide, "fires the timers that the lost instance has stored"]
   },
   {
     id: "read-copy-stays-behind",
     what: "an outdated copy that is only read never catches up",
     rule: "durable names: audit",
     edits: edit(audit, "process.takeWasUsed() || process.isFollowed", "false"),
-    test: [lostSide, "catches up if it is only read"]
+    test: [lostSide, "state even if it only gets reads"]
   },
   {
     id: "idle-copies-compete",
     what: "two idle copies in a split overtake each other in turns",
     rule: "durable names: audit",
     edits: edit(audit, "process.takeWasUsed() || process.isFollowed", "true"),
-    test: [lostSide, "leave each other alone"]
+    test: [lostSide, "partition don't disturb each other"]
   }
 ]

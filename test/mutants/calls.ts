@@ -21,7 +21,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/process/replies.ts", "return exitForCaller(exit, envelope.refusal)", "return exit"),
     test: [
       "test/engine/registry/endedNames.test.ts",
-      "differs from one whose handler failed with the error of another process of that name"
+      "isn't confused with a handler's error about a process of the same name in another sworm"
     ]
   },
   {
@@ -54,7 +54,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     seeds: [27],
     test: [
       "test/engine/handoff/whatMovesAlong.test.ts",
-      "[H21] a repeated call to a name that is gone fails as possibly executed"
+      "a resent call to a name that no longer exists fails as possibly executed"
     ]
   },
   {
@@ -73,14 +73,14 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a call that has moved with its process is repeated as if it had never been sent",
     rule: "H21",
     edits: edit("src/messaging/calls/caller.ts", "Ms, { name, sentTo })", "Ms, { name, sentTo: undefined })"),
-    test: ["test/engine/messaging/deadlyCalls.test.ts", "kills two nodes at most"]
+    test: ["test/engine/messaging/deadlyCalls.test.ts", "process kills at most two nodes"]
   },
   {
     id: "move-target-uncounted",
     what: "a node that is lost with a call doesn't count if a move has brought the call there",
     rule: "H21",
     edits: edit("src/messaging/calls/caller.ts", "this.#pendingCalls.recordMovesTo(node, this.#parts.directory)", ""),
-    test: ["test/engine/messaging/deadlyCalls.test.ts", "kills two nodes at most"]
+    test: ["test/engine/messaging/deadlyCalls.test.ts", "process kills at most two nodes"]
   },
   {
     id: "not-here-is-sure",
@@ -93,7 +93,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/handoff/whatMovesAlong.test.ts",
-      "[H21] a repeated call to a name that is gone fails as possibly executed"
+      "a resent call to a name that no longer exists fails as possibly executed"
     ]
   },
   {
@@ -105,7 +105,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
       "++call.rejectedFrames >= call.sentFrames",
       "++call.rejectedFrames >= 1"
     ),
-    test: ["test/engine/messaging/pendingCalls.test.ts", "fail as not executed if each copy was refused"]
+    test: ["test/engine/messaging/pendingCalls.test.ts", "fail as not executed if each attempt was rejected"]
   },
   {
     id: "refusal-forgotten",
@@ -121,7 +121,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/messaging/calls/receiver.ts", "    if (this.inbox.addDuplicate(caller, frame)) return\n", ""),
     test: [
       "test/engine/messaging/refusals.long.test.ts",
-      "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again"
+      "calls that were rejected after a stall aren't executed, although their callers had resent them"
     ]
   },
   {
@@ -129,21 +129,21 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a node that restarts numbers its calls from 1 again",
     rule: "H21",
     edits: edit("src/messaging/calls/caller.ts", "callNumberBaseAtBoot(parts.startedMs)", "callNumberBaseAtBoot(0)"),
-    test: ["test/engine/messaging/earlierRun.test.ts", "its earlier run"]
+    test: ["test/engine/messaging/earlierRun.test.ts", "a call from before its restart"]
   },
   {
     id: "requests-numbered-anew",
     what: "a node that restarts numbers its requests from 1 again",
     rule: "H21",
     edits: edit("src/messaging/requests/exchange.ts", "callNumberBaseAtBoot(startedMs)", "callNumberBaseAtBoot(0)"),
-    test: ["test/engine/messaging/questions.test.ts", "earlier run"]
+    test: ["test/engine/messaging/questions.test.ts", "from before its node restarted"]
   },
   {
     id: "mailbox-overtaken",
     what: "a caller that a reply resumes overtakes the mailbox",
     rule: "order of messages",
     edits: edit("src/process/mailbox.ts", "!isStackDeep() && waiting === 0", "!isStackDeep()"),
-    test: ["test/engine/process/fairness.test.ts", "take turns"]
+    test: ["test/engine/process/fairness.test.ts", "don't starve"]
   },
   {
     id: "context-of-last-caller",

@@ -118,7 +118,7 @@ export const castMutants: ReadonlyArray<Mutant> = [
       "    if (!isUndeliveredCallError(error)) return\n",
       "    if (isUndeliveredCallError(error)) return\n"
     ),
-    test: [tests, "[H22] a move that is undone returns the casts that have reached its target"]
+    test: [tests, "a move that is cancelled returns the casts that have reached its target"]
   },
   {
     id: "cast-life-not-minded",

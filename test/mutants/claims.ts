@@ -150,7 +150,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/onceOnly.test.ts",
-      "[R4] one of the other nodes starts the processes of a lost node, not all of them"
+      "each process of a lost node is restarted by only one of the other nodes"
     ]
   },
   {
@@ -284,7 +284,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     seeds: [108],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",
-      "[H20] a node that was suspended for longer than a side takes to stop does nothing before it has contact"
+      "a node that was suspended for longer than a minority takes to stop runs nothing until it reconnects"
     ]
   },
   {
@@ -294,7 +294,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     edits: edit(fence, "    if (this.#withholdCounts.has(hosted.id)) return false\n", ""),
     test: [
       "test/engine/node/placement/minority.test.ts",
-      "has no quorum again until each of its processes has begun to close"
+      "doesn't regain its quorum until each of its processes has begun to close"
     ]
   },
   {
@@ -305,7 +305,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     seeds: [28],
     test: [
       "test/engine/node/placement/neverTwice.test.ts",
-      "[H20] a node that was suspended for less time continues, though it was declared dead: the others have not started"
+      "a briefly suspended node continues although it was declared dead, since no failover has begun"
     ]
   },
   {
@@ -333,7 +333,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/acknowledgedIsKept.long.test.ts",
-      "[H13] takes over nothing from another dead node before it knows who has done so"
+      "takes over nothing from another dead node before it has synced"
     ]
   },
   {
@@ -352,14 +352,14 @@ export const claimMutants: ReadonlyArray<Mutant> = [
       "convergence?.isSuperseded(section) === true",
       "convergence === undefined"
     ),
-    test: ["test/engine/storage/names/replacedNodes.test.ts", "answers on all nodes if its holder does not wait"]
+    test: ["test/engine/storage/names/replacedNodes.test.ts", "responds on all nodes even if it sleeps early"]
   },
   {
     id: "long-wait-silent",
     what: "released names that wait for a minute are left out of the log",
     rule: "R4",
     edits: edit("src/supervisor/reconciler.ts", "      this.longWaits.track(slot)\n", ""),
-    test: ["test/engine/supervisor/longWaits.test.ts", "for a quorum are counted in one line"]
+    test: ["test/engine/supervisor/longWaits.test.ts", "for a quorum are counted in the log"]
   },
   {
     id: "sole-copy-locked-out",
@@ -373,14 +373,14 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a refused copy raises its epoch although a dead member may run another",
     rule: "H5",
     edits: edit("src/supervisor/soleCopies.ts", " &&\n      isOnlyPartitionSide(core, process.hosted)", ""),
-    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on one side of a split"]
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on one side of a partition"]
   },
   {
     id: "overtakes-unasked",
     what: "a refused copy raises its epoch although a member has not confirmed it",
     rule: "H5",
     edits: edit("src/supervisor/soleCopies.ts", "confirmations.includes(false) || ", ""),
-    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "that has not noticed a split"]
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "on a node that has not noticed a partition"]
   },
   {
     id: "overtakes-later-cluster",
@@ -394,7 +394,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a refused copy raises its epoch, and overwrites a value that it has not seen",
     rule: "H5",
     edits: edit("src/Fenced.ts", "write(token, value), hasSeen)", "write(token, value), () => true)"),
-    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "has to read what another copy has written"]
+    test: ["test/engine/services/fenced/fallenEpochs.test.ts", "has to read what another instance has written"]
   },
   {
     id: "last-rejoiner-stops",

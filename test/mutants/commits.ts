@@ -20,7 +20,7 @@ export const commitMutants: ReadonlyArray<Mutant> = [
     what: "metadata, groups and aliases pass by the row",
     rule: "commits: 2",
     edits: edit("src/registry/changes.ts", "isOrder(change) && ", "false && "),
-    test: [rules, "Every change is a commit"]
+    test: [rules, "setMetadata, join, alias"]
   },
   {
     id: "outdated-end-holds",
@@ -31,28 +31,28 @@ export const commitMutants: ReadonlyArray<Mutant> = [
       "Effect.map(settled, (outcome) => outcome === STORED)",
       "Effect.as(settled, true)"
     ),
-    test: [rules, "has decided is void"]
+    test: [rules, "an outdated instance can't delete"]
   },
   {
     id: "own-commit-unknown",
     what: "a copy takes its commit for another's if the answer was lost",
     rule: "commits: 4",
     edits: edit("src/model/rows/rowCursor.ts", "this.#writerId === undefined ? origin", "true ? origin"),
-    test: [rules, "whose answer is lost"]
+    test: [rules, "response is lost is acknowledged"]
   },
   {
     id: "merging-type-cached",
     what: "a type with `resolveConflict` takes the row instead of merging it",
     rule: "commits: 5",
     edits: edit("src/storage/snapshots/storeSharing.ts", " && implementation?.resolveConflict === undefined", ""),
-    test: [rules, "A cached copy takes the row"]
+    test: [rules, "an outdated instance loads or"]
   },
   {
     id: "lost-ticket-stays",
     what: "a node goes on announcing a ticket that its store has lost",
     rule: "commits: 3",
     edits: edit("src/storage/snapshots/storeSharing.ts", "return this.#draw()", "return Effect.void"),
-    test: ["test/engine/storage/snapshots/lostTickets.test.ts", "A node replaces its lost ticket"]
+    test: ["test/engine/storage/snapshots/lostTickets.test.ts", "store marker with a new lease"]
   },
   {
     id: "missing-row-ends",
@@ -63,13 +63,13 @@ export const commitMutants: ReadonlyArray<Mutant> = [
       "const hasChangeByOtherInstance =",
       "if (row === undefined) outdated.endedElsewhere(process)\nconst hasChangeByOtherInstance ="
     ),
-    test: [rules, "Only a stored end"]
+    test: [rules, "deletion, not by a missing row"]
   },
   {
     id: "lower-epoch-goes-first",
     what: "a copy overtakes a higher epoch that is still writing",
     rule: "commits: 7",
     edits: edit("src/protocol/rules/rows.ts", 'return "yield"', "return instance.resolution"),
-    test: [rules, "The lower epoch yields"]
+    test: [rules, "the other has stopped writing"]
   }
 ]

@@ -18,7 +18,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
       "from, to: endOfPrefix(",
       "from: entryPrefix(id), to: endOfPrefix("
     ),
-    test: ["test/engine/storage/data/sweeper.test.ts", "each part from the end of the last"]
+    test: ["test/engine/storage/data/sweeper.test.ts", "a cleared collection is deleted in batches"]
   },
   {
     id: "orphan-not-counted",
@@ -85,7 +85,10 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a returning node writes the timers of a lost turn",
     rule: "stores",
     edits: edit("src/membership/strict/sections.ts", "hasLife(entry?.claim) ? before : ", ""),
-    test: ["test/engine/storage/lives/lostTurns.test.ts", "A returning node forgets a lost first timer"]
+    test: [
+      "test/engine/storage/lives/lostTurns.test.ts",
+      "a returning node discards a first timer that the database has lost"
+    ]
   },
   {
     id: "lost-end-rewritten",
@@ -96,21 +99,21 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
       "?.tombstone) {\n      return true",
       "?.tombstone) {\n      return false"
     ),
-    test: ["test/engine/storage/lives/lostTurns.test.ts", "forgets a lost end"]
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "deletion that the database has lost"]
   },
   {
     id: "lost-section-kept",
     what: "a node keeps entries of another that the database has lost",
     rule: "stores",
     edits: edit("src/membership/strict/mirror.ts", "!this.#replicaMatches(section, listed)", "false"),
-    test: ["test/engine/storage/lives/lostTurns.test.ts", "lost writes of a dead one"]
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "writes that the database has lost"]
   },
   {
     id: "lost-timer-taken",
     what: "a process that goes back to its row keeps later timers",
     rule: "stores",
     edits: edit("src/storage/snapshots/snapshotMerger.ts", "isTaken: true, claimed", "isTaken: true"),
-    test: ["test/engine/storage/lives/lostTurns.test.ts", "goes back to its row"]
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "a running process that reloads"]
   },
   {
     id: "lost-write-refused",

@@ -15,7 +15,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       "getOrInsert(this.#pendingByKey, key, () => []).push(version)",
       "getOrInsert(this.#pendingByKey, key, () => []).splice(0, Infinity, version).forEach((one) => this.#pendingVersions.delete(one))"
     ),
-    test: [restated, "is no longer stored when that one is"]
+    test: [restated, "fails if the later write never reaches the store"]
   },
   {
     id: "etcd-back-before-stopped",
@@ -44,7 +44,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       `mode === "live" || mode === "adopted" ? this.#claimToPreserve(key, before?.claim) : undefined`,
       "mode === undefined ? before?.claim : undefined"
     ),
-    test: [restated, "leaves this node's earlier claim until another is above it"]
+    test: [restated, "keeps this node's earlier claim until a higher claim exists"]
   },
   {
     id: "etcd-taken-for-nothing",
@@ -66,7 +66,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
       "if (!acquisition.isWanted) return this.#freeIfUnused(key)",
       "if (!acquisition.isWanted) return this.release(sworm, name)"
     ),
-    test: [restated, "for a start that has waited too long is released: it comes"]
+    test: [restated, "for a start that has timed out is released if it arrives"]
   },
   {
     id: "etcd-looked-at-singly",
@@ -79,7 +79,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/membership/strict/commits.test.ts",
-      "need few transactions if many were too late, and delay no others"
+      "need few transactions if many are outdated, and delay no others"
     ]
   },
   {
@@ -93,7 +93,7 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/membership/strict/commits.test.ts",
-      "aren't refused because of the mirror alone while etcd is unavailable"
+      "aren't rejected on the basis of the node's cache while etcd is unavailable"
     ]
   },
   {

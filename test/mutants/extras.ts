@@ -72,7 +72,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     seeds: [2],
     test: [
       "test/engine/registry/leases.test.ts",
-      "[R3] continues on one side of a split if it has lapsed on the other"
+      "continues on one side of a partition if it has expired on the other"
     ]
   },
   {
@@ -83,7 +83,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     seeds: [9],
     test: [
       "test/engine/registry/leases.test.ts",
-      "[R7] starts again when two copies have merged, since either may have been renewed"
+      "starts again when two instances have merged, since either may have been renewed"
     ]
   },
   {
@@ -97,7 +97,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/leases.test.ts",
-      "[R3] continues on one side of a split if it has lapsed on the other"
+      "continues on one side of a partition if it has expired on the other"
     ]
   },
   {

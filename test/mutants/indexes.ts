@@ -25,7 +25,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     what: "a host removes the entry of an index that it lacks, and leaves the build valid",
     rule,
     edits: edit("src/storage/indexes/indexing.ts", "this.#hasIndexFor(sworm, entry)", "true"),
-    test: [UNSEEN, "never met"]
+    test: [UNSEEN, "unknown host removes an entry"]
   },
   {
     id: "stateless-name-unindexed",
@@ -39,14 +39,14 @@ export const indexMutants: ReadonlyArray<Mutant> = [
     what: "the life of an indexed process begins with an empty row",
     rule,
     edits: edit("src/storage/names/lives.ts", "withFirstState(process, claim, row)", "row"),
-    test: [TESTS, "killed by the commit of its registration"]
+    test: [TESTS, "node is killed as its registration commits"]
   },
   {
     id: "takeover-unindexed",
     what: "an indexed process that starts from its args stores nothing before its first turn",
     rule,
     edits: edit("src/process/processSnapshots.ts", "indexesOf(type).length > 0", "false"),
-    test: [TESTS, "taken over without a stored state"]
+    test: [TESTS, "fails over without a stored state"]
   },
   {
     id: "refused-change-stays",
@@ -57,7 +57,7 @@ export const indexMutants: ReadonlyArray<Mutant> = [
       "mayReplaceObjects && ",
       "mayReplaceObjects && !this.history.isSealedSince(this.stored?.version ?? 0) && "
     ),
-    test: [TESTS, "a change in place"]
+    test: [TESTS, "ignores a mutation that is rejected"]
   },
   {
     id: "index-not-voided",

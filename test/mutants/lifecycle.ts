@@ -23,7 +23,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
       "remember(process, rememberedResponses, id, [CALL_ERROR, HALF_DONE_DETAIL], origin)",
       ""
     ),
-    test: [halfDone, "refuses a retry"]
+    test: [halfDone, "the same key after this fault"]
   },
   {
     id: "half-done-timer-unreported",
@@ -44,7 +44,7 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     what: "a cast from init waits for its own process",
     rule,
     edits: edit("src/messaging/calls/caster.ts", "isInHook(from) && mayDeadlock", "false"),
-    test: [hooks, "hold up the init"]
+    test: [hooks, "doesn't block init during a wake"]
   },
   {
     id: "overdue-hook-writes",
@@ -76,20 +76,20 @@ export const lifecycleMutants: ReadonlyArray<Mutant> = [
     what: "no cron job is woken when a host leaves",
     rule,
     edits: edit("src/storage/names/cronJobs.ts", "jobs.toWake = new Set(jobs.names)", "void 0"),
-    test: [schedules, "wakes no other name"]
+    test: [schedules, "the jobs from whereisOrRegister"]
   },
   {
     id: "refused-timer-repeats",
     what: "a copy that can't commit repeats the handler of a timer",
     rule,
     edits: edit("src/process/timers/timetable.ts", " || snapshots?.isRefused === true", ""),
-    test: [schedules, "each side of a split"]
+    test: [schedules, "once at most for one due time"]
   },
   {
     id: "short-tick-writes-claim",
     what: "each tick of a short period writes the claim",
     rule,
     edits: edit("src/process/nonAtomic.ts", "if (!isShortTick) ", ""),
-    test: [schedules, "writes no claim"]
+    test: [schedules, "for each tick of a short period"]
   }
 ]

@@ -25,14 +25,14 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "a list has the store's data of a name, though the registry has later ones",
     rule: "lists",
     edits: edit(listing, "claimedEntry(name) ?? entriesByName.get(name)", "entriesByName.get(name)"),
-    test: [merged, "are merged in order, and the registry has the later data"]
+    test: [merged, "and the store in order, and prefers the registry's data"]
   },
   {
     id: "sleeper-unlisted",
     what: "a name that falls asleep while the store is read is not listed",
     rule: "lists",
     edits: edit(listing, "[name, claimedEntry(name)]", "[name, undefined]"),
-    test: [merged, "miss no name that falls asleep while the store is read"]
+    test: [merged, "misses no process that falls asleep while the store is read"]
   },
   {
     id: "thawed-name-unlisted",
@@ -60,7 +60,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "the order of names is never dropped",
     rule: "lists",
     edits: edit(listing, "this.#dropUnusedSortOrders(fork)", ""),
-    test: [merged, "only while lists need it"]
+    test: [merged, "memory only while they are needed"]
   },
   {
     id: "one-host-asked",
@@ -134,7 +134,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
       "currentSearch !== undefined && currentSearch.wakers === wakers",
       "currentSearch !== undefined"
     ),
-    test: [overdue, "if their waker has left"]
+    test: [overdue, "that should wake them has left"]
   },
   {
     id: "batch-jobs-forgotten",

@@ -46,7 +46,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a renewal that waits for a move doesn't count",
     rule: "H28",
     edits: edit("src/registry/changes.ts", "this.#leases.prolong(sworm, name)", "void 0"),
-    test: ["test/engine/storage/lives/leases.test.ts", "a move that fails"]
+    test: ["test/engine/storage/lives/leases.test.ts", "were queued during a failed move"]
   },
   {
     id: "lease-outlives-claim",
@@ -60,7 +60,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a registrar that was frozen gives an alias to the name's next life",
     rule: "H28",
     edits: edit("src/registry/registrar.ts", "request.maxLife", "undefined"),
-    test: ["test/engine/storage/lives/lateChanges.test.ts", "no alias"]
+    test: ["test/engine/storage/lives/lateChanges.test.ts", "a registrar that was suspended"]
   },
   {
     id: "start-outlives-lease",
@@ -78,7 +78,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "withLife(baseClaim.registrations, baseClaim.epoch)",
       "withLife(baseClaim.registrations, 1)"
     ),
-    test: [rules, "Each life has a higher number"]
+    test: [rules, "of a name has a higher number"]
   },
   {
     id: "life-beside-earlier-host",
@@ -89,21 +89,21 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "(member) => this.nodeDeletesTransactionally(sworm, sectionOf(member))",
       "() => true"
     ),
-    test: [rules, "becomes a life once all hosts"]
+    test: [rules, "a registration becomes transactional"]
   },
   {
     id: "life-never-converted",
     what: "a registration without a number gets none",
     rule: "lives: 1",
     edits: edit("src/storage/commit/committer.ts", "if (!hasLife(claim)) lives.convert", "if (false) lives.convert"),
-    test: [rules, "becomes a life once all hosts"]
+    test: [rules, "a registration becomes transactional"]
   },
   {
     id: "life-begins-without-record",
     what: "the first transaction of a life leaves out its record",
     rule: "lives: 2",
     edits: edit("src/storage/names/lives.ts", "{ items: [], record }", "{ items: [] }"),
-    test: [rules, "begins by one transaction"]
+    test: [rules, "is created in one transaction"]
   },
   {
     id: "life-begins-empty",
@@ -117,63 +117,63 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "the tombstone of a lost node erases the row of the next registration",
     rule: "H26",
     edits: edit("src/storage/commit/erasure.ts", "= isLocalRegistration ?", "= true ?"),
-    test: [lateErasures, "spares the next registration"]
+    test: [lateErasures, "affect the next registration"]
   },
   {
     id: "state-outlives-entries",
     what: "a copy writes its state over an end that has erased its entries",
     rule: "H26",
     edits: edit("src/storage/commit/rowWriter.ts", "if (isErased &&", "if (false &&"),
-    test: [lateErasures, "No state outlives"]
+    test: [lateErasures, "its deleted collection entries"]
   },
   {
     id: "read-of-lost-commit",
     what: "a state is shown with the entries of a store that has gone back",
     rule: "stores",
     edits: edit("src/process/processEntries.ts", "isBefore({ id }, head)", "false"),
-    test: ["test/engine/storage/lives/lostTurns.test.ts", "A read finds a lost entry"]
+    test: ["test/engine/storage/lives/lostTurns.test.ts", "has lost before the next commit"]
   },
   {
     id: "state-outlives-first-turns",
     what: "a state is stored again although the store has lost all its entries",
     rule: "stores",
     edits: edit("src/storage/commit/rowWriter.ts", "if (hasLostEntries) return", "if (false) return"),
-    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "a loss is found although"]
+    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "seems to have a different store"]
   },
   {
     id: "move-forgets-version",
     what: "the target of a move stores its state over a row that has gone back",
     rule: "stores",
     edits: edit("src/model/rows/rowCursor.ts", "moved?.version ?? 0", "0"),
-    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "the target of a move finds"]
+    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "the target of a move detects the loss"]
   },
   {
     id: "refused-sleep-loops",
     what: "an idle copy that its row refuses never takes that row",
     rule: "stores",
     edits: edit("src/storage/names/leavingMemory.ts", "mustReload &&", "false &&"),
-    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "An idle process that has lost"]
+    test: ["test/engine/storage/lives/lostEntries.long.test.ts", "database has lost one of its turns"]
   },
   {
     id: "alias-ends-unseen",
     what: "the monitor of an alias misses the end of its sleeping process",
     rule: "lives",
     edits: edit("src/node/directory/watches.ts", "process?.name !== slot.name && ", ""),
-    test: ["test/engine/registry/removedAliases.test.ts", "is unregistered in that sleep"]
+    test: ["test/engine/registry/removedAliases.test.ts", "is unregistered during the sleep"]
   },
   {
     id: "life-ends-without-record",
     what: "the last transaction of a life leaves out its record",
     rule: "lives: 3",
     edits: edit("src/storage/snapshots/rowEnds.ts", "base, row, { items, record })", "base, row, { items })"),
-    test: [rules, "ends by one transaction"]
+    test: [rules, "is deleted in one transaction"]
   },
   {
     id: "unregister-ends-old-life",
     what: "`unregister` succeeds with a life that had ended before",
     rule: "lives: 3",
     edits: edit("src/registry/ends.ts", 'outcome === "over" ? null', "false ? null"),
-    test: [rules, "ends the life that the store has"]
+    test: [rules, "not the one that its node knows"]
   },
   {
     id: "strict-end-unconditional",
@@ -200,7 +200,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a copy writes its record again after the store has forgotten its end",
     rule: "lives: 4",
     edits: edit("src/protocol/rules/durableNames.ts", "atMs - livedMs >= END_RETENTION_MS", "false"),
-    test: [rules, "is forgotten stays ended"]
+    test: [rules, "a long-deleted process stays deleted"]
   },
   {
     id: "life-replaces-row",
@@ -235,14 +235,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "an expiry ends all registrations that its node knows",
     rule: "R2",
     edits: edit("src/registry/ends.ts", "claim: names.entry(sworm, name)?.claim ?? ownClaim", "claim: undefined"),
-    test: [lateEnds, "doesn't end the next one"]
+    test: [lateEnds, "next registration of its name"]
   },
   {
     id: "cached-copy-reregisters",
     what: "a cached copy registers itself again after another has stored its expiry",
     rule: "R3",
     edits: edit("src/supervisor/reconciler.ts", "|| !this.#parts.sharing.isCached(process)", "|| true"),
-    test: [lateEnds, "whose lease has started over"]
+    test: [lateEnds, "instance whose lease has restarted"]
   },
   {
     id: "ending-process-returned",
@@ -278,7 +278,7 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a call follows the alias of an ended life, which its registrar still has",
     rule: "lives",
     edits: edit("src/registry/lookups.ts", " && isOutdated(location)", " && false"),
-    test: ["test/engine/storage/lives/aliases.test.ts", "while its registrar is behind"]
+    test: ["test/engine/storage/lives/aliases.test.ts", "its registrar has outdated data"]
   },
   {
     id: "repetition-follows-alias",
@@ -289,14 +289,14 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
       "sentTo === undefined ? requestedName : earlierAttempts?.name ?? requestedName",
       "requestedName"
     ),
-    test: ["test/engine/registry/removedAliases.test.ts", "is repeated at its first process"]
+    test: ["test/engine/registry/removedAliases.test.ts", "is retried at the original process"]
   },
   {
     id: "view-follows-alias",
     what: "a follower sees the next process that gets its alias",
     rule: "lives",
     edits: edit("src/process/views/followedViews.ts", "this.#registeredName ??= currentName", "currentName"),
-    test: ["test/engine/registry/removedAliases.test.ts", "ends its followers"]
+    test: ["test/engine/registry/removedAliases.test.ts", "ends its views once it is reassigned"]
   },
   {
     id: "refused-follower-gets-value",
@@ -310,21 +310,21 @@ export const lifeMutants: ReadonlyArray<Mutant> = [
     what: "a monitor takes back a final event",
     rule: "lives",
     edits: edit("src/node/directory/watches.ts", "last?.isFinal === false", "true"),
-    test: ["test/engine/registry/removedAliases.test.ts", "is down for good"]
+    test: ["test/engine/registry/removedAliases.test.ts", "is unregistered"]
   },
   {
     id: "failed-end-drops-answer",
     what: "after a failed end, the image is stored again without the reply that waits for that end",
     rule: "lives",
     edits: edit("src/storage/commit/committer.ts", "deletionReply ?? [], ", ""),
-    test: ["test/engine/storage/lives/waitingAnswers.test.ts", "for a failed end"]
+    test: ["test/engine/storage/lives/waitingAnswers.test.ts", "waited for a failed deletion"]
   },
   {
     id: "reset-stores-outdated-end",
     what: "a reset stores the end that an outdated copy has decided",
     rule: "lives",
     edits: edit("src/process/lifecycle.ts", "process.ending.isUnconfirmed", "process.ending.isCommitting"),
-    test: [lateEnds, "the stop of an outdated copy"]
+    test: [lateEnds, "the stop of an outdated instance"]
   },
   {
     id: "old-look-up-shared",

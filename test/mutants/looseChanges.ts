@@ -24,7 +24,7 @@ export const looseChangeMutants: ReadonlyArray<Mutant> = [
     what: "a leaving node closes its processes without a commit",
     rule,
     edits: edit("src/handoff/stopping.ts", '"leaving", !skipped.has(process)', '"leaving", false'),
-    test: [tests, "is stored at a clean stop"]
+    test: [tests, "is stored at a shutdown"]
   },
   {
     id: "shutdown-stores-cleanup",

@@ -43,7 +43,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "isSynced() && !hasPeer",
       'isSynced() && !hasPeer && self === ""'
     ),
-    test: ["test/engine/supervisor/lastSurvivor.long.test.ts", "runs all names, although it was declared dead"]
+    test: ["test/engine/supervisor/lastSurvivor.long.test.ts", "it was declared dead before the others died"]
   },
   {
     id: "evicted-names-copied-late",
@@ -51,7 +51,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "names that can't start are copied with the next cleanup after an eviction, when their node may have erased them",
     rule: "R11",
     edits: edit("adapters/gossip/backend.ts", "queueMicrotask(events.tend)", "undefined"),
-    test: ["test/engine/supervisor/returningForgets.test.ts", "a name that waits for its quorum stays"]
+    test: ["test/engine/supervisor/returningForgets.test.ts", "quorum survives if its node is evicted"]
   },
   {
     id: "dead-peer-not-told",
@@ -62,7 +62,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       `(swim.members.get(peer)?.status ?? "dead") === "dead"`,
       "!swim.members.has(peer)"
     ),
-    test: ["test/engine/membership/missedNews.test.ts", "two nodes that hold each other dead unite"]
+    test: ["test/engine/membership/missedNews.test.ts", "two nodes that consider each other dead reunite"]
   },
   {
     id: "older-run-believed",
@@ -215,7 +215,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     edits: edit("adapters/gossip/membership/redialing.ts", "      runRedialLoop(id, redial(id))\n", ""),
     test: [
       "test/engine/membership/afterACut.long.test.ts",
-      ": a few seconds long, all nodes are one cluster at once"
+      "of a few seconds, all nodes immediately form one cluster again"
     ]
   },
   {
@@ -290,7 +290,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/membership/afterACut.long.test.ts",
-      ": superfluous copies are merged before any process is moved"
+      "duplicate instances are merged before any process is moved"
     ]
   }
 ]

@@ -22,7 +22,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     rule: "R6",
     edits: edit("src/services/engine.ts", "Scope.fork(yield* Effect.scope)", "Effect.scope"),
     seeds: [],
-    test: ["test/engine/handoff/leaving.test.ts", "ends at once if many changes of another node arrive meanwhile"]
+    test: ["test/engine/handoff/leaving.test.ts", "ends immediately if many changes of another node arrive meanwhile"]
   },
   {
     id: "prepared-never-goes-live",
@@ -81,7 +81,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a process that continues from a source's stored state doesn't say so, and an earlier offer replaces it",
     rule: "R6, H7",
     edits: edit("src/supervisor/takeover.ts", "merged: recalled?.merged ?? []", "merged: []"),
-    test: ["test/engine/handoff/offersTakenBack.test.ts", "the late copy learns of the running one"]
+    test: ["test/engine/handoff/offersTakenBack.test.ts", "the late instance learns of the running one"]
   },
   {
     id: "released-is-orphan",
@@ -211,7 +211,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/handoff/together.test.ts",
-      "[H21] moves the answers of its processes along, so that late copies of calls aren't executed"
+      "moves remembered responses along, so that late duplicates of calls don't run"
     ]
   },
   {
@@ -250,7 +250,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     seeds: [1],
     test: [
       "test/engine/supervisor/split.test.ts",
-      "[D1] leaves one copy of each name, the one that has existed for longer"
+      "leaves only the older instance of each process"
     ]
   },
   {
@@ -264,7 +264,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/supervisor/split.test.ts",
-      "[D1] leaves one copy of each name, the one that has existed for longer"
+      "leaves only the older instance of each process"
     ]
   },
   {
@@ -278,7 +278,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/onceOnly.test.ts",
-      "leaves nothing of the closed copy after the merge"
+      "leaves nothing of the closed instance after the merge"
     ]
   },
   {
@@ -315,7 +315,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/supervisor/split.test.ts",
-      "[D1] leaves one copy of each name, the one that has existed for longer"
+      "leaves only the older instance of each process"
     ]
   },
   {
@@ -390,7 +390,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "a node returns a parked state although a later instance has run there",
     rule: "R6",
     edits: edit("src/storage/snapshots/finalStates.ts", " || state.snapshot.epoch < epoch", ""),
-    test: ["test/engine/supervisor/outdatedParkedState.test.ts", "the state of a later instance"]
+    test: ["test/engine/supervisor/outdatedParkedState.test.ts", "for that of a later instance"]
   },
   {
     id: "resumed-stays-passive",
@@ -481,14 +481,14 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the stored state of a move stays after a failover from it",
     rule: "R6",
     edits: edit("src/membership/strict/sections.ts", "this.#namesWithMoveState.has(key) ||", ""),
-    test: ["test/engine/handoff/storedMoves.test.ts", "deletes both with its claim"]
+    test: ["test/engine/handoff/storedMoves.test.ts", "after a kill during a move"]
   },
   {
     id: "moved-answers-outlive-name",
     what: "the stored answers of a move stay after the end of their name",
     rule: "R6",
     edits: edit("src/membership/strict/nameRules.ts", ", layout.answers(name)]", "]"),
-    test: ["test/engine/handoff/storedMoves.test.ts", "the end of the name"]
+    test: ["test/engine/handoff/storedMoves.test.ts", "and responses of its stored move"]
   },
   {
     id: "quorum-drops-states",

@@ -36,7 +36,10 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       'outcome._tag !== "Failed" || directory.isClaimed(sworm, name)',
       "true"
     ),
-    test: ["test/engine/storage/names/dueNames.long.test.ts", "are tried again after the search has passed them"]
+    test: [
+      "test/engine/storage/names/dueNames.long.test.ts",
+      "are retried after the scan for due timers has passed them"
+    ]
   },
   {
     id: "full-node-wakes-all",
@@ -57,7 +60,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "a member that is not woken at the first attempt gets no message",
     rule: "pacing",
     edits: edit("src/messaging/calls/groupMessages.ts", "isRetry && nowMs() - lastWakeMs >= WAKE_TIMEOUT_MS", "true"),
-    test: ["test/engine/storage/names/groups.test.ts", "waits for a store that is away"]
+    test: ["test/engine/storage/names/groups.test.ts", "waits for a store that is unavailable"]
   },
   {
     id: "publish-wakes-all",
@@ -109,7 +112,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/storage/names/groups.test.ts",
-      "wakes a name that has left memory while the cast was on its way"
+      "wakes a process that has fallen asleep while the cast was on its way"
     ]
   },
   {
@@ -117,7 +120,7 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
     what: "nothing says that no node has the type of a name",
     rule: "durable names",
     edits: edit("src/node/placement/missingTypes.ts", "type === undefined || hosts.of", "true || hosts.of"),
-    test: ["test/engine/storage/names/unreadable.test.ts", "whose type no node has names that type"]
+    test: ["test/engine/storage/names/unreadable.test.ts", "whose type no node has reports that type"]
   },
   {
     id: "unreadable-alias-absent",
@@ -128,14 +131,14 @@ export const pacingMutants: ReadonlyArray<Mutant> = [
       "yield* this.#durable.decode(aliased)",
       "yield* Effect.orElseSucceed(this.#durable.decode(aliased), () => undefined)"
     ),
-    test: ["test/engine/storage/names/unreadable.test.ts", "whose record does not decode is reported and kept"]
+    test: ["test/engine/storage/names/unreadable.test.ts", "whose record can't be decoded is reported and kept"]
   },
   {
     id: "ensure-fails-first",
     what: "`ensure` begins with a call that fails",
     rule: "durable names",
     edits: edit("src/messaging/calls/ensured.ts", "timeoutMs, register }", "timeoutMs }"),
-    test: ["test/engine/storage/lives/newNames.test.ts", "takes one call, and one read"]
+    test: ["test/engine/storage/lives/newNames.test.ts", "is sent once, and reads the store once"]
   },
   {
     id: "recent-record-trusted",

@@ -32,7 +32,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "a handler with Reads answers with its fallback while the store is away",
     rule,
     edits: edit("src/process/readers.ts", "Effect.tap(Deferred.await(reader)),", ""),
-    test: [TESTS, "whatever its code does"]
+    test: [TESTS, "even if the code catches the error"]
   },
   {
     id: "outage-crashes-turn",
@@ -43,7 +43,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
       "if (this.error !== undefined) return true",
       "if (this.error !== undefined) return !Exit.hasDies(exit)"
     ),
-    test: [TESTS, "whatever its code does"]
+    test: [TESTS, "even if the code catches the error"]
   },
   {
     id: "reads-swept-generation",
@@ -57,7 +57,7 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "commits overtake a repeated read again",
     rule,
     edits: edit("src/process/commitLock.ts", "this.#gate!.whenOpen(exclusiveCommit)", "exclusiveCommit"),
-    test: [TESTS, "is whole"]
+    test: [TESTS, "repeatedly is still complete in each read"]
   },
   {
     id: "interrupted-commit-frees-lock",
@@ -92,6 +92,6 @@ export const readMutants: ReadonlyArray<Mutant> = [
     what: "the requests of one page read different commits",
     rule,
     edits: edit("src/process/processEntries.ts", "earlierPages.id !== id", "false"),
-    test: [LARGE, "shows one commit"]
+    test: [LARGE, "sees a single commit"]
   }
 ]

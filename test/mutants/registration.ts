@@ -46,7 +46,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "Effect.catchIf(\n    firstAttempt,\n    isRejection,",
       "Effect.catchIf(firstAttempt, (error) => isRejection(error) && isRejection === undefined,"
     ),
-    test: ["test/engine/registry/informed.test.ts", "about the hosts of a sworm can register a name of it"]
+    test: ["test/engine/registry/informed.test.ts", "about the hosts of a sworm can register a process in that sworm"]
   },
   {
     id: "full-not-passed-over",
@@ -57,7 +57,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "|| hasRoom(candidates, firstPick.id)) return firstPick",
       ") return firstPick\n    if (firstPick !== undefined) return firstPick"
     ),
-    test: ["test/engine/node/placement/fullNodes.long.test.ts", "when a node is lost"]
+    test: ["test/engine/node/placement/fullNodes.long.test.ts", "process starts where there is room"]
   },
   {
     id: "not-reserved",
@@ -68,7 +68,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
       "if (reservation !== undefined) return this.#awaitReservation(",
       "if (reservation !== undefined && reservation.reg === reg) return this.#awaitReservation("
     ),
-    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "of two registrations at once"]
+    test: ["test/engine/registry/acknowledgedIsKept.long.test.ts", "placement picks different nodes"]
   },
   {
     id: "reserved-too-short",
@@ -115,7 +115,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/lostAnswers.test.ts",
-      "[H12] isn't refused because of an earlier registration whose end its caller can't learn of"
+      "isn't rejected because of a deleted registration that its caller still sees"
     ]
   },
   {
@@ -168,7 +168,7 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "a node that returns to a strict backend deletes the successor of a process that crashed meanwhile",
     rule: "R2",
     edits: edit("src/membership/strict/sections.ts", "if (!this.#owns(key) && (", "if (false && ("),
-    test: ["test/engine/supervisor/offlineCrash.long.test.ts", "spares a successor"]
+    test: ["test/engine/supervisor/offlineCrash.long.test.ts", "a crash offline keeps a successor"]
   },
   {
     id: "offline-crash-forgotten",
@@ -247,6 +247,6 @@ export const registrationMutants: ReadonlyArray<Mutant> = [
     what: "the tombstone of a failed process is dropped while a dead node still has its record",
     rule: "R2",
     edits: edit("src/registry/garbageCollector.ts", "!this.#hidesFailure(slot)", "true"),
-    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "section is kept for a process"]
+    test: ["test/engine/supervisor/unregisteredFailures.long.test.ts", "data is kept for another process"]
   }
 ]

@@ -138,7 +138,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "this.replica.sweep(Math.min(this.#versionStoredByAll.version, ...peerVersions))",
       "this.replica.sweep(Math.min(0, ...peerVersions))"
     ),
-    test: ["test/engine/registry/endedNames.long.test.ts", "other names are registered and unregistered"]
+    test: ["test/engine/registry/endedNames.long.test.ts", "names keep being registered and unregistered"]
   },
   {
     id: "dead-dropped-at-once",
@@ -251,7 +251,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       'this.#core.names.apply(sworm, name, { _tag: "Drop", but: registrations.slice(agedCount) })\n',
       ""
     ),
-    test: ["test/engine/registry/endedNames.long.test.ts", "leaves ends that are forgotten one after the other"]
+    test: ["test/engine/registry/endedNames.long.test.ts", "leaves tombstones that are dropped one after the other"]
   },
   {
     id: "return-not-below",
@@ -296,7 +296,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/supervisor/returning.ts", "      publishDeletions(core, knownNames)\n", ""),
     test: [
       "test/engine/registry/tombstoneLimit.long.test.ts",
-      "[H5] lets nobody continue below the epochs that it has used"
+      "leaves no process with an epoch below those that it has used"
     ]
   },
   {
@@ -313,7 +313,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     ],
     test: [
       "test/engine/registry/whenTombsGo.test.ts",
-      "[R11] data that a forgotten node has of others is not accepted until it has rejoined"
+      "an evicted node's data about other nodes is not accepted until it has rejoined"
     ]
   },
   {
@@ -327,7 +327,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/whenTombsGo.test.ts",
-      "[R11] a part that waits for its turn is dropped if its sender is forgotten meanwhile"
+      "a queued registry update is dropped if its sender is evicted meanwhile"
     ]
   },
   {
@@ -370,7 +370,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/registry/tombstoneLimit.long.test.ts",
-      "does so together with a node that has joined it meanwhile"
+      "rejoins together with a node that has joined it meanwhile"
     ]
   },
   {

@@ -14,7 +14,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a move carries the state from before the end of `run`",
     rule: "R6",
     edits: edit("src/handoff/packing.ts", "Object.is(earlyAnswer.state, Ref.getUnsafe(process.state))", "true"),
-    test: ["test/engine/handoff/refusedMoves.test.ts", "the state that the end of run has left"]
+    test: ["test/engine/handoff/refusedMoves.test.ts", "state changes that run makes as it ends"]
   },
   {
     id: "early-refusal-binds",
@@ -28,14 +28,14 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "warnings that were held back are not counted",
     rule: "reports",
     edits: edit("src/util/log.ts", "lines.count + 1", "lines.count"),
-    test: ["test/engine/supervisor/reports.test.ts", "are counted, also if no other follows"]
+    test: ["test/engine/supervisor/reports.test.ts", "are counted, even if no other follows"]
   },
   {
     id: "paused-cast-silent",
     what: "a cast to a process that pauses is dropped silently",
     rule: "reports",
     edits: edit("src/messaging/calls/castReceiver.ts", "process.isPaused", "false"),
-    test: ["test/engine/supervisor/reports.test.ts", "a cast to a process that pauses"]
+    test: ["test/engine/supervisor/reports.test.ts", "a dropped cast to a paused process"]
   },
   {
     id: "reset-drop-silent",
@@ -56,7 +56,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a state that refuses to move ends silently with its node",
     rule: "reports",
     edits: edit("src/handoff/losses.ts", "isDeliberate: true", "isDeliberate: false"),
-    test: ["test/engine/supervisor/reports.test.ts", "refuses to leave with its node"]
+    test: ["test/engine/supervisor/reports.test.ts", "to move when its node leaves"]
   },
   {
     id: "crash-loses-silently",
@@ -187,7 +187,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "`explain` is silent about a turn that waits for the store",
     rule: "reports",
     edits: edit("src/services/inspection/explain.ts", "holdUp ?? explanation.why", "explanation.why"),
-    test: ["test/engine/process/turns/operating.test.ts", "is named with advice"]
+    test: ["test/engine/process/turns/operating.test.ts", "is reported, with advice"]
   },
   {
     id: "daemon-ends-silently",

@@ -17,20 +17,20 @@ export const rivalMutants: ReadonlyArray<Mutant> = [
     what: "a surviving copy that has stored nothing drops the other's state",
     rule: "rule 5",
     edits: edit("src/storage/snapshots/mergeInto.ts", "isBlank(process, claim) && other", "false && other"),
-    test: [bothRegister, "heals before that record arrives"]
+    test: [bothRegister, "before the other record arrives"]
   },
   {
     id: "blank-superseded-wins",
     what: "a superseded copy that has stored nothing replaces the other's state",
     rule: "rule 5",
     edits: edit("src/supervisor/conflict.ts", "survivorClaim?.continuity ?? 0", "0"),
-    test: [bothRegister, "heals before that record arrives"]
+    test: [bothRegister, "before the other record arrives"]
   },
   {
     id: "fence-climbed-by-ones",
     what: "a copy needs days to get past a fence",
     rule: "rule 5",
     edits: edit("src/protocol/rules/rows.ts", "version: guessedVersion,", "version: version + 1,"),
-    test: [secondCluster, "gets past the fence"]
+    test: [secondCluster, "node that started days later"]
   }
 ]

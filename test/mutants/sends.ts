@@ -22,7 +22,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a send leaves before its turn is stored",
     rule: "sends: turn",
     edits: edit("src/storage/sends/outbox.ts", "image.stored?.image.ledger?.pending", "image.parts.ledger?.pending"),
-    test: [sends, "is gone with a turn that dies"]
+    test: [sends, "its turn dies or is interrupted"]
   },
   {
     id: "send-after-turn",
@@ -86,21 +86,21 @@ export const sendMutants: ReadonlyArray<Mutant> = [
       "Rules.isNew(ledger, continuity, sends[0]!.number, proof)",
       "Rules.isNew(ledger, continuity, Infinity, proof)"
     ),
-    test: [repeated, "takes no late copy"]
+    test: [repeated, "drops its record of a finished sender"]
   },
   {
     id: "send-forgotten-unasked",
     what: "a receiver forgets a sender that doesn't answer",
     rule: "sends: once",
     edits: edit("src/storage/sends/senders.ts", 'outcome._tag !== "Unknown"', "true"),
-    test: [repeated, "stays on record for as long"]
+    test: [repeated, "sender can't store the receipt"]
   },
   {
     id: "send-series-reused",
     what: "all copies of a sender have one series",
     rule: "sends: once",
     edits: edit(storedSends, "`${this.#parts.core.parts.node.section}/${++this.#lastSeries}`", "process.name"),
-    test: [repeated, "restored from a backup"]
+    test: [repeated, "after a restore from a backup"]
   },
   {
     id: "send-number-by-clock",
@@ -118,7 +118,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a repetition follows an alias to another process",
     rule: "sends: once",
     edits: edit(lane, "name: first.pinned ?? first.name,", "name: first.name,"),
-    test: [repeated, "to which its alias has passed"]
+    test: [repeated, "process that has taken the alias"]
   },
   {
     id: "send-unreadable-returns",
@@ -129,7 +129,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
       "retryLater(`its node can't read the send: ${reason}. It is kept for a program that can`)",
       '{ _tag: "Refused", refusal: { reason: "Crashed", detail: reason } }'
     ),
-    test: [repeated, "keeps it and those behind it"]
+    test: [repeated, "until a release can decode it"]
   },
   {
     id: "send-never-starts",
@@ -143,35 +143,35 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a send that comes back keeps its changes",
     rule: "sends: return",
     edits: edit("src/storage/sends/steps.ts", "this.#process.image.rollBackStep(this.#turn, before)", ""),
-    test: [sends, "leaves no change in place"]
+    test: [sends, "is returned with the error"]
   },
   {
     id: "send-changed-in-place",
     what: "a send that comes back keeps its changes in place",
     rule: "sends: return",
     edits: edit("src/process/processImage.ts", "this.decode(packSavepoint(before)) ?? ", ""),
-    test: [sends, "leaves no change in place"]
+    test: [sends, "is returned with the error"]
   },
   {
     id: "send-refusal-unrecorded",
     what: "a refused send counts as handled when it is repeated",
     rule: "sends: return",
     edits: edit(receiving, "refusal: obstacle?.refusal }", "refusal: undefined }"),
-    test: [repeated, "refused before the loss of all nodes"]
+    test: [repeated, "rejected before the loss of all nodes"]
   },
   {
     id: "send-returns-again",
     what: "a send that has come back stays pending",
     rule: "sends: return",
     edits: edit(outbox, "Rules.withoutReturned(ledger, send)", "ledger"),
-    test: [sends, "leaves no change in place"]
+    test: [sends, "is returned with the error"]
   },
   {
     id: "send-dies-for-ever",
     what: "a send whose handler dies gets new tries on each node of its receiver",
     rule: "sends: return",
     edits: edit(lane, "attempts.deaths++", "attempts.deaths"),
-    test: [sends, "after seven deaths"]
+    test: [sends, "even if the receiver has moved"]
   },
   {
     id: "send-starves",
@@ -185,7 +185,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a send whose handler dies after the timeout of its delivery never comes back",
     rule: "sends: return",
     edits: edit(receiving, "deaths.add({ series, number }) || ", ""),
-    test: [sends, "comes back once as"]
+    test: [sends, "and has changed nothing"]
   },
   {
     id: "send-unknown-as-absent",
@@ -196,21 +196,21 @@ export const sendMutants: ReadonlyArray<Mutant> = [
       "mayHaveArrived === false) return proceedWith()",
       "mayHaveArrived !== true) return proceedWith()"
     ),
-    test: [repeated, "comes back as OutcomeUnknown"]
+    test: [repeated, "is returned as OutcomeUnknown"]
   },
   {
     id: "send-repeated-unfenced",
     what: "a delivery is repeated without a fenced write",
     rule: "sends: fencing",
     edits: edit(lane, "for (const ownSend of ownSends) ownSend.isTried = true", ""),
-    test: [repeated, "only after a fenced write"]
+    test: [repeated, "retries a delivery only after a conditional write"]
   },
   {
     id: "send-done-unfenced",
     what: "an outdated copy says that it is done with a send",
     rule: "sends: fencing",
     edits: edit("src/storage/sends/outbox.ts", "if (!this.#hasMadeSend(ledger, query))", "if (false)"),
-    test: [repeated, "vouches for a send of another copy"]
+    test: [repeated, "done only after a conditional write"]
   },
   {
     id: "send-refused-unfenced",
@@ -221,21 +221,21 @@ export const sendMutants: ReadonlyArray<Mutant> = [
       "if (unfit === undefined) process.image.changeLedger(Rules.touchedLedger)",
       ""
     ),
-    test: [repeated, "of another type refuses"]
+    test: [repeated, "send only after a conditional write"]
   },
   {
     id: "send-returned-by-other",
     what: "a copy takes a send back that another has found undeliverable",
     rule: "sends: fencing",
     edits: edit(outbox, " || instanceId !== this.instanceId", ""),
-    test: [repeated, "on the word of another copy"]
+    test: [repeated, "addressed to another instance"]
   },
   {
     id: "send-before-mark",
     what: "a send is stored before its name is marked",
     rule: "sends: marks",
     edits: edit("src/storage/commit/recordWriter.ts", " || isInUse(taken.image.ledger)", ""),
-    test: [repeated, "before its name is marked"]
+    test: [repeated, "shows that it has pending sends"]
   },
   {
     id: "send-not-due",
@@ -256,7 +256,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a record keeps the mark that its claim has lost",
     rule: "sends: marks",
     edits: edit("src/storage/names/nameWriter.ts", "Rules.hasPreservedMark(after, pending.write)", "false"),
-    test: [ends, "removes the mark from its record"]
+    test: [ends, "clears the marker on the next node"]
   },
   {
     id: "send-first-ledger",
@@ -270,7 +270,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "an end by force is not reported",
     rule: "sends: ends",
     edits: edit("src/storage/names/nameWriter.ts", "isForced && pending.isReported !== true", "false"),
-    test: [repeated, "is reported once if it is ended by force"]
+    test: [repeated, "is reported once if it is deleted by force"]
   },
   {
     id: "send-mark-unseen",
@@ -309,14 +309,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a receiver remembers any number of senders",
     rule: "sends: bounds",
     edits: edit(receiving, ">= Rules.MAX_SENDERS)", ">= Infinity)"),
-    test: [bounds, "lets a further one wait"]
+    test: [bounds, "until it has dropped some of them"]
   },
   {
     id: "send-overload-answered",
     what: "a keyed call whose turn had no room is remembered as answered",
     rule: "sends: bounds",
     edits: edit("src/process/keyedCalls.ts", " || turn?.error !== undefined", ""),
-    test: [bounds, "leaves no answer of a keyed call"]
+    test: [bounds, "handler continues after the error"]
   },
   {
     id: "send-full-as-death",
@@ -334,14 +334,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "full outboxes in a circle wait for ever",
     rule: "sends: bounds",
     edits: edit(lane, "attempts.wait = { depth: obstacle.depth, ends: [] }", ""),
-    test: [bounds, "in a circle"]
+    test: [bounds, "returns a send to its sender"]
   },
   {
     id: "send-returned-no-room",
     what: "returned has no more room than other handlers",
     rule: "sends: bounds",
     edits: edit(outbox, "this.#returningTurns.add(turn)", ""),
-    test: [bounds, "has room for the sends of returned"]
+    test: [bounds, "still accepts sends from the `returned` hook"]
   },
   {
     id: "send-receipt-written",
@@ -390,14 +390,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a sender that can't keep the promise is accepted",
     rule: "sends: layers",
     edits: edit(requirements, 'whyTypeIsUnfit(id, names === "durable", type) ??\n', "\n"),
-    test: [layers, "is refused if either end has"]
+    test: [layers, "whichever is built first"]
   },
   {
     id: "send-to-merging",
     what: "the code of a receiver is not checked",
     rule: "sends: layers",
     edits: edit(requirements, "hosted ?? receiver.type", "receiver.type"),
-    test: [layers, "is refused if either end has"]
+    test: [layers, "whichever is built first"]
   },
   {
     id: "send-store-unfenced",
@@ -422,14 +422,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a rollback brings back a send whose receipt is stored",
     rule: "sends: deletion",
     edits: edit("src/process/processImage.ts", "    this.process.rolledBack()\n", ""),
-    test: [busy, "back by a rollback"]
+    test: [busy, "send pending again by a rollback"]
   },
   {
     id: "receipt-forgotten-during-turn",
     what: "a receipt is forgotten while a rollback could restore its send",
     rule: "sends: deletion",
     edits: edit(outbox, 'if (typeof writer !== "string") collect(writer.checkpoint.image.ledger)', ""),
-    test: [busy, "back by a rollback"]
+    test: [busy, "send pending again by a rollback"]
   },
   {
     id: "busy-sender-unproven",
@@ -443,7 +443,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a send is delivered again although its refusal is stored",
     rule: "sends: deletion",
     edits: edit(lane, "if (refusal !== undefined) return this.#returnToSender(first, refusal, instanceId)", ""),
-    test: [busy, "comes back once after a kill"]
+    test: [busy, "is returned once after a kill"]
   },
   {
     id: "deletion-cycle-waits",

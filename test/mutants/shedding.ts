@@ -7,7 +7,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "calls are admitted however long the queue of the store is",
     rule: "pacing",
     edits: edit("src/process/mailbox.ts", "process.workload.store.isSlow &&", "false &&"),
-    test: ["test/engine/load/busyStore.long.test.ts", "running names"]
+    test: ["test/engine/load/busyStore.long.test.ts", "and rejected calls don't run"]
   },
   {
     id: "store-sheds-no-wake",
@@ -28,7 +28,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a start gives the watch of a busy store no more time",
     rule: "pacing",
     edits: edit("src/membership/strict/authority.ts", "3 * (leaseClock.now().steadyMs - sinceMs)", "0"),
-    test: ["test/engine/load/busyStore.long.test.ts", "its watch is as slow"]
+    test: ["test/engine/load/busyStore.long.test.ts", "is as slow as the transactions"]
   },
   {
     id: "queued-write-repeated",
@@ -141,21 +141,21 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "the watch of a busy store is restarted before each answer",
     rule: "pacing",
     edits: edit("src/membership/strict/session.ts", "watchCount++ === 0", "true"),
-    test: ["test/engine/load/busySleepers.long.test.ts", "a slow watch"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "while further requests arrive"]
   },
   {
     id: "slow-wake-reads-twice",
     what: "a slow wake reads its row again",
     rule: "pacing",
     edits: edit("src/storage/snapshots/recall.ts", ", PREFETCH_TTL_MS)", ")"),
-    test: ["test/engine/load/busySleepers.long.test.ts", "calls that wake"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "wakes processes for calls"]
   },
   {
     id: "overloaded-wake-writes-twice",
     what: "a wake writes its unchanged row to an overloaded store",
     rule: "pacing",
     edits: edit("src/process/processSnapshots.ts", "mayWait ?", "false ?"),
-    test: ["test/engine/load/busySleepers.long.test.ts", "calls that wake"]
+    test: ["test/engine/load/busySleepers.long.test.ts", "wakes processes for calls"]
   },
   {
     id: "queued-read-repeated",

@@ -22,7 +22,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "the undeclared fields of a removed struct pass to the next one in its place",
     rule: "commits",
     edits: edit("src/process/processImage.ts", "saved.image.form !== this.#parts.form", "false"),
-    test: ["test/engine/storage/data/deploys.test.ts", "pass to the next one"]
+    test: ["test/engine/storage/data/deploys.test.ts", "by the struct that replaces it"]
   },
   {
     id: "snapshot-no-promise",
@@ -70,7 +70,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     edits: edit("src/storage/snapshots/replication.ts", "    this.#resendIfReplicasChanged(process, nodes)\n", ""),
     test: [
       "test/engine/storage/snapshots/promises.long.test.ts",
-      "has one copy with its state after the sides have met"
+      "has one instance, with its state, after the partition heals"
     ]
   },
   {
@@ -101,7 +101,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "  for (const [caller, floor] of floors) dispatch.calls.settleBelow(caller, floor)\n",
       ""
     ),
-    test: ["test/engine/registry/onceOnly.test.ts", "a late copy of a call"]
+    test: ["test/engine/registry/onceOnly.test.ts", "executed after one or two moves"]
   },
   {
     id: "state-not-retained",
@@ -138,7 +138,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/engine/storage/snapshots/faults.long.test.ts",
-      "returns it although it was declared dead when it was asked"
+      "returns the state even if it was declared dead at the time of the request"
     ]
   },
   {
@@ -150,14 +150,14 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       'row.type === instance.type ? instance.resolution : "replace"',
       '"replace"'
     ),
-    test: [catchUp, "when restarts have raised its epoch"]
+    test: [catchUp, "a restarted, outdated instance loads"]
   },
   {
     id: "moved-copy-not-checked",
     what: "the target of a move trusts that its source was not outdated",
     rule: "H23",
     edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || cursor.hasMovedHere"),
-    test: [catchUp, "when moves have raised it"]
+    test: [catchUp, "moves have raised its epoch"]
   },
   {
     id: "moved-on-before-stored",
@@ -192,6 +192,6 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "a failover repeats answers of a snapshot whose state it has dropped",
     rule: "H23",
     edits: edit(recall, "includesResponses: includedSnapshots.includes(candidate)", "includesResponses: true"),
-    test: [catchUp, "drops a snapshot with the answer"]
+    test: [catchUp, "the response to a retried call"]
   }
 ]

@@ -29,7 +29,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a claim with deferred timers keeps a refused alias",
     rule: "timers",
     edits: edit("src/node/names.ts", "deferredEntry.written === written", "true"),
-    test: ["test/engine/storage/lives/refusedAliases.test.ts", "exists once it is answered"]
+    test: ["test/engine/storage/lives/refusedAliases.test.ts", "exists once it is acknowledged"]
   },
   {
     id: "row-timers-lost-by-deploy",
@@ -43,14 +43,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "the timers of an earlier copy's row come back",
     rule: "timers",
     edits: edit("src/storage/commit/rowTimers.ts", "row.epoch >= (record?.epoch ?? 0)", "true"),
-    test: ["test/engine/storage/lives/timers.long.test.ts", "has left behind"]
+    test: ["test/engine/storage/lives/timers.long.test.ts", "instance has run without snapshots"]
   },
   {
     id: "row-timers-record-overdue",
     what: "the record of a postponed timer stays overdue",
     rule: "timers",
     edits: edit("src/storage/commit/rowTimers.ts", "recordedTimerMs < dueMs", "false"),
-    test: ["test/engine/storage/lives/timers.long.test.ts", "change the record only"]
+    test: ["test/engine/storage/lives/timers.long.test.ts", "time gets earlier or has passed"]
   },
   {
     id: "remembered-entry-stale",
@@ -64,7 +64,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a reader gets a remembered entry after a newer one from the store",
     rule: "collections",
     edits: edit("src/process/processEntries.ts", " || mayHaveReadNewerCommit", ""),
-    test: ["test/engine/storage/data/remembered.test.ts", "takes no reader back"]
+    test: ["test/engine/storage/data/remembered.test.ts", "than it has seen in the store"]
   },
   {
     id: "later-run-known",
@@ -113,7 +113,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "the state stays if an outdated copy ends the name",
     rule: "rule 1",
     edits: edit("src/storage/names/storedEnds.ts", "Math.max(epoch, record?.epoch ?? 0)", "epoch"),
-    test: [secondCluster, "leaves no state"]
+    test: [secondCluster, "a deletion by an outdated instance"]
   },
   {
     id: "slow-conflict-divides-image",
@@ -160,7 +160,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "() => snapshots.get(sworm, name))",
       "() => snapshots.get(sworm, name).catch(() => undefined))"
     ),
-    test: [undecodable, "stays, and its name waits"]
+    test: [undecodable, "waits until the file is restored"]
   },
   {
     id: "undecodable-overwritten",
@@ -178,14 +178,14 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "a copy that has started from a replica replaces a newer row",
     rule: "rule 1",
     edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || !cursor.hasOrigin"),
-    test: [unreadStore, "takes a newer stored state in"]
+    test: [unreadStore, "picks up a newer stored state"]
   },
   {
     id: "registered-state-as-other",
     what: "the state from which a name was registered counts as that of another copy",
     rule: "rule 1",
     edits: edit("src/registry/start.ts", "process?.snapshots?.ancestry.recordMerge(recalled.after, true)", "void 0"),
-    test: [unreadStore, "from which the last holder was registered"]
+    test: [unreadStore, "keeps its changes if the store has only"]
   },
   {
     id: "unsent-state-dropped",
@@ -214,7 +214,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
     what: "the removal of a state lets a copy behind a partition write",
     rule: "R2",
     edits: edit("src/storage/commit/erasure.ts", "if (mayRunElsewhere && ", "if (false && "),
-    test: [ended, "acknowledges nothing after the end"]
+    test: [ended, "acknowledges nothing after the deletion"]
   },
   {
     id: "removal-not-awaited",
@@ -225,7 +225,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "this.#core.closings.hold(pending.sworm, pending.name, ",
       "this.#core.parts.fork("
     ),
-    test: [ended, "takes nothing from the next registration"]
+    test: [ended, "deletes no data of the next registration"]
   },
   {
     id: "removal-not-retried",
@@ -243,7 +243,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "erase(this.#core, rows, process, end, freshStart.base)",
       "Effect.undefined"
     ),
-    test: [ended, "does not return to the next registration"]
+    test: [ended, "the next registration of a durable name"]
   },
   {
     id: "timer-dropped-silently",
@@ -254,7 +254,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "for (const timer of timers)",
       "for (const timer of timers.slice(0, 0))"
     ),
-    test: [reported, "is reported once"]
+    test: [reported, "reports a timer that it drops"]
   },
   {
     id: "unreachable-called-lost",
@@ -265,7 +265,7 @@ export const storedMutants: ReadonlyArray<Mutant> = [
       "if (unreachableHolders.length === 0)",
       "if (unreachableHolders.length >= 0)"
     ),
-    test: [reported, "is unreachable, and not lost"]
+    test: [reported, "is reported as unreachable"]
   },
   {
     id: "leaving-calls-stored-lost",

@@ -34,7 +34,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
     what: "calls are acknowledged after a stream's stop, which then deletes their changes",
     rule: "changes of a stream",
     edits: edit("src/process/mailbox.ts", "isFirst ? 0 :", "isFirst ? -1 :"),
-    test: [streams, "before waiting calls"]
+    test: [streams, "can stop the process ahead of queued calls"]
   },
   {
     id: "stream-commit-waits",
@@ -59,7 +59,7 @@ export const streamMutants: ReadonlyArray<Mutant> = [
       "const { checkpoint } = writer",
       "const checkpoint = this.stored ?? writer.checkpoint"
     ),
-    test: [streams, "outlast the undoing of a later turn"]
+    test: [streams, "survive the rollback of a later turn"]
   },
   {
     id: "move-drops-streamed-entries",

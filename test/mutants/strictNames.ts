@@ -113,14 +113,14 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "isLife === true) return started",
       "isLife === true) return this.#awaitAcceptance(started)"
     ),
-    test: [firstCalls, "can change its name"]
+    test: [firstCalls, "waiting for the claim first"]
   },
   {
     id: "ends-refuse-starts",
     what: "the end of any name refuses the start of another",
     rule: "sleep",
     edits: edit("src/membership/strict/nameRules.ts", "if (!isNew) when.push", "when.push"),
-    test: ["test/engine/membership/strict/commits.test.ts", "is taken by one transaction"]
+    test: ["test/engine/membership/strict/commits.test.ts", "is acquired in one transaction"]
   },
   {
     id: "epoch-from-seen-revision",
@@ -145,7 +145,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "epochs may be only a century above the clock, which a store passes after some million revisions",
     rule: "sleep",
     edits: edit("src/protocol/rules/claims.ts", "EPOCH = 9e15", "EPOCH = 3.2e12"),
-    test: ["test/engine/membership/strict/agedStore.test.ts", "names start, move, fail over"]
+    test: ["test/engine/membership/strict/agedStore.test.ts", "processes start, move, fail over"]
   },
   {
     id: "wake-not-forwarded",
@@ -159,14 +159,14 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "the backend forgets a woken name whose process has not started",
     rule: "sleep",
     edits: edit("src/supervisor/takeover.ts", "from?.successor !== node.section", "true"),
-    test: [wakes, "is released at once"]
+    test: [wakes, "is released immediately if it can't start"]
   },
   {
     id: "woken-name-absent",
     what: "a linearizable look-up misses a name whose claim is on its way",
     rule: "sleep",
     edits: edit("src/services/registry.ts", ".ref)) return AGAIN", ".ref)) return { ref, guarantee: 'linearizable' }"),
-    test: [wakes, "overtakes its claim"]
+    test: [wakes, "look-up before its claim is stored"]
   },
   {
     id: "erasures-share-version",
@@ -184,7 +184,7 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
       "options.letsSleep !== false",
       "true"
     ),
-    test: [tests, "all names come back to memory"]
+    test: [tests, "on one member, all processes wake"]
   },
   {
     id: "foreign-end-unstored",
@@ -198,13 +198,13 @@ export const strictNameMutants: ReadonlyArray<Mutant> = [
     what: "a strict backend ignores the names that a cluster on gossip has stored",
     rule: "sleep",
     edits: edit(beside, "records.length > 0 ?", "false ?"),
-    test: [tests, "keeps names, states and ends"]
+    test: [tests, "keeps names, states and deletions"]
   },
   {
     id: "stale-claim-started",
     what: "a strict backend starts a name from a claim that is older than its record",
     rule: "sleep",
     edits: edit("src/storage/names/staleClaims.ts", "record === undefined || claims.length === 0", "true"),
-    test: [tests, "starts no claim that is older than its record"]
+    test: [tests, "starts no process from an outdated claim"]
   }
 ]

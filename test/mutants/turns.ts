@@ -54,7 +54,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "`dueAt` in a read shows the changes of a running turn",
     rule: "rule 3",
     edits: edit("src/process/timers/timetable.ts", "isReadOnly ?", "false ?"),
-    test: ["test/engine/process/turns/readTimers.test.ts", "sees the stored timers"]
+    test: ["test/engine/process/turns/readTimers.test.ts", "the stored timers while a turn"]
   },
   {
     id: "cron-waits-past-run",
@@ -86,14 +86,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a stored snapshot that nobody can decode counts as missing",
     rule: "rule 1",
     edits: edit(recall, "found ?? { undecodable: failure.detail }", "found"),
-    test: [orders, "waits if that is damaged"]
+    test: [orders, "waits if that state is damaged"]
   },
   {
     id: "durable-given-up",
     what: "a durable name ends when its process exceeds the restart limit",
     rule: "rule 1",
     edits: edit("src/process/lifecycle.ts", 'process.hosted.names !== "durable"', "true"),
-    test: [orders, "refuses calls for a pause"]
+    test: [orders, "rejects calls during a pause"]
   },
   {
     id: "given-up-erased",
@@ -118,35 +118,35 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "an interrupted turn keeps its changes",
     rule: "rule 2",
     edits: edit("src/process/handlers.ts", "process.image.rollBack(turn!)", ""),
-    test: [atomic, "with a key is undone"]
+    test: [atomic, "a keyed retry takes effect once"]
   },
   {
     id: "caller-overtakes-reentrant",
     what: "a handler goes on beside the reentrant turn that its call has left",
     rule: "rule 2",
     edits: edit("src/process/waitGraph.ts", "waitWhile(hasNested)", "Effect.void"),
-    test: [undone, "takes nothing of the waiting handler"]
+    test: [undone, "keeps the changes of the waiting handler"]
   },
   {
     id: "reentrant-beside-finalizer",
     what: "a reentrant call commits half of an interrupted one",
     rule: "rule 2",
     edits: edit("src/process/waitGraph.ts", ".length > this.#outgoingCalls", ".length < 0"),
-    test: [undone, "is not committed by its repetition"]
+    test: [undone, "is not committed by its retry"]
   },
   {
     id: "orphan-holds-caller",
     what: "a handler waits for a reentrant call whose caller has died",
     rule: "rule 2",
     edits: edit("src/process/waitGraph.ts", "this.#cancelCallsAfter(link)", "link"),
-    test: [undone, "the node between has died"]
+    test: [undone, "the intermediate node has died"]
   },
   {
     id: "awaited-reentrant-cancelled",
     what: "a reentrant call is cancelled although its caller still waits",
     rule: "rule 2",
     edits: edit("src/process/waitGraph.ts", " || other.endsWith(UNINTERRUPTIBLE)", ""),
-    test: [undone, "goes on for a handler"]
+    test: [undone, "handler that can't be interrupted"]
   },
   {
     id: "wait-outlives-handler",
@@ -178,7 +178,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "answers: this.#parts.answers }, writer)",
       "answers: this.#parts.answers?.size ? this.#parts.answers : undefined }, writer)"
     ),
-    test: [undone, "leaves the first key"]
+    test: [undone, "forget its first idempotency key"]
   },
   {
     id: "answered-turn-undone",
@@ -214,7 +214,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "this.decode(checkpoint.packed) ?? checkpoint.image",
       "this.decode(this.stored?.packed) ?? checkpoint.image"
     ),
-    test: [undone, "if the store refuses it"]
+    test: [undone, "if the store rejects it"]
   },
   {
     id: "dead-caller-blocks",
@@ -246,28 +246,28 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       ),
       ...edit("src/process/atomic.ts", "stored === undefined && timers.length > 0", "timers.length > 0")
     ],
-    test: [atomic, "that dies takes back the timers"]
+    test: [atomic, "that dies rolls back its changes to timers"]
   },
   {
     id: "stop-not-stored",
     what: "a turn's state is stored without its stop",
     rule: "rule 2",
     edits: edit("src/process/atomic.ts", "isStopping: true", "isStopping: false"),
-    test: [atomic, "is whole or absent"]
+    test: [atomic, "is stored completely or not at all"]
   },
   {
     id: "refused-kept",
     what: "a change that the store has refused stays in the copy",
     rule: "rule 3",
     edits: edit(commits, "isRolledBack: true", "isRolledBack: false"),
-    test: [atomic, "undoes a change that the store refuses"]
+    test: [atomic, "rolls back a change that the store rejects"]
   },
   {
     id: "lost-rival-blocks",
     what: "a copy is refused for ever by the snapshot of a rival that is lost",
     rule: "rule 5",
     edits: edit("src/storage/commit/rowWriter.ts", "outdated.onRowWriteRejected(process, row)", ""),
-    test: ["test/engine/process/turns/outdated.long.test.ts", "goes on from the rival's stored state"]
+    test: ["test/engine/process/turns/outdated.long.test.ts", "loads the other's stored state if the other's node"]
   },
   {
     id: "unstored-merged",
@@ -292,7 +292,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "const dueMs = recordDueTime(process, taken)",
       "const dueMs = Infinity"
     ),
-    test: [atomic, "is whole or absent"]
+    test: [atomic, "is stored completely or not at all"]
   },
   {
     id: "consumed-at-firing",
@@ -311,7 +311,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a durable timer rests after its quick tries",
     rule: "rule 4",
     edits: edit("src/process/atomic.ts", 'this.process.hosted.names === "durable"', "false"),
-    test: [failingTimers, "and goes on slowly"]
+    test: [failingTimers, "is reported after seven tries"]
   },
   {
     id: "timer-spins",
@@ -325,7 +325,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "an outage of the store uses up a timer's tries",
     rule: "rule 4",
     edits: edit(timed, " && !(error instanceof StoreUnavailable)", ""),
-    test: [failingTimers, "store is away"]
+    test: [failingTimers, "while the store is unavailable"]
   },
   {
     id: "timer-deaths-count",
@@ -368,14 +368,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "the state of a durable name is removed before its end is stored",
     rule: "rule 1",
     edits: edit("src/storage/commit/erasure.ts", "return isFinal ?", "return true ?"),
-    test: ["test/engine/process/turns/halfEnded.test.ts", "the store of names is away"]
+    test: ["test/engine/process/turns/halfEnded.test.ts", "the name store is unavailable"]
   },
   {
     id: "half-turn-stored",
     what: "a merge or a scheduled snapshot stores the changes of a handler that is still running",
     rule: "rule 2",
     edits: edit("src/process/processSnapshots.ts", "process.isFree && process.status", "process.status"),
-    test: ["test/engine/process/lifecycle/hooks.test.ts", "stores nothing of a running handler"]
+    test: ["test/engine/process/lifecycle/hooks.test.ts", "no change of an unfinished handler"]
   },
   {
     id: "sleeper-not-merged",
@@ -386,21 +386,21 @@ export const turnMutants: ReadonlyArray<Mutant> = [
       "isOrphan && !isAlreadyIncluded",
       "isOrphan && !hasResolveConflict && !isAlreadyIncluded"
     ),
-    test: [outdated, "takes in what that has stored"]
+    test: [outdated, "an instance that moves to where"]
   },
   {
     id: "replica-answers-early",
     what: "a call is answered from a replica's snapshot before the store has that",
     rule: "rule 3",
     edits: edit("src/messaging/calls/delivery.ts", "if (this.#heldResponses.defers(caller, seq)) return", ""),
-    test: ["test/engine/process/turns/atomic.long.test.ts", "is not given before the store has the change"]
+    test: ["test/engine/process/turns/atomic.long.test.ts", "is not sent before the store has the change"]
   },
   {
     id: "outdated-for-ever",
     what: "an outdated copy waits for a side that is lost",
     rule: "rule 5",
     edits: edit("src/supervisor/outdatedCopies.ts", "if (snapshot === otherSnapshot?.snapshot) return true", ""),
-    test: ["test/engine/process/turns/ordered.long.test.ts", "goes on from the store if the other side is lost"]
+    test: ["test/engine/process/turns/ordered.long.test.ts", "an outdated instance continues from the store"]
   },
   {
     id: "stale-after-merge",
@@ -444,7 +444,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a copy takes a later snapshot of its node for its own",
     rule: "rule 5",
     edits: edit("src/storage/commit/resolution.ts", "|| isReset", "|| isReset || row.holder === node.section"),
-    test: [outdated, "has left memory"]
+    test: [outdated, "an instance that moves to where"]
   },
   {
     id: "late-record-ends-name",
@@ -462,7 +462,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
         '{ _tag: "End", registrations: [reg], epoch: claim.epoch, reason: "Unregistered" }'
       )
     ],
-    test: ["test/engine/storage/names/lateStore.test.ts", "a caller was given stays"]
+    test: ["test/engine/storage/names/lateStore.test.ts", "that a caller has received stays"]
   },
   {
     id: "denies-without-lease",
@@ -483,7 +483,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a turn that the store never had is merged with its repetition",
     rule: "timers",
     edits: edit("src/storage/commit/rowWriter.ts", "after !== snapshot.after", "false"),
-    test: ["test/engine/process/turns/abandonedCommits.test.ts", "only a replica has got"]
+    test: ["test/engine/process/turns/abandonedCommits.test.ts", "that only a replica has received"]
   },
   {
     id: "replaced-row-counts-as-merged",
@@ -511,14 +511,14 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a clean stop drops the changes of a stream's finalizer",
     rule: "rule 2",
     edits: edit("src/process/streamWriter.ts", ' && lifecycle.step !== "streams"', ""),
-    test: ["test/engine/process/turns/streamFinalizers.test.ts", "its finalizer counts at a leave"]
+    test: ["test/engine/process/turns/streamFinalizers.test.ts", "without changes survives a failed move"]
   },
   {
     id: "stop-in-move-answered-early",
     what: "a call that runs stop while a move begins is answered before its name is free",
     rule: "commits",
     edits: edit("src/process/replies.ts", "if (!process.isDraining) return", "if (false) return"),
-    test: ["test/engine/storage/lives/stopInMove.test.ts", "the name is free"]
+    test: ["test/engine/storage/lives/stopInMove.test.ts", "move returns with the name free"]
   },
   {
     id: "reentrant-change-in-place-stays",

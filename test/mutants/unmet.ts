@@ -10,7 +10,7 @@ export const unmetMutants: ReadonlyArray<Mutant> = [
     what: "durable names are kept in memory beside a lasting store of states, without a warning",
     rule: "reports",
     edits: edit("src/services/durability.ts", "isPersistent(names)", "names !== undefined"),
-    test: [tests, "warn if only one of names and states outlasts the nodes"]
+    test: [tests, "only the names or only the states are stored persistently"]
   },
   {
     id: "lack-never-over",

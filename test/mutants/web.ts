@@ -77,6 +77,6 @@ export const webMutants: ReadonlyArray<Mutant> = [
     what: "a view goes on after its middleware has withdrawn the right",
     rule: "access",
     edits: edit("src/process/middleware.ts", "Stream.interruptWhen(frames, recheckForever)", "frames"),
-    test: [guarded, "whose right is withdrawn"]
+    test: [guarded, "ends for a follower whose access is revoked"]
   }
 ]

@@ -54,7 +54,7 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a handler waits for a commit behind itself",
     rule: "commits",
     edits: edit("src/process/self.ts", "process.image.ifOpen(writer) !== undefined", "false"),
-    test: [ownTurns, "is refused within it"]
+    test: [ownTurns, "waits for the running handler"]
   },
   {
     id: "step-on-outdated-copy",

@@ -36,7 +36,7 @@ const orders = Order.toLayer(() =>
 const median = (values: ReadonlyArray<number>): number => values.toSorted((a, b) => a - b)[values.length >> 1]!
 
 describe.each(backends)("on the %s backend", (backend) => {
-  it("each operation takes its trips and writes", async () => {
+  it("each operation takes the expected number of round trips and writes", async () => {
     const { counts, meter, reset, run, sworm, cluster } = await openMeters({ backend, tripMs: TRIP_MS, more: orders })
     const send = Effect.fnUntraced(function* (n: number) {
       const before = counts.taken
@@ -82,7 +82,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     )
   })
 
-  it("100 callers of one name with groupCommit take a write for 20 calls at most", async () => {
+  it("100 callers of one process with groupCommit need at most one write per 20 calls", async () => {
     const { counts, meter, reset, run, cluster } = await openMeters({ backend, tripMs: 2, groupCommit: true })
     const hot = meter(cluster.nameAt("b", (n) => `hot-${n}`))
     await run(hot.Add())

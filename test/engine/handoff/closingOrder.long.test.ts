@@ -175,7 +175,7 @@ describe("if only the callee's sworm closes", () => {
     assert.isBelow(client.tookMs, PROMPT_MS)
   })
 
-  it("a name that no other host has fails a call immediately", async () => {
+  it("a call to a name that no other host has fails immediately", async () => {
     const { close, run, timed } = await startApart(["a", "b"])
     const { outcome, tookMs } = await run(
       "a",

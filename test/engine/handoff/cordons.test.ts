@@ -55,7 +55,7 @@ describe("a cordoned node", () => {
     assert.deepStrictEqual(cluster.running(), ["one@b on a", "two@a on a"])
   }, TIMEOUT_MS)
 
-  it("doesn't take over the names of a lost node", async () => {
+  it("doesn't take over the processes of a lost node", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     await register(cluster, "a", "one@c")
@@ -66,7 +66,7 @@ describe("a cordoned node", () => {
     assert.deepStrictEqual(cluster.running("a", "b"), ["one@c on b"])
   }, TIMEOUT_MS)
 
-  it("takes names if all nodes are cordoned", async () => {
+  it("gets new processes if all nodes are cordoned", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     await cordon(cluster, "a", "b")
@@ -77,7 +77,7 @@ describe("a cordoned node", () => {
     await cluster.until("it runs again", () => cluster.running("a").join() === "one@b on a")
   }, TIMEOUT_MS)
 
-  it("takes over the processes and states of the last open node that leaves", async () => {
+  it("takes over the processes and states when the last uncordoned node leaves", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     await register(cluster, "a", "one@a")
@@ -88,7 +88,7 @@ describe("a cordoned node", () => {
     assert.strictEqual(await cluster.get("b", (things) => things.client(Thing, "one@a").Get()), 5)
   }, TIMEOUT_MS)
 
-  it("starts names that placement allows nowhere else", async () => {
+  it("starts processes that placement allows nowhere else", async () => {
     const cluster = clusterOf({ placement: Placement.pin((name) => name.split("@")[1]) })
     await cluster.form("a", "b")
     await cordon(cluster, "a", "b")
@@ -140,7 +140,7 @@ describe("a cordoned node", () => {
     assert.deepStrictEqual(Option.getOrThrow(await cluster.get("b", (things) => things.plan({ placement }))).moves, [])
   }, TIMEOUT_MS)
 
-  it("stays cordoned until it stops, also if it was wrongly declared dead", async () => {
+  it("stays cordoned until it stops, even if it was wrongly declared dead", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     await cordon(cluster, "a", "b")

@@ -56,7 +56,7 @@ describe("drain", () => {
     }, TIMEOUT_MS)
   }
 
-  it("of two nodes at once moves nothing from one to the other", async () => {
+  it("of two nodes concurrently moves nothing from one to the other", async () => {
     const cluster = clusterOf({ placement: Placement.rendezvous })
     await cluster.form("a", "b", "c", "d")
     for (let i = 0; i < 60; i++) await register(cluster, "a", `thing-${i}`)
@@ -66,7 +66,7 @@ describe("drain", () => {
     assert.strictEqual(cluster.running("a", "d").length, 60)
   }, TIMEOUT_MS)
 
-  it("of the only node ends at once: all processes stay and run, with the reason", async () => {
+  it("of the only node ends immediately, keeps all processes running, and reports why", async () => {
     const cluster = clusterOf()
     await cluster.form("a")
     for (const name of ["one", "two"]) await register(cluster, "a", name)

@@ -104,7 +104,7 @@ it("a leaving node tries the last other node if its target is declared dead duri
   expect(await increment("a")).toEqual([2])
 })
 
-it("a drain ends at once if one node rejects the processes and the other is full", async () => {
+it("a drain ends immediately if one node rejects the processes and the other is full", async () => {
   const { cluster, increment } = await startJobs(true, 3, { initOnB: Effect.die("as the test says") })
   await increment("c")
   await cluster.pass(10_000)
@@ -113,7 +113,7 @@ it("a drain ends at once if one node rejects the processes and the other is full
   expect(drain.exit?._tag).toBe("Success")
 })
 
-it("a leaving node repeats a rejected offer if the other node is full", async () => {
+it("a leaving node retries a rejected move if the other node is full", async () => {
   let failures = 3
   const initOnB = Effect.suspend(() => failures-- > 0 ? Effect.die("as the test says") : Effect.void)
   const { cluster, increment } = await startJobs(true, 3, { initOnB })

@@ -100,7 +100,7 @@ describe("[R6] a state that is larger than a frame", () => {
     assert.strictEqual(await sum(cluster, "a"), before)
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3, 4])("moves also if chunks are lost, repeated and overtaken (seed %i)", async (seed) => {
+  it.each([1, 2, 3, 4])("moves even if chunks are lost, repeated and overtaken (seed %i)", async (seed) => {
     const cluster = clusterOf({ seed })
     await cluster.form("a", "b")
     const before = await grown(cluster, 5 * MIB)
@@ -144,7 +144,7 @@ describe("[R6] a state that is larger than a frame", () => {
     assert.strictEqual(await sum(cluster, "c"), before)
   }, TIMEOUT_MS)
 
-  it("is lost only with its node: the chunks that had arrived start nothing", async () => {
+  it("is lost if its node dies, and no process starts from a partial transfer", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     await grown(cluster, 5 * MIB)
@@ -162,7 +162,7 @@ describe("a state above maxStateBytes", () => {
   const settings = { maxStateBytes: 2 * MIB }
 
   it.each(["a", "b"])(
-    "doesn't move when that is asked for on %s: that is reported, and the process continues",
+    "fails a move that is requested on %s, which is reported, and the process continues",
     async (asked) => {
       const cluster = clusterOf({ settings })
       await cluster.form("a", "b")
@@ -180,7 +180,7 @@ describe("a state above maxStateBytes", () => {
     TIMEOUT_MS
   )
 
-  it("is refused by a target with a lower limit, and the process continues", async () => {
+  it("is rejected by a target with a lower limit, and the process continues", async () => {
     const cluster = clusterOf({ settings: (id) => id === "b" ? { maxStateBytes: MIB / 2 } : {} })
     await cluster.form("a", "b")
     const before = await grown(cluster, 2 * MIB)
@@ -190,7 +190,7 @@ describe("a state above maxStateBytes", () => {
     assert.strictEqual(await sum(cluster, "b"), before)
   }, TIMEOUT_MS)
 
-  it("is replaced by a start from args when its node leaves, which doesn't wait for it", async () => {
+  it("is dropped without delay when its node leaves, and the process starts from its args", async () => {
     const cluster = clusterOf({ settings })
     await cluster.form("a", "b")
     await grown(cluster, 2 * MIB + 1)
@@ -203,7 +203,7 @@ describe("a state above maxStateBytes", () => {
     assert.strictEqual(await sum(cluster, "b", "two@a"), kept)
   }, TIMEOUT_MS)
 
-  it("doesn't move with all others either", async () => {
+  it("isn't moved by a drain either", async () => {
     const cluster = clusterOf({ settings })
     await cluster.form("a", "b")
     await grown(cluster, 2 * MIB + 1)
@@ -215,7 +215,7 @@ describe("a state above maxStateBytes", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[R7] two copies after a split, one with a state that is larger than a frame", () => {
+describe("[R7] two instances after a partition, one with a state that is larger than a frame", () => {
   it.each([1, 2])("merge, and nothing of either is lost (seed %i)", async (seed) => {
     const cluster = clusterOf({ seed })
     await cluster.form("a", "b")

@@ -129,7 +129,7 @@ it("the caller of a linked process gets OutcomeUnknown if a shutdown interrupts 
 })
 
 it.each([0, 10, 30])(
-  "no turn commits a refusal when two nodes leave %i ms apart, and end the quorum",
+  "no turn commits after a rejected call when two nodes leave %i ms apart and end the quorum",
   async (gapMs) => {
     const work: Setup["work"] = (state) => Effect.andThen(Ref.set(state, 100), callUntilRefused)
     const { cluster, registerOnA } = await open(["a", "b", "c"], {
@@ -193,7 +193,7 @@ it.each([2000, 60_000])(
   }
 )
 
-it("a last commit continues if the quorum returns", async () => {
+it("the final commit of a stopping process continues if the quorum returns", async () => {
   const run: Setup["run"] = (state) => Effect.onInterrupt(Effect.never, () => Effect.delay(Ref.set(state, 100), 3000))
   const { cluster, registerOnA } = await open(["a", "b"], { durable: true, placement: Placement.quorum(2), run })
   const [name] = await registerOnA(1)

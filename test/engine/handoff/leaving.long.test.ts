@@ -54,7 +54,7 @@ describe("a node that leaves", () => {
     assert.deepStrictEqual(new Set(await statesOn(cluster, count)), new Set([7]))
   })
 
-  it("ends before it would be killed, however much is left", { timeout: TIMEOUT_MS }, async () => {
+  it("finishes before it would be killed, however many processes remain", { timeout: TIMEOUT_MS }, async () => {
     const { cluster } = await clusterOf(7000, 4000, { shutdownTimeout: undefined })
     const since = cluster.nowMs
     await cluster.leave("a")
@@ -62,7 +62,7 @@ describe("a node that leaves", () => {
     assert.isBelow(cluster.nowMs - since, 30_000, "which is what Kubernetes gives it")
   })
 
-  it("hands over first what exists nowhere else", { timeout: TIMEOUT_MS }, async () => {
+  it("first hands over the states that exist nowhere else", { timeout: TIMEOUT_MS }, async () => {
     const order: Array<string> = []
     const cluster = new TestCluster({ service: Boxes, layer: boxesOf(order) })
     await cluster.form("a", "b")

@@ -16,7 +16,7 @@ describe("a node that leaves", () => {
     assert.isBelow(cluster.nowMs - since, 20_000)
   })
 
-  it("ends at once if many changes of another node arrive meanwhile", { timeout: TIMEOUT_MS }, async () => {
+  it("ends immediately if many changes of another node arrive meanwhile", { timeout: TIMEOUT_MS }, async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { settings: { shutdownTimeout: undefined } })
     await cluster.form("a", "b")
     // too many for one turn: the node that leaves merges them on a timer, and the acknowledgement of its last write follows them

@@ -10,7 +10,7 @@ const keysOn = (cluster: TestCluster<Things>, id: string): number =>
   cluster.look(id, Effect.map(Effect.flatMap(Registry.Registry, ({ tables }) => tables), ({ keys }) => keys), 0)
 
 describe("a released claim", () => {
-  it("[H10] stays until all nodes know the claim of the next holder", { timeout: TIMEOUT_MS }, async () => {
+  it("[H10] is kept until all nodes have the claim of the process's next node", { timeout: TIMEOUT_MS }, async () => {
     // slow to think anybody dead: then c's own keys are still there
     const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
       settings: { preset: "wan" }
@@ -29,7 +29,7 @@ describe("a released claim", () => {
   })
 })
 
-describe("[H20] a copy that a move has prepared", () => {
+describe("[H20] the new instance on the target of a move", () => {
   it("serves only when its source has certainly stopped", { timeout: TIMEOUT_MS }, async () => {
     let resumed = 0
     for (let cutMs = 1; cutMs <= 12; cutMs++) {

@@ -14,7 +14,7 @@ describe("[D6] a move with the loss of", { timeout: 4 * TIMEOUT_MS }, () => {
     }
   )
 
-  it.each(withSource)("%s leaves one running copy at any step if nothing is stored", async (_, lost) => {
+  it.each(withSource)("%s leaves one running instance at any step if nothing is stored", async (_, lost) => {
     for (const afterMs of STEPS_MS) check(await journey(Plain, lost, afterMs), false)
   })
 })

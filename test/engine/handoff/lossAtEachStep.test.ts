@@ -8,15 +8,15 @@ import { TIMEOUT_MS } from "../support.ts"
 import { check, type Client, journey, Journeys, Kept, layer, Plain, STEPS_MS } from "./journeys.ts"
 
 describe("[D6] a move under load", { timeout: TIMEOUT_MS }, () => {
-  it.each([["Kept", Kept], ["Plain", Plain]] as const)("of a %s loses nothing without a fault", async (_, type) => {
+  it.each([["Kept", Kept], ["Plain", Plain]] as const)("of a %s loses nothing if no node fails", async (_, type) => {
     const journeyed = await journey(type, [], 60_000)
     check(journeyed, true)
     assert.isBelow(journeyed.movedMs!, STEPS_MS.at(-1)!, "the steps below cover all of it")
   })
 })
 
-describe("[D6] a move whose caller gives up", { timeout: TIMEOUT_MS }, () => {
-  it("leaves one copy with the state at each step, and it can move again", async () => {
+describe("[D6] a move whose caller is interrupted", { timeout: TIMEOUT_MS }, () => {
+  it("at any step leaves one instance, which has the state and can move again", async () => {
     const cluster = new TestCluster<Journeys, Client>({ service: Journeys, layer }, {
       weather: { delay: { minMs: 1, maxMs: 3 } }
     })
@@ -44,7 +44,7 @@ describe("[D6] a move whose caller gives up", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("[D6] a move with the loss of its target", { timeout: 4 * TIMEOUT_MS }, () => {
-  it("leaves one running copy at any step if nothing is stored", async () => {
+  it("leaves one running instance at any step if nothing is stored", async () => {
     for (const afterMs of STEPS_MS) {
       const journeyed = await journey(Plain, ["target"], afterMs)
       // a target that is lost when it serves took the state with it

@@ -34,7 +34,7 @@ const errorOf = (exit: Exit.Exit<unknown, unknown>): SwormError.HandoffError | u
   return error?._tag === "HandoffError" ? error : undefined
 }
 
-describe("[R6] many processes that move at once", () => {
+describe("[R6] many processes that move concurrently", () => {
   it("leave a node in few frames, each with its state", async () => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     const names = namesOf(1000)
@@ -74,7 +74,7 @@ describe("[R6] many processes that move at once", () => {
     assert.deepStrictEqual(await statesOn(cluster, "a", [slow]), [8])
   }, TIMEOUT_MS)
 
-  it("continue where they are if they are refused, each with its own reason", async () => {
+  it("continue where they are if they are rejected, each with its own reason", async () => {
     const init = ({ handoff, name }: { readonly handoff: number | undefined; readonly name: string }) =>
       name === "n1001@a" && handoff !== undefined ? Effect.die("no") : Effect.void
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive", init }))

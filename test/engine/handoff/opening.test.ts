@@ -58,7 +58,7 @@ itVirtual(
 )
 
 itVirtual(
-  "a name that ends while its resource is opened is closed before the next one opens",
+  "a process that is deleted while it opens its resource closes before its successor opens",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
@@ -80,7 +80,7 @@ itVirtual(
 )
 
 itVirtual(
-  "the state of a process that was opening its resource survives its node, also after its previous node has left",
+  "the state of a process that was opening its resource survives its node, even after its previous node has left",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
@@ -98,7 +98,7 @@ itVirtual(
 )
 
 itVirtual(
-  "a process that its home could not open stays where it is, whatever nodes join",
+  "a process that failed to open its resource on its home stays in place when nodes join",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
@@ -136,7 +136,7 @@ itVirtual("`stop` isn't called for a process that is still opening its resource"
     yield* stage.open("opening")
   }).pipe(Effect.scoped))
 
-it("a resource that opens at once is open when the process serves, without a warning", async () => {
+it("a resource that opens immediately is open when the process serves, without a warning", async () => {
   for (let seed = 1; seed <= 20; seed++) {
     let opened = 0
     const implementation = Roaming.toLayer(Camera, () => Effect.sync(() => ++opened), {

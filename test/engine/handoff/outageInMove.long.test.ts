@@ -82,7 +82,7 @@ describe.each(["for all nodes", "for the source", "for the target"])("an outage 
 describe.each([
   ["the source", false],
   ["the source and the target", true]
-])("the state that a source has kept is not merged with its own successor if %s return late", (_, isTargetLate) => {
+])("the old state on a move's source is not merged into the newer one if %s return late", (_, isTargetLate) => {
   it.each([["reachable", false], ["cut off", true]])("and the source is %s meanwhile", async (_, isCutOff) => {
     for (const afterMs of MOMENTS) {
       const { cluster, increment, source, target } = await beginMove({ snapshot: { every: 60_000 } })

@@ -58,7 +58,7 @@ const rows = [
   ["updateMetadata", "run", "succeeds"]
 ] as const
 
-describe.each(["strict", "gossip"])("on %s, a process changes its own name", (backend) => {
+describe.each(["strict", "gossip"])("on %s, a process changes its own registration", (backend) => {
   it.each(["move", "shutdown"])("while a %s waits for it", async (kind) => {
     const cluster = await clusterOf(backend, ParcelLayer)
     const { node: holder } = await cluster.get("a", (parcels) => parcels.register("box", Parcel, {}))
@@ -86,7 +86,7 @@ describe.each(["strict", "gossip"])("on %s, a process changes its own name", (ba
     assert.deepStrictEqual(await details(), expected)
   })
 
-  it("and finds it free in the stop that follows its end", async () => {
+  it("in the stop hook of its deletion, and gets NotRegistered", async () => {
     const errors: Array<string> = []
     const note = ({ _tag }: { readonly _tag: string }) => Effect.sync(() => void errors.push(_tag))
     const cleanup = Effect.andThen(Effect.catch(operations.leave, note), Effect.catch(operations.unregister, note))
@@ -141,7 +141,7 @@ describe.each(["strict", "gossip"])("on %s, a process changes its own name", (ba
   })
 })
 
-it("unregister names the store when a strict one is away", async () => {
+it("unregister fails with an error that names the store if a strict backend is unavailable", async () => {
   const cluster = await clusterOf("strict", ParcelLayer)
   cluster.world.stores.change({ away: "refusing" })
   await cluster.pass(20_000)

@@ -47,7 +47,7 @@ describe("[D17] movesPerSecond", () => {
     await cluster.always("no more go", () => cluster.running("b").length === there, 10_000)
   }, TIMEOUT_MS)
 
-  it("starts again after a change, no faster than before", async () => {
+  it("still applies when a change restarts the rebalancing", async () => {
     const cluster = clusterOf({ movesPerSecond: 1 })
     await cluster.form("a")
     await register(cluster, "a", numbered(20, "b"))
@@ -84,7 +84,7 @@ describe("[D17] movesPerSecond", () => {
 })
 
 it(
-  "[R6] a leaving node moves each process once, and no more wait at a time than intended",
+  "[R6] a leaving node moves each process once, and pauses only a limited number at a time",
   async () => {
     const stage = new Stage()
     const arrives = ({ handoff }: { readonly handoff: number | undefined }) =>
@@ -186,7 +186,7 @@ describe("a node that hosts nothing of a sworm", () => {
     await cluster.pass(1000)
   }
 
-  it("joins and leaves without a look at any process; a host that joins gets its share", async () => {
+  it("joins and leaves without causing a placement check, whereas a host gets its share", async () => {
     const { picks, cluster } = await counting(steer)
     await joinWeb(cluster)
     await cluster.leave("web")
@@ -196,7 +196,7 @@ describe("a node that hosts nothing of a sworm", () => {
     await cluster.until("all are there", () => cluster.running("c").length === 20)
   }, TIMEOUT_MS)
 
-  it("doesn't keep `resume` from asking the placement again", async () => {
+  it("doesn't keep `resume` from rebalancing", async () => {
     let home = "a"
     const { cluster } = await counting(Placement.make("table", (_, all) => all.find(({ id }) => id === home)))
     await joinWeb(cluster)
@@ -241,7 +241,7 @@ describe("changed labels", () => {
     await cluster.until("it has none", () => cluster.running("a").length === 30)
   }, TIMEOUT_MS)
 
-  it("are refused if they aren't strings, are too many or too long", async () => {
+  it("are rejected if they aren't strings, are too many or too long", async () => {
     const cluster = clusterOf()
     await cluster.form("a")
     const many = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`label-${i}`, "x"]))

@@ -48,17 +48,17 @@ describe("a process with run and beginHandoff", () => {
     assert.deepStrictEqual([await move(), await get(), seen], [false, 1, { asked: 1, interrupted: 0 }])
   })
 
-  it("is asked once if the end of run leaves its state alone", async () => {
+  it("gets one call of beginHandoff if run doesn't change the state as it ends", async () => {
     const { get, move, seen } = await started({ ask: resume })
     assert.deepStrictEqual([await move(), await get(), seen], [true, 1, { asked: 1, interrupted: 1 }])
   })
 
-  it("moves with the state that the end of run has left", async () => {
+  it("moves with the state changes that run makes as it ends", async () => {
     const { get, move } = await started({ ask: resume, atEnd: (state) => Ref.set(state, 2) })
     assert.deepStrictEqual([await move(), await get()], [true, 2])
   })
 
-  it("moves with what the end of run has left outside its state", async () => {
+  it("moves with the data that run leaves outside the state as it ends", async () => {
     let cursor = 5
     const { get, move } = await started({
       ask: () => Effect.succeed(Handoff.resume(cursor)),
@@ -87,7 +87,7 @@ describe("a process with run and beginHandoff", () => {
     assert.deepStrictEqual([await move(), await get()], [true, 1])
   })
 
-  it("is asked again, without run, when its node leaves", async () => {
+  it("gets another call of beginHandoff, with run stopped, when its node leaves", async () => {
     const { get, move, cluster } = await started({ ask: whileBusy, atEnd: (state) => Ref.set(state, 2) })
     assert.isFalse(await move())
     await cluster.leave("a")

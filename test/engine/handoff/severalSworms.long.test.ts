@@ -49,7 +49,7 @@ describe.each(["strict", "gossip"] as const)("a node with several sworms, on %s,
     }
   )
 
-  it("has all its time again long after it has stopped hosting some", async () => {
+  it("has its full shutdownTimeout long after it has stopped hosting some of them", async () => {
     const last = swormOf("Last", false)
     const { leave, pass, run, start, world } = durableWorld(last.layer, backend)
     await start("a")

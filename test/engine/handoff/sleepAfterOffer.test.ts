@@ -40,7 +40,7 @@ const start = async (isStrict: boolean, initOnTarget: Effect.Effect<void>) => {
   return { cluster, eventsOnTarget, increment }
 }
 
-describe.each([true, false])("a process that falls asleep after its offer has timed out (strict %s)", (isStrict) => {
+describe.each([true, false])("a process that falls asleep after its move has timed out (strict %s)", (isStrict) => {
   it("is closed on the target as soon as a slow `init` ends there, and wakes with its state", async () => {
     const { cluster, eventsOnTarget, increment } = await start(isStrict, Effect.sleep(DELAY_MS))
     await cluster.ended(cluster.moving(NAME, "b", "a"))
@@ -52,7 +52,7 @@ describe.each([true, false])("a process that falls asleep after its offer has ti
     expect(await increment()).toBe(3)
   })
 
-  it("stays asleep if the offer itself arrives late, and wakes with its state", async () => {
+  it("stays asleep if the move request arrives late, and wakes with its state", async () => {
     const { cluster, eventsOnTarget, increment } = await start(isStrict, Effect.void)
     const { network } = cluster.world
     network.change({ delay: { minMs: DELAY_MS, maxMs: DELAY_MS }, reordering: 1 })

@@ -43,12 +43,12 @@ const killInMove = async (isStartable: boolean) => {
   return { add, cluster, storedKeys }
 }
 
-it("the next instance continues from the state and the answers, and deletes both with its claim", async () => {
+it("after a kill during a move, the next instance restores the stored state and responses, and deletes them", async () => {
   const { add, storedKeys } = await killInMove(true)
   expect([await add("second"), await add("first"), await storedKeys()]).toEqual([2, 1, 0])
 })
 
-it("the end of the name deletes the state and the answers", async () => {
+it("deleting the process also deletes the state and responses of its stored move", async () => {
   const { cluster, storedKeys } = await killInMove(false)
   expect(await storedKeys()).toBe(2)
   await cluster.get("c", (jobs) => jobs.unregister(NAME))

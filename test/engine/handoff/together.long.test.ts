@@ -71,7 +71,7 @@ const leaving = async (lost: string | undefined, afterMs: number) => {
 }
 
 describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
-  it("offers many processes in one request", async () => {
+  it("hands over many processes in one request", async () => {
     const offered = await leaving(undefined, 0)
     assert.isAbove(offered.reduce((sum, count) => sum + count, 0), NAMES.length / 2)
     assert.isBelow(offered.length, 8)

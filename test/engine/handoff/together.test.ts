@@ -32,7 +32,7 @@ const lateCopy = (cluster: TestCluster<Lists, Client>, name: string, nth: number
 }
 
 describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
-  it("[H21] moves the answers of its processes along, so that late copies of calls aren't executed", async () => {
+  it("[H21] moves remembered responses along, so that late duplicates of calls don't run", async () => {
     const cluster = new TestCluster<Lists, Client>({ service: Lists, layer })
     await cluster.form("a", "b", "c")
     const names = NAMES.filter((name) => name.endsWith("@a"))
@@ -48,7 +48,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
     assert.strictEqual(lateCopy(cluster, last, names.length)?._tag, "Answered")
   })
 
-  it("[H21] moves the callers' floors along, also if the first process of a group is refused", async () => {
+  it("[H21] still deduplicates calls, even if the target rejects the first process of a batch", async () => {
     const names = NAMES.filter((name) => name.endsWith("@a"))
     const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, 1) })
     await cluster.form("a", "b", "c")
@@ -62,7 +62,7 @@ describe("[R6] [D6] a node that leaves", { timeout: 4 * TIMEOUT_MS }, () => {
     assert.strictEqual(lateCopy(cluster, names[1]!, 2)?._tag, "Settled")
   })
 
-  it("serves refused processes again at once, whether the others are committed or not", async () => {
+  it("immediately resumes rejected processes, whether or not the others have moved", async () => {
     const names = NAMES.filter((name) => name.endsWith("@a"))
     const cluster = new TestCluster<Lists, Client>({ service: Lists, layer: refusing(names[0]!, Infinity) })
     await cluster.form("a", "b")

@@ -136,7 +136,7 @@ describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout:
     expect(isReady()).toBe(true)
   })
 
-  it("if the trial hangs and can't be interrupted, the others move", async () => {
+  it("if the trial move hangs and can't be interrupted, the others move", async () => {
     const device = Latch.makeUnsafe()
     let trial: string | undefined
     const connect: Load = (_, name) => (trial ??= name) === name ? Effect.uninterruptible(device.await) : Effect.void
@@ -146,7 +146,7 @@ describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout:
   })
 
   it.each([["starting", hangs], ["down", fails]])(
-    "if the trial is deleted while it is %s, the others move",
+    "if the process of the trial move is deleted while it is %s, the others move",
     async (_, load) => {
       const { app, cluster, untilMoved, untilUnready } = await addNode(load)
       await untilUnready()
@@ -169,13 +169,13 @@ describe.each([true, false])("rebalancing to a new node (strict %s)", { timeout:
     await untilMoved(SIZE, 20_000)
   })
 
-  it("if `init` is slow only there, the second trial succeeds", async () => {
+  it("if `init` is slow only there, the second trial move succeeds", async () => {
     const { isReady, untilMoved } = await addNode(onNewNode(takes(25_000)))
     await untilMoved(SIZE - 1, 2 * MINUTE)
     expect(isReady()).toBe(true)
   })
 
-  it("`Handoff.move` and a leaving node don't wait for a trial", async () => {
+  it("`Handoff.move` and a leaving node don't wait for a trial move", async () => {
     const { app, cluster, untilMoved } = await addNode(takes(15_000), { firstLoad: takes(15_000) })
     await cluster.untilLasting("the trial starts", () => app.closed.size === 1, 500)
     const name = cluster.names("a").find((name) => !app.closed.has(name))!

@@ -85,7 +85,7 @@ describe("[R6] a state that the preferred node can't read", { timeout: TIMEOUT_M
   })
 })
 
-describe("[R4] a state that its next holder can't read", { timeout: TIMEOUT_MS }, () => {
+describe("[R4] a state that the next node of its process can't read", { timeout: TIMEOUT_MS }, () => {
   it("continues on another node when its node is lost", async () => {
     const cluster = clusterOf()
     await cluster.form("old1", "old2")
@@ -126,7 +126,7 @@ describe("[R4] a state that its next holder can't read", { timeout: TIMEOUT_MS }
     await cluster.until("it is said that it runs", () => !cluster.why("new2", name).includes("plan"))
   })
 
-  it("is kept by other nodes also if that takes a while", async () => {
+  it("is kept by other nodes even if that takes a while", async () => {
     const weather = { delay: { minMs: 100, maxMs: 100 } }
     const cluster = clusterOf({ weather, settings: { shutdownTimeout: "20 seconds" } })
     await cluster.form("old1")
@@ -184,7 +184,7 @@ describe("[R4] a state that its next holder can't read", { timeout: TIMEOUT_MS }
     assert.strictEqual(await state(cluster, "new1", name, kind), `{"visits":1,"plan":"free"}`)
   })
 
-  it("is dropped by reset also if the node that found the problem no longer runs the program", async () => {
+  it("is dropped by reset even if the node that found the problem no longer runs the program", async () => {
     const cluster = clusterOf()
     cluster.start("old1", "bare1")
     await cluster.until("they know each other", () => cluster.syncedOn("old1").length === 2)
@@ -202,7 +202,7 @@ describe("[R4] a state that its next holder can't read", { timeout: TIMEOUT_MS }
   })
 })
 
-describe("[R7] two copies after a split, one of which can't read the other's state", { timeout: TIMEOUT_MS }, () => {
+describe("[R7] two conflicting instances, one of which can't read the other's state", { timeout: TIMEOUT_MS }, () => {
   it("continue with the state that has existed for longer, on a node that can read it", async () => {
     const cluster = clusterOf()
     await cluster.form("old1", "old2")
@@ -217,7 +217,7 @@ describe("[R7] two copies after a split, one of which can't read the other's sta
     assert.strictEqual(await state(cluster, "new1", name), `{"visits":2}`)
   })
 
-  it("merge also if the surviving copy had been renewed above a third one", async () => {
+  it("merge even if the surviving instance has already won an earlier conflict", async () => {
     const cluster = new TestCluster((id) => readers[id[0] as keyof typeof readers])
     const name = "sum@a1"
     const client = (sums: SumsClient) => sums.client(Sum, name)

@@ -42,7 +42,7 @@ const form = async (options: TestClusterOptions) => {
   return { cluster, stage, hasClosed: (): boolean => stage.count("stop Superseded") === 1 }
 }
 
-describe("a prepared copy below another, whose source's claim stays unknown", { timeout: TIMEOUT_MS }, () => {
+describe("a superseded instance on a move's target that lacks the source's claim", { timeout: TIMEOUT_MS }, () => {
   it("closes after `handoffTimeout`, and no sooner", async () => {
     const { cluster, hasClosed, stage } = await form({ settings: { handoffTimeout: HANDOFF_MS } })
     const preparedMs = await leavePrepared(cluster, stage)
@@ -53,7 +53,7 @@ describe("a prepared copy below another, whose source's claim stays unknown", { 
     assert.deepStrictEqual(cluster.running(), [`${NAME} on ${HOLDER}`])
   })
 
-  it("closes at once on a strict store, where the claim can only have been erased", async () => {
+  it("closes immediately on a strict backend, where that claim must have been erased", async () => {
     const { cluster, hasClosed, stage } = await form({ strict: () => ({}) })
     await cluster.get(SOURCE, (things) => things.register(NAME, Thing, { start: 3 }))
     const offered = cluster.moving(NAME, LATE, SOURCE)

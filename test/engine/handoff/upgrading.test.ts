@@ -104,7 +104,7 @@ describe("[U5] a process type that changes while its cluster runs", () => {
   )
 
   itVirtual(
-    "refuses a new message, without executing it, while its process is on a node that doesn't know it",
+    "rejects a new message, without executing it, while its process is on a node that doesn't know it",
     () =>
       Effect.gen(function* () {
         const { move, newShops } = yield* cluster

@@ -26,7 +26,7 @@ it("[R6] casts that wait when their process moves are handled on the new node, o
 }, TIMEOUT_MS)
 
 it(
-  "[R6] [H21] a call that was answered before a move is answered again on the new node, and not executed again",
+  "[R6] [H21] a call that is resent after a move gets its earlier response, and doesn't run again",
   async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
@@ -81,7 +81,7 @@ const unheard = async (stage: Stage, end: (cluster: TestCluster<Things>) => Prom
   return exit
 }
 
-it("[H21] a repeated call gets its answer also if the process has ended since", async () => {
+it("[H21] a resent call gets its response even if the process has been deleted since", async () => {
   const stage = new Stage()
   const exit = await unheard(stage, async (cluster) => {
     Effect.runSync(stage.open("first"))
@@ -91,7 +91,7 @@ it("[H21] a repeated call gets its answer also if the process has ended since", 
   assert.deepStrictEqual(exit, Exit.succeed(7))
 }, TIMEOUT_MS)
 
-it("[H21] a repeated call to a name that is gone fails as possibly executed", async () => {
+it("[H21] a resent call to a name that no longer exists fails as possibly executed", async () => {
   const stage = new Stage()
   const exit = await unheard(stage, async (cluster) => {
     // the call waits, and moves with the process
@@ -105,7 +105,7 @@ it("[H21] a repeated call to a name that is gone fails as possibly executed", as
   assert.strictEqual((error as { readonly reason?: string }).reason, "OutcomeUnknown")
 }, TIMEOUT_MS)
 
-it("a move that was requested on a node which then leaves ends for its callers", async () => {
+it("a move request returns to its callers if the requesting node leaves", async () => {
   const stage = new Stage()
   const init = ({ handoff }: { readonly handoff: number | undefined }) =>
     handoff === undefined ? Effect.void : stage.pass("init")

@@ -25,7 +25,7 @@ const freezing = (stage: Stage, then: "timer" | "stop") =>
   })
 
 describe("a process that is moved", () => {
-  itVirtual("moves a timer along that is set while it freezes", () => {
+  itVirtual("keeps a timer that is set while it pauses for the move", () => {
     const test = Effect.gen(function* () {
       const { a, moved } = yield* freezing(new Stage(), "timer")
       assert.isTrue(Exit.isSuccess(moved), String(moved))
@@ -35,7 +35,7 @@ describe("a process that is moved", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("ends if its stop is requested while it freezes", () => {
+  itVirtual("is deleted if its stop is requested while it pauses for the move", () => {
     const test = Effect.gen(function* () {
       const { a, b, moved } = yield* freezing(new Stage(), "stop")
       assert.isTrue(Exit.isFailure(moved), String(moved))
@@ -94,7 +94,7 @@ describe("a process that is moved", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("refuses messages at once if it was adopted", () => {
+  itVirtual("rejects messages immediately if it was adopted", () => {
     const test = Effect.gen(function* () {
       const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       yield* a.things.adopt("by hand")

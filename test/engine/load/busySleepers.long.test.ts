@@ -21,11 +21,11 @@ const start = async (ids: string, count: number, thenMs: number) => {
   return { names, plant, rows }
 }
 
-describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, () => {
+describe("an overloaded store with sleeping processes", { timeout: TIMEOUT_MS }, () => {
   it.each([
     [15, 1.5],
     [10, 1.3]
-  ])("answers the calls that wake, with about one read and one write each (capacity %i)", async (requests, writes) => {
+  ])("wakes processes for calls with about one read and one write each (capacity %i)", async (requests, writes) => {
     const { names, plant, rows } = await start("ab", 100, IDLE_MS + 2000)
     plant.world.stores.change({ capacity: { requests } })
     const { answered, failed } = await offer(plant, 5, 20, (n) => add(names[n]!)).finally(() => plant.pass(18_000))
@@ -37,7 +37,7 @@ describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, (
     assert.notMatch(plant.log, /fail|lease/)
   })
 
-  it("lets a slow watch answer, although requests keep finding it behind", async () => {
+  it("lets a node's slow watch catch up while further requests arrive", async () => {
     const { names, plant } = await start("ab", 8, 1000)
     const located = (name: string) => Effect.flatMap(Durables, (all) => all.whereis(name))
     const places = await plant.get(Effect.forEach(names, located))
@@ -59,7 +59,7 @@ describe("an overloaded store with names that sleep", { timeout: TIMEOUT_MS }, (
     assert.strictEqual(rows.reads, 40)
   })
 
-  it("goes on with calls while many names fall asleep", async () => {
+  it("keeps serving calls while many processes fall asleep", async () => {
     const { names, plant } = await start("a", 90, IDLE_MS - 18_000)
     plant.world.stores.change({ capacity: { requests: 8 } }, { store: "snapshots" })
     const busy = (n: number) => add(names[n % 19]!)

@@ -8,7 +8,7 @@ import { addStored, atOnce, computes, Durables, namesOf, Plant, Stored, stored }
 const add = (name: string, timeout = 20_000) => Effect.flatMap(stored(name, timeout), (one) => one.Add())
 
 describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
-  it("answers most of its capacity to running names, and refused calls don't run", async () => {
+  it("serves running processes at close to its capacity, and rejected calls don't run", async () => {
     const plant = await Plant.open("strict", "ab")
     const names = namesOf(61)
     await plant.get(Effect.forEach(names, addStored, atOnce))
@@ -32,7 +32,7 @@ describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
   it.each<[string, (name: string) => ReturnType<Request>]>([
     ["calls to new names", add],
     ["registrations", (name) => Effect.flatMap(Durables, (all) => all.register(name, Stored, {}))]
-  ])("refuses %s before their start", async (_, start) => {
+  ])("rejects %s before any process starts for them", async (_, start) => {
     const plant = await Plant.open("strict", "ab")
     plant.world.stores.change({ capacity: { requests: 20 } })
     await offer(plant, 8, 30, (n) => start(`early-${n}`))
@@ -44,13 +44,13 @@ describe("an overloaded store", { timeout: TIMEOUT_MS }, () => {
     assert.isAbove(answered, 20)
   })
 
-  it("starts a name although its watch is as slow as its transactions", async () => {
+  it("lets a process start although the watch is as slow as the transactions", async () => {
     const plant = await Plant.open("strict", "a")
     plant.world.stores.change({ capacity: { requests: 0.45 } }, { store: "strict" })
     assert.strictEqual(await plant.get(add("one")), 1)
   })
 
-  it("answers a burst that fits its timeouts with one write each, and isn't said to fail", async () => {
+  it("serves a burst that fits its timeouts with one write per call, and no failure is reported", async () => {
     const plant = await Plant.open("strict", "a")
     const addToAll = Effect.forEach(namesOf(70), (name) => add(name, 120_000), atOnce)
     await plant.get(addToAll)

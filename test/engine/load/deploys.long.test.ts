@@ -34,7 +34,7 @@ const paused = async (backend: Backend): Promise<Plant> => {
 
 describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   it.each([[1, true], [12, false]])(
-    "if %i names fail to start on a new node, its readiness is %s",
+    "if %i processes fail to start on a new node, its readiness is %s",
     async (size, isReady) => {
       const plant = await Plant.open(backend, "a")
       await plant.get(Effect.forEach(namesOf(size), addPlain))
@@ -51,7 +51,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     }
   )
 
-  it("paused processes leave with their states at once", async () => {
+  it("paused processes move immediately, with their states, when their node leaves", async () => {
     const plant = await paused(backend)
     plant.start("b")
     await plant.pass(1000)
@@ -77,7 +77,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     }
   )
 
-  it("processes that start nowhere make no new node unready", async () => {
+  it("processes that can't start on any node don't keep a new node from being ready", async () => {
     const plant = await paused(backend)
     plant.onInit = () => bug
     plant.start("b")
@@ -86,7 +86,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
   })
 })
 
-it("idle names leave memory although a node is dead; a live one is not forgotten", async () => {
+it("idle processes sleep although a node is dead, and no live node is evicted", async () => {
   const plant = await Plant.open("gossip")
   const forget = (id: string) => Effect.flatMap(inside, (node) => node.forget(id))
   assert.include((await plant.get(Effect.flip(forget("c")))).detail, "can be reached")

@@ -10,7 +10,7 @@ it.each([
   [[1, 2], ["2 apart", "1 apart"]],
   [Array(16).fill(1), Array(8).fill("1 1")],
   [Array(9).fill(Infinity), Array(9).fill("Infinity apart")]
-])("suspects of the ranks %j run as %j", (ranks, expected) => {
+])("processes suspected of killing nodes, with the ranks %j, run in the rounds %j", (ranks, expected) => {
   const line = new SuspectQueue()
   const running = new Map<Suspect, string>()
   for (const rank of [Infinity, ...ranks]) {
@@ -33,7 +33,7 @@ describe("a growing backlog that serves a call in 10 ms", () => {
   }
 
   it.each([[300, 600, false], [1100, 600, true], [1100, 400, false]])(
-    "after %i ms, refuses behind %i calls: %s",
+    "after %i ms, with %i calls waiting, rejects the next call: %s",
     (ms, size, is) => assert.strictEqual(after(ms).shouldReject(size, 5000, false, ms), is)
   )
 
@@ -43,7 +43,7 @@ describe("a growing backlog that serves a call in 10 ms", () => {
     ["a handler's call", 200, 5000, true, 1100, false],
     ["a patient call", 2000, 30_000, false, 1100, false],
     ["a much later call", 200, 5000, false, 9000, false]
-  ])("judges %s after a refusal", (_, size, timeoutMs, isNested, nowMs, isRefused) => {
+  ])("decides anew whether to admit %s after a rejection", (_, size, timeoutMs, isNested, nowMs, isRefused) => {
     const backlog = after(1100)
     backlog.shouldReject(600, 5000, false, 1100)
     assert.strictEqual(backlog.shouldReject(size, timeoutMs, isNested, nowMs), isRefused)
@@ -51,7 +51,7 @@ describe("a growing backlog that serves a call in 10 ms", () => {
 })
 
 itVirtual(
-  "places are given in order, not to those that have left, and again if none is returned",
+  "semaphore permits are granted in order, skip interrupted waiters, and are reissued after a stall",
   () =>
     Effect.gen(function* () {
       const clock = yield* Clock.Clock

@@ -25,7 +25,7 @@ const handlers: Readonly<Record<string, Plant["onAdd"]>> = {
 }
 
 describe("calls of 50 ms", { timeout: TIMEOUT_MS }, () => {
-  it.each(Object.keys(handlers))("are answered if 90 come at once, and the handler %s", async (kind) => {
+  it.each(Object.keys(handlers))("succeed if 90 arrive together, and the handler %s", async (kind) => {
     const plant = await Plant.open("strict", "ab")
     await plant.get(addPlain("hot"))
     plant.onAdd = handlers[kind]!
@@ -34,7 +34,7 @@ describe("calls of 50 ms", { timeout: TIMEOUT_MS }, () => {
   })
 
   it.each([["waits", 1, "ab"], ["computes", 1, "ab"], ["computes", 50, "a"], ["computes after a wait", 50, "a"]])(
-    "are answered or refused at three times the capacity: the handler %s, %i names, nodes %s",
+    "are answered or rejected at three times the capacity: the handler %s, %i names, nodes %s",
     async (kind, count, ids) => {
       const plant = await Plant.open("strict", ids)
       const names = namesOf(count)
@@ -69,7 +69,7 @@ describe("calls of 50 ms", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("a node keeps its lease", { timeout: TIMEOUT_MS }, () => {
-  it.each(["timers", "sends", "casts"] as const)("and drops none of 10 seconds of %s", async (kind) => {
+  it.each(["timers", "sends", "casts"] as const)("and drops no work during 10 seconds of %s", async (kind) => {
     const plant = await Plant.open("strict", "a")
     const names = namesOf(100)
     await plant.get(Effect.forEach(names, addStored))
@@ -92,7 +92,7 @@ describe("a node keeps its lease", { timeout: TIMEOUT_MS }, () => {
     assert.notInclude(plant.log, "lost its lease")
   })
 
-  it("while it takes over names whose starts compute for longer than that", async () => {
+  it("during a failover whose process starts compute for longer than the lease", async () => {
     const plant = await Plant.open("strict", "ab")
     const addToAll = Effect.forEach(namesOf(200), addPlain, atOnce)
     await plant.get(addToAll)

@@ -54,8 +54,8 @@ const quarantined = async (backend: Backend, cause: keyof typeof causes, ids: st
 }
 
 describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
-  describe.each(["timer", "send", "run"] as const)("a deadly %s", (cause) => {
-    it.each(["a", "abc"])("is found among others on the nodes %s, and resumed by a restart", async (ids) => {
+  describe.each(["timer", "send", "run"] as const)("a %s that kills its node", (cause) => {
+    it.each(["a", "abc"])("is singled out for quarantine on the nodes %s, and resumed by a restart", async (ids) => {
       const { plant, running } = await quarantined(backend, cause, ids, 6)
       const { deaths } = plant
       assert.isAtMost(deaths, 6)
@@ -71,7 +71,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     })
   })
 
-  it("a quarantine outlasts all nodes, doubles, and ends with its name", async () => {
+  it("a quarantine survives the loss of all nodes, doubles, and ends with its process", async () => {
     const { plant } = await quarantined(backend, "timer", "a")
     assert.strictEqual(plant.deaths, 5)
     plant.kill("a")
@@ -119,7 +119,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     }
   })
 
-  it("a timer costs further writes only after the second takeover", async () => {
+  it("a timer costs further writes only after the second failover", async () => {
     const plant = await Plant.open(backend, "a")
     await plant.get(addStored("clock"))
     const writes: Array<number> = []
@@ -138,7 +138,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     assert.isAbove(writes[2]!, writes[1]!)
   })
 
-  it("a deadly call costs two nodes at most", async () => {
+  it("a call that kills its node kills at most two nodes", async () => {
     for (const caller of "ab") {
       const plant = await Plant.open(backend, "abcde")
       await plant.get(addStored("huge"))
@@ -150,7 +150,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     }
   })
 
-  it("a deadly activity puts its execution into quarantine, and others end", async () => {
+  it("an activity that kills nodes quarantines its execution, and other executions finish", async () => {
     const Convert = Workflow.make("Convert", { payload: { id: Schema.String }, idempotencyKey: ({ id }) => id })
     let [deaths, done] = [0, 0]
     const kill = (node: string): void => {
@@ -184,7 +184,7 @@ it("a timer that computes for longer than the lease goes into quarantine", async
   await plant.until("it is in quarantine", () => plant.log.includes("is in quarantine"), 2 * MINUTE)
 }, TIMEOUT_MS)
 
-it("`instead` runs in place of the pause", async () => {
+it("a quarantine with an `instead` effect runs that effect and doesn't pause", async () => {
   const plant = await Plant.open("strict", "a")
   let hasRun = false
   const instead = () => Effect.sync(() => void (plant.onRun = () => Effect.sync(() => hasRun = true)))

@@ -35,7 +35,7 @@ const noises: ReadonlyArray<Simulation.StoreCondition> = [
   { delay: { minMs: 90, maxMs: 110 }, outliers: { share: 0.05, extraMs: 1500 } }
 ]
 
-describe.each(noises)("after a slow spell of a store with %j", (noise) => {
+describe.each(noises)("after a store with %j has been slow for a while", (noise) => {
   it.each([[1, 20, "running"], [5, 100, "running"], [50, 1000, "running"], [10, 1000, "fresh"]] as const)(
     "%i calls every %i ms to %s names are all admitted",
     async (size, everyMs, kind) => {

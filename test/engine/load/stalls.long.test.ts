@@ -35,7 +35,7 @@ describe("a state without snapshots on a strict backend", { timeout: TIMEOUT_MS 
     }
   )
 
-  it("is reported as lost if another copy has run, and never replaces that", async () => {
+  it("is reported as lost if another instance has run, and never replaces the newer state", async () => {
     const plant = await Plant.open("strict")
     await plant.get(Effect.repeat(addToAll, { times: 2 }))
     const meanwhile = plant.world.run("a", Effect.delay(addToAll, 8000))!
@@ -59,7 +59,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     )
   })
 
-  it("the log blames no store for a stall", async () => {
+  it("the log doesn't blame the store for a stalled node", async () => {
     const plant = await Plant.open(backend)
     await plant.get(Effect.forEach(names, addStored))
     plant.world.run("a", Effect.forEach(names, addStored, atOnce))
@@ -79,7 +79,7 @@ describe.each(backends)("on %s", { timeout: TIMEOUT_MS }, (backend) => {
     assert.include(plant.log, "no answer within 2000 ms")
   })
 
-  it("a late write replaces no newer one", async () => {
+  it("a delayed write doesn't overwrite a newer one", async () => {
     const plant = await Plant.open(backend, "a")
     const add = Effect.flatMap(stored("ada", 30_000), (one) => one.Add())
     await plant.get(add)

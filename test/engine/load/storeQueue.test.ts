@@ -40,13 +40,13 @@ describe("the queue of a store", () => {
     assert.deepStrictEqual([queue.whyRejected(5000, 1, false), queue.whyStartRejected(5000)], [undefined, undefined])
   })
 
-  it("doesn't take the jitter of a distant store for a queue", () => {
+  it("doesn't mistake the jitter of a distant store for overload", () => {
     const { queue, refusesAfter } = start()
     for (const tookMs of [100, 240]) refusesAfter(1, 6, tookMs)
     assert.isUndefined(queue.whyRejected(5000, 18, false))
   })
 
-  it("doesn't take the latency of one store for a queue because the other store is quicker", () => {
+  it("doesn't mistake one store's latency for overload because the other store is quicker", () => {
     const { pass, queue } = start()
     queue.openRequests = 30
     const answer = (count: number, tookMs: number, kind: StoreRequestKind): void => {
@@ -61,7 +61,7 @@ describe("the queue of a store", () => {
   })
 
   it.each([[300, true], [600, false]])(
-    "refuses if wakes pile up, and take longer than requests of %i ms explain: %s",
+    "rejects calls if wakes pile up for longer than requests of %i ms explain: %s",
     (tookMs, isRefused) => {
       const { queue, refusesAfter } = start()
       refusesAfter(2, 10, tookMs)
@@ -73,7 +73,7 @@ describe("the queue of a store", () => {
     }
   )
 
-  it("is kept short during an overload, except for patient calls and those of handlers", () => {
+  it("stays short in an overload, except for calls with long timeouts or from handlers", () => {
     const { overload, queue, refusesAfter } = start()
     overload()
     assert.isTrue(refusesAfter(1, 12, 3000))
@@ -81,7 +81,7 @@ describe("the queue of a store", () => {
     assert.isUndefined(queue.whyRejected(60_000, 1, false))
   })
 
-  it("admits calls again if the store stays slow, but is in time", () => {
+  it("admits calls again if the store stays slow but meets their timeouts", () => {
     const { overload, refusesAfter } = start()
     overload()
     assert.isFalse(refusesAfter(20, 14, 1400))
@@ -102,7 +102,7 @@ describe("the queue of a store", () => {
     assert.strictEqual(workload.store.isSlow, !isBlocked)
   })
 
-  it("takes silence for an outage", () => {
+  it("treats a store that doesn't respond as an outage, not as overload", () => {
     const { overload, pass, queue } = start()
     overload()
     pass(9000)

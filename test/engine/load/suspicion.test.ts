@@ -35,12 +35,12 @@ it.each([
   ["!X!Y+X!", true, 2, 5],
   ["!X!X!X!", true, 3, 10],
   ["!" + "X!".repeat(12), true, 12, 1440]
-])("after %j: marks %s, %i deaths, %i minutes of quarantine", (events, ...expected) => {
+])("the events %j give attempt tracking: %s, %i deaths, %i minutes of quarantine", (events, ...expected) => {
   const found = after(events)
   assert.deepStrictEqual([needsMarks(found), found.deaths, found.untilMs / 60_000], expected)
 })
 
-it("9e2a6c6 keeps a suspicion, as a timer that is never due", async () => {
+it("release 9e2a6c6 preserves quarantine data, as a timer that is never due", async () => {
   const earlier = await importReleased<typeof Entries>("9e2a6c6", "src/protocol/wire/entries.js")
   for (const suspicion of ["", "!x", "!X!X!X"].map(after)) {
     const claim = withExtras({

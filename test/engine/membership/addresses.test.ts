@@ -37,7 +37,7 @@ const setup = (answers: Record<string, string | undefined>) => {
 }
 
 describe("an address", () => {
-  it.effect("of this node itself is dialled less and less often, but never given up", () =>
+  it.effect("of this node itself is dialled less and less often, but is never dropped", () =>
     Effect.gen(function* () {
       const { answers, during, state } = setup({ service: "me" })
       state.connected.add("somebody")
@@ -67,7 +67,7 @@ describe("an address", () => {
       assert.isAtMost(yield* during("service", 3), 3)
     }))
 
-  it.effect("without an answer is dialled each time", () =>
+  it.effect("that doesn't respond is dialled in every round", () =>
     Effect.gen(function* () {
       const { during } = setup({})
       assert.strictEqual(yield* during("nobody", 3), 30)

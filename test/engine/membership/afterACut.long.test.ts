@@ -14,7 +14,7 @@ const clusterOf = (options: TestClusterOptions = {}): TestCluster<Things> =>
 const six = ["a", "b", "c", "d", "e", "f"]
 
 describe("after a partition", () => {
-  it.each([1, 2, 3, 4, 5])("seed %i: a few seconds long, all nodes are one cluster at once", async (seed) => {
+  it.each([1, 2, 3, 4, 5])("seed %i: of a few seconds, all nodes immediately form one cluster again", async (seed) => {
     const cluster = clusterOf({ seed })
     await cluster.form(...six)
     await cluster.part(six.slice(0, 3), six.slice(3))
@@ -41,7 +41,7 @@ describe("after a partition", () => {
   }, TIMEOUT_MS)
 
   it.each([1, 2, 3])(
-    "seed %i: minutes long, the first node that meets one of the other side tells all",
+    "seed %i: of minutes, the first node that reaches the other side notifies all nodes",
     async (seed) => {
       const cluster = clusterOf({ seed })
       await cluster.form(...six)
@@ -70,7 +70,7 @@ describe("after a partition", () => {
     await cluster.until("a and b are together", () => cluster.isTogether(["a", "b"]), 2000)
   }, TIMEOUT_MS)
 
-  it.each([15, 16, 23, 24])("seed %i: superfluous copies are merged before any process is moved", async (seed) => {
+  it.each([15, 16, 23, 24])("seed %i: duplicate instances are merged before any process is moved", async (seed) => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage()), {
       seed,
       weather: { delay: { minMs: 5, maxMs: 9 } },

@@ -5,7 +5,7 @@ import { Memory } from "@sworm/sworm"
 import { changeLine, endLine } from "../../../src/services/announcing.ts"
 import { itVirtual } from "../../support/virtualTime.ts"
 
-describe("log lines about members", () => {
+describe("a change of the membership is logged as", () => {
   const many = Array.from({ length: 7 }, (_, i) => [`n${i}`, "joined"] as const)
   const cases: ReadonlyArray<readonly [Parameters<typeof changeLine>, string]> = [
     [[new Map([["a", "joined"]]), 2], `"a" joined: 2 nodes in the cluster now`],
@@ -15,7 +15,7 @@ describe("log lines about members", () => {
   for (const [given, line] of cases) it(line, () => assert.strictEqual(changeLine(...given), line))
 })
 
-describe("log lines of a node that has left", () => {
+describe("a node that has left logs", () => {
   const cases: ReadonlyArray<readonly [Parameters<typeof endLine>, string]> = [
     [["a", 0, { processes: 0, states: 0 }], `"a" has left the cluster`],
     [

@@ -38,7 +38,7 @@ describe("[P79] a node that flaps", () => {
     TIMEOUT_MS
   )
 
-  it("returns early if the loss of another node costs a sworm its quorum", async () => {
+  it("hosts processes again early if the loss of another node costs a sworm its quorum", async () => {
     const cluster = new TestCluster(thingsOf(new Stage(), { placement: Placement.quorum(2, steer) }))
     await cluster.form("a", "b", "c")
     await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))
@@ -48,7 +48,7 @@ describe("[P79] a node that flaps", () => {
     await cluster.until("the process runs again", () => cluster.running().length === 1, 10_000)
   }, TIMEOUT_MS)
 
-  it("returns early if another node has stepped back, too, and too few nodes remain", async () => {
+  it("hosts processes again early if another node also flaps, and too few nodes remain", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()))
     await cluster.form("a", "b", "c", "d")
     for (let times = 1; times <= 3; times++) {
@@ -60,7 +60,7 @@ describe("[P79] a node that flaps", () => {
     await cluster.until("a second node takes part", () => cluster.syncedOn("a").length >= 2, 3000)
   }, TIMEOUT_MS)
 
-  it("keeps running what no other node could", async () => {
+  it("keeps running the processes that no other node could run", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { seed: 4 })
     await cluster.form("a", "b")
     for (let times = 1; times <= 4; times++) await flap(cluster, "b", ["a"])

@@ -43,7 +43,7 @@ describe("a lost node", () => {
     TIMEOUT_MS
   )
 
-  it("[D24] is followed by all others but one, and that one has every process", async () => {
+  it("[D24] after another leaves every process running on the last node", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c", "d")
     for (const id of ["a", "b", "c", "d"]) await fill(cluster, "a", on(id, 20))
@@ -57,7 +57,7 @@ describe("a lost node", () => {
 
 describe("a partition", () => {
   it.each([[["a"], ["b"]], [["a", "b"], ["c", "d"]], [["a"], ["b", "c", "d"]]])(
-    "[P80] [D19] [T2] into %j and %j, for longer than nodes are remembered, heals by itself",
+    "[P80] [D19] [T2] into %j and %j heals by itself, even after the sides have evicted each other",
     async (one, other) => {
       const cluster = clusterOf({ settings: { forgetAfter: "30 seconds" } })
       await cluster.form(...one, ...other)
@@ -76,7 +76,7 @@ describe("a partition", () => {
     TIMEOUT_MS
   )
 
-  it("[P80] [D19] [T2] heals also if the seeds have forgotten the node, since one side still dials", async () => {
+  it("[P80] [D19] [T2] heals even if the seeds have evicted the node, since one side still dials", async () => {
     const addresses = { a: [], b: [VirtualNetwork.addressOf("a")] } as Record<string, ReadonlyArray<string>>
     const cluster = clusterOf({
       settings: { forgetAfter: "10 seconds" },
@@ -127,7 +127,7 @@ describe("a node that has left", () => {
     TIMEOUT_MS
   )
 
-  it("[D20] [P81] is known as left also to a node that was away meanwhile", async () => {
+  it("[D20] [P81] has the status left even on a node that was unreachable meanwhile", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     cluster.world.hold("b", true)
@@ -141,7 +141,7 @@ describe("a node that has left", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P81] ends and saves what it can, also if it is alone, leaves twice, or leaves together with another",
+    "[P81] has handed over what it could, even if it was alone, left twice, or left with another",
     async () => {
       const cluster = clusterOf()
       await cluster.form("a", "b", "c")
@@ -210,7 +210,7 @@ describe("broken links", () => {
     ["of two pairs in one direction", [["a", "b"], ["c", "d"]]]
   ]
   it.each(cuts)(
-    "[D23] [H19] between some nodes, %s: nobody is dead whom others can reach, and no name has two copies",
+    "[D23] [H19] between some nodes, %s: no reachable node is declared dead, and no process runs twice",
     async (
       _,
       pairs
@@ -233,7 +233,7 @@ describe("broken links", () => {
   )
 
   it.each([1, 5, 6, 7])(
-    "[D23] [H19] don't make nodes restart anything that never lost contact, when another one returns (seed %i)",
+    "[D23] [H19] cause no restart on nodes that stayed connected when another node returns (seed %i)",
     async (seed) => {
       const stage = new Stage()
       const app = thingsOf(stage, { redistribution: "passive" })

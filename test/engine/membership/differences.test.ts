@@ -101,7 +101,7 @@ describe("[U9] settings that differ during a rollout", () => {
   )
 
   itVirtual(
-    "are reported as a warning on both sides if they break something",
+    "are reported as a warning on both sides if they are harmful",
     () =>
       reading((lines) =>
         Effect.gen(function* () {

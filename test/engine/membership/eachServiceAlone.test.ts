@@ -141,7 +141,7 @@ describe("the Membership service alone", () => {
 
 describe("the Supervisor service alone", () => {
   itVirtual(
-    "hosts, starts, counts and terminates processes, and refuses those that it doesn't host",
+    "hosts, starts, counts and terminates processes, and rejects those that it doesn't host",
     () =>
       Effect.scoped(Effect.gen(function* () {
         const [a, b] = yield* cluster("a", "b")

@@ -17,7 +17,7 @@ const idsOf = (count: number): ReadonlyArray<string> => Array.from({ length: cou
 
 describe("nodes that join", () => {
   it.each([1, 2, 3, 25])(
-    "[P71] %i at once form one cluster that knows all names",
+    "[P71] %i at a time form one cluster that knows all names",
     async (count) => {
       const cluster = clusterOf()
       const ids = idsOf(count)
@@ -76,7 +76,7 @@ describe("nodes that join", () => {
     assert.strictEqual(complaints.length, 1, "one line of a seed that stays away")
   }, TIMEOUT_MS)
 
-  it("delay requests until they know what the others know", async () => {
+  it("delay requests until they are synced", async () => {
     const cluster = clusterOf({ weather: { delay: { minMs: 20, maxMs: 40 } } })
     await cluster.form("a", "b")
     await cluster.get("a", (things) =>
@@ -121,7 +121,7 @@ describe("nodes that join", () => {
     assert.deepStrictEqual([...cluster.world.nodes.values()].flatMap(({ machine }) => machine.warnings), [])
   }, TIMEOUT_MS)
 
-  it("[P66] are members for everything automatically, and no longer after their death", async () => {
+  it("[P66] become candidates for placement automatically, until they die", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
@@ -135,7 +135,7 @@ describe("nodes that join", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P64] show the hosts of a sworm: both, one on each side of a split, both again, and one when the other leaves",
+    "[P64] list a sworm's hosts correctly before, during and after a partition, and after a leave",
     async () => {
       const cluster = clusterOf()
       await cluster.form("a", "b")
@@ -164,7 +164,7 @@ const bitsOf = (id: string) => {
 }
 
 describe("[P68] different sworms on three nodes", () => {
-  it("[P68] are known to each node with their hosts, after a crash, a restart, a split and a leave", async () => {
+  it("[P68] are known to each node with their hosts, after a crash, a restart, a partition and a leave", async () => {
     const [x, y] = [bitsOf("X"), bitsOf("Y")]
     const both = { service: x.service, layer: Layer.mergeAll(x.layer, y.layer) }
     const apps: Readonly<Record<string, typeof x>> = {
@@ -265,7 +265,7 @@ describe("discovery", () => {
 })
 
 describe("a node that isn't ready", () => {
-  it("[P73] [H13] takes nothing over and gets nothing before it knows the cluster", async () => {
+  it("[P73] [H13] gets no process by failover or move before it is synced", async () => {
     const stage = new Stage()
     const cluster = clusterOf({}, stage)
     await cluster.form("a", "b")
@@ -288,7 +288,7 @@ describe("a node that isn't ready", () => {
     assert.strictEqual(stage.lines.filter((line) => line.startsWith("init")).length, names.length)
   }, TIMEOUT_MS)
 
-  it("[P73] registers a name once it can, or says that it can't", async () => {
+  it("[P73] registers a name once it is ready, or fails with the reason", async () => {
     const cluster = clusterOf({ weather: { delay: { minMs: 50, maxMs: 100 } } })
     await cluster.form("a", "b")
     cluster.start("c")
@@ -337,7 +337,7 @@ describe("the first start", () => {
     assert.isAbove(several, 0, "without it, too: then this shows nothing")
   }, TIMEOUT_MS)
 
-  it("logs that a node waits for others, and later why; a node that finds them continues at once", async () => {
+  it("logs that a node waits for others, and later why; a node that finds them continues immediately", async () => {
     const cluster = clusterOf({ settings: (id) => ({ expect: id === "late" ? "existing" : 2 }) })
     cluster.start("a")
     await cluster.always("it forms no cluster alone", () => !cluster.isTogether(["a"]), 15_000)

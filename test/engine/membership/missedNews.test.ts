@@ -15,7 +15,7 @@ it("[R12] a node that has missed a registration learns of it soon, though nothin
 }, TIMEOUT_MS)
 
 it(
-  "[R14] two nodes that hold each other dead unite, though the first frames of their new connection were lost",
+  "[R14] two nodes that consider each other dead reunite, even if their first new frames are lost",
   async () => {
     const cluster = new TestCluster(thingsOf(new Stage()))
     await cluster.form("a", "b")

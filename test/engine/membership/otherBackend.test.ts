@@ -3,7 +3,7 @@ import { expect, it } from "vitest"
 import { Stage, thingsOf } from "../support.ts"
 import { TestCluster } from "../testCluster.ts"
 
-it("both nodes warn that they are two clusters, once a minute", async () => {
+it("two nodes with different backends warn once a minute that they are two clusters", async () => {
   const cluster = new TestCluster(thingsOf(new Stage()), { strict: (id) => id === "new" ? {} : undefined })
   const warningsOf = (id: string) => cluster.world.nodes.get(id)!.machine.warnings
   await cluster.form("old")

@@ -46,7 +46,7 @@ describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
     assert.isBelow(cluster.nowMs - sinceDead, 500)
   })
 
-  it("is ready for health checks, too, and not earlier", async () => {
+  it("passes health checks from then on, and not earlier", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { weather: SLOW })
     await cluster.form("a", "b")
     cluster.start("c")
@@ -56,7 +56,7 @@ describe("a node that is ready", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("the first check of a healthy node", { timeout: TIMEOUT_MS }, () => {
+describe("the first readiness check of a healthy node", { timeout: TIMEOUT_MS }, () => {
   const isReady = Effect.map(Observe.ready, ({ isWell }) => isWell)
 
   /** Node c rejoins after the others have evicted it. */
@@ -79,12 +79,12 @@ describe("the first check of a healthy node", { timeout: TIMEOUT_MS }, () => {
     () => Effect.provide(Effect.map(Effect.delay(isReady, "1 minute"), (is) => assert.isTrue(is)), Memory.layer)
   )
 
-  it("passes after a return", async () => {
+  it("passes after the node has rejoined", async () => {
     const cluster = await afterReturn(thingsOf(new Stage()))
     assert.deepStrictEqual(await cluster.ask("c", () => isReady), Exit.succeed(true))
   })
 
-  it("needn't wait for the others with a layer of Observe", async () => {
+  it("passes without waiting for other nodes if an Observe layer is provided", async () => {
     const app = thingsOf(new Stage())
     // a cluster provides all services of a node
     const cluster = await afterReturn({ ...app, layer: Layer.merge(app.layer, Observe.metrics) as typeof app.layer })
@@ -121,7 +121,7 @@ describe("a node that is stopped as soon as its successor is ready", { timeout: 
     }
   })
 
-  it("hands over everything also if all nodes stop at once when all successors are ready", async () => {
+  it("hands over everything even if all old nodes stop together", async () => {
     for (let seed = 1; seed <= 2; seed++) {
       const cluster = new TestCluster(thingsOf(new Stage()), { seed, weather: SLOW })
       const [old, next] = [["old0", "old1", "old2"], ["new0", "new1", "new2"]] as const

@@ -29,7 +29,7 @@ const add = (cluster: TestCluster<Things>, from: string, name: string): Promise<
   cluster.get(from, (things) => things.client(Thing, name).Add({ by: 1 }))
 
 describe("a second node with the id of a running one", () => {
-  it("stays out, logs that, and joins once the first has gone", async () => {
+  it("doesn't join, logs why, and joins once the first has gone", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     for (const name of names) await cluster.get("b", (things) => things.register(name, Thing, { start: 7 }))
@@ -57,7 +57,7 @@ describe("a second node with the id of a running one", () => {
 })
 
 describe("a node whose id another one has taken", () => {
-  it("stays out after it was suspended, and returns with its states when the other has gone", async () => {
+  it("doesn't rejoin after a suspension until the other has gone, and keeps its states", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     for (const name of names) await cluster.get("b", (things) => things.register(name, Thing, { start: 7 }))
@@ -85,7 +85,7 @@ describe("a node whose id another one has taken", () => {
     assert.strictEqual(await add(cluster, "c", "one@a"), 8, "its state, and not that of the copy which began anew")
   }, TIMEOUT_MS)
 
-  it("is the earlier of two that a split has separated", async () => {
+  it("during a partition yields to that later node when the partition heals", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     for (const name of names) await cluster.get("b", (things) => things.register(name, Thing, { start: 7 }))

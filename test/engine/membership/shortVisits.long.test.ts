@@ -4,7 +4,7 @@ import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 describe("a node that joins for a moment", () => {
-  it("is answered at once, whatever remains of the last one", async () => {
+  it("gets prompt responses, whatever earlier short-lived nodes have left behind", async () => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }))
     await cluster.form("a", "b")
     const took: Array<number> = []

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { openCarts } from "../storage/lives/carts.ts"
 
-it.each([1, 15, 30])("A stall after %i ms makes no node form a cluster of its own", async (afterMs) => {
+it.each([1, 15, 30])("a stall %i ms into a join doesn't make a node form a cluster of its own", async (afterMs) => {
   const { cluster, network } = await openCarts({ backend: "gossip", ids: ["b"] })
   network.change({ delay: { minMs: 20, maxMs: 20 } })
   cluster.start("a")

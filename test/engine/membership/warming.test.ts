@@ -7,7 +7,7 @@ import { AWAIT_SYNCED_MS, Warming } from "../../../src/membership/warming.ts"
 const unsynced = { self: () => ({ synced: false }), changes: Stream.never } as unknown as Members
 
 describe("a node that joins", () => {
-  it.effect("waits for as long as names arrive, and then gives up", () =>
+  it.effect("waits to sync as long as names keep arriving, and then stops waiting", () =>
     Effect.gen(function* () {
       let names = 0
       const waiting = yield* Effect.forkChild(new Warming(unsynced).awaitWhileReceiving(() => names), {
@@ -22,7 +22,7 @@ describe("a node that joins", () => {
       assert.isFalse(yield* Fiber.join(waiting))
     }))
 
-  it.effect("does not wait for ever, whatever arrives", () =>
+  it.effect("doesn't wait for ever to sync, even if data keeps arriving", () =>
     Effect.gen(function* () {
       let names = 0
       const waiting = yield* Effect.forkChild(new Warming(unsynced).awaitWhileReceiving(() => ++names))

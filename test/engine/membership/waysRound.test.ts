@@ -50,8 +50,8 @@ const ways: ReadonlyArray<readonly [string, ReadonlyArray<Way>]> = [
 
 const clusterOf = () => new TestCluster(appOf(), { silenceTimeoutMs: SILENCE_MS })
 
-describe("two nodes that can't connect and share a third", () => {
-  it.each(ways)("from the beginning, %s: are one cluster, and work for each other", async (_, cuts) => {
+describe("two nodes that can only connect through a relay", () => {
+  it.each(ways)("from the beginning, %s: form one cluster, and serve each other's requests", async (_, cuts) => {
     const cluster = clusterOf()
     for (const [from, to] of cuts) cluster.world.network.cut(from, to)
     await cluster.form("c", "a", "b")

@@ -93,7 +93,7 @@ const besideAnother = (options: Process.ProcessOptions, hold: (first: First) => 
     assert.strictEqual(yield* a.things.client(Node, "first@a").Get(), 1)
   }).pipe(Effect.scoped)
 
-describe("a call back to a process that has given up the call it came from", () => {
+describe("a call back to a process that no longer waits for the original call", () => {
   for (const reentrant of [true, false]) {
     const what = reentrant
       ? "with `reentrant`, waits for the handler that runs"
@@ -105,7 +105,7 @@ describe("a call back to a process that has given up the call it came from", () 
     )
 
     itVirtual(
-      `${what}, also if that waits for another call`,
+      `${what}, even if that waits for another call`,
       () => besideAnother({ reentrant }, (first) => first.HoldOn({ other: "third@b" }))
     )
   }

@@ -207,7 +207,7 @@ describe("[H22] casts while their process moves", () => {
     assert.deepStrictEqual(cluster.handled, ["1", "2"])
   }, TIMEOUT_MS)
 
-  it("[H22] a cast that was given up is not waited for again on the new node", async () => {
+  it("[H22] a cast that was skipped as lost is not waited for again on the new node", async () => {
     const cluster = await DiaryCluster.of(["a", "b", "c"])
     const waiting = cluster.begin("b", (diaries) => diaries.client(Diary, NAME).Wait({ door: "door" }))
     await cluster.until("it waits", () => cluster.stage.count("at door") === 1)
@@ -304,7 +304,7 @@ describe("[H22] casts while their process moves", () => {
     TIMEOUT_MS
   )
 
-  it("[H22] a move that is undone returns the casts that have reached its target", async () => {
+  it("[H22] a move that is cancelled returns the casts that have reached its target", async () => {
     const cluster = await DiaryCluster.of(["a", "b", "c"], { settings: { handoffTimeout: "800 millis" } })
     cluster.delay(20)
     const moving = cluster.moving(NAME, "b", "a")
@@ -372,7 +372,7 @@ describe("[H22] casts over an unreliable network", () => {
     assert.strictEqual(cluster.lost, 0)
   }, TIMEOUT_MS)
 
-  it("[H22] after a split, the surviving copy knows which casts the other has handled", async () => {
+  it("[H22] after a partition, the surviving instance knows which casts the other has handled", async () => {
     const cluster = await DiaryCluster.of(["a", "b", "c", "d"])
     await cluster.cast("b", "b 1")
     await cluster.part(["a", "b"], ["c", "d"])

@@ -109,7 +109,7 @@ describe("a message in chunks", () => {
   })
 
   it.each(Array.from({ length: 20 }, (_, i) => i + 1))(
-    "arrives once, also if chunks are lost, repeated and reordered (seed %i)",
+    "arrives once, even if chunks are lost, repeated and reordered (seed %i)",
     (seed) => {
       const random = seededRandom(seed)
       const post = new Post()
@@ -130,7 +130,7 @@ describe("a message in chunks", () => {
     }
   )
 
-  it("is refused at once if it is larger than the receiver allows", () => {
+  it("is rejected immediately if it is larger than the receiver allows", () => {
     const post = new Post(8 * CHUNK)
     post.send(1, bytesOf(9 * CHUNK))
     post.deliver()
@@ -179,7 +179,7 @@ describe("a message in chunks", () => {
     assert.isFalse(post.out.has("b", 1))
   })
 
-  it("fails at once if the node is unreachable, or has too many messages waiting", () => {
+  it("fails immediately if the node is unreachable, or has too many messages waiting", () => {
     const post = new Post()
     post.isOpen = false
     post.send(1, bytesOf(2 * CHUNK))
@@ -208,13 +208,13 @@ describe("a message in chunks", () => {
     ["with a missing field", [ChunkMessage.chunk, 1, 0, 1, 10]],
     ["with an invalid time", [ChunkMessage.chunk, 1, 0, 1, 10, -1, bytesOf(10)]]
   ]
-  it.each(broken)("a chunk %s is refused", (_, message) => {
+  it.each(broken)("a chunk %s is rejected", (_, message) => {
     const post = new Post()
     assert.throws(() => post.in.chunk(a, message), BadFrame)
     assert.strictEqual(post.in.reservedBytesOfPeer(a), 0)
   })
 
-  it("chunks that disagree about their message are refused", () => {
+  it("chunks that disagree about their message are rejected", () => {
     const post = new Post()
     post.in.chunk(a, [ChunkMessage.chunk, 1, 0, 2, 2000, 1000, bytesOf(1000)])
     assert.throws(() => post.in.chunk(a, [ChunkMessage.chunk, 1, 1, 3, 2000, 1000, bytesOf(1000)]), BadFrame)
@@ -238,7 +238,7 @@ describe("messages that are sent together", () => {
     return { outbox, sent }
   }
 
-  it("share frames of limited size, in order, and the first is sent at once", async () => {
+  it("share frames of limited size, in order, and the first is sent immediately", async () => {
     const { outbox, sent } = outboxOf()
     for (let i = 0; i < 2000; i++) outbox.post(i % 2 === 0 ? "a" : "b", msgpack.encode([i]))
     assert.deepStrictEqual(sent.map(({ to, messages }) => [to, messages]), [["a", [[0]]]])

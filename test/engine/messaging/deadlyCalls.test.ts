@@ -21,7 +21,7 @@ it.each([
   ["strict", "a third node"],
   ["gossip", "the source"],
   ["gossip", "a third node"]
-])("a call that moves with its process kills two nodes at most (%s, from %s)", async (backend, from) => {
+])("a node-killing call that moves with its process kills at most two nodes (%s, from %s)", async (backend, from) => {
   const killed: Array<string> = []
   const kill = (id: string): Effect.Effect<never> => {
     killed.push(id)

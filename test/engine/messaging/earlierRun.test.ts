@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { AccountCluster } from "../process/turns/accounts.ts"
 
-it("a node that has restarted doesn't take the answer to a call of its earlier run for that of its own", async () => {
+it("a restarted node ignores the response to a call from before its restart", async () => {
   const books = await new AccountCluster().open()
   const { cluster } = books
   cluster.begin("b", (bank) => books.client(bank, 30_000).Insist({ steps: ["sleep 10000", "+earlier"] }))

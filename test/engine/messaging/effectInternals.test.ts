@@ -26,12 +26,12 @@ const { countProcess } = counted
 /** Far more steps than a fiber takes at a stretch. */
 const ENOUGH = 100_000
 
-describe("the probe", () => {
+describe("the check of Effect's internals", () => {
   it("accepts the installed Effect", () => assert.isTrue(counted.stepCounterProbe.passes))
 
-  it("refuses an Effect that ignores the counter", () => assert.isFalse(fallback.stepCounterProbe.passes))
+  it("rejects an Effect that ignores the op counter", () => assert.isFalse(fallback.stepCounterProbe.passes))
 
-  it.effect("decides whether the counter is written", () =>
+  it.effect("decides whether Sworm writes the fiber's op counter", () =>
     Effect.withFiber((fiber) => {
       const stepsOf = ({ countProcess, immediate, onExitOfBegun }: Internals): number => {
         const before = fiber.currentOpCount
@@ -46,7 +46,7 @@ describe("the probe", () => {
     }))
 })
 
-describe.each(ways)("immediate %s", (_, { immediate }) => {
+describe.each(ways)("an effect made by immediate %s", (_, { immediate }) => {
   /** Returns how often the effect was started, each time in another way. */
   const counting = (way: (count: number) => Effect.Effect<number, string>) => {
     let count = 0

@@ -5,7 +5,7 @@ import { Node, Transport } from "@sworm/sworm"
 import { VirtualNetwork } from "@sworm/sworm/testing"
 import { itVirtual } from "../../support/virtualTime.ts"
 
-itVirtual("two nodes that answer each answer of the other are stopped by a timer", () =>
+itVirtual("an endless exchange of frames between two nodes doesn't starve timers", () =>
   Effect.gen(function* () {
     const network = yield* VirtualNetwork.make()
     const attach = (id: string) =>

@@ -63,7 +63,7 @@ it("a call from the old node asks for its response again if that was lost", asyn
 }, TIMEOUT_MS)
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "a call that waits at a copy which ends for another is answered by the surviving copy (seed %i)",
+  "a call that is queued at the loser of a conflict is handled by the surviving instance (seed %i)",
   async (seed) => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
       seed,

@@ -65,7 +65,7 @@ const valuesOf = (exits: ReadonlyArray<Exit.Exit<unknown, unknown>>): ReadonlyAr
   exits.map((exit) => exit._tag === "Success" ? exit.value : "failed")
 
 describe("requests about many names", () => {
-  it.effect("become one for each node, and each name has its own response", () =>
+  it.effect("are batched into one per node, and each name gets its own response", () =>
     Effect.gen(function* () {
       const { exits, sent } = yield* askAll(namesOf(6), echo, ({ name }) => ["b", "c", undefined][Number(name) % 3])
       assert.deepStrictEqual(sent, [["b", TOGETHER, 2], ["c", TOGETHER, 2]])
@@ -90,7 +90,7 @@ describe("requests about many names", () => {
     }))
 
   it.effect.each<NoAnswerReason>(["TooLarge", "TooMuch", "Encoding"])(
-    "are repeated one by one if the first had no effect: %s",
+    "are retried one by one if the batch had no effect: %s",
     (reason) =>
       Effect.gen(function* () {
         const { exits } = yield* askAll(
@@ -103,7 +103,7 @@ describe("requests about many names", () => {
   )
 
   it.effect.each<NoAnswerReason>(["Unreachable", "Died"])(
-    "fail for each name if the first may have had an effect: %s",
+    "fail for each name if the batch may have had an effect: %s",
     (reason) =>
       Effect.gen(function* () {
         const { exits, sent } = yield* askAll(namesOf(3), (node) => Effect.fail(new NoAnswer(node, "", reason)))

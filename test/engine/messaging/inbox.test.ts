@@ -52,14 +52,14 @@ const makeNode = (takesMs: () => number) => {
 const upTo = (count: number): ReadonlyArray<number> => Array.from({ length: count }, (_, i) => i)
 
 describe("messages from other nodes", () => {
-  it("are handled at once if the node is idle", () => {
+  it("are handled immediately if the node is idle", () => {
     const { call, handled, lane } = makeNode(() => 0.01)
     for (const seq of upTo(100)) call(seq)
     assert.deepStrictEqual(handled, upTo(100))
     assert.strictEqual(lane.size, 0)
   })
 
-  it("are handled once and in order, in short turns", () => {
+  it("are handled once and in order, in short time slices", () => {
     for (const seed of upTo(20)) {
       const random = seededRandom(seed + 1)
       const { call, due, handled, turn } = makeNode(() => random() * 2)
@@ -73,7 +73,7 @@ describe("messages from other nodes", () => {
     }
   })
 
-  it("are refused if their callers would give up before their turn, and accepted again afterwards", () => {
+  it("are rejected while they would time out in the queue, and accepted again afterwards", () => {
     const { again, call, due, handled, lane, nowMs, turn } = makeNode(() => 1)
     for (const seq of upTo(3000)) call(seq)
     // a burst is left alone until it has outlasted the timeout
@@ -89,7 +89,7 @@ describe("messages from other nodes", () => {
     assert.lengthOf(handled, 3000)
   })
 
-  it("are refused if it turns out that too many have arrived", () => {
+  it("are rejected if it turns out that too many have arrived", () => {
     const { again, call, due, handled, nowMs, refused, turn } = makeNode(() => 8)
     for (const seq of upTo(2500)) {
       call(seq)
@@ -102,7 +102,7 @@ describe("messages from other nodes", () => {
     assert.isBelow(nowMs(), 6300)
   })
 
-  it("[H21] count once with all their copies while they wait, accepted or refused", () => {
+  it("[H21] count only once while they wait, however many duplicates arrive", () => {
     const { again, call, copies, due, handled, refused, turn } = makeNode(() => 8)
     for (const seq of upTo(1000)) call(seq)
     const waiting = upTo(1000).filter((seq) => !handled.includes(seq))
@@ -120,7 +120,7 @@ describe("messages from other nodes", () => {
     for (const seq of waiting) assert.strictEqual(copies.get(seq), seq === 999 ? 2 : 1)
   })
 
-  it("are not handled after their callers have given up, as a later copy shows", () => {
+  it("are not handled if a later duplicate shows that their caller has timed out", () => {
     const { again, call, due, handled, turn } = makeNode(() => 3)
     for (const seq of upTo(10)) call(seq)
     again(8, 5)
@@ -128,7 +128,7 @@ describe("messages from other nodes", () => {
     assert.deepStrictEqual(handled, upTo(10).filter((seq) => seq !== 8))
   })
 
-  it("are in time or refused on a machine that is interrupted again and again", () => {
+  it("are handled in time or rejected on a machine that stalls repeatedly", () => {
     let [now, ranMs] = [0, 0]
     const lateness: Array<number> = []
     const due: Array<() => void> = []
@@ -163,7 +163,7 @@ describe("messages from other nodes", () => {
     assert.isBelow(Math.max(...lateness), 5000)
   })
 
-  it("are not refused because the machine has stood still now and then", () => {
+  it("are not rejected because of occasional stalls", () => {
     for (const stoodAt of [[0], [1], [40], [200], [3, 4, 10]]) {
       let count = 0
       const { call, due, lane, refused, turn } = makeNode(() => stoodAt.includes(count++) ? 1000 : 0.1)

@@ -111,7 +111,7 @@ describe("many interrupted and timed-out calls", () => {
   }, TIMEOUT_MS)
 })
 
-it("[H21] a late copy of a call that was given up while it waited isn't executed", async () => {
+it("[H21] a late duplicate of a call that was abandoned in the queue isn't executed", async () => {
   const stage = new Stage()
   const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive" }))
   const frames = (millis: number, reordering: number): void =>

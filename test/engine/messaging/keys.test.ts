@@ -87,7 +87,7 @@ describe("keys with a schema", () => {
     )
   }
 
-  it("refuse a key whose name another key has, and accept others as they are", () => {
+  it("reject a key that collides with another key's name, and accept the others", () => {
     const cases: ReadonlyArray<
       readonly [Schema.Top, refused: ReadonlyArray<string | bigint>, other: ReadonlyArray<unknown>]
     > = [
@@ -161,7 +161,7 @@ describe("keys with a schema", () => {
     sameName(makeKeys(Nested), key, turned(key))
   })
 
-  it.prop("have JSON as names, which show the key", [Room], ([key]) => {
+  it.prop("use readable JSON as names", [Room], ([key]) => {
     const keys = makeKeys(Room)
     const name = keys.nameOf(key)
     assert.deepStrictEqual(keys.keyOf(name), key)
@@ -205,9 +205,9 @@ describe("keys with a schema", () => {
     ["null", Schema.Struct({ a: Schema.Int }), null],
     ["a missing field", Schema.Struct({ a: Schema.Int }), {}],
     ["a wrong field", Schema.Struct({ a: Schema.Int }), { a: "1" }],
-    ["a value that a check refuses", Schema.String.check(Schema.isMinLength(3)), "ab"],
+    ["a value that a check rejects", Schema.String.check(Schema.isMinLength(3)), "ab"],
     ["an unknown literal", Schema.Literals(["red"]), "green"]
-  ])("refuse %s, and say what is wrong", (_, schema, key) => {
+  ])("reject %s, and say what is wrong", (_, schema, key) => {
     const { detail, message, what } = refusal(() => makeKeys(schema).nameOf(key))
     assert.strictEqual(what, "key")
     assert.notStrictEqual(detail, "")
@@ -219,8 +219,8 @@ describe("keys with a schema", () => {
     ["JSON of another shape", Schema.Struct({ a: Schema.Int }), `{"b":1}`],
     ["a part of a name", Schema.Struct({ a: Schema.Int }), `{"a":`],
     ["nothing", Schema.Int, ""],
-    ["a value that a check refuses", Schema.Int.check(Schema.isGreaterThan(3)), "3"]
-  ])("refuse a name that no key has: %s", (_, schema, name) => {
+    ["a value that a check rejects", Schema.Int.check(Schema.isGreaterThan(3)), "3"]
+  ])("reject a name that no key has: %s", (_, schema, name) => {
     const { what } = refusal(() => makeKeys(schema).keyOf(name))
     assert.strictEqual(what, `name "${name}"`)
   })
@@ -246,7 +246,7 @@ describe("metadata", () => {
     assert.deepStrictEqual([encode(undefined), decode(undefined)], [undefined, undefined])
   })
 
-  it("is refused if its schema refuses it, and ignored if it arrives like that", () => {
+  it("that doesn't fit its schema is rejected locally, and ignored if it is received", () => {
     const { decode, encode } = makeMetadata(Team)
     for (const wrong of [null, 5, {}, { name: "a", since: "then" }]) {
       assert.strictEqual(refusal(() => encode(wrong)).what, "metadata")
@@ -268,7 +268,7 @@ describe("metadata", () => {
   })
 
   it.prop(
-    "is decoded unchanged, whatever it is",
+    "survives encoding and decoding, whatever its value",
     [Schema.Struct({ a: int(1, 9), b: list(text, 0, 3) })],
     ([metadata]) => {
       const { decode, encode } = makeMetadata(Schema.Struct({ a: int(1, 9), b: list(text, 0, 3) }))

@@ -78,7 +78,7 @@ const tried = (shelf: Client) =>
   })
 
 describe("messages within a node", () => {
-  itVirtual('are changed or refused as between two nodes with "encoded"', () => {
+  itVirtual('are changed or rejected as between two nodes with "encoded"', () => {
     const test = Effect.gen(function* () {
       const starting = startCluster(shelves(), ["a", "b"], { b: { localMessages: "encoded" } })
       const { a, b } = yield* Effect.provide(starting, Logger.layer([]))
@@ -120,7 +120,7 @@ describe("messages within a node", () => {
   }
 
   itVirtual(
-    "are passed on unchanged by default, with one warning for each kind that a cluster would refuse or change",
+    "are passed on unchanged by default, with one warning for each kind that a cluster would reject or change",
     () =>
       Effect.gen(function* () {
         const map = new Map([[1, 2]])
@@ -157,13 +157,13 @@ describe("messages within a node", () => {
       })
   )
 
-  itVirtual("cause no warning with whatever stands for `void`", () =>
+  itVirtual("cause no warning for any value that is passed as `void`", () =>
     Effect.gen(function* () {
       const { log } = yield* alone(Memory.layer, (shelf) => Effect.andThen(shelf.Clear(), shelf.Reset()))
       assert.deepStrictEqual(log.filter((line) => line.includes("On its way to another node")), [])
     }))
 
-  itVirtual("are refused by Memory.layerTest if a cluster would refuse them", () =>
+  itVirtual("are rejected by Memory.layerTest if a cluster would reject them", () =>
     Effect.gen(function* () {
       const { used } = yield* alone(Memory.layerTest, (shelf) => Effect.flip(shelf.Put({ item: new Map() })))
       assert.instanceOf(used, SwormError.CallError)

@@ -6,7 +6,7 @@ import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 const client = { timeout: "20 seconds" } as const
 
-it("a caller learns that the process has crashed, also if it has restarted by then", async () => {
+it("a caller learns that the process has crashed, even if it has restarted by then", async () => {
   const cluster = new TestCluster<Things>(thingsOf(new Stage()))
   await cluster.form("a", "b")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 1 }))

@@ -49,7 +49,7 @@ const start = async (node: string) => {
   return { cluster, failure, fillMailbox, relay, relays }
 }
 
-it.each(["a", "b"])("a refused call from %s has not run", async (node) => {
+it.each(["a", "b"])("a rejected call from %s has not run", async (node) => {
   const { cluster, failure, fillMailbox, relay, relays } = await start(node)
   await cluster.get(node, () => relay.Pay({ cents: 1 }))
   assert.include(await failure(relay.Pay({ cents: 2 })), { code: "KeyReused", mayHaveRun: false })
@@ -71,7 +71,7 @@ it("a call whose reply can't be encoded may have run", async () => {
   assert.include(await failure(relay.Misfit()), { code: "Encoding", mayHaveRun: true })
 }, TIMEOUT_MS)
 
-it("a call that is refused after a lost attempt may have run", async () => {
+it("a call that is rejected after a lost attempt may have run", async () => {
   const { cluster, fillMailbox, relay } = await start("b")
   await fillMailbox()
   cluster.world.network.cut("a", "b")
@@ -82,7 +82,7 @@ it("a call that is refused after a lost attempt may have run", async () => {
   assert.include(Effect.runSync(await cluster.ended(calling)), { code: "MailboxFull", mayHaveRun: true })
 }, TIMEOUT_MS)
 
-it("a publish does not pass on the promise of a single refused cast", async () => {
+it("a rejected publish has mayHaveRun set, unlike a single rejected cast", async () => {
   const { cluster, failure, relays } = await start("a")
   await cluster.get("a", () => relays.join("all", name))
   const payload = { cents: 0.5 }

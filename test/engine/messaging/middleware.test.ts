@@ -60,7 +60,7 @@ const warnedOf = (text: string) => Effect.sync(() => lastWarnings().some((warnin
 
 describe("middleware of a message", () => {
   itVirtual(
-    "admits or refuses calls, casts and streams from every node, and provides services",
+    "admits or rejects calls, casts and streams from every node, and provides services",
     () =>
       Effect.gen(function* () {
         const stage = new Stage()
@@ -120,32 +120,38 @@ describe("middleware of a message", () => {
       assert.sameMembers([...yield* Fiber.join(waiting)], ["ada: from a", "ada: from b"])
     }).pipe(Effect.scoped))
 
-  itVirtual("logs the refusal of a message that a timer has sent, which has no headers", () =>
-    Effect.gen(function* () {
-      const { a } = yield* startCluster(boxes(new Stage()), ["a"])
-      yield* a.things.register("timed", Box, {})
-      yield* a.things.client(Box, "timed").Arm()
-      yield* until("the log says so", warnedOf(`"Put" to "timed" of "Boxes", which a timer has sent without headers`))
-    }).pipe(Effect.scoped))
+  itVirtual(
+    "logs the rejection of a message that a timer has sent, which has no headers",
+    () =>
+      Effect.gen(function* () {
+        const { a } = yield* startCluster(boxes(new Stage()), ["a"])
+        yield* a.things.register("timed", Box, {})
+        yield* a.things.client(Box, "timed").Arm()
+        yield* until("the log says so", warnedOf(`"Put" to "timed" of "Boxes", which a timer has sent without headers`))
+      }).pipe(Effect.scoped)
+  )
 
-  itVirtual("is not left out: without it the start warns, and the message is refused", () =>
-    Effect.gen(function* () {
-      const { a, b } = yield* startCluster(boxes(new Stage(), false), ["a", "b"])
-      assert.isTrue(
-        yield* warnedOf(
-          `Message "Put" of "Box": it is refused on this node: provide the layer of its middleware "Auth"`
+  itVirtual(
+    "that isn't provided causes a warning at the start, and the message is rejected",
+    () =>
+      Effect.gen(function* () {
+        const { a, b } = yield* startCluster(boxes(new Stage(), false), ["a", "b"])
+        assert.isTrue(
+          yield* warnedOf(
+            `Message "Put" of "Box": it is refused on this node: provide the layer of its middleware "Auth"`
+          )
         )
-      )
-      yield* a.things.register("box@a", Box, {})
-      for (const { things } of [a, b]) {
-        const box = things.client(Box, "box@a")
-        const exit = yield* Effect.exit(asAda(box.Put({ what: "unprotected" })))
-        assert.match(Exit.isFailure(exit) ? String(exit.cause) : "", /its middleware "Auth" is not provided/)
-        assert.deepStrictEqual(yield* box.Get(), [])
-      }
-    }).pipe(Effect.scoped))
+        yield* a.things.register("box@a", Box, {})
+        for (const { things } of [a, b]) {
+          const box = things.client(Box, "box@a")
+          const exit = yield* Effect.exit(asAda(box.Put({ what: "unprotected" })))
+          assert.match(Exit.isFailure(exit) ? String(exit.cause) : "", /its middleware "Auth" is not provided/)
+          assert.deepStrictEqual(yield* box.Get(), [])
+        }
+      }).pipe(Effect.scoped)
+  )
 
-  itVirtual("protects something that was adopted, too", () =>
+  itVirtual("also protects an adopted process", () =>
     Effect.gen(function* () {
       const { a, b } = yield* startCluster(boxes(new Stage()), ["a", "b"])
       const nothing = () => Effect.void

@@ -32,7 +32,7 @@ it.effect.each<readonly [response: Exit.Exit<unknown, NoAnswer>, lets: boolean |
   [Exit.succeed(false), false],
   [Exit.fail(new NoAnswer("b", "it can't be reached")), undefined]
 ])(
-  "on a strict backend, a node that has not announced yet is asked whether names may sleep: %#",
+  "on a strict backend, a node with unknown abilities is asked whether processes may sleep: %#",
   ([response, lets]) =>
     Effect.gen(function* () {
       const { requests: { peers } } = askingB(() => response, true)
@@ -43,14 +43,14 @@ it.effect.each<readonly [response: Exit.Exit<unknown, NoAnswer>, lets: boolean |
 describe("a node that has announced its abilities", () => {
   const from = { id: "b", boot: 1, address: "" }
 
-  it("may have been replaced by an earlier release when it has restarted", () => {
+  it("isn't assumed to keep them after a restart, which may be a downgrade", () => {
     const { b, requests: { peers } } = askingB(() => Exit.void)
     peers.onAnnounced(from, peers.own)
     b.boot++
     assert.isUndefined(peers.can("b", "sleepingNames"))
   })
 
-  it("is remembered however many visitors come, and they are not", () => {
+  it("is remembered however many visitors connect, whereas visitors are dropped", () => {
     const members = new Map([["b", { boot: 1 }]])
     const peers = new Peers(() => Effect.never, { member: (id) => members.get(id), letsSleep: undefined })
     peers.onAnnounced(from, peers.own)

@@ -52,7 +52,7 @@ describe("pending calls", () => {
     assert.strictEqual(sent(), 3)
   })
 
-  it("fail as not executed if each copy was refused", () => {
+  it("fail as not executed if each attempt was rejected", () => {
     const { calls, replies, seq } = calling()
     calls.reply("b", seq, NOT_HERE)
     assert.deepStrictEqual(replies, [NOT_HERE])
@@ -66,14 +66,14 @@ describe("pending calls", () => {
     assert.isFalse(twice.calls.isUncertain(twice.seq))
   })
 
-  it("[H21] fail as not executed if a node refuses all copies", () => {
+  it("[H21] fail as not executed if a node rejects all attempts", () => {
     const known = calling()
     known.look(2)
     known.calls.reply("b", known.seq, REFUSED_FOR_ALL)
     assert.deepStrictEqual(known.replies, [REFUSED_FOR_ALL])
   })
 
-  it("wait while another copy may still arrive if one was refused", () => {
+  it("keep waiting after a rejected attempt while another may still arrive", () => {
     const { calls, look, replies, seq } = calling()
     look(3)
     calls.reply("b", seq, NOT_HERE)
@@ -83,7 +83,7 @@ describe("pending calls", () => {
     assert.deepStrictEqual(replies, [NOT_HERE])
   })
 
-  it("succeed if one copy was answered and another refused", () => {
+  it("succeed if one attempt gets a response and another is rejected", () => {
     const { calls, look, replies, seq } = calling()
     look(2)
     calls.reply("b", seq, NOT_HERE)
@@ -91,7 +91,7 @@ describe("pending calls", () => {
     assert.deepStrictEqual(replies, [ANSWER])
   })
 
-  it("fail as possibly executed if one copy was refused and another not answered", () => {
+  it("fail as possibly executed if one attempt is rejected and another gets no response", () => {
     const { calls, look, replies, seq, sent } = calling()
     look(2)
     calls.reply("b", seq, NOT_HERE)
@@ -101,7 +101,7 @@ describe("pending calls", () => {
     assert.strictEqual(sent(), 2)
   })
 
-  it("aren't refused by a node to which they are no longer sent", () => {
+  it("ignore a rejection from a node to which they are no longer sent", () => {
     const { calls, replies, seq } = calling()
     calls.reply("a", seq, NOT_HERE)
     assert.deepStrictEqual(replies, [])

@@ -35,7 +35,7 @@ const typed = (exchange: Exchange) => makeRequests(exchange, { member: () => und
 const named = { sworm: "S", name: "name" }
 
 describe("[U4] a request", () => {
-  itVirtual("that the other node doesn't know fails at once with that reason", () =>
+  itVirtual("that the other node doesn't know fails immediately with that reason", () =>
     Effect.gen(function* () {
       const { asker } = yield* two
       const { detail, reason } = yield* Effect.flip(typed(asker).ask("b", Method.restart, named, 60_000))
@@ -43,7 +43,7 @@ describe("[U4] a request", () => {
       assert.include(detail, `no method ${Method.restart.number}`)
     }))
 
-  itVirtual("that fails on the other node has died there", () =>
+  itVirtual("whose handler dies on the other node fails with Died", () =>
     Effect.gen(function* () {
       const { asked, asker } = yield* two
       typed(asked).answer(Method.restart, () => Effect.die("there is no method in it"))
@@ -51,7 +51,7 @@ describe("[U4] a request", () => {
       assert.strictEqual(reason, "Died")
     }))
 
-  itVirtual("doesn't get the response to a request of its node's earlier run", () =>
+  itVirtual("doesn't get the response to a request from before its node restarted", () =>
     Effect.gen(function* () {
       const { asked, asker, restarted } = yield* two
       asked.answer(999, (_, body) => Effect.delay(Effect.succeed(body), 1000))
@@ -72,7 +72,7 @@ describe("[U4] a request", () => {
     }))
 })
 
-describe("an announcement", () => {
+describe("the announcement of a node's abilities", () => {
   const announcing = Effect.gen(function* () {
     const { asked, asker, transports } = yield* two
     const heard: Array<unknown> = []

@@ -71,7 +71,7 @@ const neverRefused = (executed: ReadonlyArray<number>, failed: ReadonlyMap<numbe
 }
 
 it(
-  "[H21] calls that were refused after the node stood still aren't executed, though their callers had sent them again",
+  "[H21] calls that were rejected after a stall aren't executed, although their callers had resent them",
   async () => {
     const { call, executed, failures, cluster } = crowd(1, 20, 5000)
     await cluster.form("a", "b")
@@ -94,7 +94,7 @@ it(
 )
 
 it.each(Array.from({ length: 16 }, (_, at) => at + 1))(
-  "[H21] refused calls aren't executed while processes move and end, and nodes are replaced and lost (seed %i)",
+  "[H21] rejected calls aren't executed while processes move and end, and nodes are replaced and lost (seed %i)",
   async (seed) => {
     const { call, executed, failures, cluster } = crowd(seed, 8, 2000, (id) => id % 20 === 0)
     const random = seededRandom(seed)

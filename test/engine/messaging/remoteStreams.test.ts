@@ -51,7 +51,7 @@ const isFreed = (stage: Stage): Effect.Effect<boolean> =>
   Effect.sync(() => stage.count("opened") === stage.count("closed"))
 
 describe("a stream that another node reads", () => {
-  itVirtual("fails if its holder dies before the first element", () => {
+  itVirtual("fails if the producing node dies before the first element", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a, b } = yield* pair(stage)

@@ -124,7 +124,7 @@ const numbers = (count: number, chunk: number): Stream.Stream<number> =>
   Stream.rechunk(Stream.fromIterable(range(count)), chunk)
 
 describe("streams between nodes", () => {
-  it.effect("are read from the first of two copies, and cancelled at the other", () =>
+  it.effect("are read from the first of two producers, and cancelled at the other", () =>
     Effect.gen(function* () {
       const toOther: Array<Frame> = []
       const inbound = new InboundStreams((to, frame) => void (to === HOLDER || toOther.push(frame)))
@@ -187,7 +187,7 @@ describe("streams between nodes", () => {
     )
 
     it.effect.each([1, 2, 3, 4])(
-      `${what}: stop at the holder when the reader stops (seed %i)`,
+      `${what}: stop the producer when the reader stops (seed %i)`,
       (seed) =>
         Effect.gen(function* () {
           const { inbound, outbound, outcome, read, run, until } = setup({ ...faults, seed })
@@ -225,8 +225,8 @@ describe("streams between nodes", () => {
     }))
 })
 
-describe("the window of a stream", () => {
-  it.effect("stops the holder while the reader doesn't read, and allows one more chunk for each that it takes", () =>
+describe("the flow-control window of a stream", () => {
+  it.effect("pauses the producer while the reader is idle, and allows one more chunk per chunk read", () =>
     Effect.gen(function* () {
       const { delivered, inbound, outbound, outcome, read, run, until } = setup()
       let made = 0
@@ -269,7 +269,7 @@ describe("the window of a stream", () => {
       assert.strictEqual(inbound.size, 0)
     }))
 
-  it.effect("counts chunks of similar weight: a large element is sent alone, and none is split or lost", () =>
+  it.effect("counts chunks of similar size: a large element is sent alone, and none is split or lost", () =>
     Effect.gen(function* () {
       const { delivered, outcome, start } = setup()
       const texts = range(60).map((n) => String.fromCharCode(97 + n % 26).repeat(n % 7 === 0 ? 50_000 : 3000))
@@ -286,8 +286,8 @@ describe("the window of a stream", () => {
     }))
 })
 
-describe("the end of a stream", () => {
-  it.effect("comes if its schema refuses an element, or if one can't be decoded", () =>
+describe("a remote stream", () => {
+  it.effect("ends if an element doesn't fit its schema, or can't be decoded", () =>
     Effect.gen(function* () {
       const { outbound, outcome, read, run, until } = setup()
       run(1, Stream.rechunk(Stream.fromIterable<unknown>([1, 2, "no number", 4]), 2))
@@ -306,7 +306,7 @@ describe("the end of a stream", () => {
       assert.deepInclude(waiting, ["holder", [CANCEL, 1]], "and is stopped")
     }))
 
-  it.effect("comes after all elements that have arrived if the holder is lost, and other streams continue", () =>
+  it.effect("whose producer is lost ends after the received elements, and other streams continue", () =>
     Effect.gen(function* () {
       const { inbound, outcome, read, run, settle } = setup()
       for (const seq of [1, 2]) run(seq, Stream.concat(numbers(3, 1), Stream.never))
@@ -324,7 +324,7 @@ describe("the end of a stream", () => {
       assert.strictEqual(inbound.size, 0)
     }))
 
-  it.effect("isn't replaced by a later failure", () =>
+  it.effect("that has ended ignores a later failure", () =>
     Effect.gen(function* () {
       const { inbound, outcome, read, run, settle, until, waiting } = setup()
       run(1, numbers(3, 1))
@@ -334,7 +334,7 @@ describe("the end of a stream", () => {
       assert.deepStrictEqual(yield* outcome(read(1, (items) => items)), Exit.succeed([0, 1, 2]))
     }))
 
-  it.effect("comes at the holder if the reader's node is lost, and other streams continue", () =>
+  it.effect("ends at the producer if the reader's node is lost, and other streams continue", () =>
     Effect.gen(function* () {
       const { outbound, until } = setup()
       const stopped: Array<string> = []
@@ -352,7 +352,7 @@ describe("the end of a stream", () => {
       yield* until(() => stopped.length === 3)
     }))
 
-  it.effect("comes once, however often the stream is cancelled, and nothing is sent afterwards", () =>
+  it.effect("ends once, however often it is cancelled, and sends nothing afterwards", () =>
     Effect.gen(function* () {
       const { clock, outbound, pass, until, waiting } = setup()
       outbound.start(CALLER, 1, message, Stream.concat(numbers(3, 1), Stream.never), () => [SUCCESS, null])
@@ -368,7 +368,7 @@ describe("the end of a stream", () => {
       assert.deepStrictEqual(waiting, [])
     }))
 
-  it("isn't sent back and forth by two nodes that both don't know the stream", () => {
+  it("that neither node knows causes no endless exchange of frames", () => {
     const { inbound, outbound, settle, waiting } = setup()
     inbound.chunk(HOLDER, 1, 0, [1])
     inbound.end(HOLDER, 2, 5, SUCCESS, null)
@@ -379,7 +379,7 @@ describe("the end of a stream", () => {
     assert.deepStrictEqual([inbound.size, outbound.size], [0, 0])
   })
 
-  it.effect("comes with an error if the holder has forgotten the stream", () =>
+  it.effect("fails if the producing node no longer knows it", () =>
     Effect.gen(function* () {
       const { inbound, outcome, read } = setup()
       inbound.open(1, "p", message)
@@ -389,7 +389,7 @@ describe("the end of a stream", () => {
       assert.strictEqual(error instanceof CallError && error.reason, "Stopped")
     }))
 
-  it.effect("repeats only unconfirmed chunks, and only after a time without a confirmation", () =>
+  it.effect("resends only unconfirmed chunks, and only after a time without a confirmation", () =>
     Effect.gen(function* () {
       const { clock, outbound, until, waiting } = setup()
       outbound.start(CALLER, 1, message, numbers(4, 1), () => [SUCCESS, null])

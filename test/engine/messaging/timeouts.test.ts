@@ -1,7 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { AccountCluster } from "../process/turns/accounts.ts"
 
-it("a call that has first waited for its process to wake names its whole timeout", async () => {
+it("a call that times out after waiting for a wake reports its whole timeout", async () => {
   const books = await new AccountCluster().open(undefined, ["a"])
   const { cluster } = books
   cluster.world.crash("a")

@@ -52,7 +52,7 @@ it("a stream is read locally if its process has moved to this node meanwhile", a
   assert.deepStrictEqual(await Effect.runPromise(Stream.runCollect(answered)), [1, 2])
 })
 
-it("a stream fails and leaves nothing behind if its process has moved away and refuses the call there", async () => {
+it("a stream fails and leaves nothing behind if its process has moved away and rejects the call there", async () => {
   let seq: number | undefined
   const { answer, caller } = calling(true, (envelope) => void (seq = envelope.forward().seq))
   const answered = Effect.runPromise(Effect.exit(answer))

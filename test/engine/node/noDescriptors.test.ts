@@ -4,7 +4,7 @@ import process from "node:process"
 import { makeReadMemory } from "../../../adapters/websocket/memory.ts"
 import { usage } from "../../../src/util/environment.ts"
 
-it("a program without file descriptors keeps the last reading of its memory", () => {
+it("a program that has run out of file descriptors keeps its last memory reading", () => {
   const read = makeReadMemory()
   const { usedBytes } = read().at(-1)!
   assert.isAbove(usedBytes, 0)

@@ -22,7 +22,7 @@ const Task = Process.make("Task", {
 class Tasks extends Sworm.Service<Tasks>()("Tasks", { processes: [Task] }) {}
 
 describe("annotations of effect/cluster", () => {
-  itVirtual("Uninterruptible: the handler runs to its end when its caller has given up", () => {
+  itVirtual("Uninterruptible: the handler finishes even if its caller stops waiting", () => {
     const stage = new Stage()
     const work = (_: unknown, { state }: { readonly state: Ref.Ref<number> }) =>
       Effect.andThen(stage.pass("work"), Ref.update(state, (n) => n + 1))

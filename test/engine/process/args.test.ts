@@ -22,7 +22,7 @@ const widthOf = (Range: typeof ByFields, args: typeof ByFields.args.Type): Effec
   )
 }
 
-it.effect("a struct works like its fields", () =>
+it.effect("args accept a Schema.Struct as well as its fields", () =>
   Effect.gen(function* () {
     expectTypeOf(ByStruct).toEqualTypeOf(ByFields)
     for (const Range of [ByFields, ByStruct]) {
@@ -31,7 +31,7 @@ it.effect("a struct works like its fields", () =>
     }
   }))
 
-it.effect("the checks of a struct apply", () =>
+it.effect("the checks of a struct apply to the args", () =>
   Effect.gen(function* () {
     const args = Schema.Struct(fields).check(Schema.makeFilter(({ from, to }) => from <= to || "the range is reversed"))
     const Range = Process.make("Range", { args, protocol })
@@ -39,14 +39,14 @@ it.effect("the checks of a struct apply", () =>
     assert.include((yield* Effect.flip(widthOf(Range, { from: 9, to: 2 }))).message, "the range is reversed")
   }))
 
-it("fields may have the names of a struct's members", () => {
+it("fields of args may have the same names as the members of Schema.Struct", () => {
   const args = { fields: Schema.Struct(fields), ast: Schema.String, Type: Schema.Int }
   const Form = Process.make("Form", { args, protocol })
   expectTypeOf(Form.args).toEqualTypeOf<Schema.Struct<typeof args>>()
   assert.deepStrictEqual(Form.args.fields, args)
 })
 
-it("other schemas are rejected with the names of the option and the type", () => {
+it("args that aren't a struct are rejected, and the error names the option and the type", () => {
   class Bounds extends Schema.Class<Bounds>("Bounds")(fields) {}
   const message = 'Option args of "Range" must be a Schema.Struct, or fields'
   // @ts-expect-error: a number has no fields
@@ -55,7 +55,7 @@ it("other schemas are rejected with the names of the option and the type", () =>
   assert.throws(() => Process.make("Range", { args: Bounds, protocol }), message)
 })
 
-it("a generic function passes on fields or a whole definition", () => {
+it("a generic function can pass fields or a whole definition to Process.make", () => {
   const byFields = <Args extends Schema.Struct.Fields>(args: Args) => Process.make("Range", { args, protocol })
   const byDefinition = <Args extends Schema.Struct.Fields>(
     definition: Process.Definition<Args, Schema.Void, typeof protocol>

@@ -128,7 +128,7 @@ const mistakes: ReadonlyArray<Mistake> = [
 ]
 
 for (const [title, program, error, log] of mistakes) {
-  itVirtual(`${title}: the message names the cause`, () =>
+  itVirtual(`${title}: the error message names the cause`, () =>
     Effect.gen(function* () {
       const lines: Array<string> = []
       const exit = yield* Effect.exit(Effect.provide(program, loggingTo(lines)))

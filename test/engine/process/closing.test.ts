@@ -6,7 +6,7 @@ import { TestCluster } from "../testCluster.ts"
 import { nodeOf, Stage, startCluster, Thing, type Things, thingsOf, TIMEOUT_MS, until, within } from "../support.ts"
 
 describe("a process that closes", () => {
-  itVirtual("doesn't keep a leaving node beyond the node's own limit, though its limit is infinite", () => {
+  itVirtual("delays a leaving node only for the node's shutdownTimeout, even if its own is infinite", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a, b } = yield* startCluster(thingsOf(stage, { stop: () => Effect.never }), ["a", "b"])
@@ -19,7 +19,7 @@ describe("a process that closes", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("doesn't keep the last node either", () => {
+  itVirtual("doesn't delay the last node beyond its shutdownTimeout either", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a } = yield* startCluster(thingsOf(stage, { stop: () => Effect.never }), ["a"])
@@ -30,7 +30,7 @@ describe("a process that closes", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("that was unregistered while it closes after a crash is replaced only when it has closed", () => {
+  itVirtual("after a crash, and is unregistered meanwhile, is replaced only once it has closed", () => {
     const stage = new Stage()
     const stop = (reason: string) => reason === "Crashed" ? stage.pass("closing") : Effect.void
     const test = Effect.gen(function* () {
@@ -53,7 +53,7 @@ describe("a process that closes", () => {
   })
 
   it(
-    "hands a call that has waited for long and was never handled to the next process",
+    "passes a long-queued, unhandled call on to the next process of its name",
     async () => {
       const stage = new Stage()
       const stop = (reason: string) => reason === "Crashed" ? stage.pass("closing") : Effect.void
@@ -76,7 +76,7 @@ describe("a process that closes", () => {
     TIMEOUT_MS
   )
 
-  itVirtual("that its handler has stopped before it crashed is restarted, and continues", () => {
+  itVirtual("because its handler has called stop and then crashed is restarted, and continues", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a } = yield* startCluster(thingsOf(stage), ["a", "b"])
@@ -93,7 +93,7 @@ describe("a process that closes", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("that can't start elsewhere can be unregistered at once", () => {
+  itVirtual("and can't start elsewhere can be unregistered immediately", () => {
     const stage = new Stage()
     let mayStart = true
     const init = () => Effect.suspend(() => mayStart ? Effect.void : Effect.die("not here"))

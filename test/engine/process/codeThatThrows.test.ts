@@ -76,7 +76,7 @@ describe("a program that throws", () => {
   )
 
   itVirtual(
-    "something other than an error: the caller learns what it says, on any node",
+    "a value that is not an Error: the caller gets its text, on any node",
     () =>
       Effect.gen(function* () {
         for (const services of Object.values(yield* withNodes)) {
@@ -93,19 +93,22 @@ describe("a program that throws", () => {
       })
   )
 
-  itVirtual("in a handler: the caller can continue at once with the restarted process", () =>
-    Effect.gen(function* () {
-      for (const services of Object.values(yield* withNodes)) {
-        const throwers = yield* Throwers.pipe(Effect.provideContext(services))
-        yield* throwers.whereisOrRegister("goes on", Thrower, { where: "" })
-        const client = throwers.client(Thrower, "goes on")
-        yield* Effect.flip(client.Reject())
-        const added = yield* client.Add()
-        // lets everything else run that follows from the crash
-        yield* Effect.promise(() => new Promise((resolve) => setImmediate(resolve)))
-        assert.deepStrictEqual([added, yield* client.Get()], [8, 8])
-      }
-    }))
+  itVirtual(
+    "in a handler: the caller can continue immediately with the restarted process",
+    () =>
+      Effect.gen(function* () {
+        for (const services of Object.values(yield* withNodes)) {
+          const throwers = yield* Throwers.pipe(Effect.provideContext(services))
+          yield* throwers.whereisOrRegister("goes on", Thrower, { where: "" })
+          const client = throwers.client(Thrower, "goes on")
+          yield* Effect.flip(client.Reject())
+          const added = yield* client.Add()
+          // lets everything else run that follows from the crash
+          yield* Effect.promise(() => new Promise((resolve) => setImmediate(resolve)))
+          assert.deepStrictEqual([added, yield* client.Get()], [8, 8])
+        }
+      })
+  )
 
   itVirtual("in placement: that registration fails, and others continue", () =>
     Effect.gen(function* () {

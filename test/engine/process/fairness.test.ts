@@ -19,7 +19,7 @@ const loops = <E>(callers: number, rounds: number, call: (caller: number) => Eff
 
 describe.each([[2, 50], [100, 4]])("%i callers in a loop", (callers, rounds) => {
   it.each([["no", Plain], ["eachCall", Account]] as const)(
-    "take turns with a remote call and a timer, with %s snapshots",
+    "don't starve a remote call or a timer, with %s snapshots",
     async (_, type) => {
       const books = await new AccountCluster().open(type)
       await books.done("a", "after 50 +timer")
@@ -39,7 +39,7 @@ describe.each([[2, 50], [100, 4]])("%i callers in a loop", (callers, rounds) => 
     }
   )
 
-  it("take turns with a send", async () => {
+  it("don't starve a send", async () => {
     const { Account, ADA, BO, openBank } = Tellers
     const bank = await openBank()
     const looping = bank.cluster.begin(
@@ -68,7 +68,7 @@ describe("callers in a loop", () => {
     return { cluster, desk }
   }
 
-  it("are not refused while one is served and the others fit the mailbox", async () => {
+  it("are not rejected while one is served and the others fit the mailbox", async () => {
     const { desk, cluster } = await open()
     await cluster.get("a", () => loops(CAPACITY + 1, 10, () => desk.Slow()))
     assert.match(String(await cluster.ask("a", () => loops(CAPACITY + 2, 10, () => desk.Slow()))), /MailboxFull/)

@@ -78,7 +78,7 @@ itVirtual(
 )
 
 itVirtual(
-  "a process whose resource no node can acquire follows its restart policy, and is given up",
+  "a process whose resource no node can acquire follows its restart policy, and fails permanently",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()
@@ -113,7 +113,7 @@ itVirtual(
 )
 
 itVirtual(
-  "[D1] a split ends no process: the side that can't open the other side's resource waits",
+  "[D1] a partition deletes no process: the side that can't acquire the resource waits",
   () =>
     Effect.gen(function* () {
       const rack = new CameraRack()

@@ -85,8 +85,8 @@ beforeEach(() => void (earlier = new Set(lastWarnings())))
 
 const warnings = (): string => lastWarnings().filter((one) => !earlier.has(one)).map(({ text }) => text).join("\n")
 
-describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
-  it("is executed once for each, also after a move and a takeover", async () => {
+describe("an idempotency key that is scoped to its caller", { timeout: TIMEOUT_MS }, () => {
+  it("is executed once per caller, even after a move and a failover", async () => {
     const { all, move, pay, refused, cluster } = await form()
     const check = async (on: string) => {
       assert.deepStrictEqual([await pay(on, "ada", 10), await pay(on, "bob", 20), await pay(on, "", 30)], [1, 2, 3])
@@ -100,7 +100,7 @@ describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await all("a"), [10, 20, 30])
   })
 
-  it("is refused if nobody names the caller, and the process goes on", async () => {
+  it("is rejected if the caller isn't identified, and the process continues", async () => {
     const { all, pay, cluster } = await form()
     await pay("a", "ada", 10)
     for (const on of ["a", "b"]) {
@@ -123,7 +123,7 @@ describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await all("b"), [10])
   })
 
-  it("is not executed twice while a rollout introduces that", async () => {
+  it("is not executed twice while a deploy adds the scoping", async () => {
     const { all, move, pay } = await form((id) => id === "a" ? Earlier : Account)
     assert.deepStrictEqual([await pay("a", "ada", 10), await pay("a", "bob", 20)], [1, 1])
     await move("a", "b")
@@ -131,7 +131,7 @@ describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await all("a"), [10])
   })
 
-  it("is not executed twice while a rollout takes that back", async () => {
+  it("is not executed twice while a deploy removes the scoping", async () => {
     const { all, move, pay } = await form((id) => id === "a" ? Account : Earlier)
     assert.deepStrictEqual([await pay("a", "ada", 10), await pay("a", "bob", 20)], [1, 2])
     await move("a", "b")
@@ -142,8 +142,8 @@ describe("a key that counts for each caller", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("a key that demands the same payload", { timeout: TIMEOUT_MS }, () => {
-  it("is refused with another, on any node, and keeps its answer", async () => {
+describe("an idempotency key that requires the same payload", { timeout: TIMEOUT_MS }, () => {
+  it("is rejected with a different payload, on any node, and keeps its response", async () => {
     const { all, pay, refused } = await form()
     assert.strictEqual(await pay("a", "ada", 10, { x: 1, y: 2 }), 1)
     for (const on of ["a", "b"]) {
@@ -163,7 +163,7 @@ describe("a key that demands the same payload", { timeout: TIMEOUT_MS }, () => {
     assert.notInclude(warnings(), "can't answer")
   })
 
-  it("is refused as a cast, and the log says so", async () => {
+  it("is rejected in a cast with a different payload, which is logged", async () => {
     const { all, pay, cluster } = await form()
     await pay("a", "ada", 10)
     await cluster.get(
@@ -180,7 +180,7 @@ describe("a key that demands the same payload", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
-  it("keeps answers for its time: in memory, over a move, a merge and a takeover", async () => {
+  it("keeps responses for that long, through a move, a merge and a failover", async () => {
     const { all, move, pay, cluster } = await form()
     await cluster.part(["a"], ["b"])
     await cluster.until("both sides run it", () => cluster.running().length === 2)
@@ -197,7 +197,7 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
     assert.sameMembers([...await all(from)], [10, 20])
   })
 
-  it("keeps the answers of a name that sleeps in a store, and no longer than its time", async () => {
+  it("keeps the responses of a sleeping process for that long, and no longer", async () => {
     const Brief = { ...Account, options: { ...Account.options, rememberKeys: "20 seconds" } } as const
     const stores = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
     const { pay, refused, cluster } = await form(() => Brief, stores)
@@ -208,7 +208,7 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await pay("b", "ada", 11), 2)
   })
 
-  it("is a finite time above 0", () => {
+  it("must be finite and positive", () => {
     for (const rememberKeys of [0, -1, NaN, Infinity]) {
       assert.match(
         checkOptions("it", { rememberKeys }).warnings.join(),
@@ -219,8 +219,8 @@ describe("rememberKeys", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
-  it("end with their process: ensure executes a repeated call again", async () => {
+describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS }, () => {
+  it("are deleted with their process, so a retry through ensure runs again", async () => {
     const { cluster } = await form()
     const close = (books: Client) =>
       RpcClient.withHeaders(books.ensure(Account, ONE, {}).Pay({ id: "close", cents: 0 }), { user: "ada" })
@@ -234,7 +234,7 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("annotations of keys", () => {
+describe("annotations for idempotency keys", () => {
   it("are reported where they have no effect", () => {
     const reads = Rpc.make("Read", payment).annotate(Process.Reads, true)
     for (const rpc of [Rpc.make("Plain"), reads] as ReadonlyArray<Rpc.Rpc<string, Schema.Top, Schema.Top>>) {

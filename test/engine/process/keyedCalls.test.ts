@@ -100,8 +100,8 @@ const start = (settings: NodeSettings = {}) =>
 
 const ONE = { id: "one", cents: 10 }
 
-describe("a message with a key", () => {
-  itVirtual("is executed once, whoever repeats it, and answered as before", () =>
+describe("a message with an idempotency key", () => {
+  itVirtual("is executed once, whoever retries it, and gets the same response", () =>
     Effect.gen(function* () {
       const { here, there } = yield* start()
       for (const client of [here, there, here]) assert.strictEqual(yield* client.Pay(ONE), 10)
@@ -124,7 +124,7 @@ describe("a message with a key", () => {
       assert.strictEqual(yield* here.Total(), 90)
     }).pipe(Effect.scoped))
 
-  itVirtual("is executed once by two calls at once from two nodes", () =>
+  itVirtual("is executed once if two nodes send it concurrently", () =>
     Effect.gen(function* () {
       const { here, stage, there } = yield* start()
       const calls = yield* Effect.forkScoped(
@@ -148,7 +148,7 @@ describe("a message with a key", () => {
       assert.strictEqual(yield* Fiber.join(second), 10)
     }).pipe(Effect.scoped))
 
-  itVirtual("can be repeated if its outcome is unknown, and the error says so", () =>
+  itVirtual("can be retried if its outcome is unknown, and the error says so", () =>
     Effect.gen(function* () {
       const { a, b, here, stage } = yield* start()
       for (const { things } of [a, b]) {
@@ -179,16 +179,19 @@ describe("a message with a key", () => {
       assert.strictEqual(yield* here.Total(), 10)
     }).pipe(Effect.scoped))
 
-  itVirtual("leaves no answer if its middleware refuses it, and gets none", () =>
-    Effect.gen(function* () {
-      const { here, there } = yield* start()
-      const asAda = RpcClient.withHeaders({ authorization: "Bearer ada" })
-      for (const client of [there, here]) {
-        assert.strictEqual((yield* Effect.flip(client.Guarded(ONE)))._tag, "Denied")
-        assert.strictEqual(yield* asAda(client.Guarded(ONE)), 10)
-      }
-      assert.strictEqual((yield* Effect.flip(there.Guarded(ONE)))._tag, "Denied")
-    }).pipe(Effect.scoped))
+  itVirtual(
+    "neither stores nor gets a remembered response if its middleware rejects it",
+    () =>
+      Effect.gen(function* () {
+        const { here, there } = yield* start()
+        const asAda = RpcClient.withHeaders({ authorization: "Bearer ada" })
+        for (const client of [there, here]) {
+          assert.strictEqual((yield* Effect.flip(client.Guarded(ONE)))._tag, "Denied")
+          assert.strictEqual(yield* asAda(client.Guarded(ONE)), 10)
+        }
+        assert.strictEqual((yield* Effect.flip(there.Guarded(ONE)))._tag, "Denied")
+      }).pipe(Effect.scoped)
+  )
 
   itVirtual("is executed once as a cast, and each time as a message of a timer", () =>
     Effect.gen(function* () {
@@ -200,13 +203,13 @@ describe("a message with a key", () => {
       yield* until("both timers have fired", Effect.map(here.Total(), (total) => total === 210))
     }).pipe(Effect.scoped))
 
-  itVirtual("does not wait for itself", () =>
+  itVirtual("fails with Reentrant instead of waiting for itself", () =>
     Effect.gen(function* () {
       const { there } = yield* start()
       assert.strictEqual(yield* there.Circle(ONE), "Reentrant")
     }).pipe(Effect.scoped))
 
-  itVirtual("is read each time if its answer is a stream, and the log says so", () =>
+  itVirtual("runs each time if its response is a stream, and the log says so", () =>
     Effect.gen(function* () {
       const { there } = yield* start()
       for (let time = 0; time < 2; time++) {
@@ -220,7 +223,7 @@ describe("a message with a key", () => {
     }).pipe(Effect.scoped))
 
   itVirtual(
-    "has no large answer twice, and is refused before all answers are too large to move",
+    "has no large response remembered, and is rejected before the responses are too large to move",
     () =>
       Effect.gen(function* () {
         const { a, here, there } = yield* start({ maxStateBytes: 40_000 })
@@ -240,7 +243,7 @@ describe("a message with a key", () => {
       }).pipe(Effect.scoped)
   )
 
-  itVirtual("is executed once also if its answer can't be encoded", () =>
+  itVirtual("is executed once even if its response can't be encoded", () =>
     Effect.gen(function* () {
       const { here, there } = yield* start()
       assert.isObject(yield* here.Open(ONE))
@@ -253,7 +256,7 @@ describe("a message with a key", () => {
       assert.strictEqual(yield* there.Total(), 1)
     }).pipe(Effect.scoped))
 
-  itVirtual("moves along with its process", () =>
+  itVirtual("is still deduplicated after its process has moved", () =>
     Effect.gen(function* () {
       const { a, b, here, there } = yield* start()
       assert.strictEqual(yield* here.Pay(ONE), 10)
@@ -266,8 +269,8 @@ describe("a message with a key", () => {
     }).pipe(Effect.scoped))
 })
 
-describe("answers to messages with a key", () => {
-  it.effect("are remembered for ten minutes, and ten thousand of them", () =>
+describe("responses to messages with an idempotency key", () => {
+  it.effect("are remembered for ten minutes, up to ten thousand of them", () =>
     Effect.gen(function* () {
       const accounts = yield* Accounts
       yield* accounts.register("ada", Account, {})

@@ -35,8 +35,8 @@ const app = { service: Accounts, layer: Layer.provide(Accounts.layer, AccountLay
 
 const IDS = ["a", "b", "c", "d"]
 
-describe("a message with a key that is repeated until it is answered", { timeout: TIMEOUT_MS }, () => {
-  it.each(Array.from({ length: 12 }, (_, n) => n + 1))("is executed once, whatever happens (seed %i)", async (seed) => {
+describe("a message with an idempotency key that is retried until it succeeds", { timeout: TIMEOUT_MS }, () => {
+  it.each(Array.from({ length: 12 }, (_, n) => n + 1))("runs once despite random faults (seed %i)", async (seed) => {
     const random = seededRandom(seed)
     const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
     const cluster = new TestCluster<Accounts, Client>(app, { seed, weather: { delay: { minMs: 1, maxMs: 5 } } })

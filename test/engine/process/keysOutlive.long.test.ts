@@ -76,8 +76,8 @@ const form = async (type: Type, options: TestClusterOptions = {}) => {
   }
 }
 
-describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
-  it("survive a takeover together with the state", async () => {
+describe("responses to messages with an idempotency key", { timeout: TIMEOUT_MS }, () => {
+  it("survive a failover together with the state", async () => {
     const { all, pay, cluster } = await form(Kept)
     assert.deepStrictEqual([await pay("b", "x"), await pay("a", "y")], [1, 2])
     cluster.world.crash("a")
@@ -94,7 +94,7 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await all("b"), ["y", "x"])
   })
 
-  it("survive a takeover, a move and a crash without a state", async () => {
+  it("survive a failover, a move and a crash without a state", async () => {
     const { all, pay, cluster } = await form(Gate)
     assert.deepStrictEqual([await pay("b", "x"), await pay("a", "y")], [1, 2])
     cluster.world.crash("a")
@@ -119,7 +119,7 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("survive the sleep of a durable name", async () => {
+  it("survive the sleep of a durable process", async () => {
     const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
     const { all, pay, cluster } = await form(Kept, options)
     assert.strictEqual(await pay("b", "x"), 1)
@@ -128,7 +128,7 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await all("b"), ["x", "y"])
   })
 
-  it("keep a durable name without a snapshot in memory until they expire", async () => {
+  it("keep a durable process without snapshots in memory until they expire", async () => {
     const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
     const { pay, cluster } = await form(Forgetful, options)
     assert.strictEqual(await pay("b", "x"), 1)
@@ -140,7 +140,7 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
 
   for (const type of [Kept, Merged, Lost] as const) {
     const how = type === Merged ? "of both copies are merged with their states" : "stay with the state that survives"
-    it(`${how} after a split (${type.name})`, async () => {
+    it(`${how} after a partition (${type.name})`, async () => {
       const { all, pay, cluster } = await form(type)
       await pay("b", "before")
       await cluster.part(["a"], ["b", "c"])
@@ -158,7 +158,7 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
     })
   }
 
-  it("are not given by a copy whose changes the store refuses", async () => {
+  it("are not sent by an instance whose changes the store rejects", async () => {
     const options = { names: NameStore.makeMemory("names"), store: SnapshotStore.makeMemory() }
     const { all, pay, cluster } = await form(Kept, options)
     await pay("b", "before")
@@ -175,7 +175,7 @@ describe("answers to messages with a key", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await all("c"), ["before", "on b", "on a"])
   })
 
-  it("are missing in an answer that nobody got: the key is executed once in the end", async () => {
+  it("make a retry take effect once after a call has timed out on a hanging store", async () => {
     const store = SnapshotStore.makeMemory()
     let isAway = false
     const put: SnapshotStore.SnapshotStore["put"] = (...args) => isAway ? Effect.never : store.put(...args)

@@ -100,7 +100,7 @@ describe("numbers in the options of a registration", () => {
 })
 
 describe("values that are too large for a frame", () => {
-  itVirtual("a timer's payload is refused, and its node can still replicate registrations", () => {
+  itVirtual("a timer's payload is rejected, and its node can still replicate registrations", () => {
     const test = Effect.gen(function* () {
       const { a, b } = yield* pair
       yield* a.things.register("one@a", Thing, { start: 1 })
@@ -113,7 +113,7 @@ describe("values that are too large for a frame", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("the text of a last crash is cut, and all nodes learn which process was given up", () => {
+  itVirtual("a crash message is truncated, and all nodes learn which process has failed permanently", () => {
     const test = Effect.gen(function* () {
       const { a, b } = yield* pair
       yield* a.things.register("one@a", Thing, { start: 1 }, { restartLimit: { max: 0, within: "1 hour" } })

@@ -57,7 +57,7 @@ const setup = () => {
   return { clock, fake, residency, sweepAt, use }
 }
 
-describe("Residency", () => {
+describe("the tracker of idle processes", () => {
   it("has nothing due at first", () => {
     const { residency, sweepAt } = setup()
     assert.deepStrictEqual([sweepAt(1e9), residency.count("s")], [[], 0])
@@ -71,7 +71,7 @@ describe("Residency", () => {
     assert.deepStrictEqual(sweepAt(1000), [])
   })
 
-  it("counts the idle time from the last use, also after the process was passive", () => {
+  it("counts the idle time from the last use, even after the process was passive", () => {
     const { clock, fake, residency, sweepAt, use } = setup()
     const [a, b] = [fake("a", { idleMs: 100 }), fake("b", { idleMs: 100 })]
     use(a, b)
@@ -82,7 +82,7 @@ describe("Residency", () => {
     assert.deepStrictEqual([residency.count("s"), sweepAt(259), sweepAt(260)], [1, [], ["b"]])
   })
 
-  it("uses each process's own timeout: 0 is at once, none is never", () => {
+  it("uses each process's own timeout: 0 means immediately, and none means never", () => {
     const { fake, residency, sweepAt, use } = setup()
     use(fake("never"), fake("late", { idleMs: 500 }), fake("soon", { idleMs: 10 }), fake("now", { idleMs: 0 }))
     assert.deepStrictEqual(sweepAt(0), ["now"])
@@ -91,7 +91,7 @@ describe("Residency", () => {
     assert.deepStrictEqual([sweepAt(1e15), residency.count("s")], [[], 1])
   })
 
-  it("leaves a busy process until it is idle, without delaying others", () => {
+  it("skips a busy process until it is idle, without delaying others", () => {
     const { fake, residency, sweepAt, use } = setup()
     const [busy, idle] = [fake("busy", { idleMs: 100 }), fake("idle", { idleMs: 100 })]
     busy.isIdle = false
@@ -102,7 +102,7 @@ describe("Residency", () => {
     assert.deepStrictEqual(sweepAt(201), ["busy"])
   })
 
-  it("neither counts nor asks a forgotten process, and ignores unknown ones", () => {
+  it("ignores removed and unknown processes", () => {
     const { fake, residency, sweepAt, use } = setup()
     const [a, b] = [fake("a", { idleMs: 100 }), fake("b", { idleMs: 100 })]
     use(a, b)
@@ -127,7 +127,7 @@ describe("Residency", () => {
     assert.deepStrictEqual(sweepAt(101), [])
   })
 
-  it("leaves busy processes if there are too many, and takes the next idle ones instead", () => {
+  it("skips busy processes if there are too many, and picks the next idle ones instead", () => {
     const { clock, fake, residency, sweepAt, use } = setup()
     const all = ["a", "b", "c", "d"].map((name) => fake(name, { max: 2 }))
     for (const one of all) {
@@ -143,7 +143,7 @@ describe("Residency", () => {
     assert.deepStrictEqual(sweepAt(12), ["a", "d"])
   })
 
-  it("doesn't count processes whose time is over, so that no other is taken for them", () => {
+  it("doesn't count timed-out processes towards the maximum", () => {
     const { clock, fake, sweepAt, use } = setup()
     const old = fake("old", { max: 2, idleMs: 10 })
     use(old)
@@ -168,7 +168,7 @@ describe("Residency", () => {
     assert.deepStrictEqual([residency.count("s"), residency.count("t"), residency.count("u")], [1, 1, 0])
   })
 
-  it("leaves no idle process with a maximum of 0", () => {
+  it("makes every idle process passive with a maximum of 0", () => {
     const { fake, sweepAt, use } = setup()
     use(fake("a", { max: 0 }), fake("b", { max: 0 }))
     assert.deepStrictEqual(sweepAt(0), ["a", "b"])
@@ -179,7 +179,7 @@ describe("Residency", () => {
     who: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 7 }))
   })
 
-  it.prop("does the same as a simple list, for any use", [Schema.Array(step)], ([steps]) => {
+  it.prop("matches a simple list model for any sequence of operations", [Schema.Array(step)], ([steps]) => {
     const { clock, fake, residency, sweepAt, use } = setup()
     const timeouts = [undefined, 0, 5, 5, 20]
     const fakes = Array.from({ length: 8 }, (_, i) => {

@@ -68,7 +68,7 @@ describe("a process", () => {
     }).pipe(Effect.provide(App)))
 
   itVirtual(
-    "that is unregistered ends from the inside out: its current handler, the stop hook, its scope",
+    "that is unregistered ends its current handler, then runs the stop hook, then closes its scope",
     () =>
       Effect.gen(function* () {
         const probes = yield* Probes

@@ -42,8 +42,8 @@ const app = (stage: Stage) => {
   return { service: Counters, layer: Layer.provide(Counters.layer, CounterLayer) }
 }
 
-describe("a message that only reads", () => {
-  itVirtual("does not wait for a slow one, and sees the state before it", () =>
+describe("a read-only message", () => {
+  itVirtual("does not wait for a slow handler, and sees the state from before it", () =>
     Effect.gen(function* () {
       const stage = new Stage()
       const { a, b } = yield* startCluster(app(stage), ["a", "b"])
@@ -64,7 +64,7 @@ describe("a message that only reads", () => {
       assert.strictEqual(yield* counter.Get(), 2)
     }).pipe(Effect.scoped))
 
-  itVirtual("does not delay others, and is read again where its process has moved", () =>
+  itVirtual("does not delay others, and is retried on the new node after a move", () =>
     Effect.gen(function* () {
       const stage = new Stage()
       const { a, b } = yield* startCluster(app(stage), ["a", "b"])
@@ -79,7 +79,7 @@ describe("a message that only reads", () => {
       assert.deepStrictEqual(yield* Fiber.join(looking), ["1 on b", "1 on b"])
     }).pipe(Effect.scoped))
 
-  itVirtual("is read again after a crash of its process", () =>
+  itVirtual("is retried after a crash of its process", () =>
     Effect.gen(function* () {
       const stage = new Stage()
       const { a, b } = yield* startCluster(app(stage), ["a", "b"])

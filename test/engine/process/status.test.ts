@@ -153,7 +153,7 @@ const live = (seed: number): Effect.Effect<Watched> =>
   })
 
 describe("the status of a process", () => {
-  it.effect("changes only as the table says, until the process is closed", () =>
+  it.effect("makes only the allowed transitions until the process is closed", () =>
     Effect.gen(function* () {
       const seen = new Set<string>()
       for (let seed = 1; seed <= 200; seed++) {

@@ -42,7 +42,7 @@ it("a tally has one entry for each node, however often its process moves, and an
   assert.lengthOf(await entries(), 1)
 }, TIMEOUT_MS)
 
-it("a tally counts each visit once after a split with moves on one side", async () => {
+it("a tally counts each visit once after a partition with moves on one side", async () => {
   const Kept = Process.make("Visits", { state: Tally.Tally, protocol: Visits.protocol, snapshot: "eachCall" })
   class KeptPages extends Sworm.Service<KeptPages>()("Pages", { processes: [Kept], redistribution: "passive" }) {}
   const KeptLayer = KeptPages.toLayer(Kept, {

@@ -59,7 +59,7 @@ const open = async (durable: boolean) => {
 }
 
 describe.each([true, false])("the list of timers, with durable: %s,", (durable) => {
-  it("has the id, message, schedule and due time of each timer, also after the process was idle", async () => {
+  it("has the id, message, schedule and due time of each timer, even after the process was idle", async () => {
     const { alarm, cluster, idsIn, seen, times: { setMs } } = await open(durable)
     same(seen["init"], [])
     same(idsIn("Set"), ["nap", "Look", "yearly", "never"])

@@ -73,14 +73,14 @@ const clusterOf = async (initMs = 0, idleTimeout?: number) => {
 const poller = (pollers: Client) => pollers.client(Poller, NAME, { timeout: "1 minute" })
 
 describe("a repeated timer whose handler takes longer than its period", () => {
-  it("leaves time for other messages, since it never has two waiting", async () => {
+  it("leaves time for other messages, since at most one tick is queued", async () => {
     const { ask, slowest, stage } = await clusterOf()
     await ask((client) => client.Start({ everyMs: 20, forMs: 100 }))
     assert.isAtMost(await slowest(5), 110)
     assert.isAtLeast(stage.count("poll"), 30, "it goes on")
   }, TIMEOUT_MS)
 
-  it("does the same after a crash and a move with a waiting message", async () => {
+  it("still queues at most one tick after a crash and a move", async () => {
     const { ask, slowest, stage, cluster } = await clusterOf()
     await ask((client) => client.Start({ everyMs: 20, forMs: 100 }))
     await ask((client) => Effect.ignore(client.Crash()))

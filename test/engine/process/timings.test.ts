@@ -50,7 +50,7 @@ describe("the durations of calls", () => {
   })
 
   it.each([[2, 5, 20], [100, 5, 156], [100, 500, 1000]])(
-    "of ten times %i calls that share a commit of %i ms are measured for %i",
+    "in ten rounds of %i calls that share a commit of %i ms are measured for %i calls",
     (callers, commitMs, expected) => {
       const { pass, timings } = make()
       const add = messageOf("Add")
@@ -128,7 +128,7 @@ describe("the durations of calls", () => {
     assert.deepInclude(timings.recorded.take(), { calls: 0, errors: 0 })
   })
 
-  it("are unchanged on other nodes", () => {
+  it("are the same when another node reads them", () => {
     const { call, timings } = make()
     call(messageOf("Post"), "one", 12.34, 3)
     const told = nodeTimesOf(timings.recent, 5)
@@ -175,12 +175,12 @@ describe("a blocked event loop", () => {
     assert.deepStrictEqual([replicas, store], [0, 602 - busy])
   })
 
-  it("is not blamed for a slow store", () => {
+  it("isn't reported when the store is what is slow", () => {
     const { busy, store } = partsOf(({ idle }) => idle(500))
     assert.deepStrictEqual([busy, store], [0, 500])
   })
 
-  it("counts as waiting on nodes that know four parts", () => {
+  it("is reported as waiting time to older nodes that lack the busy field", () => {
     const parts = { waiting: 1, handler: 2, replicas: 3, store: 4, busy: 50 }
     const sent = Reports.parts.encode(parts) as ReadonlyArray<number>
     assert.deepStrictEqual(Reports.parts.decode(sent), parts)
@@ -188,7 +188,7 @@ describe("a blocked event loop", () => {
   })
 })
 
-it("include the messages of timers", async () => {
+it("call timings include the messages of timers", async () => {
   const Auction = Process.make("Auction", { state: Schema.Int, protocol: [Rpc.make("Settle")] })
   class Auctions extends Sworm.Service<Auctions>()("Auctions", { processes: [Auction] }) {}
   const layer = Layer.provide(
@@ -215,7 +215,7 @@ const Room = Process.make("Room", {
   snapshot: "eachCall"
 })
 
-it("are divided into waiting, handler, replicas and store", async () => {
+it("call timings are divided into waiting, handler, replicas and store", async () => {
   const kept = new Map<string, Uint8Array>()
   const store: SnapshotStore.SnapshotStore = {
     get: (sworm, name) => Effect.sync(() => kept.get(`${sworm} ${name}`)),

@@ -4,7 +4,7 @@ import { Effect, Exit, Option } from "effect"
 import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, thingsOf } from "../support.ts"
 
-it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged change of metadata survives its holder (seed %i)", async (seed) => {
+it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged metadata change survives its node (seed %i)", async (seed) => {
   const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), { seed })
   await cluster.form("a", "b", "c")
   await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
@@ -22,7 +22,7 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])("an acknowledged change of metadata survives i
   }
 })
 
-it("many changes at once over a slow link are acknowledged while they keep arriving, with one log line", async () => {
+it("many changes over a slow link are acknowledged while they keep arriving, with one log line", async () => {
   const weather = { delay: { minMs: 300, maxMs: 300 } }
   const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
     weather,

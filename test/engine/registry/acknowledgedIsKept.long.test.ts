@@ -16,7 +16,7 @@ const valueOf = (cluster: TestCluster<Things>, asked: string, name: string) =>
 
 describe("an acknowledged change", () => {
   it.each(seeds)(
-    "[H1] to register a name survives the immediate death of the holder: the process runs again (seed %i)",
+    "[H1] to register a name survives the immediate death of the node: the process runs again (seed %i)",
     async (seed) => {
       const cluster = clusterOf({ seed, weather: FAR })
       await cluster.form("a", "b", "c")
@@ -88,7 +88,7 @@ describe("an acknowledged change", () => {
 
 describe("[H12] a registrar that dies", () => {
   it.each([2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 24, 28])(
-    "[H12] %i ms after a request: the caller has the name, or learns that it can't have it, and no other process has it",
+    "[H12] %i ms after a request: the registration succeeds or fails, and no other process has the name",
     async (afterMs) => {
       const cluster = clusterOf({ seed: afterMs, weather: { delay: { minMs: 3, maxMs: 5 } } })
       await cluster.form("a", "b", "c")
@@ -106,7 +106,7 @@ describe("[H12] a registrar that dies", () => {
   )
 })
 
-describe("[H10] a copy that was handed off", () => {
+describe("[H10] an instance that was handed off", () => {
   it.each([50, 100, 200, 400, 800])(
     "[H10] runs again if both its nodes die %i ms later, and the others know of one of them only",
     async (afterMs) => {
@@ -148,7 +148,7 @@ describe("epochs", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[H8] rise if a node dies and returns with its id before others notice: one copy runs",
+    "[H8] rise if a node dies and returns with its id before others notice: one instance runs",
     async () => {
       const cluster = clusterOf()
       await cluster.form("a", "b", "c")
@@ -188,7 +188,7 @@ describe("a node that was wrongly declared dead", () => {
     for (const id of ["b", "c"]) await cluster.until("it is heard", () => cluster.whereis(id, "two@a") === "a")
   }, TIMEOUT_MS)
 
-  it("[H13] takes over nothing from another dead node before it knows who has done so", async () => {
+  it("[H13] takes over nothing from another dead node before it has synced", async () => {
     const stage = new Stage()
     const cluster = clusterOf({}, stage)
     await cluster.form("a", "b", "c")
@@ -245,7 +245,7 @@ describe("[H13] a node with incomplete data", () => {
 
 describe("[H7] a move whose frames are lost", () => {
   it.each([0, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 15])(
-    "[H7] %i ms after its start leaves one copy with its state",
+    "[H7] %i ms after its start leaves one instance with its state",
     async (afterMs) => {
       const stage = new Stage()
       const weather = { delay: { minMs: 1, maxMs: 3 } }
@@ -274,7 +274,7 @@ describe("[H7] a move whose frames are lost", () => {
   )
 })
 
-it("[H14] of two registrations at once one succeeds, although placement picks another node for each", async () => {
+it("[H14] exactly one of two concurrent registrations succeeds, even if placement picks different nodes", async () => {
   const init = () => Effect.sleep("100 millis")
   const cluster = new TestCluster(
     thingsOf(new Stage(), { redistribution: "passive", placement: Placement.preferLocal(), init })
@@ -288,7 +288,7 @@ it("[H14] of two registrations at once one succeeds, although placement picks an
 
 describe("[H15] registrations while nodes join and leave", () => {
   it.each(seeds)(
-    "[H15] succeed once if several nodes register a name at once, and the others learn that it is taken (seed %i)",
+    "[H15] succeed once if several nodes register a name concurrently, and the others find it taken (seed %i)",
     async (seed) => {
       const cluster = clusterOf({ seed, weather: { delay: { minMs: 1, maxMs: 15 } } })
       await cluster.form("a", "b", "c")
@@ -353,7 +353,7 @@ describe("[H15] registrations while nodes join and leave", () => {
   )
 })
 
-describe("[H26] a process that ends for good", () => {
+describe("[H26] a process that ends permanently", () => {
   type Ending = readonly [
     what: string,
     restart: "transient" | "temporary",
@@ -396,7 +396,7 @@ describe("[H26] a process that ends for good", () => {
   }, TIMEOUT_MS)
 
   it.each(endings)(
-    "[H26] %s, on one side of a split: the copy on the other side ends, too, unless it was a failure",
+    "[H26] %s, on one side of a partition: the instance on the other side ends, too, unless it was a failure",
     async (what, restart, end) => {
       const cluster = await settle(restart)
       await cluster.part(["a"], ["b", "c"])

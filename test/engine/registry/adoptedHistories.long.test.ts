@@ -176,5 +176,5 @@ describe.each<[string, GatewayOptions]>([
   ["one node of gossip", { backend: "gossip", ids: ["a"] }]
 ])("adopted names on %s", { timeout: TIMEOUT_MS }, (_, options) => {
   const seeds = Array.from({ length: SEEDS }, (_, n) => n + 1)
-  it.each(seeds)("answer, and end with their scopes: seed %i", (seed) => checkHistory(options, seed))
+  it.each(seeds)("serve calls, and are freed when their scopes close: seed %i", (seed) => checkHistory(options, seed))
 })

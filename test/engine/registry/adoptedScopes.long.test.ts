@@ -95,7 +95,7 @@ describe.each<[string, GatewayOptions]>([
     }
   })
 
-  it("follows a durable process that ends on its node at the same time", async () => {
+  it("replaces a durable process that is deleted on its node at the same time", async () => {
     const cluster = await startGateways(options)
     for (const name of ["ada", "bob", "eve", "joe"]) {
       const { node } = await startProcess(cluster, "a", name)
@@ -123,7 +123,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
     await cluster.always("no state is erased", () => !written.has("snapshots"), 1000)
   })
 
-  it("doesn't end the process that has got its name while its node was away", async () => {
+  it("doesn't delete a process that took the name while its node was unreachable", async () => {
     const cluster = await startGateways({ backend })
     const socket = await connect(cluster, "a", "ada", "socket")
     await loseNode(cluster)
@@ -133,7 +133,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
     await answersEverywhere(cluster, "ada", "acknowledged")
   })
 
-  it("comes back with its node, if another holder has come and gone", async () => {
+  it("is restored when its node returns, if another process has held it in between", async () => {
     const cluster = await startGateways({ backend })
     await connect(cluster, "a", "ada", "first")
     await loseNode(cluster)
@@ -156,7 +156,7 @@ describe.each(["strict", "gossip"] as const)("an adopted name (%s)", { timeout: 
 })
 
 describe("an adopted name whose node can't reach its strict backend", { timeout: TIMEOUT_MS }, () => {
-  it.each(["a", "b"])("is not refused on %s because of a closed scope", async (next) => {
+  it.each(["a", "b"])("is not rejected on %s because of a closed scope", async (next) => {
     const cluster = await startGateways({ backend: "strict" })
     const { stores, timeline } = cluster.world
     const name = cluster.nameAt("c", (n) => `ada ${n}`)
@@ -184,7 +184,7 @@ describe("an adopted name whose node can't reach its strict backend", { timeout:
   })
 })
 
-describe("an adopted name after a split", { timeout: TIMEOUT_MS }, () => {
+describe("an adopted name after a partition", { timeout: TIMEOUT_MS }, () => {
   it.each([true, false])("yields to a process of the other side (durable: %s)", async (durable) => {
     const cluster = await startGateways({ backend: "gossip", durable })
     await cluster.part(["a"], ["b", "c"])
@@ -196,7 +196,7 @@ describe("an adopted name after a split", { timeout: TIMEOUT_MS }, () => {
     await answersEverywhere(cluster, "ada", "acknowledged")
   })
 
-  it("stays free if its scope closes while its forgotten node rejoins", async () => {
+  it("stays free if its scope closes while its evicted node rejoins", async () => {
     const cluster = await startGateways({ backend: "gossip", durable: false, settings: FORGETFUL })
     const socket = await connect(cluster, "a", "ada", "socket")
     await loseNode(cluster)
@@ -208,7 +208,7 @@ describe("an adopted name after a split", { timeout: TIMEOUT_MS }, () => {
     await staysFree(cluster, "ada")
   })
 
-  it("is not started as a process if its forgotten node has died", async () => {
+  it("is not started as a process if its evicted node has died", async () => {
     const [few, most] = [["d", "e"], ["a", "b", "c"]]
     const cluster = await startGateways({
       backend: "gossip",

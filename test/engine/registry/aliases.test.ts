@@ -5,7 +5,7 @@ import { itVirtual } from "../../support/virtualTime.ts"
 import { nodeOf, Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 describe("an alias", () => {
-  itVirtual("lets calls wait if the node of its process is dead, as the name does", () => {
+  itVirtual("makes calls wait while its process's node is dead, as the name does", () => {
     const stage = new Stage()
     let isTakenOver = false
     const init = () => Effect.suspend(() => isTakenOver ? stage.pass("takeover") : Effect.void)

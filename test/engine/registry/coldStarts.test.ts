@@ -28,7 +28,7 @@ const collect = async <A>(
 const cached = (cluster: TestCluster<Things>, id: string, name: string): string | undefined =>
   Array.from({ length: 10 }, () => cluster.whereis(id, name)).at(-1)
 
-it("every node finds, counts and calls a new process, and refuses its name", async () => {
+it("every node finds, counts and calls a new process, and treats its name as taken", async () => {
   const cluster = await formed()
   const ref = await cluster.get("b", register("one@a"))
   await cluster.until("all know it", () => cluster.isAgreed())
@@ -43,7 +43,7 @@ it("every node finds, counts and calls a new process, and refuses its name", asy
   }
 }, TIMEOUT_MS)
 
-it("its own node tells watchers, monitors and subscribers of the start", async () => {
+it("the node of a new process notifies watchers, monitors and subscribers of the start", async () => {
   const cluster = await formed()
   const watched = await collect(cluster, "a", (things) => things.watch({ prefix: "watched" }))
   const monitored = await collect(cluster, "a", (things) => things.monitor("monitored@a"))
@@ -56,14 +56,14 @@ it("its own node tells watchers, monitors and subscribers of the start", async (
   assert.deepStrictEqual(changes.map(({ ref }) => ref), refs)
 }, TIMEOUT_MS)
 
-it("its history has the start", async () => {
+it("the history of a new process shows its start", async () => {
   const cluster = await formed()
   await cluster.get("a", register("one@a"))
   const { history } = await cluster.get("b", (things) => things.explain("one@a"))
   assert.deepStrictEqual(history.map(({ what }) => what), ['started on "a"'])
 }, TIMEOUT_MS)
 
-it("cached look-ups follow a move, a crash, a failover and the end", async () => {
+it("cached look-ups follow a move, a crash, a failover and a deletion", async () => {
   const cluster = await formed()
   const names = ["moved@a", "crashed@a", "ended@a", "lost@c"]
   for (const name of names) await cluster.get("a", register(name))

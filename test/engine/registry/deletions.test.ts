@@ -120,7 +120,7 @@ describe.each(SETUPS)("on $setup", { timeout: TIMEOUT_MS }, (setup) => {
   const causes = CAUSES.filter(({ event }) => !setup.durable || event === undefined)
 
   it.each([0, 500, 3000])(
-    "each cause closes the instance once, and frees its name (stop hook of %i ms)",
+    "each kind of deletion closes the instance once, and frees its name (stop hook of %i ms)",
     async (hookMs) => {
       const { cluster, events, log } = await cartsOn(setup, hookMs)
       const check = async (

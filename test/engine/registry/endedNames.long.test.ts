@@ -6,8 +6,8 @@ import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 import { assertNoGrowth, counting } from "./growth.ts"
 
-describe("[D14] the stored data", () => {
-  it("[D14] doesn't grow with the number of rounds: other names are registered and unregistered", async () => {
+describe("[D14] the registry's data", () => {
+  it("[D14] doesn't grow while new names keep being registered and unregistered", async () => {
     await assertNoGrowth(async (cluster, round) => {
       const others = Array.from({ length: 10 }, (_, i) => `gone ${round} ${i}@b`)
       for (const name of others) await cluster.get("a", (things) => things.register(name, Thing, { start: 0 }))
@@ -20,7 +20,7 @@ describe("[D14] a single name that is registered and unregistered for ever", () 
   const comeAndGo = (cluster: TestCluster<Things>, name: string) =>
     cluster.get("a", (things) => Effect.andThen(things.register(name, Thing, { start: 0 }), things.unregister(name)))
 
-  it("leaves ends that are forgotten one after the other", async () => {
+  it("leaves tombstones that are dropped one after the other", async () => {
     const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }), {
       settings: { tombAge: "1 minute", syncInterval: "5 seconds" }
     })
@@ -39,7 +39,7 @@ describe("[D14] a single name that is registered and unregistered for ever", () 
   }, TIMEOUT_MS)
 })
 
-it("[D14] an ended name is forgotten, however long it takes to reach everyone", async () => {
+it("[D14] the tombstone of a deleted name is dropped, however long it takes to reach all nodes", async () => {
   // as in a cluster of a hundred, where each is asked every hundred seconds
   const cluster = new TestCluster<Things>(thingsOf(new Stage(), { redistribution: "passive" }), {
     settings: { tombAge: "1 second", syncInterval: "35 seconds" }

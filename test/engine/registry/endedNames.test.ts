@@ -29,7 +29,7 @@ describe("[R2] while a process closes after its registration has ended", () => {
     assert.isTrue(Exit.isSuccess(await cluster.ended(next)))
   }, TIMEOUT_MS)
 
-  it("a new registration of the name waits, and fails with the reason when its time is over", async () => {
+  it("a new registration of the name waits, and fails with the reason at its timeout", async () => {
     const stage = new Stage()
     const cluster = clusterOf(stage, { stop: () => stage.pass("the end"), shutdownTimeout: "infinite" })
     await cluster.form("a", "b")
@@ -42,7 +42,7 @@ describe("[R2] while a process closes after its registration has ended", () => {
     assert.strictEqual(stage.count("init one@a"), 2)
   }, TIMEOUT_MS)
 
-  it("the process has as long as its type allows, and no longer", async () => {
+  it("the process gets its type's shutdownTimeout, and no longer", async () => {
     const stage = new Stage()
     const cluster = clusterOf(stage, { stop: () => Effect.never, shutdownTimeout: "3 seconds" })
     await cluster.form("a", "b")
@@ -68,7 +68,7 @@ describe("[R2] while a process closes after its registration has ended", () => {
 })
 
 it(
-  "a start that fails frees its name, also if its acquired resource never closes",
+  "a start that fails frees its name, even if its acquired resource never closes",
   async () => {
     const stage = new Stage()
     let isBroken = false
@@ -110,9 +110,9 @@ const CountersLayer = Counters.layer.pipe(
   Layer.provide(Memory.layer)
 )
 
-describe("a caller that has asked a process to end itself", () => {
+describe("a caller whose call has made a process stop itself", () => {
   for (const restart of ["permanent", "transient"] as const) {
-    itVirtual(`continues at once with the next copy, which is ${restart}`, () =>
+    itVirtual(`continues immediately with the next instance, which is ${restart}`, () =>
       Effect.gen(function* () {
         const counters = yield* Counters
         const counter = counters.ensure(Counter, "one", {}, { restart })
@@ -213,7 +213,7 @@ describe("a call by ensure that no process has handled", () => {
     assert.isBelow(workers.starts(), 40)
   }, TIMEOUT_MS)
 
-  it("differs from one whose handler failed with the error of another process of that name", async () => {
+  it("isn't confused with a handler's error about a process of the same name in another sworm", async () => {
     let asked = 0
     const Front = Process.make("Front", { protocol: [Rpc.make("Ask", { error: SwormError.CallError })] })
     class Fronts extends Sworm.Service<Fronts>()("Fronts", { placement: steer, processes: [Front] }) {}

@@ -5,7 +5,7 @@ import { TestCluster, type TestClusterOptions } from "../testCluster.ts"
 import { Stage, Thing, type Things, type ThingsClient, thingsOf, TIMEOUT_MS } from "../support.ts"
 import { assertNoGrowth, counting, type Doing, names } from "./growth.ts"
 
-describe("[D14] the stored data", () => {
+describe("[D14] the registry's data", () => {
   const each = (
     cluster: TestCluster<Things>,
     asked: string,
@@ -31,11 +31,11 @@ describe("[D14] the stored data", () => {
     }],
     ["calls", (cluster) => each(cluster, "b", (things, name) => things.client(Thing, name).Add({ by: 1 }))]
   ]
-  it.each(churn)("[D14] doesn't grow with the number of rounds: %s", (_, churn) => assertNoGrowth(churn, 3), TIMEOUT_MS)
+  it.each(churn)("[D14] doesn't grow with repetition: %s", (_, churn) => assertNoGrowth(churn, 3), TIMEOUT_MS)
 })
 
 describe("[D14] a single name that is registered and unregistered for ever", () => {
-  it("leaves the last thousand ends if that is faster than they are forgotten", async () => {
+  it("keeps only the last thousand deletions if they come faster than they expire", async () => {
     const cluster = new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
     await cluster.form("a", "b")
     const counted = counting(cluster, "a")
@@ -47,7 +47,7 @@ describe("[D14] a single name that is registered and unregistered for ever", () 
   }, TIMEOUT_MS)
 })
 
-describe("[D15] the sent data", () => {
+describe("[D15] the registry data that is sent", () => {
   const many = Array.from({ length: 500 }, (_, i) => `m${i}@a`)
   const big = "x".repeat(1000)
 
@@ -67,7 +67,7 @@ describe("[D15] the sent data", () => {
   const knows = (cluster: TestCluster<Things>, count: number) =>
     cluster.until(`c knows ${count}`, () => cluster.names("c").length === count)
 
-  it("[D15] for a new node is complete, in frames of limited size", async () => {
+  it("[D15] to a new node is complete, in frames of limited size", async () => {
     // whether it compares itself with one of them first or with both at once is chance: here with one
     const cluster = clientsOn({ seed: 2 })
     cluster.start("a", "b")
@@ -83,7 +83,7 @@ describe("[D15] the sent data", () => {
     assert.isBelow(counted.largest, 300 * 1024)
   }, TIMEOUT_MS)
 
-  it("[D15] for a node that was away is what has changed, and next to nothing if nothing changes", async () => {
+  it("[D15] to a returning node has only the changes, and is almost empty without any", async () => {
     const cluster = clientsOn()
     cluster.start("a", "b", "c")
     await cluster.until("a and b are one", () => ["a", "b"].every((id) => cluster.candidates(id).join() === "a,b"))

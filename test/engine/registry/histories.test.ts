@@ -8,7 +8,7 @@ import { TestCluster } from "../testCluster.ts"
 const clusterOf = (): TestCluster<Things> => new TestCluster(thingsOf(new Stage(), { redistribution: "passive" }))
 
 describe("explain", () => {
-  it("shows where a name has been and since when, on any node", async () => {
+  it("shows where a process has run and since when, on any node", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     const historyOn = async (id: string) => (await cluster.get(id, (things) => things.explain("one@a"))).history

@@ -34,8 +34,8 @@ const askAndCrash = async <E>(
   assert.isBelow(cluster.nowMs - since, GIVEN_UP_MS)
 }
 
-describe("a node that dies with changes that no other node has", () => {
-  it.each([50, 90, 150])("makes registrations start elsewhere (after %i ms)", async (crashMs) => {
+describe("if a node dies before it has replicated its changes", () => {
+  it.each([50, 90, 150])("processes from register start elsewhere (after %i ms)", async (crashMs) => {
     const cluster = await clusterOf()
     await askAndCrash(
       cluster,
@@ -45,7 +45,7 @@ describe("a node that dies with changes that no other node has", () => {
     await cluster.until("all run once", () => cluster.running("b", "c").length === NAMES.length && cluster.isAgreed())
   }, TIMEOUT_MS)
 
-  it("makes those of registerAll start elsewhere, too", async () => {
+  it("processes from registerAll start elsewhere", async () => {
     const cluster = await clusterOf()
     await askAndCrash(cluster, 90, (things) =>
       Effect.map(
@@ -55,7 +55,7 @@ describe("a node that dies with changes that no other node has", () => {
     await cluster.until("all run once", () => cluster.running("b", "c").length === NAMES.length && cluster.isAgreed())
   }, TIMEOUT_MS)
 
-  it("makes callers repeat changes of metadata, and ends of names", async () => {
+  it("callers retry their metadata changes and deletions", async () => {
     const cluster = await clusterOf()
     await cluster.get("c", (things) => all((name) => things.register(name, Thing, { start: 3 })))
     const [ended, ...rest] = NAMES

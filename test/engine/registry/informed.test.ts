@@ -92,7 +92,7 @@ const test = (what: string, run: Effect.Effect<void, unknown, Scope.Scope>): voi
 
 describe("a node with outdated information", () => {
   test(
-    "about the hosts of a sworm can register a name of it",
+    "about the hosts of a sworm can register a process in that sworm",
     Effect.gen(function* () {
       const { c, deafen, host, whileDeaf } = yield* cluster("")
       const name = yield* nameAt(c, "a")
@@ -116,7 +116,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about other hosts of a sworm shows where a name of it belongs",
+    "about other hosts of a sworm still shows the home of a process",
     Effect.gen(function* () {
       const { c, deafen, host, whileDeaf } = yield* cluster("b", { placement: Placement.pin(() => "c") })
       const name = yield* nameAt(c, "a")
@@ -128,7 +128,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about a full node starts a refused process on the next one",
+    "about a full node starts a rejected process on the next one",
     Effect.gen(function* () {
       const { b, c, deafen, whileDeaf } = yield* cluster("abc", { maxChildren: 2 })
       const name = yield* nameAt(c, "a", "@b")
@@ -142,7 +142,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about a full node hands a refused process to the next one when it leaves, with its state",
+    "about a full node hands a rejected process to the next one when it leaves, with its state",
     Effect.gen(function* () {
       const { a, b, c, deafen, whileDeaf } = yield* cluster("abc", { maxChildren: 2 })
       yield* b.things.register("one@a", Thing, { start: 1 })
@@ -158,7 +158,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about an alias that a process has given up can give it to the next",
+    "about a released alias can give it to another process",
     Effect.gen(function* () {
       const { b, c, deafen, whileDeaf } = yield* cluster("b")
       const alias = yield* nameAt(c, "a")
@@ -173,7 +173,7 @@ describe("a node with outdated information", () => {
   )
 
   test(
-    "about a process that has ended can start the next of its name",
+    "about a deleted process can register its name again",
     Effect.gen(function* () {
       const { a, c, agree, deafen, host, whileDeaf } = yield* cluster("ab")
       const name = yield* nameAt(a, "a", "@c")
@@ -220,7 +220,7 @@ describe("a node that has just joined", () => {
 })
 
 describe("a node that has no connection to another yet", () => {
-  it("moves a process there if a node asks that has one", async () => {
+  it("moves a process there at the request of a node that is connected to both", async () => {
     const cluster = new TestCluster(thingsOf(new Stage()), { settings: { preset: "wan" } })
     await cluster.form("a", "b")
     await cluster.get("a", (things) => things.register("one@b", Thing, { start: 1 }))

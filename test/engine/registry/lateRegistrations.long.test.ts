@@ -15,8 +15,8 @@ const clusterOf = (
     options
   )
 
-describe("[H12] a repeated registration request", () => {
-  it("[H12] fails with Unregistered if the name has ended meanwhile, and doesn't start it again", async () => {
+describe("[H12] a resent registration request", () => {
+  it("[H12] fails with Unregistered if the process was deleted meanwhile, and doesn't start it again", async () => {
     const stage = new Stage()
     const cluster = new TestCluster<Things>(
       thingsOf(stage, { redistribution: "passive", init: () => stage.pass("the door") }),
@@ -79,7 +79,7 @@ describe("[H15] a former registrar", () => {
     }
   }, TIMEOUT_MS)
 
-  it("[H15] that doesn't know the end of a name lets the next registration have it", async () => {
+  it("[H15] that has missed a deletion lets the name be registered again", async () => {
     const placement = Placement.make("on a", (_, candidates) => candidates.find(({ id }) => id === "a"))
     const cluster = clusterOf({}, new Stage(), placement)
     await cluster.form("a", "b", "c")

@@ -26,16 +26,16 @@ const renewing = (cluster: TestCluster<Things>, id: string): Simulation.Running<
 const state = (cluster: TestCluster<Things>, id: string): Promise<number> =>
   cluster.get(id, (things) => things.client(Thing, "one@a").Get())
 
-describe("the end of a lease", () => {
+describe("the expiry of a lease", () => {
   const held = claim(1, ["1/1/a"], { merged: ["1@1/b"], extras: { ...NO_EXTRAS, leaseMs: 100 } })
   const changes: ReadonlyArray<readonly [what: string, after: Claim, endsAtMs: number, former?: Claim]> = [
     ["is later if the backend had released the claim", held, 160, { ...held, mode: "released" }],
-    ["is later for the next life", { ...held, registrations: ["2/1/a", "#2"] }, 160],
+    ["is later for the next registration", { ...held, registrations: ["2/1/a", "#2"] }, 160],
     ["stays the same if a claim is read again", structuredClone(held), 100],
     ["stays the same if other fields of the claim change", { ...structuredClone(held), epoch: 2, groups: ["g"] }, 100],
     ["is later if the lease's length changes", { ...held, extras: { ...NO_EXTRAS, leaseMs: 120 } }, 180],
-    ["is later if another copy was merged", { ...held, merged: ["1@1/b", "1@1/c"] }, 160],
-    ["is later if a different copy was merged", { ...held, merged: ["1@1/c"] }, 160]
+    ["is later if another instance was merged", { ...held, merged: ["1@1/b", "1@1/c"] }, 160],
+    ["is later if a different instance was merged", { ...held, merged: ["1@1/c"] }, 160]
   ]
   for (const [what, after, endsAtMs, former = held] of changes) {
     it(what, () => {
@@ -53,7 +53,7 @@ describe("the end of a lease", () => {
 })
 
 describe("a lease that is renewed in time", () => {
-  it("[R3] continues on one side of a split if it has lapsed on the other", async () => {
+  it("[R3] continues on one side of a partition if it has expired on the other", async () => {
     const cluster = clusterOf()
     await leased(cluster, 2000)
     const renewals = renewing(cluster, "b")
@@ -69,7 +69,7 @@ describe("a lease that is renewed in time", () => {
     assert.strictEqual(await state(cluster, "c"), 5)
   }, TIMEOUT_MS)
 
-  it("[R3] continues if a node that was suspended finds its own copy of it lapsed", async () => {
+  it("[R3] continues even if it appears expired to a node that was suspended", async () => {
     const cluster = clusterOf()
     await leased(cluster, 2000)
     cluster.world.hold("a", true)
@@ -82,7 +82,7 @@ describe("a lease that is renewed in time", () => {
     assert.isUndefined(renewals.exit, "it could be renewed all the while")
   }, TIMEOUT_MS)
 
-  it("[R7] starts again when two copies have merged, since either may have been renewed", async () => {
+  it("[R7] starts again when two instances have merged, since either may have been renewed", async () => {
     const cluster = clusterOf()
     const leaseMs = 30_000
     await leased(cluster, leaseMs)
@@ -113,7 +113,7 @@ it("a lease that nobody renews ends, also on a node that is suspended again and 
 }, TIMEOUT_MS)
 
 it(
-  "[R3] [H12] a name that was unregistered on the other side of a split ends, whether it was renewed or not",
+  "[R3] [H12] a process that was unregistered across a partition is deleted, even if its lease was renewed",
   async () => {
     const cluster = clusterOf()
     await leased(cluster, 2000)

@@ -66,7 +66,7 @@ describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(newlyAsked(), [Method.register.number, Method.unregister.number])
   })
 
-  it("ends the current registration of a name whose change the caller doesn't know yet", async () => {
+  it("unregisters a name's current registration, even if the caller only knows an earlier one", async () => {
     const { cluster } = await clusterOf()
     const name = cluster.nameAt("b", (n) => `one ${n}@b`)
     await cluster.get("b", (things) => things.register(name, Thing, { start: 0 }))
@@ -82,7 +82,7 @@ describe("a request about many names", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("operations that are started for each item of a list", () => {
-  it.effect("have the same results as alone, in order", () =>
+  it.effect("return the same results as single operations, in order", () =>
     Effect.gen(function* () {
       const exits = yield* beginEach(
         [0, 1, 2, 3, 4, 5],

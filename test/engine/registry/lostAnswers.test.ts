@@ -19,7 +19,7 @@ const deaf = async (seed: number) => {
 
 describe("[H12] a registration whose response is lost", () => {
   it.each([1, 2, 3, 4])(
-    "[H12] isn't refused because of an earlier registration whose end its caller can't learn of (seed %i)",
+    "[H12] isn't rejected because of a deleted registration that its caller still sees (seed %i)",
     async (seed) => {
       const { name, cluster } = await deaf(seed)
       await cluster.get("b", (things) => things.unregister(name))
@@ -34,7 +34,7 @@ describe("[H12] a registration whose response is lost", () => {
   )
 
   it.each([1, 2, 3, 4])(
-    "[H12] is refused because of a copy that has existed all the time, whoever doesn't answer (seed %i)",
+    "[H12] is rejected if the process existed all along, whichever node doesn't respond (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed)
       await cluster.form("a", "b", "c")

@@ -16,8 +16,8 @@ const collect = <A, E, R>(stream: Stream.Stream<A, E, R>) =>
     return told
   })
 
-describe("many names at once", () => {
-  itVirtual("are counted, found, told to watchers, called, changed and taken over", () =>
+describe("many processes that are registered together", () => {
+  itVirtual("can be counted, found, watched, called, changed and failed over", () =>
     Effect.gen(function* () {
       const { a, add, b, network } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       const changes = yield* collect(b.registry.changes)

@@ -11,7 +11,7 @@ class Sessions extends Sworm.Service<Sessions>()("Sessions", { processes: [Sessi
 const handlers = { Ping: () => Effect.void }
 const App = Layer.provide(Sessions.layer, Sessions.toLayer(Session, { init: () => Effect.void, handlers }))
 
-it("The alias of an adopted process ends once after its node is lost", async () => {
+it("the alias of an adopted process is reported as down once after its node is lost", async () => {
   const { form, pass, run, world } = makeWorld<Sessions | Memory.Services, unknown>({
     seed: 1,
     node: (id, seeds) => Layer.provideMerge(App, Memory.layerNode({ id, seeds }))
@@ -33,7 +33,7 @@ it("The alias of an adopted process ends once after its node is lost", async () 
   assert.strictEqual(ends, 1)
 })
 
-it("A monitor that has found an alias in the store reports the process as soon as its node learns of the alias", async () => {
+it("a monitor that has found an alias in the store reports the process as soon as its node learns of the alias", async () => {
   const Account = Process.make("Account", { state: Schema.Int, protocol: [Rpc.make("Ping")] })
   const placement = Placement.where("on-a", ({ id }) => id === "a")
   class Stored extends Sworm.Service<Stored>()("Stored", { processes: [Account], durable: true, placement }) {}

@@ -12,7 +12,7 @@ const clusterOf = (options: TestClusterOptions = {}, stage = new Stage()): TestC
 
 const names = Array.from({ length: 20 }, (_, i) => `n${i}`)
 
-it("[R4] one of the other nodes starts the processes of a lost node, not all of them", async () => {
+it("[R4] each process of a lost node is restarted by only one of the other nodes", async () => {
   const stage = new Stage()
   const placement = Placement.rendezvous
   const cluster = new TestCluster<Things>(thingsOf(stage, { redistribution: "passive", placement }))
@@ -28,7 +28,7 @@ it("[R4] one of the other nodes starts the processes of a lost node, not all of 
 }, TIMEOUT_MS)
 
 it(
-  "[R13] of nodes that start at once one forms the cluster, and names that all register at once start once",
+  "[R13] nodes that start together form one cluster, and a process that all of them register starts once",
   async () => {
     const stage = new Stage()
     const cluster = clusterOf({ seed: 2, weather: { delay: { minMs: 5, maxMs: 20 } } }, stage)
@@ -82,7 +82,7 @@ it.each([5, 6, 7, 8, 9, 11, 13, 17])(
   TIMEOUT_MS
 )
 
-it("[H21] a late copy of a call that was answered long ago isn't executed after a move, nor after two", async () => {
+it("[H21] a late duplicate of a long-completed call isn't executed after one or two moves", async () => {
   const cluster = clusterOf()
   await cluster.form("a", "b", "c")
   await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
@@ -123,7 +123,7 @@ describe("a name that was registered in two clusters before they meet", () => {
   }
   const all = ["a", "b", "c"]
 
-  it("[R7] has a higher epoch after the merge than both copies had", async () => {
+  it("[R7] has a higher epoch after the merge than both instances had", async () => {
     const { epochs, open, passing, cluster } = await apart()
     open()
     await cluster.ended(passing)
@@ -133,7 +133,7 @@ describe("a name that was registered in two clusters before they meet", () => {
     await cluster.until("all know it above both", isAbove)
   }, TIMEOUT_MS)
 
-  it("[R2] [H16] is free if it ends before the merge", async () => {
+  it("[R2] [H16] is free if its process is deleted before the merge", async () => {
     const { open, passing, cluster } = await apart()
     await cluster.heal()
     await cluster.pass(500)
@@ -146,7 +146,7 @@ describe("a name that was registered in two clusters before they meet", () => {
     await cluster.always("nobody has it any more", isGone, 5000)
   }, TIMEOUT_MS)
 
-  it("[R7] [H16] [R8] leaves nothing of the closed copy after the merge", async () => {
+  it("[R7] [H16] [R8] leaves nothing of the closed instance after the merge", async () => {
     const { open, passing, cluster } = await apart()
     open()
     await cluster.ended(passing)
@@ -158,7 +158,7 @@ describe("a name that was registered in two clusters before they meet", () => {
 })
 
 it(
-  "[R1] a node that knows of an end can register the name again, though the registrar doesn't know it yet",
+  "[R1] a node that has seen a deletion can register the name again before the registrar sees it",
   async () => {
     const cluster = clusterOf({ weather: { delay: { minMs: 1, maxMs: 3 } } })
     await cluster.form("a", "b", "c")

@@ -27,7 +27,7 @@ const observe = async (cluster: Gateways, id: string) => {
 }
 
 describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip", false]] as const)(
-  "a reconnect (%s, durable: %s)",
+  "a reconnect of an adopted name (%s, durable: %s)",
   (backend, durable) => {
     describe.each([["the same node", "a"], ["another node", "b"]])("to %s", (_, next) => {
       it("is an update for watches, and a Down that isn't final for monitors", async () => {
@@ -46,7 +46,7 @@ describe.each([["strict", true], ["strict", false], ["gossip", true], ["gossip",
         }
       })
 
-      it("passes the calls that have not begun on to the new holder", async () => {
+      it("passes the calls that have not begun on to the new connection", async () => {
         const cluster = await startGateways({ backend, durable })
         const handlers = { Who: () => Effect.succeed("old"), Label: () => Effect.never }
         await cluster.get("a", (devices) => Scope.provide(devices.adopt("d", Device, handlers), Scope.makeUnsafe()))

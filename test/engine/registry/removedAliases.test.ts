@@ -41,7 +41,7 @@ const open = async (backend: string) => {
 }
 
 describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
-  it("shows no value after its removal", async () => {
+  it("gives its followers no value after its removal", async () => {
     const { follow, run } = await open(backend)
     const first = await follow()
     await run((desks) => desks.unregister("card"))
@@ -49,7 +49,7 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
     assert.deepStrictEqual(first, [1, "NotRegistered"])
   })
 
-  it.each(["a change", "a move", "another follower"])("ends its followers once it has passed on: %s", async (next) => {
+  it.each(["a change", "a move", "another follower"])("ends its views once it is reassigned: %s", async (next) => {
     const { follow, reissue, run } = await open(backend)
     const first = await follow()
     await reissue()
@@ -68,7 +68,7 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
   })
 
   it.each(["card", "ada@a"])(
-    "is down for good in its monitor once %s is unregistered",
+    "gives its monitor a final Down once %s is unregistered",
     async (ended) => {
       const { asleep, cluster, monitor, run } = await open(backend)
       const seen = await monitor()
@@ -93,7 +93,7 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
       assert.deepStrictEqual(seen, since === "during" ? ["Down", "Up"] : ["Up", "Down", "Up"])
     })
 
-    it.each(["card", "ada@a"])("is down for good once %s is unregistered in that sleep", async (ended) => {
+    it.each(["card", "ada@a"])("gets a final Down once %s is unregistered during the sleep", async (ended) => {
       const { asleep, cluster, monitor, run } = await open(backend)
       if (since === "during") await asleep()
       const seen = await monitor()
@@ -107,7 +107,7 @@ describe.each(["strict", "gossip"])("an alias on %s", (backend) => {
 })
 
 describe("a call by an alias whose node is lost", () => {
-  it("is repeated at its first process, although the alias has passed on", async () => {
+  it("is retried at the original process, although another process now has the alias", async () => {
     const { cluster, reissue } = await open("strict")
     const call = cluster.begin("web", (desks) => desks.client(Desk, "card", { timeout: "1 minute" }).Add())
     cluster.world.network.partition(["web"], ["a", "b"])

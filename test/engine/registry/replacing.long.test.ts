@@ -12,7 +12,7 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
     return { cluster, lost, socket }
   }
 
-  it("takes the name on any node, and only the earlier holder is told", async () => {
+  it("takes the name on any node, and only the previous owner is notified", async () => {
     const { cluster, lost, socket } = await open()
     const sockets = [..."01234"].map((label) => socket(label))
     for (const [at, id] of [..."aabca"].entries()) {
@@ -26,7 +26,7 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
     assert.deepStrictEqual(lost, [..."0123"])
   })
 
-  it("leaves a process its name and its alias, also while it sleeps", async () => {
+  it("doesn't take the name or alias of a regular process, even a sleeping one", async () => {
     const { cluster, socket } = await open()
     await cluster.get("a", (devices) => Effect.andThen(devices.register("d", Device, {}), devices.alias("e", "d")))
     for (const idleMs of [0, 70_000]) {
@@ -38,7 +38,7 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
     assert.strictEqual(await cluster.get("c", who("e")), "a process")
   })
 
-  it("tells a holder that was cut off, also if its replacement has closed by then", async () => {
+  it("notifies an owner that was cut off, even if its replacement has closed by then", async () => {
     const { cluster, lost, socket } = await open()
     const names = [..."defghi"]
     for (const name of [...names, "kept"]) await cluster.get("a", socket(name, name).open)
@@ -73,7 +73,7 @@ describe.each(["strict", "gossip"] as const)("an adopt with replace, on the %s b
   })
 })
 
-it("the newest adoption keeps a name that both sides of a split have adopted", async () => {
+it("the newest adoption keeps a name that both sides of a partition have adopted", async () => {
   const cluster = await startGateways({ backend: "gossip" })
   // each name lists the nodes that adopt it, in their order
   const names = ["ac", "ca", "abac", "ccca"]
@@ -96,7 +96,7 @@ it("the newest adoption keeps a name that both sides of a split have adopted", a
   for (const name of names) assert.isTrue(held.has(await cluster.get("b", who(name))))
 })
 
-it("without replace, the highest epoch keeps the name after a split", async () => {
+it("without replace, the highest epoch keeps the name after a partition", async () => {
   const cluster = await startGateways({ backend: "gossip", durable: false })
   await cluster.part(["a", "b"], ["c"])
   const { close, open } = socketOf("d", "closed")
@@ -109,7 +109,7 @@ it("without replace, the highest epoch keeps the name after a split", async () =
   assert.strictEqual(await cluster.get("b", who("d")), "first")
 })
 
-it("a refused replacement names the later holder, and not the one that it has waited for", async () => {
+it("the error of a rejected replace names the newer owner, not the one that it waited for", async () => {
   const cluster = await startGateways({ backend: "strict" })
   const names = [..."defghi"]
   const open = (id: string) => names.map((name) => cluster.begin(id, socketOf(name, id, { replace: true }).open))

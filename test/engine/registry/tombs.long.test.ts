@@ -36,7 +36,7 @@ const ended = async (cluster: TestCluster<Things>, name: string) => {
 }
 
 describe("the tombstone of a name", () => {
-  it("[D14] is dropped when all nodes have it, and all tables are as before", async () => {
+  it("[D14] is dropped when all nodes have it, and leaves nothing in memory", async () => {
     const cluster = clusterOf(1)
     await cluster.form("a", "b", "c")
     const seen = (): ReadonlyArray<ReturnType<typeof tables>> => ["a", "b", "c"].map((id) => tables(cluster, id))
@@ -51,7 +51,7 @@ describe("the tombstone of a name", () => {
     assert.deepStrictEqual(seen(), before)
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("[H25] is kept for a member that its writer knows only from others (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("[H25] is kept for a member that its writer knows only by gossip (seed %i)", async (seed) => {
     const cluster = clusterOf(seed)
     await cluster.form("a", "b", "c")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 1 }))
@@ -63,7 +63,7 @@ describe("the tombstone of a name", () => {
     await cluster.always("the name stays free", () => cluster.names("c").length === 0, 5000)
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("[H4] is kept while a member is away, however long (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("[H4] is kept while a member is unavailable, however long (seed %i)", async (seed) => {
     const cluster = clusterOf(seed)
     await cluster.form("a", "b", "c")
     await cluster.get("b", (things) => things.register("one@c", Thing, { start: 1 }))
@@ -116,8 +116,8 @@ describe("the tombstone of a name", () => {
   )
 })
 
-describe("the section of a dead node with many names", () => {
-  it("[R9] [H4] is dropped only once others have all of them", async () => {
+describe("the registry data of a dead node with many processes", () => {
+  it("[R9] [H4] is dropped only once other nodes have taken over all of them", async () => {
     const stage = new Stage()
     const last = `${2 * SLICE_SIZE}@a`
     const init = ({ name }: { readonly name: string }) =>

@@ -6,7 +6,7 @@ import { churn, clusterOf, listen, small, tombs } from "../forgetful.ts"
 import { Thing, TIMEOUT_MS } from "../support.ts"
 
 describe("[R11] [D14] more tombstones than maxTombs", () => {
-  it.each([1, 2, 3])("make the nodes forget a dead node, and the tombstones with it (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("make the nodes evict a dead node, and drop the tombstones (seed %i)", async (seed) => {
     const cluster = clusterOf(seed, { ...small, maxTombs: 30 })
     await cluster.form("a", "b", "c", "x")
     const told = ["a", "b", "c"].map((id) => listen(cluster, id))
@@ -25,8 +25,8 @@ describe("[R11] [D14] more tombstones than maxTombs", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[R11] [H24] a node that returns after it was forgotten early", () => {
-  it.each([1, 2, 3, 4, 5])("does so together with a node that has joined it meanwhile (seed %i)", async (seed) => {
+describe("[R11] [H24] a node that returns after it was evicted early", () => {
+  it.each([1, 2, 3, 4, 5])("rejoins together with a node that has joined it meanwhile (seed %i)", async (seed) => {
     const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
     await cluster.form("a", "b", "c", "x")
     await cluster.get("a", (things) => things.register("ended@x", Thing, { start: 1 }))
@@ -44,7 +44,7 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
     assert.deepStrictEqual(cluster.running(), [])
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("[H5] lets nobody continue below the epochs that it has used (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("[H5] leaves no process with an epoch below those that it has used (seed %i)", async (seed) => {
     const cluster = clusterOf(seed)
     await cluster.form("a", "b", "c", "x")
     await cluster.get("a", (things) => things.register("one@x", Thing, { start: 1 }))
@@ -66,7 +66,7 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
 })
 
 it(
-  "[R11] [H20] a side without the right to continue can't forget the others and count as the whole cluster",
+  "[R11] [H20] the losing side of a partition can't evict the others and count as the whole cluster",
   async () => {
     const cluster = clusterOf(1, small, { placement: Placement.keepMajority() })
     await cluster.form("a", "b", "x", "y", "z")

@@ -5,7 +5,7 @@ import { itVirtual } from "../../support/virtualTime.ts"
 import { Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 describe("a process", () => {
-  itVirtual("can be in many groups and have many names, and exceeding the limit fails without further effect", () => {
+  itVirtual("can have many groups and aliases, and exceeding the limit fails without further effect", () => {
     const test = Effect.gen(function* () {
       const { a, b } = yield* startCluster(thingsOf(new Stage()), ["a", "b"])
       yield* a.things.register("one@a", Thing, { start: 1 })

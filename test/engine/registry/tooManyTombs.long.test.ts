@@ -4,9 +4,9 @@ import { Effect, Exit } from "effect"
 import { churn, clusterOf, listen, small, tombs } from "../forgetful.ts"
 import { Thing, TIMEOUT_MS } from "../support.ts"
 
-describe("[R11] the node that is forgotten early", () => {
+describe("[R11] an early eviction because of maxTombs", () => {
   it(
-    "is the one that has been dead for longest, never one that died recently, is suspected or slow",
+    "picks the longest-dead node, never one that died recently, is suspected or is slow",
     async () => {
       const cluster = clusterOf(1, { maxTombs: 57, tombAge: "10 seconds" })
       await cluster.form("a", "b", "x", "y", "z")
@@ -36,7 +36,7 @@ describe("[R11] the node that is forgotten early", () => {
     TIMEOUT_MS
   )
 
-  it("is none without a limit", async () => {
+  it("never happens without a limit", async () => {
     const cluster = clusterOf(1, { ...small, maxTombs: Infinity })
     await cluster.form("a", "b", "x")
     const told = listen(cluster, "a")
@@ -46,7 +46,7 @@ describe("[R11] the node that is forgotten early", () => {
     assert.deepStrictEqual([tombs(cluster, "b"), told], [50, []])
   }, TIMEOUT_MS)
 
-  it("can be each of several that are lost one after the other and replaced", async () => {
+  it("can remove each of several nodes that are lost and replaced in turn", async () => {
     const cluster = clusterOf(1)
     await cluster.form("a", "b", "x0")
     for (let round = 0; round < 8; round++) {
@@ -59,7 +59,7 @@ describe("[R11] the node that is forgotten early", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[R11] [H24] a node that returns after it was forgotten early", () => {
+describe("[R11] [H24] a node that returns after it was evicted early", () => {
   /** Two names run on x, which is cut off; the others take them over, and end one. */
   const away = async (onReturn: "register" | "stop", seed: number) => {
     const cluster = clusterOf(seed, { ...small, onReturn })
@@ -78,7 +78,7 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
     return cluster
   }
 
-  it.each([1, 2, 3])("registers again what no other node has (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("registers those of its processes again that no other node has (seed %i)", async (seed) => {
     const cluster = await away("register", seed)
     await cluster.heal()
     await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.names("a").length === 3)
@@ -89,7 +89,7 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
     )
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("or stops all its processes, and ended names stay ended (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("stops its processes if so configured, and revives no deleted one (seed %i)", async (seed) => {
     const cluster = await away("stop", seed)
     await cluster.heal()
     await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.names("a").length === 1)
@@ -98,7 +98,7 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
   }, TIMEOUT_MS)
 
   it.each([1, 2, 3, 4, 5, 6])(
-    "does so also if it meets a node first that has not forgotten it (seed %i)",
+    "rejoins even if it first meets a node that has not evicted it (seed %i)",
     async (seed) => {
       // c is cut off later than x, so it is not evicted, and doesn't know that x is
       const cluster = clusterOf(seed, { ...small, tombAge: "5 seconds", onReturn: "stop" })
@@ -129,26 +129,30 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
     TIMEOUT_MS
   )
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])("does so whichever of the two returns first (seed %i)", async (seed) => {
-    const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
-    await cluster.form("a", "b", "c", "x")
-    await cluster.get("a", (things) => things.register("ended@y", Thing, { start: 1 }))
-    const told = listen(cluster, "a")
-    cluster.world.network.partition(["a", "b", "c"], ["x", "y"])
-    await cluster.until("taken over", () => cluster.running("a", "b", "c").length === 1)
-    await cluster.get("a", (things) => things.unregister("ended@y"))
-    await churn(cluster, "b", 20)
-    await cluster.until("x is forgotten, and what has ended too", () => told.length > 0 && tombs(cluster, "b") === 0)
-    cluster.start("y")
-    await cluster.until("y has joined x", () => cluster.names("y").length === 1 && cluster.isTogether(["x", "y"]))
-    cluster.world.network.heal(seed % 2 === 0 ? "x" : "y", "a")
-    await cluster.pass(seed * 100)
-    await cluster.heal()
-    await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.isTogether())
-    assert.deepStrictEqual(cluster.running(), [])
-  }, TIMEOUT_MS)
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    "rejoins whether it or a node that has joined it returns first (seed %i)",
+    async (seed) => {
+      const cluster = clusterOf(seed, { ...small, onReturn: "stop" })
+      await cluster.form("a", "b", "c", "x")
+      await cluster.get("a", (things) => things.register("ended@y", Thing, { start: 1 }))
+      const told = listen(cluster, "a")
+      cluster.world.network.partition(["a", "b", "c"], ["x", "y"])
+      await cluster.until("taken over", () => cluster.running("a", "b", "c").length === 1)
+      await cluster.get("a", (things) => things.unregister("ended@y"))
+      await churn(cluster, "b", 20)
+      await cluster.until("x is forgotten, and what has ended too", () => told.length > 0 && tombs(cluster, "b") === 0)
+      cluster.start("y")
+      await cluster.until("y has joined x", () => cluster.names("y").length === 1 && cluster.isTogether(["x", "y"]))
+      cluster.world.network.heal(seed % 2 === 0 ? "x" : "y", "a")
+      await cluster.pass(seed * 100)
+      await cluster.heal()
+      await cluster.untilLasting("all see the same", () => cluster.isAgreed() && cluster.isTogether())
+      assert.deepStrictEqual(cluster.running(), [])
+    },
+    TIMEOUT_MS
+  )
 
-  it.each([1, 2, 3])("[R2] ends names for the others that have ended on its side (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("[R2] passes the deletions from its side on to the other nodes (seed %i)", async (seed) => {
     const cluster = clusterOf(seed)
     await cluster.form("a", "b", "c", "x", "y")
     await cluster.get("a", (things) => things.register("one@x", Thing, { start: 1 }))
@@ -163,7 +167,7 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
     await cluster.untilLasting("it has ended everywhere", () => cluster.isAgreed() && cluster.running().length === 0)
   }, TIMEOUT_MS)
 
-  it.each([1, 2, 3])("is the smaller side of a split, which the larger one has forgotten (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("rejoins if it was on the smaller side of a partition (seed %i)", async (seed) => {
     const cluster = clusterOf(seed)
     const there = ["x", "y", "z"]
     await cluster.form("a", "b", ...there)
@@ -189,7 +193,7 @@ describe("[R11] [H24] a node that returns after it was forgotten early", () => {
   }, TIMEOUT_MS)
 
   it.each(Array.from({ length: 40 }, (_, at) => at + 1))(
-    "is the side with the later id if both are equal (seed %i)",
+    "rejoins as the side with the later id if both sides are equally large (seed %i)",
     async (seed) => {
       const cluster = clusterOf(seed)
       await cluster.form("a", "b", "x", "y")

@@ -40,7 +40,7 @@ const wakeFirst = async (names: ReadonlyArray<string>, code: Init, program: Prog
 const CYCLE = expect.stringMatching(/its init waits for the start of .* Make the change in run/)
 const PAIR = [NAME, "other@a"]
 
-describe.each(["strict", "gossip"] as const)("on %s, inits that change each other", (backend) => {
+describe.each(["strict", "gossip"] as const)("on %s, inits that change each other's registrations", (backend) => {
   it.each(CHANGES)("on one node fail the %s that closes the cycle immediately", async (_, change) => {
     const { init, outcomes } = changingNext(PAIR, change)
     const { tookMs } = await wakeFirst(PAIR, init, { backend })
@@ -55,7 +55,7 @@ describe.each(["strict", "gossip"] as const)("on %s, inits that change each othe
     expect(outcomes).toEqual([CYCLE, "changed", "changed"])
   })
 
-  it("on two nodes get the advice with their timeout", async () => {
+  it("on two nodes time out with an error that gives advice", async () => {
     const pair = [NAME, "other@b"]
     const { init, outcomes } = changingNext(pair, join)
     await wakeFirst(pair, init, { backend, nodes: ["a", "b"] })

@@ -34,7 +34,7 @@ describe("a tombstone", () => {
     await cluster.until("then it goes", () => ["a", "b", "c"].every((id) => tombsAt(cluster, id) === 0))
   }, TIMEOUT_MS)
 
-  it("[R10] [H5] leaves its epoch when it is dropped: the next process of its name has a higher one", async () => {
+  it("[R10] [H5] that was dropped still gives the next process of its name a higher epoch", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     const register = async () =>
@@ -60,7 +60,7 @@ describe("a tombstone", () => {
   }, TIMEOUT_MS)
 })
 
-it("[R12] [H11] the mark of an erased key is kept until all nodes have seen it", () => {
+it("[R12] [H11] the deletion marker of a replicated key is kept until all nodes have seen it", () => {
   const own = "1/a"
   const peer = { id: "b", boot: 1 } as Peer
   const transport = { send: () => true, peers: () => [] } as unknown as Transport
@@ -93,7 +93,7 @@ it("[R12] [H11] the mark of an erased key is kept until all nodes have seen it",
   assert.strictEqual(marks(), 0)
 })
 
-it("[H17] a claim that is not above all ended epochs is hidden until it has raised its own", () => {
+it("[H17] a claim is hidden until its epoch is above those of all deleted registrations", () => {
   const claim: Claim = {
     epoch: 5,
     start: 1,
@@ -116,7 +116,7 @@ it("[H17] a claim that is not above all ended epochs is hidden until it has rais
   assert.strictEqual(slotAt(6).ref?.epoch, 6)
 })
 
-it("[R1] the writes of an earlier boot are not acknowledged to the next one", () => {
+it("[R1] a restarted node gets no acknowledgement for the writes of its earlier boot", () => {
   const sent: Array<string> = []
   const later: Array<() => void> = []
   const transport = {
@@ -188,7 +188,7 @@ const hearing = () => {
   }
 }
 
-it("[R11] data that a forgotten node has of others is not accepted until it has rejoined", () => {
+it("[R11] an evicted node's data about other nodes is not accepted until it has rejoined", () => {
   const { send, sender, stored } = hearing()
   send(true)
   assert.strictEqual(stored(), 0)
@@ -197,7 +197,7 @@ it("[R11] data that a forgotten node has of others is not accepted until it has 
   assert.strictEqual(stored(), 1)
 })
 
-it("[R11] a part that waits for its turn is dropped if its sender is forgotten meanwhile", () => {
+it("[R11] a queued registry update is dropped if its sender is evicted meanwhile", () => {
   const { send, sender, stored } = hearing()
   sender.isAccepted = true
   send(false)

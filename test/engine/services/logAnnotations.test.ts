@@ -35,7 +35,7 @@ const annotationsOf = (text: string, program: Effect.Effect<unknown, unknown>) =
 const withLamps = (use: (lamps: Lamps["Service"]) => Effect.Effect<unknown, unknown>) =>
   Effect.provide(Effect.andThen(Lamps.use(use), TestClock.adjust("10 seconds")), LampsLive)
 
-it.effect("a crash names its process, also in a line that was held back, and no name begins a new line", () =>
+it.effect("a crash log names its process, even in a delayed line, and newlines in names are escaped", () =>
   Effect.gen(function* () {
     const crashes = withLamps((lamps) =>
       Effect.forEach(["a", "b", "c\nd"], (name) => Effect.flip(lamps.ensure(Lamp, name, {}).Break()))
@@ -44,7 +44,7 @@ it.effect("a crash names its process, also in a line that was held back, and no 
     assert.deepStrictEqual(yield* annotationsOf("crashed", crashes), expected)
   }))
 
-it.effect("a warning of the process itself names it", () =>
+it.effect("a warning that a process logs names that process", () =>
   Effect.gen(function* () {
     const stops = withLamps((lamps) => Effect.andThen(lamps.register("a", Lamp, {}), lamps.unregister("a")))
     assert.deepStrictEqual(yield* annotationsOf("stop hook", stops), [{ sworm: "Lamps", name: "a", node: "memory" }])
@@ -62,7 +62,7 @@ it.effect("a workflow's warning names the execution", () =>
     assert.include(String(found!["sworm"]), "Order")
   }))
 
-it.effect("a worker names the queue item that it gives up", () =>
+it.effect("a worker logs which queue item has failed permanently", () =>
   Effect.gen(function* () {
     const work = Effect.gen(function* () {
       const queue = yield* PersistedQueue.make({ name: "mails", schema: Schema.String, maxAttempts: 1 })

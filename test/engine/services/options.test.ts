@@ -111,7 +111,7 @@ const table: ReadonlyArray<readonly [layer: string, Made, Readonly<Record<string
   ["a sworm", sworm, ofSworm]
 ]
 
-describe("NaN is refused where it would lose states or wait for ever; otherwise the default counts, with a warning", () => {
+describe("NaN is rejected where it could lose states or hang, and otherwise ignored with a warning", () => {
   for (const [layer, made, options] of table) {
     itVirtual(`by ${layer}`, () =>
       Effect.gen(function* () {
@@ -155,14 +155,14 @@ describe("NaN is refused where it would lose states or wait for ever; otherwise 
     }))
 })
 
-describe("rules", () => {
+describe("the validation rules for options", () => {
   const cases = [
     [atLeast(1), [1, 2.5, Infinity, "3"], [0, -1, NaN, "many"]],
     [time(), [0, "5 seconds", Infinity, Duration.minutes(1)], [-1, NaN, "5 secs", "-1 second"]],
     [interval(), [1, "1 day", Infinity], [0, NaN, "soon", Duration.seconds(NaN)]],
     [timer(), [1, "1 day"], [0, Infinity, "30 days"]]
   ] as const
-  it("accept usable values, and name others with what is allowed", () => {
+  it("accept valid values, and report invalid ones with what is allowed", () => {
     for (const [rule, good, bad] of cases) {
       for (const limit of good) {
         assert.deepStrictEqual(check("it", { limit }, { limit: rule }), {
@@ -182,7 +182,7 @@ describe("rules", () => {
     }
   })
 
-  it("accept missing options, and words", () => {
+  it("accept omitted options and allowed keywords", () => {
     const options = { expect: "existing", other: undefined }
     const rule = { ...atLeast(1), words: ["existing"] }
     assert.deepStrictEqual(check("it", options, { expect: rule, other: rule }).options, options)

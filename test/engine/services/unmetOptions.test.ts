@@ -51,24 +51,27 @@ const warns = Effect.fnUntraced(function* (
 })
 
 describe("durable names", () => {
-  itVirtual("warn if only one of names and states outlasts the nodes", () =>
-    Effect.gen(function* () {
-      const app = hosting(kept, durable)
-      const onlyStates = /names: "durable" of sworm "Rooms" is not met: .* gone after a restart\. Provide/
-      const onlyNames = /are durable, but no store keeps the snapshots of "Room": .* Provide/
-      yield* warns(app, Layer.provide(Memory.layerTest, lastingStates), [onlyStates])
-      yield* warns(app, Layer.provide(gossip(), [lastingStates, NameStore.layerMemory]), [onlyStates])
-      yield* warns(app, Layer.provide(gossip(), lastingNames), [onlyNames])
-      yield* warns(app, Layer.provide(gossip(), [lastingNames, SnapshotStore.layerMemory]), [onlyNames])
-      yield* warns(app, strict(), [onlyNames])
+  itVirtual(
+    "cause a warning if only the names or only the states are stored persistently",
+    () =>
+      Effect.gen(function* () {
+        const app = hosting(kept, durable)
+        const onlyStates = /names: "durable" of sworm "Rooms" is not met: .* gone after a restart\. Provide/
+        const onlyNames = /are durable, but no store keeps the snapshots of "Room": .* Provide/
+        yield* warns(app, Layer.provide(Memory.layerTest, lastingStates), [onlyStates])
+        yield* warns(app, Layer.provide(gossip(), [lastingStates, NameStore.layerMemory]), [onlyStates])
+        yield* warns(app, Layer.provide(gossip(), lastingNames), [onlyNames])
+        yield* warns(app, Layer.provide(gossip(), [lastingNames, SnapshotStore.layerMemory]), [onlyNames])
+        yield* warns(app, strict(), [onlyNames])
 
-      yield* warns(app, Memory.layerTest, [])
-      yield* warns(app, Layer.provide(Memory.layerTest, SnapshotStore.layerMemory), [])
-      yield* warns(app, Layer.provide(gossip(), [lastingNames, lastingStates]), [])
-      yield* warns(app, Layer.provide(strict(), lastingStates), [])
-      yield* warns(hosting({}, durable), strict(), [])
-      yield* warns(hosting(kept), Layer.provide(Memory.layerTest, lastingStates), [])
-    }))
+        yield* warns(app, Memory.layerTest, [])
+        yield* warns(app, Layer.provide(Memory.layerTest, SnapshotStore.layerMemory), [])
+        yield* warns(app, Layer.provide(gossip(), [lastingNames, lastingStates]), [])
+        yield* warns(app, Layer.provide(strict(), lastingStates), [])
+        yield* warns(hosting({}, durable), strict(), [])
+        yield* warns(hosting(kept), Layer.provide(Memory.layerTest, lastingStates), [])
+      })
+  )
 
   itVirtual("can't be turned off on a strict backend", () =>
     Effect.gen(function* () {
@@ -79,7 +82,7 @@ describe("durable names", () => {
 })
 
 describe("options of a process type", () => {
-  itVirtual("warn if it has nothing to which they apply", () =>
+  itVirtual("cause a warning if they have no effect on that type", () =>
     Effect.gen(function* () {
       const backend = Memory.layerTest
       yield* warns(
@@ -100,7 +103,7 @@ describe("options of a process type", () => {
 })
 
 describe("options of a backend", () => {
-  itVirtual("warn if they are for another one, or can't be met", () =>
+  itVirtual("cause a warning if they belong to another backend, or can't be met", () =>
     Effect.gen(function* () {
       const app = hosting({})
       const both = { expect: 1, onReturn: "stop", leaseTtl: "5 seconds", preset: undefined, tombAge: "1 hour" }
@@ -112,7 +115,7 @@ describe("options of a backend", () => {
     }))
 })
 
-describe("needs of the cluster", () => {
+describe("checks of the cluster", () => {
   /** Returns a function that starts a node, which returns its warnings of options, and its end. */
   const makeCluster = Effect.map(
     VirtualNetwork.make(),

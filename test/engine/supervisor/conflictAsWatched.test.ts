@@ -47,9 +47,9 @@ const step = (event: Registry.MonitorEvent): string => event._tag === "Down" ? `
 
 const NAMES = Array.from({ length: 10 }, (_, i) => `tally-${i}`)
 
-describe("a split that heals", () => {
+describe("a partition that heals", () => {
   itVirtual(
-    "[P32] is reported to a monitor as Superseded and then Up, and to a watch as the new place, if the copy had to end",
+    "[P32] shows a superseded instance to a monitor as Superseded and then Up, and to a watch as the new node",
     () => {
       const test = Effect.gen(function* () {
         const network = yield* VirtualNetwork.make()
@@ -100,7 +100,7 @@ describe("a split that heals", () => {
   )
 
   itVirtual(
-    "[P32] is reported in the same way if the name was registered on each side",
+    "[P32] is reported to monitors and watches even if each side has registered the name",
     () =>
       Effect.scoped(Effect.gen(function* () {
         const network = yield* VirtualNetwork.make()

@@ -39,7 +39,7 @@ const afterFailureOnC = async (...options: Parameters<typeof startFeeds>): Promi
   return feeds
 }
 
-describe("a copy whose twin has failed behind a split", () => {
+describe("an instance whose counterpart across a partition has failed", () => {
   it.for(
     [
       ["after a restart limit", {}, {}],
@@ -52,7 +52,7 @@ describe("a copy whose twin has failed behind a split", () => {
     same(await feeds.cluster.get("c", ({ givenUp }) => givenUp), [])
   })
 
-  it("continues with all calls that its twin has committed to a shared store", async () => {
+  it("continues with all calls that the other instance has committed to a shared store", async () => {
     const feeds = await startFeeds({ snapshot: "eachCall" }, { transactions: true })
     await split(feeds)
     // Only one of the two copies of each name can commit.
@@ -66,7 +66,7 @@ describe("a copy whose twin has failed behind a split", () => {
     same(await feeds.add("a"), counts.map((count) => count + 1))
   })
 
-  it("continues again in the next split, also on the smaller side", async () => {
+  it("continues again in the next partition, also on the smaller side", async () => {
     const feeds = await afterFailureOnC()
     await assertContinues(feeds, "a")
     await split(feeds)
@@ -74,7 +74,7 @@ describe("a copy whose twin has failed behind a split", () => {
     await assertContinues(feeds, "c")
   })
 
-  it("continues if the failing node was forgotten, and rejoins", async () => {
+  it("continues if the failing node was evicted, and rejoins", async () => {
     const feeds = await afterFailureOnC({}, { settings: { forgetAfter: "30 seconds" } })
     await feeds.cluster.pass(60_000)
     await assertContinues(feeds, "a")
@@ -101,7 +101,7 @@ describe("a copy whose twin has failed behind a split", () => {
     await assertContinues(feeds, "a")
   })
 
-  it("shows no end to watches, monitors and callers", async () => {
+  it("never appears as deleted to watches, monitors and callers", async () => {
     const { cluster, record } = await afterFailureOnC()
     const watched = record("b", (feeds) => feeds.watch("everything"))
     const monitored = NAMES.map((name) => record("b", (feeds) => feeds.monitor(name)))
@@ -132,20 +132,20 @@ describe("a copy whose twin has failed behind a split", () => {
   })
 })
 
-describe("a name ends on both sides of a split", () => {
+describe("a process is deleted on both sides of a partition", () => {
   const scenarios: Readonly<Record<string, (feeds: FeedCluster) => Promise<unknown>>> = {
     "it is unregistered on the smaller side": ({ unregister }) => unregister("c"),
     "it finishes on the smaller side": (feeds) => finishOn(feeds, "c"),
     "it finishes on the larger side": (feeds) => finishOn(feeds, "a", "b"),
-    "one copy fails, and the other finishes": async (feeds) => {
+    "one instance fails, and the other finishes": async (feeds) => {
       await failOn(feeds, "c")
       await finishOn(feeds, "a", "b")
     },
-    "both copies fail": async (feeds) => {
+    "both instances fail": async (feeds) => {
       await failOn(feeds, "c")
       await failOn(feeds, "a", "b")
     },
-    "one copy fails, and the node of the other dies": async (feeds) => {
+    "one instance fails, and the node of the other dies": async (feeds) => {
       await failOn(feeds, "a", "b")
       feeds.cluster.world.crash("c")
     },

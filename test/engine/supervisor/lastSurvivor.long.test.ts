@@ -37,7 +37,7 @@ const history = async (seed: number): Promise<ReadonlyArray<string>> => {
 }
 
 describe("[R14] the last node of a cluster", () => {
-  it("runs all names, although it was declared dead before the others died", async () => {
+  it("runs all processes, although it was declared dead before the others died", async () => {
     const failed: Array<string> = []
     for (let seed = FROM; seed < FROM + SEEDS; seed++) {
       const missing = await history(seed)

@@ -49,7 +49,7 @@ describe("linked processes", () => {
     assert.deepStrictEqual(await states(cluster), [5, 0])
   }, TIMEOUT_MS)
 
-  it("[R7] that were linked on one side of a split are linked afterwards, whichever copies survive", async () => {
+  it("[R7] that were linked on one side of a partition stay linked, whichever instances survive", async () => {
     const cluster = await formed()
     await cluster.part(["a", "b"], ["c"])
     await cluster.until("the other side has taken both over", () => cluster.running("c").length === 2)

@@ -5,7 +5,7 @@ import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 describe("the log", () => {
-  it("reports a crash that no caller was waiting for, and processes that are given up", async () => {
+  it("reports a crash that no caller was waiting for, and permanent failures", async () => {
     const cluster = new TestCluster<Things>(thingsOf(new Stage(), { restartLimit: { max: 3, within: "1 hour" } }))
     await cluster.form("a")
     await cluster.get("a", (things) => things.register("one", Thing, { start: 0 }))

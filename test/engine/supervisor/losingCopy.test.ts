@@ -59,7 +59,7 @@ const twice = async (seed: number) => {
   return { cluster, lost }
 }
 
-describe("[H18] the copy that ends after a split", () => {
+describe("[H18] the instance that loses a conflict", () => {
   it.each([1, 2, 3])(
     "hands its state over through a third node if it can't connect (seed %i)",
     async (seed) => {
@@ -77,7 +77,7 @@ describe("[H18] the copy that ends after a split", () => {
     TIMEOUT_MS
   )
 
-  it("ends without that after settleTimeout if the state exceeds maxStateBytes, and an event reports it", async () => {
+  it("ends unmerged after settleTimeout if its state exceeds maxStateBytes, and an event reports it", async () => {
     const { lost, cluster } = await twice(4)
     for (const id of ["a", "b"]) {
       await cluster.get(id, (blobs) => blobs.client(Blob, "one").Grow({ bytes: 2 * 1024 * 1024 }))

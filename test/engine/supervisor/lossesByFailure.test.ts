@@ -66,7 +66,7 @@ const reportsOf = async (
   return { events, lines: warnings.filter((line) => /^"x" of "Counters" has (lost its|dropped a) state/.test(line)) }
 }
 
-describe("only a real loss is reported, and only once:", () => {
+describe("a state is reported as lost only if it is, and only once:", () => {
   it.each<readonly [string, Setup, ReadonlyArray<Step>, ReadonlyArray<string>]>([
     ["a crash after a change", {}, ["Add", "Crash", "Crash"], ["StateLost"]],
     ["a crash without a change", {}, ["Crash"], []],

@@ -15,8 +15,8 @@ const reportsOn = ({ cluster, record }: FeedCluster, id: string) => {
   }
 }
 
-describe("an event and the log report the state of a process", () => {
-  it("whose twin has stopped itself behind a split", async () => {
+describe("an event and the log report the lost state of a process", () => {
+  it("whose other instance has stopped itself behind a partition", async () => {
     const feeds = await startFeeds()
     const { cluster, conditions } = feeds
     await cluster.part(["a", "b"], ["c"])

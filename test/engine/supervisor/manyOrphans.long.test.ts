@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
-it("all names of a dead node start elsewhere, also if there are many", async () => {
+it("all processes of a dead node start elsewhere, even if there are many", async () => {
   const cluster = new TestCluster<Things>(thingsOf(new Stage()))
   const names = Array.from({ length: 3000 }, (_, i) => `n${i}@a`)
   await cluster.form("a", "b", "c")

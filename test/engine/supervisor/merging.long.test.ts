@@ -28,9 +28,9 @@ const apart = async (stage: Stage, seed = 1): Promise<ThingsCluster> => {
   return cluster
 }
 
-describe("two clusters with the same name that meet", () => {
+describe("two clusters that meet with a process of the same name", () => {
   it(
-    "[P51] [P52] [P57] become one: the copy that has existed for a shorter time ends, the other continues",
+    "[P51] [P52] [P57] become one: the younger instance stops, and the older one continues",
     async () => {
       const stage = new Stage()
       const cluster = await apart(stage)
@@ -47,7 +47,7 @@ describe("two clusters with the same name that meet", () => {
     TIMEOUT_MS
   )
 
-  it("[P53] lose nothing else: other names of both sides continue at their epochs", async () => {
+  it("[P53] keep all their other processes running at the same epochs", async () => {
     const stage = new Stage()
     const cluster = await apart(stage)
     for (const id of ["a", "b"]) {
@@ -88,7 +88,7 @@ describe("two clusters with the same name that meet", () => {
   )
 })
 
-describe("a split", () => {
+describe("a partition", () => {
   it("[P56] of four nodes with 1,000 names into two and two leaves 1,000 processes afterwards", async () => {
     const stage = new Stage()
     const cluster = clusterOf(stage)
@@ -111,7 +111,7 @@ describe("a split", () => {
   }, TIMEOUT_MS)
 
   it(
-    "[P58] leaves one copy that all nodes agree on, with a higher epoch than both, however both were started",
+    "[P58] leaves one instance that all nodes agree on, with a higher epoch than both, however both were started",
     async () => {
       const stage = new Stage()
       const cluster = clusterOf(stage)
@@ -164,8 +164,8 @@ describe("a split", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[H28] groups and metadata after a split", () => {
-  it("[H28] are kept by the next holder if another node had changed them", async () => {
+describe("[H28] groups and metadata after a partition", () => {
+  it("[H28] are kept by the next instance if another node had changed them", async () => {
     const cluster = clusterOf(new Stage())
     await cluster.form("a", "b", "c")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { metadata: "first" }))
@@ -192,7 +192,7 @@ describe("[H28] groups and metadata after a split", () => {
     }
   }, TIMEOUT_MS)
 
-  it("[H28] are the groups of both copies, and the metadata of the surviving one", async () => {
+  it("[H28] are the groups of both instances, and the metadata of the surviving one", async () => {
     const cluster = clusterOf(new Stage())
     await cluster.form("a", "b")
     await cluster.get("a", (things) => things.register("one@a", Thing, { start: 0 }))
@@ -251,7 +251,7 @@ describe("[P59] [D7] resolveConflict", () => {
       throw new Error("boom")
     }, () => LONGER]
   ]
-  it.each(cases)("[P59] [D7] %s; the other copy ends", async (_, resolve, expected) => {
+  it.each(cases)("[P59] [D7] %s; the other instance ends", async (_, resolve, expected) => {
     const told: Array<string> = []
     const cluster = new TestCluster(ledgersOf(resolve, told))
     await cluster.form("a", "b")
@@ -270,9 +270,9 @@ describe("[P59] [D7] resolveConflict", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[H18] a split that heals badly", () => {
+describe("[H18] a failure while a partition heals", () => {
   it.each([0, 1, 2, 3, 5, 8, 13, 21, 200])(
-    "[H18] leaves one copy if the surviving one dies %i ms later, and calls are answered",
+    "[H18] leaves one instance if the surviving one dies %i ms later, and calls are answered",
     async (afterMs) => {
       const cluster = clusterOf(new Stage(), 11 + afterMs)
       await cluster.form("a", "b", "c")

@@ -44,7 +44,7 @@ const crashOffline = async (...nodes: ReadonlyArray<string>) => {
   return { cluster, increment, node, reconnect }
 }
 
-it.each(["runs", "sleeps", "has left", "was killed"])("the crash spares a successor that %s", async (how) => {
+it.each(["runs", "sleeps", "has left", "was killed"])("a crash offline keeps a successor that %s", async (how) => {
   const { cluster, increment, node, reconnect } = await crashOffline("a", "b")
   const other = node === "a" ? "b" : "a"
   expect(await increment(other)).toBe(2)
@@ -55,7 +55,7 @@ it.each(["runs", "sleeps", "has left", "was killed"])("the crash spares a succes
   expect(await increment(node)).toBe(3)
 })
 
-it("the crash deletes a process that no other node has taken over", async () => {
+it("a crash on a disconnected node deletes a process that no other node has taken over", async () => {
   const { cluster, reconnect } = await crashOffline("a")
   await reconnect()
   expect(await cluster.get("a", (jobs) => jobs.exists("x"))).toBe(false)

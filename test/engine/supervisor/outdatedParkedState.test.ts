@@ -10,7 +10,7 @@ import { TestCluster } from "../testCluster.ts"
 const Counter = Process.make("Counter", counter)
 class Counters extends Sworm.Service<Counters>()("Counters", { processes: [Counter] }) {}
 
-it("after an outage, a node doesn't return its parked state as the state of a later instance", async () => {
+it("a state that a node kept through an outage isn't mistaken for that of a later instance", async () => {
   const take = vi.spyOn(FinalStates.prototype, "take")
   onTestFinished(() => take.mockRestore())
   const layer = Layer.provide(Counters.layer, Counters.toLayer(Counter, counting))

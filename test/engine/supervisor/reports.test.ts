@@ -58,7 +58,7 @@ const formed = async (names?: "durable") => {
 }
 
 describe("an event, a metric and a log line report", () => {
-  it("a cast to a process that pauses", async () => {
+  it("a dropped cast to a paused process", async () => {
     const { lines, namesIn, cluster } = await formed("durable")
     await cluster.get(
       "a",
@@ -96,7 +96,7 @@ describe("an event, a metric and a log line report", () => {
     assert.lengthOf(lines(/"one@a" .* the state from "a" is kept, and replaces the state from "b"/), 1)
   })
 
-  it("a state that refuses to leave with its node", async () => {
+  it("the state of a process that refuses to move when its node leaves", async () => {
     const { lines, cluster } = await formed()
     await cluster.get("a", (lots) => lots.register("one@a", Stayer, {}))
     await cluster.leave("a")
@@ -104,9 +104,9 @@ describe("an event, a metric and a log line report", () => {
   })
 })
 
-describe("log lines that are held back", () => {
+describe("log lines that the rate limit suppresses", () => {
   for (const end of ["time passes", "the node ends"]) {
-    it(`are counted, also if no other follows and ${end}`, async () => {
+    it(`are counted, even if no other follows and ${end}`, async () => {
       const { lines, cluster } = await formed()
       for (const name of ["1@a", "2@a", "3@a", "4@a"]) {
         await cluster.get("a", (lots) => lots.register(name, Kept, {}))

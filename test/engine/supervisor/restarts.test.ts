@@ -6,7 +6,7 @@ import { itVirtual } from "../../support/virtualTime.ts"
 import { Stage, startCluster, Thing, thingsOf, until } from "../support.ts"
 
 describe("linked processes", () => {
-  itVirtual("follow each other although one node's clock is two minutes behind", () => {
+  itVirtual("restart together although one node's clock is two minutes behind", () => {
     const test = Effect.gen(function* () {
       const { a } = yield* startCluster(thingsOf(new Stage()), ["a", "b"], { b: { behindMs: 120_000 } })
       for (const name of ["one@a", "two@b"]) yield* a.things.register(name, Thing, { start: 0 })

@@ -40,8 +40,8 @@ const away = async (onReturn: "register" | "stop", seed: number) => {
   return { cluster, returned }
 }
 
-describe("[H24] a node that returns after all others have forgotten it", () => {
-  it.each([1, 2, 3])("registers again what nobody else has, and stops the rest (seed %i)", async (seed) => {
+describe("[H24] a node that returns after all others have evicted it", () => {
+  it.each([1, 2, 3])("keeps the processes that no other node has, and stops the rest (seed %i)", async (seed) => {
     const { returned, cluster } = await away("register", seed)
     // the name that was unregistered meanwhile runs again, because no node remembers its end
     assert.sameMembers([...cluster.names("a")], ["ended@c", "kept@c", "made@c"])
@@ -62,7 +62,7 @@ describe("[H24] a node that returns after all others have forgotten it", () => {
 })
 
 it.each([1, 2, 3])(
-  "[R11] [H25] names that a forgotten node left waiting for a host are started by the next host (seed %i)",
+  "[R11] [H25] processes that an evicted node left waiting for a host are started by the next host (seed %i)",
   async (seed) => {
     const settingsOf = (id: string) => ({ ...settings, labels: { role: id.startsWith("w") ? "worker" : "asker" } })
     const app = thingsOf(new Stage(), { placement: Placement.labels({ role: "worker" }) })

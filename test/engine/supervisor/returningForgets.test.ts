@@ -6,7 +6,7 @@ import { TestCluster } from "../testCluster.ts"
 import { Stage, Thing, type Things, thingsOf, TIMEOUT_MS } from "../support.ts"
 
 it(
-  "[R11] [H24] a forgotten node drops its old data about others, so that ended names aren't started from it",
+  "[R11] [H24] an evicted node drops its old data about others, so that deleted processes don't restart",
   async () => {
     // never places a process on a: there the name waits for other hosts
     const placement = Placement.make(
@@ -42,7 +42,7 @@ it.each(
     ["early", { maxTombs: 0, tombAge: "5 seconds" }]
   ] as const
 )(
-  "[R11] a name that waits for its quorum stays when its holder is evicted %s, and returns at once",
+  "[R11] a process that waits for its quorum survives if its node is evicted %s, and returns immediately",
   async (_, settings) => {
     for (let seed = 1; seed <= 6; seed++) {
       const things = thingsOf(new Stage(), { placement: Placement.quorum(2) })

@@ -69,7 +69,7 @@ const history = async (seed: number): Promise<void> => {
 const [from, to] = (process.env["SWORM_SEEDS"] ?? "1-6").split("-").map(Number)
 const seeds = Array.from({ length: to! - from! + 1 }, (_, i) => from! + i)
 it.each([85, 293, 607, 651, 5091, 5172, 5512, 5537, ...seeds])(
-  "a long split, after which one side has forgotten the other, ends with one copy of each name (seed %i)",
+  "a long partition, after which one side has evicted the other, ends with one instance of each name (seed %i)",
   history,
   TIMEOUT_MS
 )

@@ -79,7 +79,7 @@ const isSettled = (cluster: TestCluster<Lists, Client>) => (): boolean =>
     ).size === 60 &&
   cluster.isAgreed()
 
-describe("[R7] many names that run on both sides of a split", { timeout: 4 * TIMEOUT_MS }, () => {
+describe("[R7] many processes that run on both sides of a partition", { timeout: 4 * TIMEOUT_MS }, () => {
   it("are merged with few requests, and keep everything acknowledged on either side", async () => {
     const { acknowledged, asked, cluster } = await parted(1)
     await cluster.heal()

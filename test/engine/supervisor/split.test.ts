@@ -154,12 +154,12 @@ const split = Effect.gen(function* () {
   return ten
 })
 
-describe("a split that heals", () => {
-  itVirtual("[D1] leaves one copy of each name, the one that has existed for longer", () => run({}))
-  itVirtual("[D1] does so over slow links", () => run({ seed: 7, delay: { minMs: 0, maxMs: 3 } }))
+describe("a partition that heals", () => {
+  itVirtual("[D1] leaves only the older instance of each process", () => run({}))
+  itVirtual("[D1] leaves one instance over slow links, too", () => run({ seed: 7, delay: { minMs: 0, maxMs: 3 } }))
 
   itVirtual(
-    "[P63] [P110] [P111] leaves ten workers of ten, the same for both sides, in their group",
+    "[P63] [P110] [P111] leaves exactly the ten workers in their group, and both sides see the same ones",
     () =>
       Effect.gen(function* () {
         const { a, b, copies, holders, members, names } = yield* split
@@ -181,7 +181,7 @@ describe("a split that heals", () => {
   )
 
   itVirtual(
-    "[D8] interrupts the superfluous copies, and closes their scopes",
+    "[D8] interrupts the duplicate instances, and closes their scopes",
     () =>
       Effect.gen(function* () {
         const { a, b, copies, names } = yield* split

@@ -66,7 +66,7 @@ describe.each(["strict", "gossip"] as const)(
     })
 
     it.each([0, 15_000])(
-      "holds if the node of the failure was frozen for %i ms, and returns much later",
+      "stays in effect if the process's node was suspended for %i ms, and returns much later",
       async (frozenMs) => {
         const { cluster, expectDeleted, failed, unregister } = await withFailure()
         cluster.world.hold("c", true)
@@ -81,7 +81,7 @@ describe.each(["strict", "gossip"] as const)(
       }
     )
 
-    it.each([0, 4])("takes neither the name nor the state of a reset that is %i ms ahead", async (leadMs) => {
+    it.each([0, 4])("doesn't delete a process that a reset has restarted %i ms earlier", async (leadMs) => {
       const { cluster } = await withFailure()
       cluster.world.stores.change({ delay: { minMs: 4, maxMs: 4 } })
       const reset = cluster.begin("b", (feeds) => feeds.reset(NAME))
@@ -97,7 +97,7 @@ describe.each(["strict", "gossip"] as const)(
       same(await add(), 3)
     })
 
-    it("holds while the dead node's section is kept for a process that waits for that node", async () => {
+    it("stays in effect while the dead node's registry data is kept for another process", async () => {
       const { cluster, failed, unregister } = await withFailure()
       await cluster.get("a", (feeds) => feeds.register("waiting@c", Feed, {}))
       cluster.world.crash("c")
@@ -107,7 +107,7 @@ describe.each(["strict", "gossip"] as const)(
       same(await failed("b"), [])
     })
 
-    it("is not needed to keep the record: without it, reset works after the node has returned", async () => {
+    it("can be omitted: the record stays, and reset works after the node has returned", async () => {
       const { cluster } = await withFailure()
       cluster.world.hold("c", true)
       await cluster.pass(30_000)

@@ -40,7 +40,7 @@ const mute = async (cluster: TestCluster<Things>, names: ReadonlyArray<string>):
   return names.filter((_, i) => answers[i]!._tag === "Failure")
 }
 
-describe("[R11] while a node rejoins after it was forgotten", () => {
+describe("[R11] while a node rejoins after it was evicted", () => {
   it("crashed processes restart", async () => {
     const names = namesAt("x", 12)
     const cluster = await beginning(names)
@@ -120,7 +120,7 @@ describe("[R11] while a node rejoins after it was forgotten", () => {
   }, TIMEOUT_MS)
 })
 
-describe("[R11] on the smaller side of a split that rejoins", () => {
+describe("[R11] on the smaller side of a partition that rejoins", () => {
   it.each([0, 2000])("a process whose node has crashed %i ms earlier starts elsewhere", async (ms) => {
     const cluster = clusterOf(1)
     await cluster.form("a", "b", "c", "x", "y")
@@ -136,7 +136,7 @@ describe("[R11] on the smaller side of a split that rejoins", () => {
     await cluster.until("it runs", () => cluster.running("a", "b", "c", "x").length === 1)
   }, TIMEOUT_MS)
 
-  it("a name that waits for a host gets one", async () => {
+  it("a process that waits for a host gets one", async () => {
     const settings = (id: string) => ({ ...small, labels: { role: id === "x" ? "asker" : "worker" } })
     const app = thingsOf(new Stage(), { redistribution: "passive", placement: Placement.labels({ role: "worker" }) })
     const cluster = new TestCluster(app, { settings })
@@ -153,7 +153,7 @@ describe("[R11] on the smaller side of a split that rejoins", () => {
     await cluster.until("it runs", () => cluster.running().length === 1)
   }, TIMEOUT_MS)
 
-  it("a lapsed lease continues if it was renewed on the other side", async () => {
+  it("an expired lease continues if it was renewed on the other side", async () => {
     const cluster = clusterOf(1)
     await cluster.form("a", "b", "c", "x")
     await cluster.get("b", (things) => things.register("one@a", Thing, { start: 0 }, { lease: 2000 }))
@@ -174,7 +174,7 @@ describe("[R11] on the smaller side of a split that rejoins", () => {
   }, TIMEOUT_MS)
 })
 
-it("only dead nodes are reported as forgotten", async () => {
+it("only dead nodes are reported as evicted", async () => {
   const cluster = clusterOf(1, { maxTombs: Infinity, forgetAfter: "10 seconds", tombAge: "1 second" })
   await cluster.form("a", "b", "c", "x")
   cluster.world.network.partition(["a", "b", "c"], ["x", "y"])

@@ -55,8 +55,8 @@ const split = (stage: Stage, options: Parameters<typeof thingsOf>[1] = {}) =>
     return { a, b, heal, nodes, settled }
   })
 
-describe("a split that heals", () => {
-  itVirtual("merges copies that are all passive, and keeps their states", () => {
+describe("a partition that heals", () => {
+  itVirtual("merges instances that are all passive, and keeps their states", () => {
     const test = Effect.gen(function* () {
       const { heal, nodes, settled } = yield* split(new Stage(), { idleTimeout: "50 millis" })
       yield* until("all are passive", Effect.map(statuses(nodes), (all) => all.every((one) => one === "passive")))
@@ -66,7 +66,7 @@ describe("a split that heals", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("merges copies that become active or passive meanwhile", () => {
+  itVirtual("merges instances that become active or passive meanwhile", () => {
     const test = Effect.gen(function* () {
       const { a, b, heal, settled } = yield* split(new Stage(), { idleTimeout: "0 millis" })
       const calls = yield* Effect.forEach(
@@ -84,7 +84,7 @@ describe("a split that heals", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("merges copies once the current handlers on both sides have ended", () => {
+  itVirtual("merges instances once the current handlers on both sides have ended", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a, b, heal, nodes, settled } = yield* split(stage)

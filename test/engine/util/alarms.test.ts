@@ -82,7 +82,7 @@ describe("alarms", () => {
     ms: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 120 }))
   })
 
-  it.prop("do the same as a sorted list, for any use", [Schema.Array(step)], ([steps]) => {
+  it.prop("match a sorted list model for any sequence of operations", [Schema.Array(step)], ([steps]) => {
     const { alarms, clock, runTo } = makeSetClock()
     const rung: Array<string> = []
     const expected: Array<string> = []

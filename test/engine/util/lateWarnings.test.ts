@@ -35,7 +35,7 @@ itVirtual(
     })
 )
 
-itVirtual("the failures of a store crowd no other warning out of the log", () =>
+itVirtual("repeated store failures don't crowd other warnings out of the log", () =>
   Effect.gen(function* () {
     const { lines, warn } = yield* afterClose
     const queue = new StoreQueue(() => 0, () => {})

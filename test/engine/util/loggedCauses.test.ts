@@ -19,7 +19,7 @@ it.each<[string, Cause.Cause<unknown>]>([
   ["a name", Cause.die(Object.assign(new Error("no"), { name: FORGED }))],
   ["a nested cause", Cause.die(new Error("outer", { cause: new Error(FORGED) }))],
   ["a second error", Cause.combine(Cause.die(new Error("first")), Cause.die(new Error(FORGED)))]
-])("%s is escaped", (_, cause) => {
+])("%s is escaped in the log", (_, cause) => {
   const text = Cause.pretty(loggedCause(cause))
   expect(text).toContain("hat\\u001b[2J")
   expect(text).not.toContain("\u001b")

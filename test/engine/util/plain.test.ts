@@ -27,7 +27,7 @@ const start = <A, E>(effect: Effect.Effect<A, E>) => {
 const nextFiberId = (): number => Effect.runFork(Effect.void).id
 
 describe("a plain effect", () => {
-  it("runs without a fiber, and takes only the first answer", () => {
+  it("runs without a fiber, and accepts only the first result", () => {
     const request = makeRequest()
     const before = nextFiberId()
     const doubled = Plain.andThen(request.effect, undefined, (n, factor) => Effect.succeed(factor * n), 2)
@@ -65,7 +65,7 @@ describe("a plain effect", () => {
     assert.deepStrictEqual(exits.map(Exit.hasDies), [true])
   })
 
-  it("cancels its request once, and ignores the answer after an interruption", () => {
+  it("cancels its request once when interrupted, and ignores the result", () => {
     const request = makeRequest()
     const { exits, interrupt } = start(request.effect)
     interrupt()
@@ -75,7 +75,7 @@ describe("a plain effect", () => {
   })
 
   for (const how of ["by itself", "in a fiber"]) {
-    it(`interrupts what follows an answer, and not the request: ${how}`, () => {
+    it(`that has its result interrupts the next step, and not the request: ${how}`, () => {
       const [first, second] = [makeRequest(), makeRequest()]
       const both = Plain.andThen(first.effect, undefined, (_, next) => Effect.asVoid(next), second.effect)
       const { exits, interrupt } = start(how === "by itself" ? both : Effect.suspend(() => both))

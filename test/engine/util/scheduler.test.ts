@@ -35,7 +35,7 @@ class Loop {
 }
 
 describe("the scheduler for Deno", () => {
-  it("runs tasks in order, and those that they schedule in the next turn", () => {
+  it("runs tasks in order, and the tasks that they schedule in the next round", () => {
     const loop = new Loop()
     const ran: Array<string> = []
     loop.tasks.schedule(() => {
@@ -49,7 +49,7 @@ describe("the scheduler for Deno", () => {
     assert.deepStrictEqual(ran, ["a", "b", "c"])
   })
 
-  it("skips a task that was cancelled, also within its turn", () => {
+  it("skips a task that was cancelled, even within the same round", () => {
     const loop = new Loop()
     loop.tasks.schedule(() => assert.fail("cancelled before"))()
     loop.tasks.schedule(() => cancel())
@@ -57,7 +57,7 @@ describe("the scheduler for Deno", () => {
     loop.drain()
   })
 
-  it("keeps the other tasks of a turn if one throws", () => {
+  it("still runs the other tasks of a round if one throws", () => {
     const loop = new Loop()
     loop.tasks.schedule(() => assert.fail("thrown"))
     loop.chain(1, 7)
@@ -74,7 +74,7 @@ describe("the scheduler for Deno", () => {
     assert.deepStrictEqual([loop.nowMs, loop.pauses], [10 * MAX_BUSY_MS, 9])
   })
 
-  it("counts the time of microtasks between two turns", () => {
+  it("counts the time of microtasks between two rounds", () => {
     const loop = new Loop()
     loop.chain(1, 0)
     loop.turn()

@@ -4,8 +4,8 @@ import { inSlices, makeRescan, SLICE_SIZE } from "../../../src/util/slices.ts"
 
 const numbers = (count: number): Array<number> => Array.from({ length: count }, (_, i) => i)
 
-describe("slices", () => {
-  it.effect("sees each item once and in order, and lets others have their turn in between", () =>
+describe("an iteration in slices", () => {
+  it.effect("visits each item once and in order, and yields to other fibers in between", () =>
     Effect.gen(function* () {
       const items = numbers(5 * SLICE_SIZE + 1)
       const seen: Array<number> = []
@@ -19,7 +19,7 @@ describe("slices", () => {
       assert.isAtLeast(turns.size, 2)
     }))
 
-  it.effect("takes no break for a single slice", () =>
+  it.effect("doesn't yield if all items fit into one slice", () =>
     Effect.sync(() => {
       const seen: Array<number> = []
       Effect.runSync(inSlices(numbers(SLICE_SIZE - 1), (item) => seen.push(item)))

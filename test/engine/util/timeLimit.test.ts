@@ -32,7 +32,7 @@ describe("a time limit", () => {
       assert.deepStrictEqual(interrupted, [10, 1001])
     }))
 
-  it.effect("holds after its scope has closed while its timer ran", () =>
+  it.effect("still applies if its scope has closed while its timer ran", () =>
     Effect.gen(function* () {
       const { alarms, begin, scope } = yield* start
       yield* begin(1)

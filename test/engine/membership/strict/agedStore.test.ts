@@ -16,7 +16,7 @@ const NAMES = ["1", "2", "3", "4", "5", "6"]
 const ON_GOSSIP = ["x", "y"]
 
 it.each([5e6, 2 ** 23 - 15, 1e12])(
-  "at revision %i names start, move, fail over, and go on under gossip",
+  "at store revision %i, processes start, move, fail over, and survive a switch to gossip",
   async (revision) => {
     const { form, pass, run, world } = makeWorld<Tills, unknown>({
       seed: 1,

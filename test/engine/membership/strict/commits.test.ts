@@ -205,7 +205,7 @@ describe("commits to the store", () => {
       assert.strictEqual((yield* bed.other.range({ prefix: layout.name("") })).count, 0)
     }))
 
-  it.effect("don't wait for a refused one, whose dependent changes are not executed either", () =>
+  it.effect("don't wait for a rejected one, whose dependent changes are not executed either", () =>
     Effect.gen(function* () {
       const bed = yield* open({ drives: false })
       yield* bed.other.put(layout.name(keyOf("taken")), encodeName(held(OTHER, 7)))
@@ -226,7 +226,7 @@ describe("commits to the store", () => {
       assert.deepStrictEqual(bed.troubles, [])
     }))
 
-  it.effect("need few transactions if many were too late, and delay no others", () =>
+  it.effect("need few transactions if many are outdated, and delay no others", () =>
     Effect.gen(function* () {
       for (const isKnown of [true, false]) {
         const bed = yield* open({ drives: false, watches: false })
@@ -253,7 +253,7 @@ describe("commits to the store", () => {
       }
     }))
 
-  it.effect("are executed although the local mirror refuses them, since the store decides", () =>
+  it.effect("are executed even if the node's cache of the store would reject them", () =>
     Effect.gen(function* () {
       const bed = yield* open({ watches: false })
       // the node that has it, as far as is known here, has just given it up
@@ -265,7 +265,7 @@ describe("commits to the store", () => {
       assert.deepStrictEqual(yield* bed.recordOf("x"), held(SELF, 8 + 1024))
     }))
 
-  it.effect("aren't refused because of the mirror alone while etcd is unavailable", () =>
+  it.effect("aren't rejected on the basis of the node's cache while etcd is unavailable", () =>
     Effect.gen(function* () {
       const bed = yield* open({ drives: false, watches: false })
       yield* bed.memory.fault("unreachable", { client: "own" })
@@ -281,7 +281,7 @@ describe("commits to the store", () => {
       assert.deepStrictEqual(bed.told.done, ["x", "y"])
     }))
 
-  it.effect("for a name whose holder is gone in the store succeed once this node knows it", () =>
+  it.effect("for a name whose node has gone succeed once this node learns of that", () =>
     Effect.gen(function* () {
       const bed = yield* open()
       yield* bed.other.put(layout.name(keyOf("x")), encodeName(held(OTHER, 7)))
@@ -320,7 +320,7 @@ describe("commits to the store", () => {
       assert.strictEqual(bed.counts.lost, 0)
     }))
 
-  it.effect("aren't affected if the watch delivers what they are compared with meanwhile", () =>
+  it.effect("aren't affected if the watch meanwhile updates the values that they compare", () =>
     Effect.gen(function* () {
       const bed = yield* open({ watches: false })
       bed.add("take", { requests: [hold("x")] })
@@ -337,7 +337,7 @@ describe("commits to the store", () => {
       assert.isUndefined(yield* bed.recordOf("x"))
     }))
 
-  it.effect("are repeated while the node is a member", () =>
+  it.effect("are retried as long as the node is a member", () =>
     Effect.gen(function* () {
       const bed = yield* open()
       for (const fault of ["unreachable", "full", "silent", "noLeader"] as const) {
@@ -398,7 +398,7 @@ describe("commits to the store", () => {
       assert.isUndefined(yield* bed.recordOf("x"))
     }))
 
-  it.effect("don't wait for their other conditions", () =>
+  it.effect("are rejected promptly if one of their own conditions fails", () =>
     Effect.gen(function* () {
       const bed = yield* open()
       bed.add("bury", {
@@ -412,7 +412,7 @@ describe("commits to the store", () => {
 })
 
 describe("a free name", () => {
-  it.effect("is taken by one transaction, above an end that this node has not seen", () =>
+  it.effect("is acquired in one transaction, with an epoch above that of an unseen deletion", () =>
     Effect.gen(function* () {
       const bed = yield* open({ watches: false })
       const { revision } = yield* bed.other.put(layout.ended, "")

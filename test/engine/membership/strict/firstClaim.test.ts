@@ -51,7 +51,7 @@ it("the expiry of a part of a tombstone doesn't free the name of a starting proc
   expect(await countFreesDuringStart(cluster, "x", 500_000)).toBe(0)
 })
 
-it("the copy of a dead node's tombstone doesn't free the name of a starting process", async () => {
+it("copying a dead node's tombstone doesn't free the name of a starting process", async () => {
   const cluster = await clusterOf("a", "b", "c")
   // The tombstone of "y@b" keeps the entries of "b" in the registry, including its released claim of "x@b".
   for (const name of ["x@b", "y@b"]) await cluster.get("a", (slows) => slows.register(name, Slow, { initMs: 0 }))

@@ -130,20 +130,20 @@ const open = (holder: string): Effect.Effect<Bed, EtcdError, Scope.Scope> =>
   })
 
 describe("a tombstone for a name", () => {
-  it.effect("of a node that is gone ends it", () =>
+  it.effect("whose node has gone deletes the process", () =>
     Effect.gen(function* () {
       const { end } = yield* open(GONE)
       assert.isTrue(yield* end)
     }))
 
-  it.effect("that another node has ended before does not count as its end", () =>
+  it.effect("that another node has already deleted doesn't count as the deletion", () =>
     Effect.gen(function* () {
       const { end, endElsewhere } = yield* open(GONE)
       yield* endElsewhere
       assert.isFalse(yield* end)
     }))
 
-  it.effect("of this node ends it, also if the response of the store was lost", () =>
+  it.effect("on this node deletes the process, even if the store's response was lost", () =>
     Effect.gen(function* () {
       const { end, memory } = yield* open(SELF)
       yield* memory.fault("answerLost", { client: "own" })

@@ -26,7 +26,7 @@ const names = ["x", "", " ", "a b", "a/b", "s/1/a x", "two\nlines", "\0", "кл�
   .map((name) => nameKey("Things", name))
 
 describe("the keys of the store", () => {
-  it("are decoded to the place that they were made for", () => {
+  it("decode to the location that they were encoded from", () => {
     for (const section of sections) {
       assert.deepStrictEqual(layout.parse(layout.member(section)), { _tag: "Member", section })
       assert.deepStrictEqual(layout.parse(layout.version(section)), { _tag: "Version", section })
@@ -41,7 +41,7 @@ describe("the keys of the store", () => {
     assert.deepStrictEqual(layout.parse(layout.ended), { _tag: "Ended" })
   })
 
-  it("are different for different places", () => {
+  it("differ for different locations", () => {
     const keys = [
       layout.ended,
       ...names.map((name) => layout.name(name)),
@@ -54,7 +54,7 @@ describe("the keys of the store", () => {
     assert.strictEqual(new Set(keys).size, keys.length)
   })
 
-  it("of one section are not below another's", () => {
+  it("of one node's section never fall under the prefix of another", () => {
     // a prefix of the other, but for the space
     assert.isFalse(layout.entry(sectionId("ab", 1), "k").startsWith(layout.entries(sectionId("a", 1))))
     assert.isFalse(layout.entry(sectionId("a", 11), "k").startsWith(layout.entries(sectionId("a", 1))))
@@ -153,7 +153,7 @@ describe("the values of the store", () => {
     ["an alias of nothing", [null]]
   ]
   for (const [what, value] of bad) {
-    it(`are refused if invalid: ${what}`, () => {
+    it(`are rejected if invalid: ${what}`, () => {
       const bytes = new Uint8Array(msgpack.encode(value))
       assert.isUndefined(decodeMember(section, bytes))
       assert.isUndefined(decodeName(bytes))
@@ -162,7 +162,7 @@ describe("the values of the store", () => {
     })
   }
 
-  it("are refused if they are no message, or half of one", () => {
+  it("are rejected if they are garbage or truncated", () => {
     const whole = [encodeMember(member), ...records.map(encodeName), encodeEntry("sThings", 1, undefined)]
     for (const bytes of [new Uint8Array(), new Uint8Array([0xc1]), new Uint8Array(64).fill(255), ...whole]) {
       for (let length = 0; length < bytes.length; length++) {
@@ -178,7 +178,7 @@ describe("the values of the store", () => {
   })
 
   it.prop(
-    "are decoded or refused, whatever bytes they are, without an exception",
+    "are decoded or rejected, whatever bytes they are, without an exception",
     [list(int(0, 255), 0, 40)],
     ([bytes]) => {
       const value = Uint8Array.from(bytes)

@@ -23,7 +23,7 @@ const start = ({ hasBegun = true } = {}) => {
 }
 
 describe("the clock of a lease", () => {
-  it("has no time before the lease is granted", () => {
+  it("has no time left before the lease is granted", () => {
     const { leaseClock } = start()
     assert.isFalse(leaseClock.holds())
     assert.strictEqual(leaseClock.remainingMs, 0)
@@ -43,7 +43,7 @@ describe("the clock of a lease", () => {
     assert.isFalse(leaseClock.holds())
   })
 
-  it("starts when the node knows everything, not with the lease", () => {
+  it("starts when the node is synced, not when the lease is granted", () => {
     const { pass, leaseClock } = start({ hasBegun: false })
     for (let times = 0; times < 3; times++) {
       leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
@@ -101,7 +101,7 @@ describe("the clock of a lease", () => {
     assert.strictEqual(leaseClock.remainingMs, 0)
   })
 
-  it("gains no time if the wall clock is set back, by the steady clock", () => {
+  it("gains no time if the wall clock is set back", () => {
     const { clock, pass, leaseClock } = start()
     leaseClock.renewed(leaseClock.now(), TTL_SECONDS)
     clock.wallMs -= 3_600_000
@@ -111,7 +111,7 @@ describe("the clock of a lease", () => {
     assert.isFalse(leaseClock.holds())
   })
 
-  it("never runs beyond the end that either clock shows", () => {
+  it("expires as soon as either the wall clock or the monotonic clock says so", () => {
     let [held, lost] = [0, 0]
     for (let seed = 1; seed <= 200; seed++) {
       const random = randomOf(seed)
@@ -142,7 +142,7 @@ describe("the clock of a lease", () => {
     assert.isAbove(lost, 1000)
   })
 
-  it.effect("reports its end when it is reached, not earlier", () =>
+  it.effect("reports the expiry on time, and not earlier", () =>
     Effect.gen(function* () {
       const clock = yield* TestClock.testClockWith(Effect.succeed)
       const nowMs = () => clock.currentTimeMillisUnsafe()

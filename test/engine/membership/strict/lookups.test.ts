@@ -31,7 +31,7 @@ const open = Effect.gen(function* () {
 const text = (value: Uint8Array): string => new TextDecoder().decode(value)
 
 describe("linearizable look-ups", () => {
-  it.effect("of three hundred names, a thousand at once, need four requests", () =>
+  it.effect("need four requests for a thousand concurrent look-ups of three hundred names", () =>
     Effect.gen(function* () {
       const { counts, look, other } = yield* open
       for (let at = 0; at < 300; at += 2) yield* other.put(`name${at}`, String(at))

@@ -173,7 +173,7 @@ describe("the transaction for a change", () => {
     }
   }
 
-  it("depends on the known value, or on its absence", () => {
+  it("is conditional on the known value, or on its absence", () => {
     const start: NameRequest = { _tag: "Hold", epoch: 5, isNew: true }
     const name = layout.name(NAME)
     assert.deepStrictEqual(conditions(plan(undefined, start)), [`no ${name}`])
@@ -191,23 +191,23 @@ describe("the transaction for a change", () => {
     }
   })
 
-  it("must prove that no name has ended since if the known epoch is too low", () => {
+  it("requires that no process was deleted meanwhile if its epoch is too low", () => {
     const low = plan(undefined, { _tag: "Hold", epoch: firstEpochOf(3) + 1, isNew: false })
     assert.deepStrictEqual(conditions(low).slice(1), ["nothing ended from 4 on"])
   })
 
-  it("marks each end, since nodes of 0.1 take their epochs from that", () => {
+  it("records each deletion, since nodes of 0.1 derive their epochs from that", () => {
     const end = plan(held(SELF), { _tag: "Free" })
     assert.deepInclude(end._tag === "Write" ? end.then : [], { put: layout.ended, value: "" })
   })
 
-  it("compares what is already as wanted, and doesn't write it", () => {
+  it("only compares a value that is already correct, and doesn't write it", () => {
     const again = plan(held(SELF), { _tag: "Hold", epoch: 10, isNew: false })
     assert.deepStrictEqual(again._tag === "Write" && again.then, [])
     assert.deepStrictEqual(conditions(again), ["same as at 70"])
   })
 
-  it("says which condition was refused", () => {
+  it("reports which condition has failed", () => {
     const refused = plan(held(OTHER), { _tag: "Hold", epoch: 5, isNew: true })
     assert.deepStrictEqual(refused, { _tag: "Refused", by: held(OTHER) })
   })
@@ -252,7 +252,7 @@ const wentBack = (starts: ReadonlyArray<Started>): ReadonlyArray<Started> =>
   starts.filter(({ before, epoch }) => epoch <= before)
 
 describe("random histories of three nodes with late updates", () => {
-  it("never run a name twice, and each start has a higher epoch than all before", () => {
+  it("never run a process twice, and each start has a higher epoch than all before", () => {
     const seen = { starts: 0, takeovers: 0, ends: 0, refused: 0, answersLost: 0 }
     for (let seed = 1; seed <= SEEDS; seed++) {
       const etcd = play(seed)
@@ -263,7 +263,7 @@ describe("random histories of three nodes with late updates", () => {
     for (const [what, times] of Object.entries(seen)) assert.isAbove(times, SEEDS / 4, what)
   })
 
-  it("end with the same knowledge on all nodes: names of living nodes are refused, others are free", () => {
+  it("converge on all nodes: the names of live nodes are taken, and the others are free", () => {
     let [taken, refused] = [0, 0]
     for (let seed = 1; seed <= SEEDS; seed++) {
       const etcd = play(seed)

@@ -32,7 +32,7 @@ const plan = (known: KnownName | undefined, wish: NameRequest): NamePlan =>
 const becomes = (made: NamePlan) => made._tag === "Write" ? made.becomes : made._tag
 
 describe("the rules for names in a store", () => {
-  it("a name that is passed on belongs to another copy from then on, at another epoch", () => {
+  it("a name that is handed over belongs to the new instance, at a new epoch", () => {
     const passed = plan(held("a#1"), { _tag: "Pass", to: "b#1", epoch: EPOCH })
     assert.deepStrictEqual(becomes(passed), { _tag: "Held", holder: "b#1", epoch: EPOCH + 1, isNew: false })
   })
@@ -42,11 +42,11 @@ describe("the rules for names in a store", () => {
     assert.deepStrictEqual(becomes(given), { _tag: "Held", holder: "", epoch: EPOCH, isNew: false })
   })
 
-  it("only the holder of a name can pass it on", () => {
+  it("only the node that holds a name can hand it over", () => {
     assert.strictEqual(becomes(plan(held("b#1"), { _tag: "Pass", to: "c#1", epoch: EPOCH })), "Nothing")
   })
 
-  it("the name of a living node can't be taken; that of a lost one can, above all epochs that it may have had", () => {
+  it("a name can be taken only from a lost node, and gets an epoch above all of that node's", () => {
     const wish = { _tag: "Hold", epoch: EPOCH, isNew: true } as const
     assert.strictEqual(becomes(plan(held("b#1"), wish)), "Refused")
     const taken = becomes(plan(held("gone#1"), wish))

@@ -131,7 +131,7 @@ describe("a node that has a new lease", () => {
     assert.deepStrictEqual(restated({ record: held(SELF), stored: mine, said: mine }), entry(released(10, ["r1"])))
   })
 
-  it("keeps the spec of a name that another has taken and doesn't run yet", () => {
+  it("keeps the spec of a process that another node has acquired but not yet started", () => {
     for (const record of [held(OTHER), held("")]) {
       for (
         const others of [undefined, entry(prepared(20, ["r1"])), entry(claim(5, ["r1"])), entry(claim(20, ["r2"]))]
@@ -150,7 +150,7 @@ describe("a node that has a new lease", () => {
     assert.isAbove(replica.versionOf(SELF, swormKey("Bells")), 0)
   })
 
-  it("no longer claims a name that another runs, or that has ended", () => {
+  it("no longer claims a process that another node runs, or that was deleted", () => {
     const others = entry(claim(20, ["r1"]))
     assert.isUndefined(restated({ record: held(OTHER), stored: mine, said: mine, others }))
     assert.isUndefined(restated({ record: undefined, stored: mine, said: mine }))
@@ -163,13 +163,13 @@ describe("a node that has a new lease", () => {
     assert.deepStrictEqual(restated({ record: held(OTHER), stored: mine, said }), entry(released(10, ["r1"])))
   })
 
-  it("keeps its names ended", () => {
+  it("doesn't bring back the processes that it has deleted", () => {
     const said = entry(undefined, tombstone(10, ["r1"]))
     for (const record of [held(SELF), held("")]) assert.deepStrictEqual(restated({ record, stored: mine, said }), said)
   })
 })
 
-describe("a name that was passed to a node which doesn't continue it", () => {
+describe("a name that was handed to a node which doesn't start its process", () => {
   const others = entry(released(19, ["r1"], SELF))
 
   it("is released, so that its home starts it", () => {
@@ -192,7 +192,7 @@ describe("a name that was passed to a node which doesn't continue it", () => {
     }
   })
 
-  it("waits while any part of a move is still here", () => {
+  it("isn't released while a move is still in progress on that node", () => {
     const { mirror, names, replica } = make()
     const stored = entry(prepared(25, ["r1"]))
     replica.write(KEY, stored)
@@ -203,8 +203,8 @@ describe("a name that was passed to a node which doesn't continue it", () => {
   })
 })
 
-describe("a change that a later one of the same name overtakes", () => {
-  it.effect("is no longer stored when that one is", () =>
+describe("a pending write that a later write of the same name replaces", () => {
+  it.effect("fails if the later write never reaches the store", () =>
     Effect.gen(function* () {
       const { sections } = make()
       const first = sections.write(KEY, entry(undefined, tombstone(10, ["r1"])))
@@ -220,7 +220,7 @@ describe("a change that a later one of the same name overtakes", () => {
     }))
 })
 
-describe("a name that has come to this node", () => {
+describe("a name that this node has acquired", () => {
   it("isn't released before all earlier writes about it have arrived", () => {
     const { commits, mirror, names, replica } = make()
     mirror.reset({ kvs: [], count: 0, revision: 9 })
@@ -241,7 +241,7 @@ describe("a name that has come to this node", () => {
   })
 
   for (const ends of ["at once", "after another has begun to take it"]) {
-    it.effect(`for a start that has waited too long is released: it comes ${ends}`, () =>
+    it.effect(`for a start that has timed out is released if it arrives ${ends}`, () =>
       Effect.gen(function* () {
         const { busy, commits, mirror, names } = make()
         mirror.reset({ kvs: [], count: 0, revision: 9 })
@@ -297,7 +297,7 @@ describe("a name that has come to this node", () => {
     }))
 })
 
-describe("a claim that is refused because another node has the name", () => {
+describe("a claim that is rejected because another node has the name", () => {
   const refused = (others: NameEntry | undefined, wanted: NameEntry): NameEntry | undefined => {
     const { commits, mirror, replica, sections } = make()
     const change = (value: NameEntry) => {
@@ -312,18 +312,18 @@ describe("a claim that is refused because another node has the name", () => {
   }
   const above = entry(claim(15, ["r1"]))
 
-  it("leaves this node's earlier claim until another is above it", () => {
+  it("keeps this node's earlier claim until a higher claim exists", () => {
     assert.deepStrictEqual(refused(undefined, above), entry(released(10, ["r1"])))
     assert.isUndefined(refused(entry(claim(20, ["r1"])), above))
   })
 
-  it("leaves nothing of a copy that was only prepared", () => {
+  it("leaves nothing of an instance that was only prepared for a move", () => {
     assert.isUndefined(refused(undefined, entry(prepared(15, ["r1"]))))
   })
 })
 
-describe("a section that is deleted after its node was lost", () => {
-  it("has what the node has written since then", () => {
+describe("a node's registry section that is deleted after the node was lost", () => {
+  it("keeps what the node has written after its return", () => {
     const { mirror, replica } = make()
     const kvs = listing({ record: held(OTHER), others: mine })
     mirror.reset({ kvs, count: kvs.length, revision: 9 })
@@ -372,7 +372,7 @@ describe("the periodic sweep", () => {
   })
 })
 
-describe("what was read of a name before this node acquired it", () => {
+describe("data that was read before this node acquired the name", () => {
   const freed = (key: string) => (mirror: Mirror) =>
     mirror.apply({ revision: 11, events: [{ type: "delete", key: layout.name(key), revision: 11 }] })
   const cases: ReadonlyArray<[string, boolean, (mirror: Mirror) => void, NameRecord?]> = [

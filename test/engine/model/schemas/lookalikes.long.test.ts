@@ -102,7 +102,7 @@ const randomUnion = (random: () => number, depth: number): Kind => {
 }
 
 describe("a union whose members can encode to the same data", () => {
-  it("is found, with an example", () => {
+  it("is detected, with an example value", () => {
     for (const [schema, expected] of found) assert.deepStrictEqual(lookalikes(plainCodec(schema).schema), expected)
   })
 

@@ -28,7 +28,7 @@ it.each(Object.entries<(n: number) => unknown>({
   "a date": (n) => new Date(n),
   "bytes": (n) => Uint8Array.of(n),
   "an option": (n) => Option.some({ n })
-}))("%s is kept unless it has changed", (_, make) => {
+}))("%s keeps its identity unless it has changed", (_, make) => {
   const [before, after] = [{ same: make(1), other: make(1) }, { same: make(1), other: make(2) }]
   const result = shareUnchanged(before, after) as typeof after
   assert.strictEqual(result.same, before.same)
@@ -42,7 +42,7 @@ it.each(Object.entries<(n: number) => unknown>({
   "a URL": (n) => new URL(`http://here/${n}`),
   "a URL in an option": (n) => Option.some(new URL(`http://here/${n}`)),
   "the order of keys in an option": (n) => Option.some(n === 1 ? { a: 1, b: 1 } : { b: 1, a: 1 })
-}))("a change of %s is shown", (_, make) => {
+}))("a change of %s appears in the result", (_, make) => {
   assert.strictEqual(JSON.stringify(shareUnchanged(make(1), make(2))), JSON.stringify(make(2)))
 })
 
@@ -63,19 +63,19 @@ const forLists = (check: (before: Array<{ id: number }>, after: Array<{ id: numb
   }
 }
 
-it("the result equals the new value, with the order of its keys", () =>
+it("the result of structural sharing equals the new value, including its key order", () =>
   forLists((before, after, seed) =>
     assert.strictEqual(JSON.stringify(after), JSON.stringify(shareUnchanged(before, after)), seed)
   ))
 
-it("the earlier value is never changed", () =>
+it("structural sharing never mutates the earlier value", () =>
   forLists((before, after, seed) => {
     const parts = partsOf(before)
     shareUnchanged(before, after)
     assert.isTrue(partsOf(before).every((part, at) => part === parts[at]), seed)
   }))
 
-it("rows that have moved are kept", () =>
+it("reordered rows keep their identity", () =>
   forLists((before, after, seed) => {
     for (const row of shareUnchanged(before, after) as typeof after) {
       assert.strictEqual(before.includes(row), row.id >= 2, seed)

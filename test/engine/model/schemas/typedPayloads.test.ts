@@ -37,7 +37,7 @@ it.each([
   { due: "2026-05-06", at: "2026-05-06T10:00+01:00" },
   { lines: [{ cents: 1 }], bytes: "AQI=", birthday: "2000-01-01" },
   { any: { "~redacted": 0, "~date": "04.03.2026" } }
-])("accepts %j", (given) => expect(check(given)).toBeUndefined())
+])("the payload %j is accepted", (given) => expect(check(given)).toBeUndefined())
 
 it.each([
   [{ due: "04.03.2026" }, /encoded as "2026-04-0.*due/s],
@@ -50,9 +50,9 @@ it.each([
   [{ isQuiet: true }, /would not be encoded: leave it out.*isQuiet/s],
   [{ valueOf: true }, /no such field.*valueOf/s],
   [{ lines: [{ cents: 1, tax: false }] }, /no such field.*tax/s]
-])("rejects %j", (given, why) => expect(check(given)).toMatch(why))
+])("the payload %j is rejected", (given, why) => expect(check(given)).toMatch(why))
 
-it("accepts such a null in a corrected state, too", () =>
+it("null for an optional field of a corrected state removes the field", () =>
   expect(unmask(plainCodec(Gift), { coupon: "old" }, { coupon: null })).toEqual(Result.succeed({})))
 
-it("accepts null for a message without a payload", () => expect(check(null, Schema.Void)).toBeUndefined())
+it("null is accepted for a message without a payload", () => expect(check(null, Schema.Void)).toBeUndefined())

@@ -167,12 +167,12 @@ describe("unions with similar members", () => {
     }
   })
 
-  it("refuse a value that fits no member, with one reason", () => {
+  it("reject a value that fits no member, with one reason", () => {
     const refused = plainCodec(Schema.Union([Noted, Mailed]), "payload: ").encode({ id: "x", mail: "x" })
     assert.deepStrictEqual(refused, Exit.fail(`payload: Expected number\n  at ["id"]`))
   })
 
-  it("are encoded like by Effect if that is unambiguous", () => {
+  it("are encoded as Effect encodes them if that is unambiguous", () => {
     const tagged = Schema.Union([
       Schema.TaggedStruct("A", { id: Schema.Int }),
       Schema.TaggedStruct("B", { id: Schema.Int })

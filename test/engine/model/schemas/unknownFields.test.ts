@@ -114,7 +114,7 @@ describe("fields that this node doesn't know", () => {
     for (const [what, schema, data] of whole) assert.isUndefined(collected(schema, data), what)
   })
 
-  it("are kept from both of two merged values, the surviving one's first", () => {
+  it("are kept from both values in a merge, and the surviving value takes precedence", () => {
     const schema = Schema.Struct({ user: User })
     const mine = collected(schema, { user: { name: "a", phone: 1 }, topic: "x" })
     const theirs = collected(schema, { user: { name: "b", phone: 2, city: "Bern" }, topic: "y", colour: "red" })

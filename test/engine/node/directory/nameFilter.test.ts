@@ -4,7 +4,7 @@ import { Slot } from "../../../../src/node/directory/nameEntries.ts"
 import { NameFilter } from "../../../../src/node/directory/nameFilter.ts"
 import { SwormNames } from "../../../../src/node/directory/swormNames.ts"
 
-it("a filter of names knows each that was added, and rejects nearly all others", () => {
+it("a name filter matches every added name, and almost no other", () => {
   const random = seededRandom(1)
   const texts = ["", "é", "日本", "a/b", "thing:"]
   const nameOf = (at: number): string =>
@@ -22,7 +22,7 @@ it("a filter of names knows each that was added, and rejects nearly all others",
   assert.isBelow(others.filter(has).length, 1000)
 })
 
-it("a sworm with many names in cold storage finds each of its slots, while they come and go", () => {
+it("look-ups in a very large registry stay correct while names are added and removed", () => {
   const sworm = new SwormNames("Things")
   const slots = Array.from({ length: 3000 }, (_, at) => new Slot("Things", `größe ${at}`))
   for (const [at, slot] of slots.entries()) {

@@ -55,7 +55,7 @@ const pageOf = (orders: SortedNameCache, query: StoredQuery, onBreak = (): void 
 
 const numbered = (count: number): Array<string> => Array.from({ length: count }, (_, at) => `${at * 7919 % count}`)
 
-describe("the order of names", () => {
+describe("the cache of sorted names", () => {
   it.each([1, 2])(
     "has exactly the names of its sworm or group, whatever changes during its build (seed %i)",
     (seed) => {

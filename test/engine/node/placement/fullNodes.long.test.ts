@@ -22,7 +22,7 @@ const register = (cluster: TestCluster<Things>, asked: string, name: string) =>
 
 const countOn = (cluster: TestCluster<Things>, id: string): number => cluster.running(id).length
 
-describe("a full node is passed over", () => {
+describe("a full node is skipped", () => {
   const placements: ReadonlyArray<Placement.Placement> = [
     Placement.rendezvous,
     Placement.weighted(),
@@ -79,7 +79,7 @@ describe("a full node is passed over", () => {
     assert.strictEqual(countOn(cluster, "b"), 0)
   }, TIMEOUT_MS)
 
-  it("when a node is lost, and each of its names starts where there is room", async () => {
+  it("in a failover, and each process starts where there is room", async () => {
     const cluster = clusterOf({ a: 1, b: 20, c: 20 })
     await cluster.form("a", "b", "c")
     const names = ["full@a", ...Array.from({ length: 10 }, (_, i) => `thing-${i}@c`)]
@@ -150,7 +150,7 @@ describe("a full node", () => {
     assert.include(why, "no node that may run it has room")
   }, TIMEOUT_MS)
 
-  it("gets no more by a plan than it has room for", async () => {
+  it("is assigned no more processes by plan than it has room for", async () => {
     for (const placement of [steer, Placement.rendezvous, Placement.leastLoaded]) {
       const cluster = clusterOf({ a: 4, b: 4, c: 8 }, { placement })
       await cluster.form("a", "b", "c")

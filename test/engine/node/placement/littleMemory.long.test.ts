@@ -20,7 +20,7 @@ const clusterOf = (used: Record<string, number>, options: TestClusterOptions = {
 const NAMES = Array.from({ length: 12 }, (_, n) => `${n}@b`)
 
 describe("a node with little free memory", () => {
-  it("gets no new names, which are refused if no node has room", async () => {
+  it("gets no new processes, and registrations fail if no node has room", async () => {
     const used: Record<string, number> = { b: 90 }
     const cluster = clusterOf(used)
     await cluster.form("a", "b", "c")
@@ -151,7 +151,7 @@ describe("the free memory of a node", () => {
     assert.strictEqual(limit(226, "", true), 130)
   })
 
-  it("counts new objects where they could end the program by surviving", () => {
+  it("includes young objects if their promotion could exhaust the heap", () => {
     // a heap of 130 MiB has up to 32 MiB of them
     assert.strictEqual(heapInUse(60, 32, 130), 60)
     assert.strictEqual(heapInUse(90, 10, 130), 90)

@@ -15,7 +15,7 @@ const fill = async (cluster: TestCluster<Things>): Promise<void> => {
 }
 
 describe("a quorum of three out of five", () => {
-  it("[D3] is not reached by two survivors after the others have died one by one and are forgotten", async () => {
+  it("[D3] is not reached by two survivors after the others have died one by one and are evicted", async () => {
     const cluster = clusterOf(3, { settings: { forgetAfter: "5 seconds" } })
     await cluster.form("a", "b", "c", "d", "e")
     await fill(cluster)
@@ -36,7 +36,7 @@ describe("a quorum of three out of five", () => {
     await cluster.until("three run all", () => cluster.running().length === 5)
   }, TIMEOUT_MS)
 
-  it("[D3] is reached by no side of a split into two, two and one, and by two when a third joins them", async () => {
+  it("[D3] is reached by no side of a 2-2-1 partition, until the single node joins a pair", async () => {
     const cluster = clusterOf(3)
     const ids = ["a", "b", "c", "d", "e"]
     await cluster.form(...ids)

@@ -8,8 +8,8 @@ import { Quorum, type QuorumParts } from "../../../../src/node/placement/quorum.
 import type { FinalStates } from "../../../../src/storage/snapshots/finalStates.ts"
 import { SLICE_SIZE } from "../../../../src/util/slices.ts"
 
-describe("a large minority", () => {
-  it.effect("has no quorum again until each of its processes has begun to close", () =>
+describe("a minority side with many processes", () => {
+  it.effect("doesn't regain its quorum until each of its processes has begun to close", () =>
     Effect.gen(function* () {
       const hosted = { id: "Things", placement: { quorum: 1 } } as Hosted
       const processes = new Map<string, object>()

@@ -19,7 +19,7 @@ const held = async (stopWithin: string) => {
 }
 
 it(
-  "[H20] a node that was suspended for longer than a side takes to stop does nothing before it has contact",
+  "[H20] a node that was suspended for longer than a minority takes to stop runs nothing until it reconnects",
   async () => {
     const { cluster } = await held("2 seconds")
     await cluster.until("it runs again", () => cluster.running("b", "c").length === 1)
@@ -37,7 +37,7 @@ it(
 )
 
 it(
-  "[H20] a node that was suspended for less time continues, though it was declared dead: the others have not started",
+  "[H20] a briefly suspended node continues although it was declared dead, since no failover has begun",
   async () => {
     const { stage, cluster } = await held("20 seconds")
     await cluster.pass(2000)

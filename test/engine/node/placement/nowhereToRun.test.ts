@@ -67,7 +67,7 @@ const countingLogs = <A, E, R>(effect: (lines: () => number) => Effect.Effect<A,
   return Effect.provide(effect(() => lines), Logger.layer([logger]))
 }
 
-describe("a name that no node may have", () => {
+describe("a process that placement allows on no node", () => {
   itVirtual(
     "[D28] costs next to nothing while it waits",
     () =>

@@ -102,7 +102,7 @@ const onNetwork = <A, E>(effect: Effect.Effect<A, E, VirtualNetwork.VirtualNetwo
 
 describe("the default placement", () => {
   itVirtual(
-    "makes a name's registrar its home, so that a registration takes one request",
+    "places a process on its name's registrar, so that a registration takes one request",
     () =>
       onNetwork(Effect.gen(function* () {
         const nodes = yield* cluster(units(Placement.rendezvous), { a: {}, b: {}, c: {} })
@@ -144,7 +144,7 @@ describe("placement by labels", () => {
       }))
   )
 
-  itVirtual("[D18] [P85] gives nodes names in proportion to their weight", () =>
+  itVirtual("[D18] [P85] gives nodes processes in proportion to their weight", () =>
     onNetwork(Effect.gen(function* () {
       const sworm = units(Placement.weighted())
       const nodes = yield* cluster(sworm, { a: { weight: "1" }, b: { weight: "3" }, c: { weight: "0" } })
@@ -171,7 +171,7 @@ describe("placement by labels", () => {
   )
 
   itVirtual(
-    "[D18] spreads replicas over zones, also when a zone is lost",
+    "[D18] spreads replicas over zones, even when a zone is lost",
     () =>
       onNetwork(Effect.gen(function* () {
         const of = (name: string) => ({ key: name.split("/")[0]!, index: Number(name.split("/")[1]) })
@@ -202,7 +202,7 @@ describe("placement by labels", () => {
 
 describe("placement with a quorum", () => {
   itVirtual(
-    "[P89] [D1] runs everything on three of five nodes during a split, nothing on two, and everything on all afterwards",
+    "[P89] [D1] runs everything on three of five nodes during a partition, nothing on two, and everything on all afterwards",
     () =>
       onNetwork(Effect.gen(function* () {
         const network = yield* VirtualNetwork.VirtualNetwork
@@ -264,7 +264,7 @@ describe("nodes with different placements", () => {
     })
 
   itVirtual(
-    "[H14] [D16] [P101] report both, register each name once, and answer calls",
+    "[H14] [D16] [P101] report the difference, register each name once, and serve calls",
     () =>
       onNetwork(Effect.gen(function* () {
         const { a, b, warnings } = yield* disagreeing("passive")

@@ -8,7 +8,7 @@ import { allAre, nodeOf, running, Stage, startCluster, steer, Thing, thingsOf, u
 const placement = Placement.quorum(2, steer)
 
 describe("a quorum", () => {
-  itVirtual("that returns while a process closes leaves one copy, and all nodes know where", () => {
+  itVirtual("that returns while a process closes leaves one instance, and all nodes know where", () => {
     const stage = new Stage()
     const stop = () => stage.count("at closing") === 0 ? stage.pass("closing") : Effect.void
     const test = Effect.gen(function* () {

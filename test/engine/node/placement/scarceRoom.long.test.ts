@@ -36,7 +36,7 @@ describe("a full node", () => {
     return Effect.scoped(test)
   })
 
-  itVirtual("doesn't get the names of a lost node: a sticky placement finds one with room", () => {
+  itVirtual("gets no process in a failover: a sticky placement finds a node with room", () => {
     const stage = new Stage()
     const placement = Placement.leastLoaded
     const names = Array.from({ length: 12 }, (_, i) => `thing-${i}`)
@@ -62,7 +62,7 @@ describe("a full node", () => {
 
 describe("a lost node with many processes", () => {
   itVirtual(
-    "leaves none behind, even if there are more than fit into one round",
+    "has all of them restarted, even if the failover takes several rounds",
     () => {
       const stage = new Stage()
       const names = Array.from({ length: 2000 }, (_, i) => `thing-${i}@${["a", "b", "b", "b"][i % 4]!}`)
@@ -87,7 +87,7 @@ describe("a lost node with many processes", () => {
 })
 
 describe("ensure", () => {
-  itVirtual("runs a handler once that fails because nobody has another name", () => {
+  itVirtual("doesn't retry a handler that fails with NotRegistered for another name", () => {
     const stage = new Stage()
     const test = Effect.gen(function* () {
       const { a } = yield* startCluster(thingsOf(stage), ["a", "b"])

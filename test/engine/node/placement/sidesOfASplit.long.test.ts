@@ -41,7 +41,7 @@ const policies: ReadonlyArray<
   ["downAll, sides of 4 and 1", Placement.downAll(steer), [["a", "b", "c", "d"], ["e"]], []]
 ]
 
-describe("[H20] a split with", () => {
+describe("[H20] a partition with", () => {
   it.each(policies)("%s: leaves the right side running", async (_, placement, sides, goesOn) => {
     const cluster = await parted(placement, ...sides)
     const never = (): void => {
@@ -85,7 +85,7 @@ describe("[H20] a split with", () => {
     }
   })
 
-  it("a suspended node: it handles no message after the others have continued", async () => {
+  it("a suspended node: it handles no message after the others have taken over", async () => {
     const cluster = await parted(Placement.quorum(3, steer))
     cluster.world.hold("e", true)
     await cluster.until("the others have it", () => cluster.running("a", "b", "c", "d").length === names.length)

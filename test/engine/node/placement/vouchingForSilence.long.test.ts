@@ -45,7 +45,7 @@ const history = async (seed: number): Promise<ReadonlyArray<Tick>> => {
   return ticks
 }
 
-it("[H20] in forty histories no copy continues after a later one has started", async () => {
+it("[H20] in forty random histories, no instance keeps running after its successor has started", async () => {
   for (let seed = 1; seed <= 40; seed++) {
     const latest = new Map<string, Tick>()
     for (const tick of await history(seed)) {

@@ -11,7 +11,7 @@ const firstHalf = inOrder(note("first"), callItself, sleep(1000))
 const bothHalves = inOrder(firstHalf, note("second"))
 const keyed = ({ client }: Tools) => client.Keyed({ id: "key" })
 
-describe("a half-done call", () => {
+describe("a partly committed call", () => {
   it.each(["strict", "gossip"] as const)("is not repeated after the loss of its node, on %s", async (backend) => {
     const { begin, cluster, outcome, words } = await openDiaries({ backend, nodes, work: bothHalves })
     const call = begin(({ client }) => client.Work())
@@ -21,19 +21,22 @@ describe("a half-done call", () => {
     expect(await words()).toBe("first")
   })
 
-  it.each(["defect", "kill", "interruption"])("refuses a retry under its key after this fault: %s", async (fault) => {
-    const { ask, begin, cluster, words } = await openDiaries({ nodes, work: inOrder(firstHalf, onlyAt(1, die)) })
-    begin((tools) => Effect.timeout(keyed(tools), fault === "interruption" ? 500 : 5000), "a")
-    await cluster.pass(500)
-    if (fault === "kill") cluster.world.crash("a")
-    await cluster.pass(15_000)
-    const error = await ask((tools) => Effect.flip(keyed(tools)))
-    expect(error).toMatchObject({ reason: "OutcomeUnknown" })
-    expect(error).not.toBeInstanceOf(SwormError.Repeatable)
-    expect(await words()).toBe("first")
-  })
+  it.each(["defect", "kill", "interruption"])(
+    "rejects a retry with the same key after this fault: %s",
+    async (fault) => {
+      const { ask, begin, cluster, words } = await openDiaries({ nodes, work: inOrder(firstHalf, onlyAt(1, die)) })
+      begin((tools) => Effect.timeout(keyed(tools), fault === "interruption" ? 500 : 5000), "a")
+      await cluster.pass(500)
+      if (fault === "kill") cluster.world.crash("a")
+      await cluster.pass(15_000)
+      const error = await ask((tools) => Effect.flip(keyed(tools)))
+      expect(error).toMatchObject({ reason: "OutcomeUnknown" })
+      expect(error).not.toBeInstanceOf(SwormError.Repeatable)
+      expect(await words()).toBe("first")
+    }
+  )
 
-  it("remembers its real answer once it finishes, also after a failover", async () => {
+  it("remembers its real response once it finishes, even after a failover", async () => {
     const { ask, cluster } = await openDiaries({ nodes, work: bothHalves })
     expect([await ask(keyed), await ask(keyed)]).toEqual(["first second", "first second"])
     cluster.world.crash("a")
@@ -41,7 +44,7 @@ describe("a half-done call", () => {
   })
 })
 
-describe.each(["defect", "kill"])("a timer that a %s cuts short after a reentrant call", (fault) => {
+describe.each(["defect", "kill"])("a timer whose handler a %s interrupts after a reentrant call", (fault) => {
   const cutShort = async (how: "after" | "every", before: Code) => {
     const init: Init = onlyAt(1, ({ timers }) => timers[how]("Work", 5000))
     const work = inOrder(before, fault === "defect" ? onlyAt(1, die) : sleep(0), note("second"))
@@ -56,7 +59,7 @@ describe.each(["defect", "kill"])("a timer that a %s cuts short after a reentran
     expect(await cutShort("after", firstHalf)).toEqual(["first", ["Work"]])
   })
 
-  it("goes on with its next tick if it is a repeated one", async () => {
+  it("continues with its next tick if it is a repeated one", async () => {
     expect(await cutShort("every", firstHalf)).toEqual([expect.stringMatching(/^first( first second){2,}$/), ["Work"]])
   })
 
@@ -65,7 +68,7 @@ describe.each(["defect", "kill"])("a timer that a %s cuts short after a reentran
   })
 })
 
-it("a half-done timer that finishes is not reported, even after a failover", async () => {
+it("a partly committed timer that finishes is not reported, even after a failover", async () => {
   const init: Init = onlyAt(1, ({ timers }) => timers.after("Work", 100))
   const { cluster, failedTimers, words } = await openDiaries({ nodes, init, work: bothHalves })
   await cluster.pass(3000)

@@ -11,7 +11,7 @@ describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
   const sleepy = { backend, idleTimeout: 2000 }
 
   describe.each([["cast", cast("hello")], ["publish", publish]])("a %s to the process itself", (_, greet) => {
-    it("doesn't hold up the init that wakes it", async () => {
+    it("doesn't block init during a wake", async () => {
       const { cluster, words } = await openDiaries({ ...sleepy, init: inOrder(join, onlyAt(2, greet)) })
       await cluster.until("it sleeps", () => cluster.names("a").length === 0)
       const sinceMs = cluster.nowMs
@@ -21,7 +21,7 @@ describe.each(["strict", "gossip"] as const)("on %s,", (backend) => {
       expect(await words()).toBe("hello")
     })
 
-    it("wakes it from its stop hook, and it sleeps again", async () => {
+    it("from the stop hook wakes the process, which then sleeps again", async () => {
       const { cluster, words } = await openDiaries({ ...sleepy, init: join, stop: onlyAt(1, greet) })
       await cluster.until("it sleeps", () => cluster.names("a").length === 0)
       expect(await words()).toBe("hello")
@@ -101,7 +101,7 @@ describe.each(["sleep", "crash"])("a stop hook that outlives shutdownTimeout aft
   })
 })
 
-it("the early change of an overdue idle hook is stored, although the call that wakes its process is undone", async () => {
+it("an early change of an overdue stop hook is stored, although the waking call is rolled back", async () => {
   let isStopping = false
   const stop = onlyAt(1, inOrder(note("early"), () => Effect.sync(() => isStopping = true), sleep(5000)))
   const { ask, cluster, words } = await openDiaries({
@@ -118,7 +118,7 @@ it("the early change of an overdue idle hook is stored, although the call that w
   expect(await words()).toBe("early")
 })
 
-it("the snapshot for a change of run stores nothing of a running handler", async () => {
+it("the snapshot for a change by run includes no change of an unfinished handler", async () => {
   const run = onlyAt(1, inOrder(sleep(500), note("loose")))
   const { begin, cluster, words } = await openDiaries({
     nodes: ["a", "b"],

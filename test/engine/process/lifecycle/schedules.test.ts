@@ -12,7 +12,7 @@ const cron = (schedule: string, zone = "UTC"): Init => (self) =>
   Process.timers(self).cron("Work", Cron.parseUnsafe(schedule, zone))
 
 describe("a deploy", () => {
-  it("changes the schedule of the jobs from whereisOrRegister, and wakes no other name", async () => {
+  it("changes the schedule of the jobs from whereisOrRegister, and wakes no other process", async () => {
     const ran = new Set<string>()
     let schedule = YEARLY
     const { ask, cluster } = await openDiaries({
@@ -48,7 +48,7 @@ describe("a deploy", () => {
 })
 
 it.each([["30 * * * *", "ran ran"], ["30 0-23 * * *", "ran ran"], ["30 2 * * *", "ran"]])(
-  "in the hour that is repeated in autumn, the job %s notes: %s",
+  "in the hour that repeats when daylight saving time ends, the cron job %s logs: %s",
   async (schedule, expected) => {
     const { ask, cluster, words } = await openDiaries({
       backend: "gossip",
@@ -66,7 +66,7 @@ it.each([["30 * * * *", "ran ran"], ["30 0-23 * * *", "ran ran"], ["30 2 * * *",
 )
 
 it.each([true, false])(
-  "a timer from a wrong clock is reported until it is set again, with durable: %s",
+  "a timer that was set under a wrong clock is reported until it is set again, with durable: %s",
   async (durable) => {
     const init = cron("*/5 * * * *")
     const inner: Code = inOrder((self) => self.timers.cancel("Work"), init)
@@ -100,7 +100,7 @@ it.each([true, false])(
   }
 )
 
-it("each side of a split runs a job once at most for one due time", async () => {
+it("each side of a partition runs a job once at most for one due time", async () => {
   const runs: Array<string> = []
   const record: Code = ({ node }) =>
     Effect.map(Clock.currentTimeMillis, (ms) => runs.push(`${node} ${Math.floor(ms / MINUTE_MS)}`))
@@ -142,7 +142,7 @@ describe("a repeated timer of a process that is not durable", () => {
     expect(await words()).toBe("tick tick")
   })
 
-  it("writes no claim for a short tick", async () => {
+  it("doesn't write to the registry for each tick of a short period", async () => {
     let [ticks, requests] = [0, 0]
     const init: Init = ({ timers }) => timers.every("Work", 100)
     const { cluster } = await openDiaries({ durable: false, init, work: () => Effect.sync(() => ticks++) })

@@ -55,7 +55,7 @@ const moveRoom = async ({ durable = false, onInit = slowOnB }: RoomOptions = {})
   return { Room, Rooms, Where, byNode, cluster, events, saved, warnings }
 }
 
-describe("a process whose init is deferred, and that has got no state,", () => {
+describe("a process that has moved without a state, and whose init is deferred,", () => {
   it("shows its followers the state of init as their first value", async () => {
     const { cluster, Where } = await moveRoom()
     expect(await cluster.get("b", (rooms) => Stream.runCollect(Stream.take(rooms.follow(Where, NAME), 1)))).toEqual([
@@ -79,7 +79,7 @@ describe("a process whose init is deferred, and that has got no state,", () => {
     expect(found).toEqual([{ name: NAME, key: ["b"] }])
   })
 
-  it("refuses an operator's correction, which the state of init would replace", async () => {
+  it("rejects an operator's correction, which the state of init would replace", async () => {
     const { cluster, Where } = await moveRoom({ durable: true })
     const answer = await cluster.get("b", () =>
       Effect.gen(function* () {

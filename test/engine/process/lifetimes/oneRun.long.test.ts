@@ -17,8 +17,8 @@ import {
 /** Makes each move to `b` fail after it has interrupted `run`. */
 const onlyOnA = (node: string): Hooks => node === "a" ? {} : { init: Effect.fail("a setting is missing") }
 
-describe("the scope of an execution", () => {
-  it("outlasts a run that returns, and closes before the next execution or after the stop hook", async () => {
+describe("the scope of run", () => {
+  it("stays open after run returns, until run restarts or the stop hook has ended", async () => {
     const { cluster, log, move } = await openWorkers((note, node) => ({
       ...onlyOnA(node),
       run: () => resource(note, 100),
@@ -64,7 +64,7 @@ describe("the scope of an execution", () => {
     expect(warnings().join()).toMatch(/A finalizer of "worker@a" of "Workers" has died.*the disk is full/s)
   })
 
-  it("is open for the stop hook if the execution after a failed move never begins", async () => {
+  it("is open for the stop hook if run never restarts after a failed move", async () => {
     const { cluster, log, move } = await openWorkers((note) => ({
       run: () => Effect.andThen(resource(note), batch(note, 15 * SECOND_MS)),
       stop: () => note("stop")
@@ -74,7 +74,7 @@ describe("the scope of an execution", () => {
     expect(log).toEqual(["open on a", "begin on a", "end on a", "stop on a", "closed on a", "open on b", "begin on b"])
   })
 
-  it("closes before the execution that follows a merge", async () => {
+  it("closes before run restarts after a merge", async () => {
     let open = 0
     const consumer = Effect.acquireRelease(Effect.sync(() => open++), () => Effect.sync(() => open--))
     const { cluster } = await openWorkers(() => ({ run: () => Effect.andThen(consumer, Effect.never) }), {
@@ -87,7 +87,7 @@ describe("the scope of an execution", () => {
     expect(open).toBe(1)
   })
 
-  it("may commit in a finalizer while the next execution waits", async () => {
+  it("may commit in a finalizer while the next run waits", async () => {
     const { call, cluster, move } = await openWorkers((_, node) => ({
       ...onlyOnA(node),
       run: (self) => Effect.addFinalizer(() => Effect.ignore(Process.commit(self, Ref.set(self.state, 10))))
@@ -98,7 +98,7 @@ describe("the scope of an execution", () => {
   })
 })
 
-describe("an execution that fails while its process is frozen", () => {
+describe("a run that fails while its process is paused for a move", () => {
   it.each(["Success", "Failure"])("is logged, and keeps the state in a move that ends with %s", async (outcome) => {
     const frozen = Latch.makeUnsafe()
     const { call, cluster, events, log, move, warnings } = await openWorkers((note, node) => ({
@@ -119,8 +119,8 @@ describe("an execution that fails while its process is frozen", () => {
   })
 })
 
-describe("the execution after a failed move", () => {
-  it.each(["strict", "gossip"] as const)("waits for the previous one while handlers serve, on %s", async (backend) => {
+describe("the restart of run after a failed move", () => {
+  it.each(["strict", "gossip"] as const)("waits for the previous run while handlers serve, on %s", async (backend) => {
     const run = openWorkers((note) => ({ run: () => Effect.forever(batch(note, 45 * SECOND_MS)) }), { backend })
     const { call, cluster, log, move, overdue } = await run
     expect([await move(), await call("Where"), await move()]).toEqual(["Failure", "a", "Failure"])
@@ -176,7 +176,7 @@ describe("a merge", () => {
   })
 })
 
-describe("the execution of the next instance", () => {
+describe("the run of the next instance", () => {
   it.each(["strict", "gossip"] as const)(
     "waits for a finalizer that outlasts handoffTimeout, and the move keeps the state, on %s",
     async (backend) => {
@@ -201,14 +201,14 @@ describe("the execution of the next instance", () => {
     expect([log.includes("end on a"), overdue().length]).toEqual([warnings === 0, warnings])
   })
 
-  it("doesn't wait or warn with a brutal shutdownTimeout", async () => {
+  it('doesn\'t wait or warn with a "brutal" shutdownTimeout', async () => {
     const run = openWorkers((note) => ({ run: () => batch(note, MINUTE_MS) }), { shutdownTimeout: "brutal" })
     const { call, log, overdue } = await run
     await call("Crash")
     expect([await call("Where"), log, overdue()]).toEqual(["a", ["begin on a", "begin on a"], []])
   })
 
-  it("follows a run that has stopped its process in its first step", async () => {
+  it("begins only after the end of a run that has called stop in its first step", async () => {
     let runs = 0
     const { cluster, log } = await openWorkers((note) => ({
       run: (self) =>

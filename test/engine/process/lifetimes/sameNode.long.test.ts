@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { MINUTE_MS, NAME, openWorkers, resource, SECOND_MS } from "./workers.ts"
 
-it("a node that regains its lease waits for the instance that it has had to stop", async () => {
+it("a node that regains its lease restarts a process only after the old instance has closed", async () => {
   const { call, cluster, log, overdue } = await openWorkers(
     (note) => ({ run: () => resource(note, 30 * SECOND_MS) }),
     { nodes: ["a"], shutdownTimeout: MINUTE_MS }

@@ -51,14 +51,14 @@ describe.each(["strict", "gossip"] as const)("a move without a state, on %s,", (
   })
 })
 
-describe("the order of a move", () => {
-  it("has init first if the move carries the state", async () => {
+describe("a move", () => {
+  it("runs init before the stop hook if it carries the state", async () => {
     const { log, move } = await openWorkers((note) => ({ init: init(note), ...slowStop(note) }))
     await move()
     expect(log).toEqual(["init on a", "init on b", "stop on a"])
   })
 
-  it("has the stop hook first if beginHandoff drops the state of a durable process", async () => {
+  it("runs the stop hook first if beginHandoff drops the state of a durable process", async () => {
     const { call, log, move } = await openWorkers(
       (note) => ({ init: init(note), ...slowStop(note), beginHandoff: () => Effect.succeed(Handoff.restart) }),
       { durable: true }
@@ -69,7 +69,7 @@ describe("the order of a move", () => {
   })
 
   it.each([["is running", 0], ["has ended", SECOND_MS]])(
-    "has init after the hook of a passive process, and leaves the process where it is, if that hook %s",
+    "leaves a passive process in place, and runs init after its stop hook, if that hook %s",
     async (_, afterMs) => {
       const { cluster, log, move } = await openWorkers((note, node) => ({
         init: init(note, () => node === "b"),
@@ -82,7 +82,7 @@ describe("the order of a move", () => {
     }
   )
 
-  it("has init after shutdownTimeout, with a warning", async () => {
+  it("runs init with a warning once shutdownTimeout has passed", async () => {
     const { call, log, move, overdue } = await openWorkers(
       (note) => ({ init: init(note), stop: () => Effect.delay(note("stop"), MINUTE_MS) }),
       { handoff: false }

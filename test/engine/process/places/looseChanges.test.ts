@@ -90,17 +90,20 @@ describe("a change outside a turn", () => {
     assert.strictEqual(await stored(), 4)
   })
 
-  it.each(["strict", "gossip"] as const)("is stored at a clean stop, without half of a turn (%s)", async (backend) => {
-    const { leave, losses, pass, stored, world } = await started({ act: forked(add) }, backend)
-    await pass(200)
-    const hanging = world.run("a", call("Hang"))!
-    await pass(10)
-    await leave("a")
-    assert.include(String(hanging.exit), "OutcomeUnknown")
-    assert.deepStrictEqual([await stored(), losses()], [1, ""])
-  })
+  it.each(["strict", "gossip"] as const)(
+    "is stored at a shutdown, without the changes of an unfinished turn (%s)",
+    async (backend) => {
+      const { leave, losses, pass, stored, world } = await started({ act: forked(add) }, backend)
+      await pass(200)
+      const hanging = world.run("a", call("Hang"))!
+      await pass(10)
+      await leave("a")
+      assert.include(String(hanging.exit), "OutcomeUnknown")
+      assert.deepStrictEqual([await stored(), losses()], [1, ""])
+    }
+  )
 
-  it("is stored at a clean stop if the store returns in time", async () => {
+  it("is stored at a shutdown if the store returns in time", async () => {
     const { leave, losses, pass, stored, world } = await started({ act: forked(add) }, "gossip")
     world.stores.change({ away: "refusing" }, { store: "snapshots" })
     world.run("a", Effect.forkDetach(Effect.delay(Effect.sync(() => world.stores.heal()), 2000)))
@@ -109,21 +112,21 @@ describe("a change outside a turn", () => {
     assert.deepStrictEqual([await stored(), losses()], [1, ""])
   })
 
-  it("is logged and not stored if the hook for a clean stop empties the state", async () => {
+  it("is logged and not stored if the stop hook empties the state at a shutdown", async () => {
     const { leave, losses, stored } = await started({ act: add, Shutdown: ({ state }) => Ref.set(state, 0) })
     await leave("a")
     assert.strictEqual(await stored(), 1)
     assert.include(losses(), "closed (Shutdown)")
   })
 
-  it("is stored if the node leaves during the hook for a sleep", async () => {
+  it("is stored if the node leaves during the stop hook before a sleep", async () => {
     const { leave, pass, stored } = await started({ Idle: (self) => Effect.delay(add(self), 2000) })
     await pass(IDLE_MS + 200)
     await leave("a")
     assert.strictEqual(await stored(), 1)
   })
 
-  it("ends the name at a clean stop, if its stop has waited for a handler", async () => {
+  it("that calls stop behind a hanging handler deletes the process at a shutdown", async () => {
     const { leave, pass, stored, world } = await started({ act: forked(({ stop }) => stop) })
     world.run("a", call("Hang"))
     await pass(200)
@@ -141,13 +144,13 @@ describe("a change outside a turn", () => {
     assert.deepStrictEqual([await stored(), losses()], [2, ""])
   })
 
-  it("is stored before a sleep, however slow the hook is", async () => {
+  it("is stored before a sleep, however slow the stop hook is", async () => {
     const { pass, stored } = await started({ Idle: (self) => Effect.delay(add(self), 3000) })
     await pass(IDLE_MS + 4000)
     assert.strictEqual(await stored(), 1)
   })
 
-  it("is kept if a call wakes the process during the hook", async () => {
+  it("is kept if a call wakes the process during the stop hook", async () => {
     const { pass, run } = await started({ Idle: (self) => Effect.delay(add(self), 1000) })
     await pass(IDLE_MS + 200)
     assert.strictEqual(await run("a", call("Get")), 1)
@@ -173,14 +176,14 @@ describe("a change outside a turn", () => {
     assert.include(currentMistakes().join(), '"Peek" of "Tally" changes the state')
   })
 
-  it.each([add, addInCallback])("is logged if it is undone with a turn: %#", async (change) => {
+  it.each([add, addInCallback])("is logged if it is rolled back with a turn: %#", async (change) => {
     const { losses, pass, world } = await started({ act: forked(change) })
     world.run("a", Effect.timeout(call("Hang"), 500))
     await pass(1000)
     assert.include(losses(), "rolled back")
   })
 
-  it.each(["Idle", "Shutdown"])("is stored or logged if the hook for %s commits it", async (reason) => {
+  it.each(["Idle", "Shutdown"])("is stored or logged if the stop hook for %s commits it", async (reason) => {
     const commit: Code = (self) => Effect.orDie(Process.commit(self, Effect.suspend(() => add(self))))
     const { leave, pass, stored, warnings } = await started({ [reason]: commit })
     await (reason === "Idle" ? pass(IDLE_MS + 7000) : leave("a"))

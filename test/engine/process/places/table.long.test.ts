@@ -133,14 +133,14 @@ const isKept = Effect.fnUntraced(function* (program: Program) {
   return isChanged || isWritten || rings === 1
 })
 
-describe("what is stored when", () => {
-  it("has the places and actions of the manual", () => {
+describe("the manual's table of what is stored when", () => {
+  it("lists the same places and actions as this test", () => {
     assert.deepStrictEqual(header!.slice(1), [...ACTIONS])
     assert.deepStrictEqual([...TABLE.keys()], Object.keys(TRIGGERS))
   })
 
   for (const [place, cells] of TABLE) {
-    it.each(FAULTS)(`${place}, through %s`, async (fault) => {
+    it.each(FAULTS)(`is correct for ${place}, through %s`, async (fault) => {
       const { programs, run, warnings } = await play(place, fault)
       const wrong: Array<string> = []
       for (const program of programs) {

@@ -19,8 +19,8 @@ it.each([true, false])(
 
 const holders = ["has written the row", "has registered the name", "has got the name by a move"]
 
-describe.each(holders)("a repeated turn that only a replica has got, from a holder that %s,", (holder) => {
-  it.each(["runs", "is lost"])("is not merged when the next copy %s", async (fate) => {
+describe.each(holders)("a retried turn that only a replica has received, from a node that %s,", (holder) => {
+  it.each(["runs", "is lost"])("is not merged when the next instance %s", async (fate) => {
     const isMoved = holder.endsWith("move")
     const books = await new AccountCluster({ merges: true }).open(Account, isMoved ? ["b"] : ["a", "b"])
     const { cluster, stores } = books

@@ -4,7 +4,7 @@ import { Effect, Exit } from "effect"
 import { SwormError } from "@sworm/sworm"
 import { Account, AccountCluster, NAME, Plain, textOf } from "./accounts.ts"
 
-describe("a handler whose caller leaves", () => {
+describe("a handler whose caller stops waiting", () => {
   it.each(["a", "b"])("commits nothing, neither state nor timer nor stop, for a caller on %s", async (id) => {
     const books = await new AccountCluster().open()
     await books.done(id, "+first")
@@ -14,7 +14,7 @@ describe("a handler whose caller leaves", () => {
     assert.deepStrictEqual(await books.lines(id), ["first"])
   })
 
-  it.each([Account, Plain])("with a key is undone, so that the repeated call counts once, for $name", async (type) => {
+  it.each([Account, Plain])("is rolled back, so that a keyed retry takes effect once, for $name", async (type) => {
     const books = await new AccountCluster().open(type)
     const steps = ["+paid", "sleep 500"]
     await books.cluster.ask("b", (bank) => books.client(bank, 100).Pay({ steps }))
@@ -31,7 +31,7 @@ describe("a handler whose caller leaves", () => {
 })
 
 describe("a turn", () => {
-  it("that dies takes back the timers that it has set or cancelled", async () => {
+  it("that dies rolls back its changes to timers", async () => {
     const books = await new AccountCluster().open()
     await books.do("b", "after 100 +stray", "die")
     await books.cluster.pass(500)
@@ -44,7 +44,7 @@ describe("a turn", () => {
   it.each([
     ["a timer", "after 40000 +rang", ["set", "rang"]],
     ["a stop", "stop", "NotRegistered"]
-  ])("with %s is whole or absent, at whichever ms all nodes are lost", async (_, step, whole) => {
+  ])("with %s is stored completely or not at all, whenever all nodes are lost", async (_, step, whole) => {
     const outcomes = new Set<string>()
     for (let atMs = 0; atMs < 30; atMs++) {
       const books = await new AccountCluster({ seed: atMs }).open(Account, ["a"])
@@ -76,7 +76,7 @@ describe("a message that fails before its handler", () => {
     assert.deepStrictEqual([await books.lines("b"), books.told("Crashed")], [["kept"], []])
   })
 
-  it("because no state could hold its payload says so", async () => {
+  it("because its payload can't be stored gets an error that says so", async () => {
     const books = await new AccountCluster().open()
     const nested = (depth: number): unknown => depth === 0 ? 1 : [nested(depth - 1)]
     const keep = (depth: number) => books.cluster.ask("a", (bank) => books.client(bank).Keep({ value: nested(depth) }))
@@ -85,8 +85,8 @@ describe("a message that fails before its handler", () => {
   })
 })
 
-describe("an outdated copy", () => {
-  it("undoes a change that the store refuses: no read shows it, and no repeated call confirms it", async () => {
+describe("an outdated instance", () => {
+  it("rolls back a change that the store rejects: no read shows it, and no retry confirms it", async () => {
     const books = await new AccountCluster().open()
     await books.done("a", "+before")
     await books.cluster.part(["a"], ["b"])
@@ -101,7 +101,7 @@ describe("an outdated copy", () => {
     assert.deepStrictEqual(await books.lines("a"), ["before", "kept"])
   })
 
-  it("acknowledges no change after the other side has ended the name", async () => {
+  it("acknowledges no change after the other side has deleted the process", async () => {
     const books = await new AccountCluster().open()
     await books.done("a", "+before")
     await books.cluster.part(["a"], ["b"])
@@ -112,7 +112,7 @@ describe("an outdated copy", () => {
   })
 })
 
-describe("a message that only reads", () => {
+describe("a read-only message", () => {
   it("doesn't wait for a slow handler, and sees nothing of it", async () => {
     const books = await new AccountCluster().open()
     await books.done("b", "+stored")
@@ -134,7 +134,7 @@ describe("a message that only reads", () => {
   })
 })
 
-it("the answer in a replica's snapshot is not given before the store has the change", async () => {
+it("a response from a replica's snapshot is not sent before the store has the change", async () => {
   let isWritable = true
   const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
   const books = await new AccountCluster({

@@ -30,7 +30,7 @@ const withSlowRecord = async (
 }
 
 describe.each([["a", "b", true], ["b", "a", true], ["a", "b", false], ["b", "a", false]])(
-  "a name that %s has registered first, and %s has stored first (with tickets: %s),",
+  "a process that %s has registered first, but %s has stored first (store known as shared: %s),",
   (slow, fast, isShared) => {
     const acknowledged = async () => {
       const { books, release } = await withSlowRecord(slow, isShared)
@@ -50,7 +50,7 @@ describe.each([["a", "b", true], ["b", "a", true], ["a", "b", false], ["b", "a",
       }
     }
 
-    it.each([0, 10_000])("keeps its calls if the other record arrives %i ms late", async (lateMs) => {
+    it.each([0, 10_000])("keeps its acknowledged calls if the other name record arrives %i ms late", async (lateMs) => {
       const { books, release } = await acknowledged()
       await books.cluster.pass(lateMs)
       release()
@@ -59,7 +59,7 @@ describe.each([["a", "b", true], ["b", "a", true], ["a", "b", false], ["b", "a",
       assert.deepStrictEqual(await books.lines(fast), ["paid", "late"])
     })
 
-    it("keeps its calls if the split heals before that record arrives", async () => {
+    it("keeps its acknowledged calls if the partition heals before the other record arrives", async () => {
       const { books, release } = await acknowledged()
       await books.cluster.pass(10_000)
       books.cluster.world.network.heal()
@@ -70,7 +70,7 @@ describe.each([["a", "b", true], ["b", "a", true], ["a", "b", false], ["b", "a",
       assert.deepStrictEqual(await books.lines(fast), ["paid"])
     })
 
-    it("keeps its calls if the other copy is called meanwhile, and its own node is lost", async () => {
+    it("keeps its acknowledged calls if the other instance is called, and its own node is lost", async () => {
       const { books, release } = await acknowledged()
       assert.match(textOf(await books.do(slow, "+unanswered")), /CallError/)
       await books.cluster.pass(5000)

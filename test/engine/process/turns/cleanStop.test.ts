@@ -16,7 +16,7 @@ const writesOf = async ({ cluster, writes }: Lists, call: Call): Promise<Readonl
   return writes.slice(before)
 }
 
-describe("a clean stop", () => {
+describe("a graceful shutdown", () => {
   it("stores nothing of a handler that has changed the state in place beside `run`", async () => {
     const lists = await openLists(options, () => Effect.never)
     assert.notInclude(await writesOf(lists, lists.turn(addInPlace("half"), sleep(9000))), "half")
@@ -35,7 +35,7 @@ describe("a clean stop", () => {
     assert.deepStrictEqual(await writesOf(lists, lists.turn(add("1"), emptyAtEnd)), ["1"])
   })
 
-  it("stores the entry of a stream that waits for its source", async () => {
+  it("stores the collection entry of a stream that waits for its source", async () => {
     const lists = await openLists(options)
     const job = lists.jobOf((self) => Effect.andThen(lists.notes!.set(self, "n", 1), Effect.never))
     assert.lengthOf(await writesOf(lists, (sworm) => Stream.runDrain(sworm.client(lists.List, NAME).Flow(job))), 1)

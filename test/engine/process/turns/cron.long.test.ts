@@ -166,7 +166,7 @@ describe("a cron timer", () => {
     same(withTimerOfInit([first], hourly, 90_000), [hourly])
   })
 
-  it("stays cancelled in a merge with a copy that has run it, unless that has set it anew", () => {
+  it("stays cancelled in a merge with an instance that has run it but not set it again", () => {
     const cancelled = { timers: [], ended: withEndedTimers([], [first], []) }
     same(mergedTimers(cancelled, { timers: consumeTimer([first], first, MINUTE_MS, nextRunMs)!, ended: [] }).timers, [])
     assert.lengthOf(mergedTimers(cancelled, { timers: [timerOf(EACH_MINUTE, 1)], ended: [] }).timers, 1)

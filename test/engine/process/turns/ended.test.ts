@@ -37,7 +37,7 @@ const reopened = async (books: AccountCluster): Promise<ReadonlyArray<string>> =
 }
 
 describe.each([true, false])("with conditional writes %s,", (isFenced) => {
-  it("a write that is under way at the end does not bring the state back", async () => {
+  it("a write in flight during a deletion does not bring the state back", async () => {
     const { books, delays } = withDelays("memory", isFenced)
     await books.open()
     await books.done("a", "+old")
@@ -52,7 +52,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     assert.deepStrictEqual(await reopened(books), [])
   })
 
-  it("no state is left in the store a minute after such an end", async () => {
+  it("no state is left in the store a minute after a deletion that raced with a write", async () => {
     const { books, delays } = withDelays("memory", isFenced)
     await books.open()
     delays.put = 500
@@ -64,7 +64,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     assert.strictEqual(left && isEmptyRow(decodeRow(left)), isFenced ? true : undefined)
   })
 
-  it("a copy behind a partition acknowledges nothing after the end", async () => {
+  it("an instance behind a partition acknowledges nothing after the deletion", async () => {
     const { books, delays } = withDelays("durable", isFenced)
     await books.open()
     await books.done("a", "+old")
@@ -80,7 +80,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     assert.deepStrictEqual(books.cluster.running("a"), [])
   })
 
-  it.each(["unregister", "stop"])("a slow removal after %s takes nothing from the next registration", async (how) => {
+  it.each(["unregister", "stop"])("a slow removal after %s deletes no data of the next registration", async (how) => {
     const { books, delays } = withDelays("memory", isFenced)
     await books.open()
     await books.done("a", "+old")
@@ -114,7 +114,7 @@ describe.each([true, false])("with conditional writes %s,", (isFenced) => {
     assert.deepStrictEqual(await reopened(books), [])
   })
 
-  it("a state that nobody has removed does not return to the next registration of a durable name", async () => {
+  it("a leftover state is not restored for the next registration of a durable name", async () => {
     const { books } = withDelays("durable", isFenced)
     await books.open(Account, ["a"])
     await books.done("a", "+old")

@@ -64,8 +64,8 @@ const openCron = async (fault: typeof faults[number] | "reads" | undefined) => {
   return { cluster, job, reports, runs }
 }
 
-describe("a single timer of a durable sworm", () => {
-  it.each(faults)("whose handler %s is reported after seven tries, and goes on slowly", async (fault) => {
+describe("a one-shot timer of a durable sworm", () => {
+  it.each(faults)("whose handler %s is reported after seven tries, and then retried slowly", async (fault) => {
     const { cluster, job, reports, runs } = await openCron(fault)
     await cluster.pass(130_000)
     assert.match(reports().join(), /7 times. It is kept, and fires again after 1m\./)
@@ -75,7 +75,7 @@ describe("a single timer of a durable sworm", () => {
     assert.deepStrictEqual([pauses, await runs()], [[1, 2, 4, 8, 16, 32, 60, 120, 100], 2])
   })
 
-  it.each(["leave", "crash"] as const)("that is kept goes on at the next node after a %s", async (how) => {
+  it.each(["leave", "crash"] as const)("that keeps failing is retried on the next node after a %s", async (how) => {
     const { cluster, job, runs } = await openCron("dies")
     await cluster.pass(70_000)
     await cluster.form("b")
@@ -86,7 +86,7 @@ describe("a single timer of a durable sworm", () => {
     assert.deepStrictEqual([job.triesMs.length, await runs("b")], [15, 1])
   })
 
-  it("uses up no tries while the store is away", async () => {
+  it("uses up no tries while the store is unavailable", async () => {
     const { cluster, reports, runs } = await openCron("reads")
     cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
     await cluster.pass(140_000)

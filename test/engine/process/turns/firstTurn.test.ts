@@ -13,13 +13,13 @@ const open = async () => {
   return { ...lists, readLater }
 }
 
-it("has no change of that turn", async () => {
+it("a read after a crashed first turn sees no change of that turn", async () => {
   const { burst, readLater, to } = await open()
   const outcomes = await burst("a", to(NEW, add("lost"), join, sleep(1000), die), readLater, to(NEW))
   expect(outcomes).toEqual(["Crashed", "", ""])
 })
 
-it("has no change that an interrupted turn has made in place", async () => {
+it("a read sees no change that an interrupted first turn has made in place", async () => {
   const { burst, readLater, to } = await open()
   await burst("a", to(NEW, addInPlace("lost"), () => Effect.interrupt))
   expect(await burst("a", to(NEW, join, sleep(1000)), readLater)).toEqual(["", ""])

@@ -26,8 +26,8 @@ const calling = (call: Call): Step => (_, sworm) => call(sworm)
 const later = (ms: number, call: Call): Call => (sworm) => Effect.delay(call(sworm), ms)
 const changes = [["a new state", add], ["a change in place", addInPlace]] as const
 
-describe("turns that end during a write", () => {
-  it.each(["a", "b"])("share the next one, and are answered after it: callers on %s", async (id) => {
+describe("with groupCommit, turns that end during a write", () => {
+  it.each(["a", "b"])("share the next write, and respond after it: callers on %s", async (id) => {
     const { burst, turn, witness, witnessed, writes } = await openLists()
     const calls = [turn(add("1")), turn(add("2")), turn(), turn(add("3"), () => Effect.fail("declined"))]
     const answers = await burst(id, ...calls.map((call): Call => (sworm) => Effect.onExit(call(sworm), witness)))
@@ -36,25 +36,25 @@ describe("turns that end during a write", () => {
     same(witnessed, ["1", "1 2 3", "1 2 3", "1 2 3"])
   })
 
-  it("don't exist without the option", async () => {
+  it("don't occur once the option is off", async () => {
     const { burst, turn, witness, witnessed } = await openLists({ snapshot: "eachCall" })
     await burst("a", turn(add("1")), turn(witness, add("2")), turn(witness))
     same(witnessed, ["1", "1 2"])
   })
 
-  it.each(changes)("are stored without the handler after them, which has made %s", async (_, change) => {
+  it.each(changes)("are stored without the changes of a later handler, which has made %s", async (_, change) => {
     const { burst, turn, writes } = await openLists()
     await burst("a", turn(change("1")), turn(change("2")), turn(change("3"), sleep(1000)))
     same(writes, ["1", "1 2", "1 2 3"])
   })
 
-  it("are at most as many as the mailbox holds", async () => {
+  it("are limited to the capacity of the mailbox", async () => {
     const { burst, turn, witness, witnessed } = await openLists({ mailboxCapacity: 2 })
     const answers = await burst("a", ...[..."12345"].map((word) => turn(witness, add(word))))
     same([answers.slice(3), witnessed], [["1 2 3 4", "MailboxFull"], ["", "", "1", "1 2 3"]])
   })
 
-  it("run once for a key, whose repetition waits for the write", async () => {
+  it("run once per idempotency key, and a retry waits for the write", async () => {
     const { burst, jobOf, List, cluster, turn, witness, witnessed } = await openLists()
     const job = jobOf(add("2"))
     const once: Call = (sworm) => Effect.tap(sworm.client(List, NAME).Once(job), witness)
@@ -65,8 +65,8 @@ describe("turns that end during a write", () => {
   })
 })
 
-describe("a state that is not stored", () => {
-  it("is not read", async () => {
+describe("a state that is not stored yet", () => {
+  it("is not visible to reads", async () => {
     const { burst, read, turn } = await openLists()
     const answers = await burst(
       "a",
@@ -80,7 +80,7 @@ describe("a state that is not stored", () => {
   })
 
   it.each(["a", "b"])(
-    "is not in the answer of an earlier turn that has returned the state: caller on %s",
+    "is not in the response of an earlier turn that has returned the state: caller on %s",
     async (id) => {
       const { burst, List, turn } = await openLists()
       const length: Call = (sworm) => Effect.map(sworm.client(List, NAME).Get(), (words) => words.length)
@@ -113,7 +113,7 @@ describe("a state that is not stored", () => {
     "unregister": ({ witness }) => (_, sworm) => Effect.tap(sworm.unregister(OTHER), witness)
   }
 
-  it.each(Object.keys(outputs))("doesn't get out by %s", async (output) => {
+  it.each(Object.keys(outputs))("doesn't leak through %s", async (output) => {
     const lists = await openLists()
     const { burst, cluster, turn, witnessed } = lists
     await burst("a", (sworm) => sworm.join("readers", OTHER))
@@ -124,7 +124,7 @@ describe("a state that is not stored", () => {
 })
 
 describe("no deadlock arises", () => {
-  it.each([OTHER, "near@a"])("if a handler calls %s, which waits for a held answer", async (name) => {
+  it.each([OTHER, "near@a"])("if a handler calls %s, which waits for an uncommitted turn's response", async (name) => {
     const { burst, List, to, turn } = await openLists()
     await burst("a", (sworm) => sworm.whereisOrRegister(name, List, {}))
     const answers = await burst(
@@ -158,7 +158,7 @@ describe("no deadlock arises", () => {
     }
   )
 
-  it("if a name is never idle: its timer fires, its send arrives, and it moves", async () => {
+  it("if a process is never idle: its timer fires, its send arrives, and it moves", async () => {
     const { burst, jobOf, send, cluster, turn, witness, witnessed } = await openLists()
     let count = 0
     const busy = cluster.begin(
@@ -173,16 +173,16 @@ describe("no deadlock arises", () => {
   })
 })
 
-describe.each(changes)("after %s, only its own turn is lost by a handler", (_, change) => {
+describe.each(changes)("after %s, a handler loses only its own turn", (_, change) => {
   const endings: ReadonlyArray<readonly [string, ReadonlyArray<Step>, string]> = [
-    ["dies at once", [die], "Crashed"],
+    ["dies immediately", [die], "Crashed"],
     ["dies during the second write", [sleep(WRITE_MS), die], "Crashed"],
     ["leaves a state that doesn't encode", [({ state }) => Ref.set(state, [1 as never])], "Crashed"],
-    ["is interrupted at once", [() => Effect.interrupt], "Timeout"],
+    ["is interrupted immediately", [() => Effect.interrupt], "Timeout"],
     ["is interrupted during the second write", [sleep(WRITE_MS), () => Effect.interrupt], "Timeout"],
     ["outlasts its caller", [() => Effect.never], "Timeout"]
   ]
-  it.each(endings)("that %s", async (_, ending, reason) => {
+  it.each(endings)("if it %s", async (_, ending, reason) => {
     const { burst, jobOf, send, cluster, turn, witness, witnessed, writes } = await openLists()
     const lost = turn(
       change("lost"),
@@ -197,7 +197,7 @@ describe.each(changes)("after %s, only its own turn is lost by a handler", (_, c
   })
 })
 
-it("a reentrant call that dies takes the waiting handler's turn, and no earlier one", async () => {
+it("a reentrant call that dies rolls back the waiting handler's turn, and no earlier one", async () => {
   const { burst, turn } = await openLists({ reentrant: true })
   const [first, , last] = await burst(
     "a",
@@ -208,7 +208,7 @@ it("a reentrant call that dies takes the waiting handler's turn, and no earlier 
   same([first, last], ["1", "1 2"])
 })
 
-it("a sender that restarts doesn't store the change of its dead handler for a delivery", async () => {
+it("a delivery during a sender's restart doesn't store the change of its crashed handler", async () => {
   const { burst, send, to, cluster, turn, witness, witnessed, writes } = await openLists({
     backoff: Schedule.spaced(2000)
   })
@@ -217,8 +217,8 @@ it("a sender that restarts doesn't store the change of its dead handler for a de
   same([...new Set(writes)], ["1"])
 })
 
-describe("a write that the store refuses", () => {
-  it.each(changes)("voids all turns since the last one, with their keys and timers: %s", async (_, change) => {
+describe("a write that the store rejects", () => {
+  it.each(changes)("rolls back all turns since the last write, with their keys and timers: %s", async (_, change) => {
     const { burst, jobOf, List, loseStore, cluster, turn, witness, witnessed } = await openLists()
     await burst("a", turn(change("1")))
     const regain = await loseStore()
@@ -266,7 +266,7 @@ describe("a write that the store refuses", () => {
     }
   )
 
-  it.each([true, false])("leaves a timer that run has set meanwhile, with groupCommit: %s", async (groupCommit) => {
+  it.each([true, false])("keeps a timer that run has set meanwhile, with groupCommit: %s", async (groupCommit) => {
     const job = Deferred.makeUnsafe<{ job: number }>()
     const { burst, jobOf, loseStore, cluster, turn, witness, witnessed } = await openLists(
       { snapshot: { every: "call", groupCommit } },
@@ -300,7 +300,7 @@ describe("turns that wait for their write", () => {
     same(await burst("b", turn()), ["1 2 3"])
   })
 
-  it.each([{ away: "refusing" }, { lostAnswers: 1 }] as const)("outlast a store with %o", async (condition) => {
+  it.each([{ away: "refusing" }, { lostAnswers: 1 }] as const)("survive a store fault with %o", async (condition) => {
     const { burst, read, stored, cluster: { world }, turn } = await openLists()
     world.stores.change(condition, SNAPSHOTS_OF_A)
     const readAndHeal: Call = (sworm) => Effect.tap(read(sworm), Effect.sync(() => world.stores.heal()))
@@ -343,7 +343,7 @@ describe("turns that wait for their write", () => {
 })
 
 it.each([false, true])(
-  "doctor advises the option for a name that waits for its writes, with groupCommit: %s",
+  "doctor advises groupCommit only where it would help a waiting process, with groupCommit: %s",
   async (groupCommit) => {
     const { cluster, turn } = await openLists({ snapshot: { every: "call", groupCommit } })
     cluster.world.stores.heal()
@@ -364,16 +364,19 @@ it.each([false, true])(
   }
 )
 
-it.each([["1 second", 1], ["call", 0]] as const)("the option with every: %s gets %d warnings", async (every, count) => {
-  const Type = Process.make("Type", { state: Schema.Int, snapshot: { every, groupCommit: true }, protocol: [] })
-  class Types extends Sworm.Service<Types>()("Types", { processes: [Type] }) {}
-  const cluster = new TestCluster({
-    service: Types,
-    layer: Layer.provide(Types.layer, Types.toLayer(Type, { init: () => Effect.succeed(0), handlers: {} }))
-  })
-  await cluster.form("a")
-  assert.lengthOf(
-    cluster.world.nodes.get("a")!.machine.warnings.filter((text) => /groupCommit of .* has no effect/.test(text)),
-    count
-  )
-})
+it.each([["1 second", 1], ["call", 0]] as const)(
+  "groupCommit with every: %s logs %d warnings",
+  async (every, count) => {
+    const Type = Process.make("Type", { state: Schema.Int, snapshot: { every, groupCommit: true }, protocol: [] })
+    class Types extends Sworm.Service<Types>()("Types", { processes: [Type] }) {}
+    const cluster = new TestCluster({
+      service: Types,
+      layer: Layer.provide(Types.layer, Types.toLayer(Type, { init: () => Effect.succeed(0), handlers: {} }))
+    })
+    await cluster.form("a")
+    assert.lengthOf(
+      cluster.world.nodes.get("a")!.machine.warnings.filter((text) => /groupCommit of .* has no effect/.test(text)),
+      count
+    )
+  }
+)

@@ -18,8 +18,8 @@ const assertWholeOrGone = async (books: AccountCluster): Promise<void> => {
   else assert.match(textOf(exit), /NotRegistered|Stopped/)
 }
 
-describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
-  it("is whole or gone if its nodes are killed at any moment", async () => {
+describe.each(["stop", "unregister"])("a process that is deleted by %s", (by) => {
+  it("is either intact or fully deleted, whenever its nodes are killed", async () => {
     for (let afterMs = 0; afterMs < 24; afterMs += 2) {
       const books = await new AccountCluster({ seed: afterMs + 1 }).open(Account, ["a"])
       await books.done("a", "+paid")
@@ -30,7 +30,7 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
     }
   })
 
-  it("keeps its state while a strict backend is away", async () => {
+  it("keeps its state while a strict backend is unavailable", async () => {
     const books = await new AccountCluster({ cluster: { strict: () => ({}) } }).open(Account, ["a"])
     await books.done("a", "+paid")
     books.cluster.world.stores.change({ away: "refusing" }, { store: "strict" })
@@ -43,7 +43,7 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
     await assertWholeOrGone(books)
   })
 
-  it("loses its state, on a strict backend, although its node is killed before it removes that", async () => {
+  it("has its state removed on a strict backend, even if its node is killed first", async () => {
     let removals = 0
     const books = await new AccountCluster({
       cluster: { strict: () => ({}) },
@@ -69,7 +69,7 @@ describe.each(["stop", "unregister"])("a name that ends by %s", (by) => {
     await books.cluster.until("its state is gone", isGone)
   })
 
-  it("keeps its state while the store of names is away", async () => {
+  it("keeps its state while the name store is unavailable", async () => {
     const books = await new AccountCluster().open()
     await books.done("a", "+paid")
     books.stores.cut.add("a").add("b")

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Account, AccountCluster } from "./accounts.ts"
 
 it.each(["a", "b"])(
-  "a merge beside a handler that is interrupted later stores nothing of it (called on %s)",
+  "a merge during a handler that is later interrupted stores none of its changes (called on %s)",
   async (id) => {
     const books = await new AccountCluster({ names: "memory", merges: true }).open(Account)
     const { cluster } = books

@@ -45,7 +45,7 @@ class Faults {
   })
 }
 
-describe("a timer that is kept after seven deaths", () => {
+describe("a timer whose handler has died seven times", () => {
   it("is reported by another node until restart fires it, also for a passive process", async () => {
     const books = await new AccountCluster().open(Sleeper)
     await books.done("a", "after 100 +rang;flaky")
@@ -71,7 +71,7 @@ describe("restart", () => {
     assert.match(textOf(await restart(books, "b", "nobody")), /NotRegistered/)
   })
 
-  it("ends a pause, which another node reports", async () => {
+  it("ends the pause of a process, which another node reports", async () => {
     const books = await new AccountCluster().open()
     for (let times = 0; times < 4; times++) await books.do("a", "die")
     await books.cluster.pass(1500)
@@ -83,7 +83,7 @@ describe("restart", () => {
 })
 
 describe("a store under a write lock", () => {
-  it("is named with advice by the log, explain and doctor", async () => {
+  it("is reported, with advice, by the log, explain and doctor", async () => {
     const faults = new Faults()
     const books = await new AccountCluster(faults).open()
     await books.done("a", "+kept")
@@ -103,7 +103,7 @@ describe("a store under a write lock", () => {
   })
 })
 
-describe("a call to a sleeping name while the store of names is away", () => {
+describe("a call to a sleeping process while the name store is unavailable", () => {
   it("fails with StoreUnavailable, which is Repeatable if the message has a key", async () => {
     const books = await new AccountCluster().open(Sleeper, ["a"])
     await books.cluster.until("it sleeps", () => books.cluster.whereis("a", NAME) === undefined)
@@ -190,7 +190,7 @@ describe("a stored state that no node can read", () => {
     assert.match(logOf(books, "a"), /failed to keep a copy of "ada@a".*it is full/)
   })
 
-  it("has no copy after a reset with dropState", async () => {
+  it("is not backed up by a reset with dropState", async () => {
     const { books, copies } = await unreadable(ofAnotherSchema)
     await books.cluster.get("a", (bank) => bank.reset(NAME, { dropState: true }))
     assert.deepStrictEqual(await copies(), [])

@@ -21,7 +21,7 @@ const layer = Bank.layer.pipe(Layer.provide(Bank.toLayer(Account, {
 })))
 
 it.each([1, 2, 3, 4, 5, 6])(
-  "a split that heals, and returns after the next write, loses no deposit (seed %i)",
+  "a partition that heals, and recurs after the next write, loses no change (seed %i)",
   async (seed) => {
     const memory = SnapshotStore.makeMemory()
     const { fence, put } = memory.fenced!
@@ -66,7 +66,7 @@ it.each([1, 2, 3, 4, 5, 6])(
 )
 
 it.each([true, false])(
-  "a copy that crashes before its first snapshot, behind a split, overwrites nothing (with tickets: %s)",
+  "a partitioned instance that crashes before its first snapshot overwrites nothing (store known as shared: %s)",
   async (isShared) => {
     const books = await new AccountCluster({ isShared }).open()
     await books.cluster.part(["a"], ["b"])
@@ -82,7 +82,7 @@ it.each([true, false])(
 )
 
 it.each([false, true])(
-  "an outdated copy goes on from the store if the other side is lost (merges: %s)",
+  "an outdated instance continues from the store if the other side is lost (merges: %s)",
   async (merges) => {
     const books = await new AccountCluster({ merges }).open()
     await books.done("a", "+before")

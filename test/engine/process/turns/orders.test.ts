@@ -10,7 +10,7 @@ const crashOften = async (books: AccountCluster, id: string): Promise<void> => {
 }
 
 describe("a process whose state is in the store", () => {
-  it.each([Account, Periodic])("waits for the store however long that is away, for $name", async (type) => {
+  it.each([Account, Periodic])("waits for the store however long the outage lasts, for $name", async (type) => {
     const books = await new AccountCluster().open(type, ["a"])
     await books.done("a", "+kept")
     await books.cluster.pass(500)
@@ -24,7 +24,7 @@ describe("a process whose state is in the store", () => {
     assert.deepStrictEqual([await books.lines("a"), books.told("StateLost")], [["kept"], []])
   })
 
-  it("waits if that is damaged, and only reset starts it from its args", async () => {
+  it("waits if that state is damaged, and only reset starts it from its args", async () => {
     const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     await Effect.runPromise(books.stores.snapshots.put("Bank", NAME, Uint8Array.of(1, 2, 3)))
@@ -37,7 +37,7 @@ describe("a process whose state is in the store", () => {
 })
 
 describe("a durable process that exceeds its restart limit", () => {
-  it("refuses calls for a pause, is listed, and goes on with its state and timers", async () => {
+  it("rejects calls during a pause, is listed, and continues with its state and timers", async () => {
     const books = await new AccountCluster().open()
     await books.done("b", "+kept", "after 500 +rang")
     await crashOften(books, "b")
@@ -59,8 +59,8 @@ describe("a durable process that exceeds its restart limit", () => {
   })
 })
 
-describe.each(["durable", "memory"] as const)("reset of a process that was given up, with %s names,", (names) => {
-  it.each([[false, ["kept"]], [true, []]])("with dropState %s starts it at once, with %j", async (dropState, lines) => {
+describe.each(["durable", "memory"] as const)("reset of a permanently failed process, with %s names,", (names) => {
+  it.each([[false, ["kept"]], [true, []]])("with dropState %s restarts it, with %j", async (dropState, lines) => {
     const books = await new AccountCluster({ names }).open()
     await books.done("b", "+kept")
     await crashOften(books, "b")
@@ -71,7 +71,7 @@ describe.each(["durable", "memory"] as const)("reset of a process that was given
   })
 })
 
-it("a name that was given up continues from its stored state when it is registered again", async () => {
+it("a permanently failed process continues from its stored state when it is registered again", async () => {
   const books = await new AccountCluster({ names: "memory" }).open()
   await books.done("b", "+kept")
   await crashOften(books, "b")

@@ -26,7 +26,7 @@ const withHeldStore = (merges = false, names: "durable" | "memory" = "durable", 
   return { books, held }
 }
 
-it("a node that has started behind a split, and knows no other, overwrites nothing that is acknowledged after its read", async () => {
+it("a node that starts alone behind a partition overwrites no change that is acknowledged after its read", async () => {
   const { books, held } = withHeldStore()
   const { cluster } = books
   await books.open(Account, ["a"])
@@ -47,7 +47,7 @@ it("a node that has started behind a split, and knows no other, overwrites nothi
 })
 
 describe.each([true, false])(
-  "an outdated copy with a turn that waits for the stores (with tickets: %s)",
+  "an outdated instance whose turn waits for the store (store known as shared: %s)",
   (isShared) => {
     /** "a" has missed a change of a copy that is lost, and has raised its epoch above that copy's without its state. */
     const outdated = async (merges: boolean, names?: "memory") => {
@@ -93,7 +93,7 @@ describe.each([true, false])(
       assert.deepStrictEqual(await linesWithStores(), ["before", "there"])
     })
 
-    it("does so on the next node, if it moves first", async () => {
+    it("continues from the stored state on the next node, if it moves first", async () => {
       const { linesWithStores, cluster } = await outdated(false)
       const move = cluster.moving(NAME, "b", "a")
       assert.deepStrictEqual([await linesWithStores(), move.exit?._tag], [["before", "there"], "Success"])
@@ -104,7 +104,7 @@ describe.each([true, false])(
       assert.includeMembers([...await linesWithStores()], ["before", "there"])
     })
 
-    it("merges it also without durable names", async () => {
+    it("merges the stored state even without durable names", async () => {
       const { linesWithStores } = await outdated(true, "memory")
       assert.includeMembers([...await linesWithStores()], ["before", "there"])
     })
@@ -112,7 +112,7 @@ describe.each([true, false])(
 )
 
 it.each([false, true])(
-  "a copy that moves to a node where a later one has left memory takes in what that has stored (resolveConflict: %s)",
+  "an instance that moves to where a newer one fell asleep gets the stored changes (resolveConflict: %s)",
   async (merges) => {
     const books = new AccountCluster({ merges })
     const { cluster } = books
@@ -132,7 +132,7 @@ it.each([false, true])(
   }
 )
 
-it("a copy whose rival is lost takes over the groups of its record", async () => {
+it("an instance takes over the stored groups of a conflicting instance that is lost", async () => {
   const books = await new AccountCluster().open()
   const { cluster } = books
   await books.done("a", "+before")
@@ -145,8 +145,8 @@ it("a copy whose rival is lost takes over the groups of its record", async () =>
   assert.lengthOf(await cluster.get("a", (bank) => bank.members("there")), 1)
 })
 
-describe.each([false, true])("without durable names, a copy whose rival is lost (resolveConflict: %s)", (merges) => {
-  it.each(["stays away", "restarts"])("goes on from the rival's stored state if its node %s", async (then) => {
+describe.each([false, true])("without durable names, the survivor of two instances (resolveConflict: %s)", (merges) => {
+  it.each(["stays away", "restarts"])("loads the other's stored state if the other's node %s", async (then) => {
     const books = await new AccountCluster({ names: "memory", merges }).open()
     const { cluster } = books
     await books.done("a", "+before")
@@ -164,7 +164,7 @@ describe.each([false, true])("without durable names, a copy whose rival is lost 
   })
 })
 
-it("a copy that crashes before it has stored a merge restarts with it", async () => {
+it("an instance that crashes before it has stored a merge restarts with the merged state", async () => {
   const { books, held } = withHeldStore(true)
   const { cluster } = books
   await books.open()
@@ -184,7 +184,7 @@ it("a copy that crashes before it has stored a merge restarts with it", async ()
   assert.deepStrictEqual(await books.lines("a"), ["before", "there"])
 })
 
-it("a superseded copy keeps a turn that it could not store out of the merge", async () => {
+it("a turn that a superseded instance could not store is left out of the merge", async () => {
   const books = await new AccountCluster({ merges: true }).open()
   const { cluster } = books
   await books.done("a", "+before")

@@ -7,7 +7,7 @@ import { play } from "../../../simulation/programs/play.ts"
 import type { Script } from "../../../simulation/programs/program.ts"
 
 it.each([1000, 1030, 1060, 1090])(
-  "fire in order as soon as an unregister has failed (first at %i ms)",
+  "overdue timers fire in order as soon as an unregister has failed (first at %i ms)",
   async (firstMs) => {
     const turn: Script = [
       { kind: "send", target: "y", body: [{ kind: "sleep", ms: 20_000 }] },
@@ -31,7 +31,7 @@ it.each([1000, 1030, 1060, 1090])(
 it.each([
   ["Asia/Calcutta", true],
   ["Europe/Amsterdam", false]
-])("a run of Asia/Kolkata that is an hour overdue is shared with %s: %s", (zone, isShared) => {
+])("an overdue cron run in Asia/Kolkata carries over to the same schedule in %s: %s", (zone, isShared) => {
   const [dueMs, hourMs] = [Date.parse("2027-03-02T12:00:00+05:30"), 3_600_000]
   const schedule = encodeSchedule(Cron.parseUnsafe("0 12 * * *", "UTC"))
   const timerIn = (zone: string, atMs: number, sinceMs: number) =>

@@ -109,7 +109,7 @@ class Workshop {
   }
 }
 
-describe("a commit", () => {
+describe("Process.commit", () => {
   it("returns only when its change is stored", async () => {
     const shop = await new Workshop().open()
     shop.stores.cut.add("all")
@@ -121,13 +121,13 @@ describe("a commit", () => {
     assert.strictEqual(await shop.count(), 1)
   })
 
-  it("has an unknown outcome after its timeout, and is undone if it was still running", async () => {
+  it("has an unknown outcome after its timeout, and is rolled back if it was still running", async () => {
     const shop = await new Workshop().open()
     const hanging = shop.commit((self) => Effect.andThen(increment(self), Effect.never), { timeout: 100 })
     assert.deepStrictEqual([reasonOf(await shop.cluster.ended(hanging)), await shop.count()], ["OutcomeUnknown", 0])
   })
 
-  it("waits for the handler that runs, and is refused within it", async () => {
+  it("waits for the running handler, and is rejected inside a handler", async () => {
     const shop = await new Workshop().open()
     let inner: Exit.Exit<unknown, unknown> | undefined
     shop.handler = Effect.fnUntraced(function* (self) {
@@ -139,7 +139,7 @@ describe("a commit", () => {
     assert.deepStrictEqual([reasonOf(inner!), await shop.committed(increment)], ["Reentrant", Exit.succeed(2)])
   })
 
-  it("stays behind when its process moves", async () => {
+  it("fails with Stopped if its process moves while it waits", async () => {
     const shop = await new Workshop().open("b")
     let isHandled = false
     shop.handler = (self) => Effect.andThen(Effect.sync(() => isHandled = true), Effect.delay(increment(self), 500))
@@ -151,7 +151,7 @@ describe("a commit", () => {
   })
 })
 
-describe("a busy process", () => {
+describe("a process that is marked as busy", () => {
   it("stays awake, starts by itself after the loss of all nodes, and sleeps once the mark is gone", async () => {
     const shop = await new Workshop().open()
     await shop.committed((self) => Process.markBusy(self, true))
@@ -165,7 +165,7 @@ describe("a busy process", () => {
     await shop.cluster.always("it sleeps", () => shop.running.size === 0, 5000)
   })
 
-  it("has no mark from a turn that is undone", async () => {
+  it("by a turn that is rolled back loses the mark", async () => {
     const shop = await new Workshop().open()
     await shop.committed((self) => Effect.andThen(Process.markBusy(self, true), Effect.interrupt))
     await shop.cluster.until("it is passive", () => shop.running.size === 0)
@@ -187,13 +187,13 @@ describe("a log", () => {
     for (const from of [0, 4, 9, 11]) assert.deepStrictEqual(await shop.lines(from), first(11).slice(from))
   })
 
-  it("refuses a text in place of an array, whose letters would become entries", async () => {
+  it("rejects a string in place of an array, since its characters would become entries", async () => {
     const shop = await new Workshop().open()
     const exit = await shop.committed((self) => Lines.append(self, "hello" as never))
     assert.deepStrictEqual([Exit.isFailure(exit), await shop.lines()], [true, []])
   })
 
-  it("stores no part with an entry of a turn that is undone", async () => {
+  it("stores no entry of a turn that is rolled back", async () => {
     const shop = await new Workshop().open()
     await fill(shop, 0, 2)
     const twice = (self: Self) =>

@@ -16,7 +16,7 @@ const changes: Record<string, Code<void>> = {
   cancels: (self) => self.timers.cancel("Run")
 }
 
-it.each(Object.entries(changes))("a read sees the stored timers while a turn %s one", async (_, change) => {
+it.each(Object.entries(changes))("a read sees only the stored timers while a turn %s a timer", async (_, change) => {
   const depot = await openDepot(program)
   const before = await depot.run(
     turn((self) => Effect.andThen(self.timers.after("Run", "1 day", payload), dueTimes(self)))

@@ -8,7 +8,7 @@ const registerAgain = async (books: AccountCluster): Promise<void> => {
   await books.done("a", "+anew")
 }
 
-describe("a name that is registered again on one side of a split keeps its state", () => {
+describe("a name that is registered again on one side of a partition keeps its state", () => {
   it.each([false, true])(
     "if the other side fails its earlier registration over (row of an earlier release: %s)",
     async (isEarlier) => {
@@ -26,7 +26,7 @@ describe("a name that is registered again on one side of a split keeps its state
     }
   )
 
-  it.each([0, 1, 2, 3])("if a copy of its earlier registration crashes %i times there", async (crashes) => {
+  it.each([0, 1, 2, 3])("if an instance of its earlier registration crashes %i times there", async (crashes) => {
     const books = await new AccountCluster().open()
     await books.done("a", "+first")
     books.cluster.world.network.partition(["a"], ["b"])

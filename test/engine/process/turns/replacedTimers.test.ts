@@ -57,7 +57,7 @@ describe("a timer", () => {
     assert.deepStrictEqual(rings, ["new"])
   })
 
-  it.each(["after", "every"] as const)("keeps its pauses if run sets it again by %s", async (how) => {
+  it.each(["after", "every"] as const)("keeps its retry delays if run sets it again by %s", async (how) => {
     const { cluster, program, rings } = await open({ run: (timers, text) => timers[how]("Ring", 500, { text }) })
     program.fatal = "old"
     await cluster.pass(10_000)
@@ -79,7 +79,7 @@ describe("a timer", () => {
 })
 
 describe.each(Object.keys(repeated))("a timer by %s whose payload a deploy changes", (kind) => {
-  it.each(["unreadable", "fatal"] as const)("goes on beside an overdue message that is %s", async (fault) => {
+  it.each(["unreadable", "fatal"] as const)("keeps firing despite an overdue message that is %s", async (fault) => {
     const { cluster, count, program, rings } = await open({ init: repeated[kind]! })
     await cluster.pass(6000)
     await cluster.leave("a")

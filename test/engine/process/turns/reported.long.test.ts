@@ -18,12 +18,12 @@ const heal = async (books: AccountCluster): Promise<void> => {
   )
 }
 
-describe("a timer that a conflict drops", () => {
+describe("a conflict", () => {
   const dropped = (books: AccountCluster): ReadonlyArray<string> =>
     books.events.flatMap((event) => event._tag === "TimerDropped" ? [`${event.timer} of ${event.ref.name}`] : [])
 
   it.each([[Account, false], [Account, true], [Periodic, false], [Plain, true]] as const)(
-    "is reported once (case %#)",
+    "reports a timer that it drops once (case %#)",
     async (type, merges) => {
       const books = await withoutStore(merges).open(type)
       await books.done("a", "+both")
@@ -37,7 +37,7 @@ describe("a timer that a conflict drops", () => {
     }
   )
 
-  it.each([Account, Plain])("is not one that both copies have, for $name", async (type) => {
+  it.each([Account, Plain])("doesn't report a timer that both instances have, for $name", async (type) => {
     const books = await withoutStore().open(type, ["a", "b"], ["every 60000 +tick"])
     await books.done("a", "+both")
     await split(books)
@@ -46,7 +46,7 @@ describe("a timer that a conflict drops", () => {
     assert.deepStrictEqual(dropped(books), [])
   })
 
-  it("is not one that the other copy has cancelled", async () => {
+  it("doesn't report a timer that the other instance has cancelled", async () => {
     const books = await withoutStore(true).open()
     await books.done("a", "after 60000 +rang")
     await split(books)
@@ -57,7 +57,7 @@ describe("a timer that a conflict drops", () => {
   })
 })
 
-describe("a state whose holder and replica are behind a partition", () => {
+describe("a state whose node and replica are behind a partition", () => {
   const apart = async () => {
     const books = await withoutStore().open(Account, ["a", "b"])
     await books.done("a", "+kept")
@@ -70,14 +70,14 @@ describe("a state whose holder and replica are behind a partition", () => {
     return { alone, books, keepers: ["a", ...keptBy] }
   }
 
-  it("is unreachable, and not lost", async () => {
+  it("is reported as unreachable, and not as lost", async () => {
     const { alone, books } = await apart()
     await heal(books)
     assert.deepStrictEqual([await books.lines(alone), books.told("StateLost")], [["kept"], []])
     assert.lengthOf(books.told("StateUnreachable"), 1)
   })
 
-  it("is lost once they have restarted", async () => {
+  it("is reported as lost once both nodes have restarted", async () => {
     const { books, keepers } = await apart()
     for (const id of keepers) books.cluster.world.crash(id)
     await books.cluster.pass(5000)
@@ -105,7 +105,7 @@ describe("a node that leaves while no other has room", () => {
   }
 
   it.each([[Account, 0], [Plain, 1]] as const)(
-    "reports only a state that the store can't have (case %#)",
+    "reports a state as lost only if the store can't have it (case %#)",
     async (type, count) => {
       const { leave } = await opened({}, type, ["a", "b"])
       assert.lengthOf(await leave(), count)
@@ -113,7 +113,7 @@ describe("a node that leaves while no other has room", () => {
   )
 })
 
-describe("a copy whose state is too large to be sent after a split", () => {
+describe("an instance whose state is too large to be sent after a partition", () => {
   it.each([true, false])("has its last snapshot merged, and nothing is lost (with a store: %s)", async (hasStore) => {
     const settings = { maxStateBytes: 64 * 1024, settleTimeout: "3 seconds" } as const
     const store = hasStore ? undefined : () => undefined

@@ -14,7 +14,7 @@ const withTwoCopies = async (options?: BankOptions): Promise<AccountCluster> => 
   return books
 }
 
-describe("a copy in a second cluster acknowledges nothing after the end", () => {
+describe("an instance in a second cluster acknowledges nothing after a deletion", () => {
   it("if it has written last", async () => {
     const books = await withTwoCopies()
     await books.done("b", "+second")
@@ -35,7 +35,7 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
     }
   )
 
-  it.each([false, true])("if the name has been registered and ended once more; overtaken: %s", async (isOvertaken) => {
+  it.each([false, true])("if the name has been registered and deleted again; overtaken: %s", async (isOvertaken) => {
     const books = await withTwoCopies()
     await books.done("b", "+second")
     while (isOvertaken && textOf(await books.do("a", "+third")) !== "") await books.cluster.pass(1000)
@@ -47,7 +47,7 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
     assert.match(textOf(await books.do("b", "+late")), /CallError/)
   })
 
-  it("if only the store of names knows of it", async () => {
+  it("if only the name store records the deletion", async () => {
     const books = await withTwoCopies()
     await books.cluster.get("b", (bank) => bank.register("new", Account, { init: [] }))
     await books.cluster.get("a", (bank) => bank.client(Account, "new").Do({ steps: ["+first"] }))
@@ -58,7 +58,7 @@ describe("a copy in a second cluster acknowledges nothing after the end", () => 
 })
 
 it.each([false, true])(
-  "an end by an outdated copy leaves no state of a later one that is lost (of an earlier release: %s)",
+  "a deletion by an outdated instance also removes the state of a lost newer one (earlier release: %s)",
   async (isEarlier) => {
     const books = await withTwoCopies()
     await books.done("b", "+second")
@@ -92,7 +92,7 @@ it.each(["a", "c"])(
 )
 
 it.each([0, 3_600_000])(
-  "a copy gets past the fence of a lost node that has started days later, %i ms ahead",
+  "an instance can write despite the fencing token of a lost node that started days later, %i ms ahead",
   async (aheadMs) => {
     const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+first")
@@ -108,7 +108,7 @@ it.each([0, 3_600_000])(
   }
 )
 
-it("a copy that goes on after its snapshot was merged loses nothing", async () => {
+it("an instance that continues after its snapshot was merged loses nothing", async () => {
   const books = await withTwoCopies({ merges: true })
   const { stores: { snapshots }, cluster } = books
   await books.done("b", "+second")

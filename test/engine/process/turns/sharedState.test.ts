@@ -55,7 +55,7 @@ const warningsOf = (
 
 const repeat = (times: number, effect: Effect.Effect<unknown, unknown>) => Effect.repeat(effect, { times: times - 1 })
 
-it("a constant that init returns gets a warning with the type and the usual causes", async () => {
+it("mutating a constant that init returns causes a warning with the type and the usual causes", async () => {
   const empty: Array<string> = []
   const pushes = (cart: (key: string) => CartClient) =>
     Effect.forEach(["ada", "bo", "ada"], (item) => cart(item).Push({ item }))
@@ -64,14 +64,14 @@ it("a constant that init returns gets a warning with the type and the usual caus
   assert.match(warnings[0]!, /mutated between two turns.*constant that init returns.*response.*payload/)
 })
 
-it("a payload that its caller reuses gets a warning", async () => {
+it("a caller that mutates the state through a reused payload causes a warning", async () => {
   const items: Array<string> = []
   const reuse = (cart: (key: string) => CartClient) =>
     repeat(2, Effect.suspend(() => (items.push("pen"), cart("ada").Set({ items }))))
   assert.lengthOf(await warningsOf("Payload", reuse), 1)
 })
 
-it("a response that its caller changes gets a warning, even after many turns", async () => {
+it("a caller that mutates the state through a response causes a warning, even after many turns", async () => {
   const change = (cart: (key: string) => CartClient) =>
     Effect.andThen(
       repeat(300, cart("ada").Items()),
@@ -97,7 +97,7 @@ const stamped = (stamp: () => number): CartState =>
     encode: SchemaGetter.transform((items) => [stamp(), items] as const)
   }))
 
-it("a schema that adds a nonce or a time gets no warning", async () => {
+it("a schema that adds a nonce or a time causes no mutation warning", async () => {
   let [nonce, time] = [0, 0]
   const pushes = (cart: (key: string) => CartClient) =>
     repeat(5, Effect.suspend(() => (time++, cart("ada").Push({ item: "pen" }))))
@@ -105,7 +105,7 @@ it("a schema that adds a nonce or a time gets no warning", async () => {
   assert.isEmpty(await warningsOf("Time", pushes, { state: stamped(() => time) }))
 })
 
-it("only a sample of the turns encodes the state again", async () => {
+it("the mutation check encodes the state again for only a sample of the turns", async () => {
   let encodings = 0
   await warningsOf("Sampled", (cart) => repeat(2000, cart("ada").Items()), { state: stamped(() => (encodings++, 0)) })
   assert.isBelow(encodings, 2000 + 150)

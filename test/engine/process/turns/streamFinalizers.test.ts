@@ -99,17 +99,17 @@ describe("a finalizer that commits after a crash", () => {
     return [outcome, ...await burst("a", turn())]
   }
 
-  it("changes the state of the new start", async () => {
+  it("changes the state of the restarted instance", async () => {
     same(await crashWith((self, sworm) => Effect.suspend(() => add("left")(self, sworm))), ["stored", "joined left"])
   })
 
-  it("fails if it changes the Ref of the previous start", async () => {
+  it("fails if it changes the Ref of the crashed instance", async () => {
     same(await crashWith(add("left")), ["Encoding", "joined"])
   })
 })
 
 describe("a stream that begins after a crash", () => {
-  it("fails if it changes the Ref of the previous start", async () => {
+  it("fails if it changes the Ref of the crashed instance", async () => {
     const { burst, jobOf, List, turn } = await open()
     let staleChange: Effect.Effect<unknown, unknown>
     await burst("a", turn((self, sworm) => Effect.succeed(staleChange = add("stale")(self, sworm)), die))
@@ -140,7 +140,7 @@ describe.each([false, true])("a finalizer that commits, with a run %s,", (hasRun
 })
 
 describe("a stream", () => {
-  it("that has changed nothing outlasts a failed move, and its finalizer counts at a leave", async () => {
+  it("without changes survives a failed move, and its finalizer's change is kept at a leave", async () => {
     const { cluster, follow, move, stored } = await open()
     const reading = await follow("a", atEnd(add("left")))
     cluster.world.network.partition(["a"], ["b"])

@@ -28,7 +28,7 @@ const open = async (options: Parameters<typeof openLists>[0] = {}) => {
   return { ...lists, contents, elements, flow, note, timer }
 }
 
-describe("the changes of a stream", () => {
+describe("the state changes that a stream makes", () => {
   it.each([["a", true], ["b", true], ["b", false]])(
     "are stored before each element: reader on %s, strict %s",
     async (id, isStrict) => {
@@ -58,7 +58,7 @@ describe("the changes of a stream", () => {
     same(writes, ["1 2"])
   })
 
-  it("survive a kill with its entries, timers and sends", async () => {
+  it("survive a kill together with its collection entries, timers and sends", async () => {
     const { burst, cluster, contents, flow, note, send, timer, to } = await open()
     await burst("b", flow(add("1"), note("n"), send(OTHER, add("sent")), timer("fired")))
     cluster.world.crash("a")
@@ -66,7 +66,7 @@ describe("the changes of a stream", () => {
     same(await burst("b", to(OTHER)), ["sent"])
   })
 
-  it("move with its entries, and end when the move begins", async () => {
+  it("move with its collection entries, and stop when the move begins", async () => {
     const { cluster, contents, flow, note } = await open()
     cluster.begin("a", flow(all(add("s"), note("n"), sleep(550), add("late"), note("late"), sleep(9000))))
     await cluster.pass(500)
@@ -74,7 +74,7 @@ describe("the changes of a stream", () => {
     same(await contents(), ["s", "n"])
   })
 
-  it("don't move without its entries while the store is away", async () => {
+  it("don't move without its entries while the store is unavailable", async () => {
     const { cluster, contents, flow, note } = await open()
     cluster.begin("a", flow(all(add("s"), note("n"), sleep(9000))))
     await cluster.pass(500)
@@ -86,7 +86,7 @@ describe("the changes of a stream", () => {
     assert.oneOf((await contents()).join(""), ["sn", ""])
   })
 
-  it("can be read by it at once", async () => {
+  it("are immediately visible to the stream itself", async () => {
     const { burst, flow, note, notes } = await open()
     const copy: Step = (self, sworm) =>
       Effect.flatMap(notes!.get(self, "n"), (found) => add(`${Option.getOrNull(found)}`)(self, sworm))
@@ -99,13 +99,13 @@ describe("the changes of a stream", () => {
     same(writes, ["1 s 2"])
   })
 
-  it("are committed within a reentrant handler that reads it", async () => {
+  it("are committed within a reentrant handler that reads the stream", async () => {
     const { burst, flow, turn, witnessed } = await open({ reentrant: true })
     same(await burst("a", turn((_, sworm) => flow(add("s"))(sworm))), ["s"])
     same(witnessed, ["s"])
   })
 
-  it.each([add, addInPlace])("outlast the undoing of a later turn: %#", async (change) => {
+  it.each([add, addInPlace])("survive the rollback of a later turn: %#", async (change) => {
     const { burst, contents, flow, note, turn } = await open()
     const [shown] = await burst("a", flow(all(add("s"), note("n"), sleep(1000))), turn(change("1"), interrupt))
     same([shown, await contents()], ["s", ["s", "n"]])
@@ -121,7 +121,7 @@ describe("the changes of a stream", () => {
     assert.lengthOf(stored()!.split(" "), 20 * (streams + 1))
   })
 
-  it("let calls in between, however busy two streams are", async () => {
+  it("don't starve calls, however busy two streams are", async () => {
     const { burst, flow, stored, turn } = await open()
     const busy = flow(sleep(100), ...Array.from({ length: 50 }, () => add("s")))
     await burst("a", busy, busy, later(110, turn(add("t"))))
@@ -134,13 +134,13 @@ describe("the changes of a stream", () => {
     same([ends, stored()], [["1", "1 2", "1 2 3"], "1 2 3"])
   })
 
-  it.each([200, 9000])("end the process before waiting calls, if the reader stays for %i ms", async (ms) => {
+  it.each([200, 9000])("can stop the process ahead of queued calls, if the reader stays for %i ms", async (ms) => {
     const { burst, flow, turn } = await open()
     const stopping: Call = (sworm) => Effect.timeout(flow(all(sleep(100), stop))(sworm), ms)
     same((await burst("a", stopping, turn(sleep(300)), turn(add("1"))))[2], "Stopped")
   })
 
-  it("end the process by `stop`, before its last elements", async () => {
+  it("can delete the process by `stop` before the stream's last elements", async () => {
     const { burst, cluster, contents, flow } = await open()
     same(await burst("b", flow(all(add("1"), stop), all())), ["1,1"])
     cluster.world.crash("a")
@@ -172,7 +172,7 @@ describe("a stream fails", () => {
     same(await contents(), ["", ""])
   })
 
-  it("with `OutcomeUnknown` if its node has given up the reader during a partition", async () => {
+  it("with `OutcomeUnknown` if its node has dropped the reader during a partition", async () => {
     const { cluster, flow } = await open()
     const reading = cluster.begin("b", flow(add("1"), () => Effect.never))
     await cluster.pass(500)
@@ -182,7 +182,7 @@ describe("a stream fails", () => {
     assert.match(String(await cluster.ended(reading)), /OutcomeUnknown.*no such stream/)
   })
 
-  it("if the store refuses its changes", async () => {
+  it("if the store rejects its changes", async () => {
     const { burst, cluster, flow, loseStore, turn, witnessed } = await open({ isStrict: false })
     const restore = await loseStore()
     same(await burst("a", flow(all(add("early"), sleep(2000))), flow(add("s"))), [UNKNOWN, UNKNOWN])
@@ -190,13 +190,13 @@ describe("a stream fails", () => {
     same([witnessed, await cluster.get("a", turn())], [[], ""])
   })
 
-  it("if the store stays away", async () => {
+  it("if the store stays unavailable", async () => {
     const { burst, cluster, flow, witnessed } = await open()
     cluster.world.stores.change({ away: "refusing" }, { store: "snapshots" })
     same([await burst("a", flow(add("s"))), witnessed], [[UNKNOWN], []])
   })
 
-  it("with an unfit entry, even if it catches that, and has changed nothing", async () => {
+  it("and changes nothing if it writes an invalid entry, even if it catches the error", async () => {
     const { burst, contents, flow, note } = await open()
     const unfit: Step = (self, sworm) => Effect.ignore(note("unfit", 0.5)(self, sworm))
     same(await burst("b", flow(all(add("s"), note("n"), unfit, add("late")))), ["Encoding"])

@@ -146,8 +146,8 @@ function* violations({ found, kind, setBy, tries, way }: Cell, rings: number): G
   }
 }
 
-describe.each(["strict", "gossip"])("the table of timers, on %s,", (backend) => {
-  it.each(["sleep", "a move", "a stop", "a kill"])("holds through %s", async (event) => {
+describe.each(["strict", "gossip"])("every kind of timer, on %s,", (backend) => {
+  it.each(["sleep", "a move", "a stop", "a kill"])("keeps its guarantees through %s", async (event) => {
     const { cells, ringsOf } = await play(backend, event)
     const wrong: Array<string> = []
     for (const [name, cell] of cells) {

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Account, AccountCluster, NAME, Periodic, Plain, Sleeper } from "./accounts.ts"
 
-describe("a single timer", () => {
+describe("a one-shot timer", () => {
   it.each([Account, Plain])("fires again if its node is lost during its handler, for $name", async (type) => {
     const books = await new AccountCluster().open(type)
     await books.done("b", "after 100 sleep 1000;+rang")
@@ -23,7 +23,7 @@ describe("a single timer", () => {
     assert.deepStrictEqual([await books.lines("b"), books.count("+rang")], [["rang"], 1])
   })
 
-  it("that one side of a split has consumed is not brought back by the merge", async () => {
+  it("that has fired on one side of a partition is not brought back by the merge", async () => {
     const books = await new AccountCluster({ merges: true }).open()
     await books.done("a", "after 1000 +rang")
     books.cluster.world.hold("a", true)
@@ -63,7 +63,7 @@ describe("a timer whose handler dies", () => {
     assert.deepStrictEqual(await books.lines("a"), ["rang"])
   })
 
-  it("seven times rests, unless its name is durable", async () => {
+  it("seven times stops firing until a move, unless its process is durable", async () => {
     const books = await new AccountCluster({ names: "memory" }).open(Account, ["a"])
     await books.done("a", "after 100 die")
     await books.cluster.pass(200_000)
@@ -88,7 +88,7 @@ it.each([Account, Plain])("a timer of $name whose handler fails with an error is
   assert.match(books.told("TimerFailed").join("|"), /^was answered with an error[^|]*declined[^|]*$/)
 })
 
-describe.each([Sleeper, Periodic])("a durable name of $name that is asleep", (type) => {
+describe.each([Sleeper, Periodic])("a sleeping process of $name", (type) => {
   it("gets one message for each period of a repeated timer, and none when a call wakes it", async () => {
     const books = await new AccountCluster().open(type, ["a"])
     await books.done("a", "every 40000 +tick")

@@ -15,7 +15,7 @@ describe("a reentrant call", () => {
   const type = { ...eachCall, reentrant: true }
 
   it.each([0, 5])(
-    "that dies after %i ms commits nothing, although the handler that waits for it goes on",
+    "that dies after %i ms commits nothing, although the handler that waits for it continues",
     async (ms) => {
       const { ask, count } = await open({
         type,
@@ -30,7 +30,7 @@ describe("a reentrant call", () => {
     }
   )
 
-  it("is undone with the handler that waits for it", async () => {
+  it("is rolled back with the handler that waits for it", async () => {
     const handlers: Probe["handlers"] = {
       First: (self, to) =>
         steps(add(self, -100), Effect.flatMap(to("other@b"), (other) => other.Second()), add(self, 100)),
@@ -45,8 +45,8 @@ describe("a reentrant call", () => {
   })
 })
 
-describe("a turn that is undone", () => {
-  it("by a middleware counts once when the call is repeated", async () => {
+describe("a turn that is rolled back", () => {
+  it("by a middleware takes effect once when the call is retried", async () => {
     let runs = 0
     const { ask, count } = await open({
       type: eachCall,
@@ -67,7 +67,7 @@ describe("a turn that is undone", () => {
     assert.strictEqual(await count("b"), 1)
   })
 
-  it("leaves the timer that `init` set when the message woke the process", async () => {
+  it("keeps the timer that `init` set when the message woke the process", async () => {
     const rung: Array<string> = []
     let starts = 0
     const { ask, cluster } = await open({
@@ -82,7 +82,7 @@ describe("a turn that is undone", () => {
     assert.deepStrictEqual(rung, ["ring"])
   })
 
-  it("leaves the timer that `run` set meanwhile", async () => {
+  it("keeps the timer that `run` set meanwhile", async () => {
     const rung: Array<string> = []
     const { ask, cluster } = await open({
       type: eachCall,
@@ -94,7 +94,7 @@ describe("a turn that is undone", () => {
     assert.deepStrictEqual(rung, ["ring"])
   })
 
-  it("leaves the stop that `run` asked for meanwhile", async () => {
+  it("keeps the stop that `run` requested meanwhile", async () => {
     const { ask, cluster } = await open({
       sworm: { restart: "transient" },
       run: (self) => steps(Effect.sleep(300), self.stop),
@@ -105,7 +105,7 @@ describe("a turn that is undone", () => {
     assert.isUndefined(cluster.whereis("a", NAME))
   })
 
-  it("brings back the timer that it cancelled, also without snapshots", async () => {
+  it("brings back the timer that it cancelled, even without snapshots", async () => {
     const rung: Array<string> = []
     const { ask, count, cluster } = await open({
       handlers: {
@@ -153,7 +153,7 @@ describe("a timer", () => {
     assert.deepStrictEqual([deaths - before, cluster.whereis("a", NAME) === undefined], [0, false])
   })
 
-  it("fires once if its message only reads", async () => {
+  it("fires once if its message is read-only", async () => {
     const rung: Array<string> = []
     const { ask, cluster } = await open({
       handlers: { First: (self) => self.timers.after("Look", 100), Look: noting(rung, "look") }
@@ -225,7 +225,7 @@ describe("reset with dropState", () => {
     assert.strictEqual(await count("b"), 0)
   })
 
-  it("reaches a name that has left memory", async () => {
+  it("works on a sleeping process", async () => {
     const { ask, count, cluster } = await open({ type: { ...eachCall, idleTimeout: "1 second" }, sworm })
     await ask((counter) => counter.Add())
     await cluster.pass(10_000)

@@ -42,7 +42,7 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
     return { books, disk, file, path, store }
   }
 
-  it("stays, and its name waits until it is restored", async () => {
+  it("is kept, and its process waits until the file is restored", async () => {
     const { books, disk, file, path } = await damaged(["a"])
     await books.restart()
     assert.match(textOf(await books.do("a", "+over")), /checksum/)
@@ -73,7 +73,7 @@ describe("a file with a wrong checksum in a snapshot directory", () => {
     assert.deepStrictEqual(await books.lines("a"), ["kept", "more"])
   })
 
-  it("is replaced if it is the mark of the cluster", async () => {
+  it("is replaced if it only records which cluster owns the store", async () => {
     const { books, store } = await damaged(["a"], "used by cluster")
     await books.cluster.pass(11_000)
     assert.isDefined(await Effect.runPromise(store.get("", "used by cluster")))
@@ -90,7 +90,7 @@ describe("a stored state that can't be decoded", () => {
     return bytes
   }
 
-  it("is not overwritten by a copy that is behind it", async () => {
+  it("is not overwritten by an outdated instance", async () => {
     const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     // written by a copy behind a partition, whose program has another schema
@@ -105,7 +105,7 @@ describe("a stored state that can't be decoded", () => {
     assert.deepStrictEqual([books.told("StateLost").length, books.told("StateDropped").length], [0, 1])
   })
 
-  it("makes its name wait if the answers beside it are damaged", async () => {
+  it("makes its process wait if the responses stored with it are damaged", async () => {
     const books = await new AccountCluster().open(Account, ["a"])
     await books.done("a", "+kept")
     await change(books, () => ({ state: new Uint8Array(msgpack.encode([[], new Uint8Array(), "no references"])) }))
@@ -115,7 +115,7 @@ describe("a stored state that can't be decoded", () => {
     assert.deepStrictEqual(await books.do("a", "+anew"), Exit.succeed(["anew"]))
   })
 
-  it("of a copy that has died behind a partition is merged by a node that can decode it", async () => {
+  it("of an instance that has died behind a partition is merged by a node that can decode it", async () => {
     const Any = Schema.Union([Schema.String, Schema.Int])
     const protocol = [Rpc.make("Add", { payload: { line: Any }, success: Schema.Array(Any) })]
     let initMs = 0

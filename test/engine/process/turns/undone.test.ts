@@ -24,7 +24,7 @@ const toItsEnd = (...steps: ReadonlyArray<Step>): Step => (self, sworm) =>
   Effect.uninterruptible(Effect.forEach(steps, (step) => step(self, sworm)))
 
 describe("a reentrant call that times out", () => {
-  it.each([[hang, 0], [hangAndCleanUp, 1000]])("takes nothing of the waiting handler along: %#", async (wait, ms) => {
+  it.each([[hang, 0], [hangAndCleanUp, 1000]])("keeps the changes of the waiting handler: %#", async (wait, ms) => {
     const { burst, tryFor, turn, writes } = await open()
     await burst("a", turn(tryFor(500, OTHER, tryFor(4000, NAME, add("half"), wait)), add("1"), sleep(ms)))
     same([await burst("a", turn()), writes], [["1"], ["1"]])
@@ -40,19 +40,19 @@ describe("a reentrant call that times out", () => {
     same(await burst("a", turn(outer("2"), tryFor(500, NAME, inner("half"), hang), outer("3")), turn()), outcomes)
   })
 
-  it("is not committed by its repetition", async () => {
+  it("is not committed by its retry", async () => {
     const { burst, tryFor, turn } = await open()
     const twice = [tryFor(500, NAME, add("half"), hangAndCleanUp), tryFor(1000, NAME, add("1"))]
     same(await burst("a", turn(tryFor(4000, OTHER, ...twice))), ["1"])
   })
 
-  it("is undone although its repetition times out before it begins", async () => {
+  it("is rolled back even if its retry times out before it begins", async () => {
     const { burst, tryFor, turn } = await open()
     const twice = [tryFor(500, NAME, add("half"), hangAndCleanUp), tryFor(50, NAME, add("late"))]
     same(await burst("a", turn(tryFor(4000, OTHER, ...twice), add("1"))), ["1"])
   })
 
-  it("is interrupted although the node between has died", async () => {
+  it("is interrupted even if the intermediate node has died", async () => {
     const { burst, cluster, tryFor, turn, writes } = await open()
     cluster.begin("a", turn(tryFor(500, OTHER, tryFor(60_000, NAME, add("half"), hang)), add("1")))
     await cluster.pass(100)
@@ -61,7 +61,7 @@ describe("a reentrant call that times out", () => {
     same([[...writes], await burst("a", turn())], [["1"], ["1"]])
   })
 
-  it("goes on for a handler that can't be interrupted", async () => {
+  it("continues for a handler that can't be interrupted", async () => {
     const { burst, tryFor, turn } = await open()
     const back = toItsEnd(tryFor(4000, NAME, sleep(2500), add("1")))
     same(await burst("a", turn(toItsEnd(tryFor(500, OTHER, back)), add("2"))), ["1 2"])
@@ -75,14 +75,14 @@ describe("a reentrant call that times out", () => {
     same(await burst("a", turn()), ["1"])
   })
 
-  it("leaves the first key of its process remembered", async () => {
+  it("doesn't make its process forget its first idempotency key", async () => {
     const { burst, once, tryFor } = await open()
     const pay = once(tryFor(500, NAME, hang), add("1"))
     same(await burst("a", pay, pay), ["1", "1"])
   })
 })
 
-describe("a key counts once", () => {
+describe("a call with an idempotency key takes effect once", () => {
   it("with an error that doesn't encode", async () => {
     const { burst, once, turn } = await open()
     const pay = once(add("1"), () => Effect.fail(0.5))
@@ -106,7 +106,7 @@ describe("a key counts once", () => {
   })
 })
 
-describe("a change in place by the first turn is undone", () => {
+describe("a change in place by the first turn is rolled back", () => {
   const NEW = "new@a"
 
   it("if it is interrupted", async () => {
@@ -115,7 +115,7 @@ describe("a change in place by the first turn is undone", () => {
     same(await burst("a", to(NEW, addInPlace("half"), () => Effect.interrupt), to(NEW)), ["Timeout", ""])
   })
 
-  it("if the store refuses it", async () => {
+  it("if the store rejects it", async () => {
     const { List, burst, loseStore, to } = await openLists()
     await burst("a", (sworm) => sworm.register(NEW, List, {}))
     const regain = await loseStore()

@@ -24,7 +24,7 @@ const withLink = (merges: boolean) => {
   return { books, link }
 }
 
-describe("a process with periodic snapshots that has started from a replica while the store was away", () => {
+describe("a process with periodic snapshots that has started from a replica while the store was unavailable", () => {
   const started = async (merges: boolean, others: ReadonlyArray<string>, steps: ReadonlyArray<string>) => {
     const { books, link } = withLink(merges)
     await books.open(Periodic, ["a", ...others])
@@ -42,7 +42,7 @@ describe("a process with periodic snapshots that has started from a replica whil
   it.each([
     [false, ["replicated", "stored"], 1],
     [true, ["replicated", "since", "stored"], 0]
-  ])("takes a newer stored state in (resolveConflict: %s)", async (merges, lines, dropped) => {
+  ])("picks up a newer stored state (resolveConflict: %s)", async (merges, lines, dropped) => {
     const { books, link } = await started(merges, ["b"], ["+stored"])
     link.isCut = false
     await books.cluster.pass(3000)
@@ -59,7 +59,7 @@ describe("a process with periodic snapshots that has started from a replica whil
     assert.deepStrictEqual([await books.lines("b"), books.told("StateDropped")], [["replicated", "since"], []])
   })
 
-  it("keeps its changes if the store has only the state from which the last holder was registered", async () => {
+  it("keeps its changes if the store has only the state that the previous instance began with", async () => {
     let isReadOnly = false
     const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "it is read-only" }))
     const books = await new AccountCluster({
@@ -83,7 +83,7 @@ describe("a process with periodic snapshots that has started from a replica whil
     assert.deepStrictEqual(await books.lines("b"), ["stored", "replicated"])
   })
 
-  it("takes the stored state in although its node leaves first", async () => {
+  it("picks up the stored state even if its node leaves first", async () => {
     const { books, link } = await started(true, ["b", "c"], ["+stored"])
     const [holder, other] = books.cluster.whereis("b", NAME) === "b" ? ["b", "c"] as const : ["c", "b"] as const
     await books.cluster.leave(holder)
@@ -93,7 +93,7 @@ describe("a process with periodic snapshots that has started from a replica whil
   })
 })
 
-it("a copy that meets a dead one while the store is away merges its stored state later", async () => {
+it("an instance in conflict with a dead one during a store outage merges the stored state later", async () => {
   const { books, link } = withLink(true)
   const { cluster } = books
   await books.open(Account, ["a", "b", "c", "d"])

@@ -30,7 +30,7 @@ describe("an idle process", { timeout: TIMEOUT_MS }, () => {
     await cluster.until("it leaves memory", () => isAsleep(cluster))
   })
 
-  it("that only the store knows wakes once for its followers, and stays passive for them", async () => {
+  it("that sleeps wakes once for its followers, and then stays passive", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     await cluster.get("a", (games) => games.register("lazy@a", Lazy, {}))

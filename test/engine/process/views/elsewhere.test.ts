@@ -7,7 +7,7 @@ import { clusterOf, follow, type Follower, Game, isRising, Kept, KeptClock, stre
 import { framesOf } from "../../../../src/messaging/calls/client.ts"
 
 describe("a follower", { timeout: TIMEOUT_MS }, () => {
-  it("stays with a process that moves ten times while it changes, and never goes back", async () => {
+  it("follows a changing process through ten moves, and never sees an older value", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     await cluster.get("a", (games) => games.register("one@a", Game, {}))
@@ -58,7 +58,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     for (const { turns } of followers) assert.deepStrictEqual(turns, [0])
   })
 
-  it("goes on after a takeover, from the state that was kept", async () => {
+  it("continues after a failover, from the state that was kept", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     const types = { "plain@a": "Game", "kept@a": "Kept" } as const
@@ -81,7 +81,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(followers["kept@a"]!.turns.slice(-2), [5, 7])
   })
 
-  it("goes on after a crash of the process, from the state that was kept", async () => {
+  it("continues after a crash of the process, from the state that was kept", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b")
     await cluster.get("a", (games) => games.register("plain@a", Game, {}))
@@ -140,7 +140,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     assert.isTrue(isRising(turns))
   })
 
-  it("goes on with the copy that stays after a split", async () => {
+  it("continues with the surviving instance after a partition", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     await cluster.get("a", (games) => games.register("one@a", Game, {}))
@@ -163,7 +163,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     await allSee(30)
   })
 
-  it("goes on when the process's node leaves, and ends when its own does", async () => {
+  it("continues when the process's node leaves, and ends when its own does", async () => {
     const cluster = clusterOf()
     await cluster.form("a", "b", "c")
     await cluster.get("a", (games) => games.register("one@a", Game, {}))

@@ -44,7 +44,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     for (const { turns } of followers) assert.deepStrictEqual(turns, [5, 6, 7])
   })
 
-  it("misses values in between if it is slow or wants fewer, and always gets the latest", async () => {
+  it("skips intermediate values if it is slow or throttled, and always gets the latest", async () => {
     const cluster = await twoNodes()
     const fast = ["a", "b"].map((id) => follow(cluster, id, "one@a"))
     const slow = ["a", "b"].map((id) => follow(cluster, id, "one@a", { slowMs: 700 }))
@@ -64,7 +64,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("misses no change that is made while it begins", async () => {
+  it("misses no change that is made while it subscribes", async () => {
     const cluster = await twoNodes()
     const followers: Array<Follower> = []
     for (let to = 1; to <= 40; to++) {
@@ -75,7 +75,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     for (const { turns } of followers) assert.isTrue(isRising(turns))
   })
 
-  it("sees what was changed before it began, also where a slow one follows already", async () => {
+  it("sees the changes from before it subscribed, even beside a slow follower", async () => {
     const cluster = await twoNodes()
     const slow = ["a", "b"].map((id) => follow(cluster, id, "one@a", { atMost: "1 minute" }))
     await allEndOn(cluster, slow, 0)
@@ -113,7 +113,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(first.turns, [1000])
   })
 
-  it("sees changes that no message makes", async () => {
+  it("sees changes that are made outside handlers", async () => {
     const cluster = await twoNodes()
     await cluster.get("a", (games) => games.register("clock@a", Clock, {}))
     const follower = follow(cluster, "b", "clock@a", { type: "Clock" })
@@ -138,7 +138,7 @@ describe("a follower", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
-  it("fails if nobody has the name, and when the process ends", async () => {
+  it("fails if the name isn't registered, and when the process is deleted", async () => {
     const cluster = await twoNodes()
     for (const id of ["a", "b"]) {
       const nobody = follow(cluster, id, "nobody@a")
@@ -166,7 +166,7 @@ describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(late.turns, [])
   })
 
-  it("fails if the view doesn't fit its schema, and the process goes on", async () => {
+  it("fails if the view doesn't fit its schema, and the process continues", async () => {
     const cluster = await twoNodes()
     const followers = ["a", "b"].map((id) => follow(cluster, id, "one@a"))
     await allEndOn(cluster, followers, 0)
@@ -211,7 +211,7 @@ describe("the stream of a follower", { timeout: TIMEOUT_MS }, () => {
     assert.match(error.detail, /doesn't know the view "Hidden" of "Game": .*declare the view in the module/)
   })
 
-  it("ends at the process's node with the last follower of a node", async () => {
+  it("is closed on the process's node when a node's last follower leaves", async () => {
     const cluster = await twoNodes()
     const followers = [1, 2, 3].map(() => follow(cluster, "b", "one@a"))
     await allEndOn(cluster, followers, 0)

@@ -23,8 +23,8 @@ const latestValue = (isJson = true) =>
 
 const players = (x: number) => Array.from({ length: 100 }, (_, n) => ({ name: `player ${n}`, x: n === 7 ? x : 0 }))
 
-describe("the latest value", () => {
-  it.effect("comes whole first, then as what has changed since the reader's own last frame", () =>
+describe("the latest value of a view", () => {
+  it.effect("is sent in full first, and then as a patch against the reader's last frame", () =>
     Effect.gen(function* () {
       const latest = yield* latestValue()
       latest.set(players(0))
@@ -43,7 +43,7 @@ describe("the latest value", () => {
       }
     }))
 
-  it.effect("comes whole where that is shorter, and not at all where nothing has changed", () =>
+  it.effect("is sent in full if that is shorter than a patch, and not at all if unchanged", () =>
     Effect.gen(function* () {
       const latest = yield* latestValue()
       const lines = Array.from({ length: 100 }, (_, n) => `line ${n}`)
@@ -96,7 +96,7 @@ describe("the latest value", () => {
       assert.deepStrictEqual(yield* read(latest, 20), [{ all: 3 }])
     }))
 
-  it.effect("always comes whole if it needn't be JSON, since dates and bytes can't be compared", () =>
+  it.effect("is always sent in full if it may not be JSON, since dates and bytes can't be compared", () =>
     Effect.gen(function* () {
       const latest = yield* latestValue(false)
       const at = (ms: number) => ({ at: new Date(ms) }) as unknown as Schema.Json
@@ -112,12 +112,12 @@ describe("a process", () => {
   const Game = Process.make("Game", { state: Schema.Int, protocol: [] })
   const Turn = View.of(Game, "Turn", Schema.Int, (turn) => turn)
 
-  it("has no two views of one name, since one could show what the other hides", () => {
+  it("can't have two views with the same name, since one could show what the other hides", () => {
     const declare = () => View.of(Game, "Turn", Schema.Unknown, (turn) => turn)
     assert.throws(declare, SwormError.InvalidInput, /"Game" has a view "Turn" already/)
   })
 
-  it.effect("shows a view to 1,024 nodes, and refuses others", () =>
+  it.effect("shows a view to 1,024 nodes, and rejects others", () =>
     Effect.gen(function* () {
       const process = { name: "one", nowMs: () => 0, shownState: () => () => 5 }
       const views = new PublishedViews(process, () => {})

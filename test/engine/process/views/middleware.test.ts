@@ -65,7 +65,7 @@ describe("a view with middleware", { timeout: TIMEOUT_MS }, () => {
     }
   })
 
-  it("ends for a follower whose right is withdrawn, also after a move", async () => {
+  it("ends for a follower whose access is revoked, even after a move", async () => {
     const members = new Set(["ada", "ben"])
     const { add, follow, cluster } = await start(members)
     const [ada, ...bens] = [follow("b", "ada"), follow("a", "ben"), follow("b", "ben")]
@@ -79,7 +79,7 @@ describe("a view with middleware", { timeout: TIMEOUT_MS }, () => {
     for (const { end } of bens) assert.instanceOf(end(), Denied)
   })
 
-  it("is refused where its middleware is not provided", async () => {
+  it("is rejected where its middleware is not provided", async () => {
     const { follow, cluster } = await start(undefined)
     const { counts, end } = follow("b", "ada")
     await cluster.until("it has failed", () => end() !== undefined)

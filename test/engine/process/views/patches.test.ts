@@ -17,7 +17,7 @@ const valueOf = (random: () => number, depth: number): Schema.Json => {
 }
 
 describe("a patch", () => {
-  it("leads to the value with its keys in their order", () => {
+  it("reproduces the new value, including its key order", () => {
     const random = seededRandom(1)
     for (let round = 0; round < 1000; round++) {
       const [before, after] = [valueOf(random, 1 + round % 2), valueOf(random, 1 + round % 2)]
@@ -25,7 +25,7 @@ describe("a patch", () => {
     }
   })
 
-  it("is short where keys are added last, removed, moved to the end, or numbers", () => {
+  it("is short if keys are appended, removed, moved to the end, or numeric", () => {
     const before = { 1: 0, 9: 0, c: 0, a: 0, b: 0, z: 0 }
     const { c, ...rest } = before
     const afters = [before, { ...before, d: 1 }, rest, { ...before, 5: 1 }, { ...before, a: 1 }, { ...rest, c }]

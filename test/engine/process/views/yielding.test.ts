@@ -43,7 +43,7 @@ const atEachStep = Effect.fnUntraced(function* (make: () => Reading) {
   return wrong
 })
 
-describe("a follower that yields", () => {
+describe("a follower whose fiber yields at any step", () => {
   itVirtual("gets the last value", () =>
     Effect.gen(function* () {
       const wrong = yield* atEachStep(() => {

@@ -53,7 +53,7 @@ const clusterOn = (store: Fenced.FencedStore, placement = steer) => {
   }
 }
 
-describe("the only copy of a process", { timeout: TIMEOUT_MS }, () => {
+describe("with a fenced store, the only instance of a process", { timeout: TIMEOUT_MS }, () => {
   it.each([
     { what: "the same ids", ids: ["a", "b", "c"] },
     { what: "new ids", ids: ["x", "y", "z"] }
@@ -80,7 +80,7 @@ describe("the only copy of a process", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await add("a"), Exit.succeed(2))
   })
 
-  it("has to read what another copy has written before it replaces that", async () => {
+  it("has to read what another instance has written before it replaces that", async () => {
     const { addAt, get, open, set } = clusterOn(newStore())
     const { epoch } = await open("a", "b")
     addAt(epoch + 1000)
@@ -91,7 +91,7 @@ describe("the only copy of a process", { timeout: TIMEOUT_MS }, () => {
     assert.isTrue(Exit.isSuccess(await set("a", 21)))
   })
 
-  it("stays below a token that no cluster can have issued", async () => {
+  it("doesn't raise its epoch above a token that no cluster can have issued", async () => {
     const { add, addAt, open, cluster } = clusterOn(newStore())
     const { epoch } = await open("a", "b")
     addAt(Number.MAX_SAFE_INTEGER)
@@ -100,11 +100,11 @@ describe("the only copy of a process", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("an outdated copy stays refused", { timeout: TIMEOUT_MS }, () => {
+describe("a fenced store keeps rejecting an outdated instance", { timeout: TIMEOUT_MS }, () => {
   it.each([
     ["without a quorum", steer],
     ["with a quorum that both sides have", Placement.quorum(1)]
-  ])("on one side of a split, %s", async (_, placement) => {
+  ])("on one side of a partition, %s", async (_, placement) => {
     const { add, open, cluster } = clusterOn(newStore(), placement)
     const { node } = await open("a", "b")
     await cluster.part(["a"], ["b"])
@@ -114,7 +114,7 @@ describe("an outdated copy stays refused", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(failureOf(await add(node)), "StaleToken")
   })
 
-  it("on a node that has not noticed a split", async () => {
+  it("on a node that has not noticed a partition", async () => {
     const { add, addAt, open, cluster } = clusterOn(newStore())
     const { epoch } = await open("a", "b")
     cluster.world.network.partition(["a"], ["b"])

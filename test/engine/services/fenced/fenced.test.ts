@@ -75,8 +75,8 @@ const isDone = (exit: Exit.Exit<unknown, { readonly _tag: string }>): boolean =>
   return false
 }
 
-describe("[T11] two copies of a process during a split", { timeout: TIMEOUT_MS }, () => {
-  it("the earlier one can write until the later one has, and is then refused with the later token", async () => {
+describe("[T11] two instances of a process during a partition", { timeout: TIMEOUT_MS }, () => {
+  it("the older one can write until the newer one has written, and then gets StaleToken", async () => {
     const { add, ops, set, token, cluster } = await form("one@a", "a", "b")
     assert.isTrue(isDone(await add("b", "before")))
     await cluster.part(["a"], ["b"])
@@ -167,7 +167,7 @@ const addAs = (epoch: number, by: number, node?: string) =>
 describe("an update of a fenced value", () => {
   for (const before of [[], [1]]) {
     const what = before.length === 0 ? "nothing" : "something"
-    it.effect(`loses no write that another copy makes meanwhile, with ${what} before`, () =>
+    it.effect(`loses no write that another instance makes meanwhile, with ${what} before`, () =>
       Effect.gen(function* () {
         const store = memory()
         for (const by of before) yield* run(store, addAs(1, by))
@@ -183,7 +183,7 @@ describe("an update of a fenced value", () => {
       }))
   }
 
-  it.effect("of an earlier copy is refused if a later one writes in between, and the later one's value stays", () =>
+  it.effect("by an older instance is rejected if a newer one writes in between, whose value stays", () =>
     Effect.gen(function* () {
       const store = memory()
       yield* run(store, addAs(1, 1))
@@ -224,7 +224,7 @@ describe("a fenced value", () => {
       }
     }))
 
-  it.effect("is encoded by its schema, also undefined", () =>
+  it.effect("is encoded by its schema, even if it is undefined", () =>
     Effect.gen(function* () {
       const store = memory()
       const schema = Schema.Struct({ at: Schema.Date, note: Schema.UndefinedOr(Schema.String) })

@@ -18,7 +18,7 @@ eitherWay((start, transactions) => {
     ["a stop in run", ({ inRun }) => inRun("a", "stop")],
     ["a temporary crash", ({ inRun }) => inRun("a", "crash")],
     ["an expiry", ({ pass }) => pass(6000), 5000]
-  ])("Nothing is left after a kill at any write of %s", async (_, end, lease = undefined) => {
+  ])("no data of a deleted process remains after a kill at any write of %s", async (_, end, lease = undefined) => {
     const left: Array<string> = []
     for (let writes = 1, isKilled = true; isKilled; writes++) {
       const wallet = await start({ ...ALONE, options: { restart: "temporary" } }, lease)
@@ -43,7 +43,7 @@ eitherWay((start, transactions) => {
     assert.isEmpty(left, `left until the next message: ${left}`)
   })
 
-  it("A kill at any write of answers and logs loses, doubles and leaves behind nothing", async () => {
+  it("a kill at any write of responses or logs causes no loss, duplicate or leftover", async () => {
     const left: Array<string> = []
     for (let writes = 1, isKilled = true; isKilled; writes++) {
       const wallet = await start(ALONE)
@@ -60,14 +60,14 @@ eitherWay((start, transactions) => {
     assert.isEmpty(left.filter((one) => transactions || !one.startsWith("answers")), `left after the end: ${left}`)
   })
 
-  it("A reset with dropState erases the log and the answers", async () => {
+  it("a reset with dropState erases the log and the responses", async () => {
     const { logged, on, pay, traces } = await start(ALONE)
     await pay("a", ...COINS)
     await on("a", (all) => all.reset(NAME, { dropState: true }))
     assert.deepStrictEqual([await traces(), await logged("a")], [["row"], []])
   })
 
-  it("What a reset sets aside stays with its log until the name ends", async () => {
+  it("the state that a reset backs up is kept with its log until the process is deleted", async () => {
     const wallet = await start(ALONE)
     const { add, coins, inStore, on, pay, restart, row, traces, until } = wallet
     await pay("a", 1, 2, 3, 4)
@@ -85,7 +85,7 @@ eitherWay((start, transactions) => {
     await until(async () => (await traces()).length === 0)
   })
 
-  it("An end that a kill has kept out of the record holds after seven days", async () => {
+  it("a process stays deleted after seven days, even if a kill left its name record outdated", async () => {
     const { add, coins, inRun, killedAt, pass, row, world } = await start(ALONE)
     await add("a", 1)
     await killedAt(2, () => inRun("a", "stop"))
@@ -96,7 +96,7 @@ eitherWay((start, transactions) => {
   })
 
   it.each([false, true])(
-    "An ended row goes after seven days, only with transactions (registered again: %s)",
+    "a deleted process's row is removed after seven days, only with transactions (registered again: %s)",
     async (isBack) => {
       const wallet = await start(ALONE)
       const { add, bytes, pass, register, row, traces, world } = wallet

@@ -23,9 +23,9 @@ const renewForThreeLeases = ({ on }: Opened, at: string) =>
   on(at, (all) => Effect.replicateEffect(Effect.andThen(all.renew(NAME), Effect.sleep(LEASE_MS / 5)), 15))
 
 eitherWay((start) => {
-  describe.each(["holder", "other"] as const)("on the %s's side of a split", (side) => {
+  describe.each(["holder", "other"] as const)("on the %s's side of a partition", (side) => {
     it.each([["durable", "heal"], ["memory", "heal"], ["durable", "restart"]] as const)(
-      "orders to a %s name outlast a later turn and a %s",
+      "registration changes of a %s name survive a later turn and a %s",
       async (names, then) => {
         const wallet = await start({ names })
         await wallet.add("a", 1)
@@ -39,7 +39,7 @@ eitherWay((start) => {
       }
     )
 
-    it("renewals void the expiry of the other copy, also without a record", async () => {
+    it("lease renewals override the expiry on the other side, even without durable names", async () => {
       const wallet = await start({ names: "memory" }, LEASE_MS)
       await wallet.add("a", 1)
       await wallet.split()
@@ -51,7 +51,7 @@ eitherWay((start) => {
       await wallet.until(async () => (await wallet.traces()).length === 0, 30)
     })
 
-    it("unregister ends both copies", async () => {
+    it("unregister ends both instances", async () => {
       const wallet = await start()
       await wallet.add("a", 1)
       await wallet.split()
@@ -63,7 +63,7 @@ eitherWay((start) => {
   })
 
   it.each(["refusing", "silent"] as const)(
-    "Orders succeed while the store is %s, and are committed later",
+    "registration changes succeed while the store is %s, and are committed later",
     async (away) => {
       const wallet = await start()
       await wallet.add("a", 1)
@@ -77,7 +77,7 @@ eitherWay((start) => {
     }
   )
 
-  it("Orders that the row lacks survive a failover", async () => {
+  it("registration changes that aren't stored yet survive a failover", async () => {
     const wallet = await start()
     await wallet.add("a", 1)
     await label(wallet, "a", "old")
@@ -88,7 +88,7 @@ eitherWay((start) => {
     await assertRelabelled(wallet, [1], wallet.other)
   })
 
-  it("An expiry that reaches the store after a failover does not end the renewed lease", async () => {
+  it("an expiry that reaches the store after a failover does not end the renewed lease", async () => {
     const wallet = await start({ merges: true }, LEASE_MS)
     const { holder, other, world } = wallet
     await wallet.add("a", 1)
@@ -108,7 +108,7 @@ eitherWay((start) => {
     await wallet.until(async () => (await wallet.traces()).length === 0)
   })
 
-  it("A copy that is not cached ends an expired lease, although a lost copy has written the record", async () => {
+  it("a lease expires with resolveConflict, although a lost instance has written the name record", async () => {
     const wallet = await start({ merges: true }, LEASE_MS)
     await wallet.add("a", 1)
     await wallet.split()
@@ -117,7 +117,7 @@ eitherWay((start) => {
     await wallet.until(async () => (await wallet.traces()).length === 0, 40)
   })
 
-  it("While both stores are away, orders succeed and no lease expires", async () => {
+  it("while both stores are unavailable, registration changes succeed and no lease expires", async () => {
     const wallet = await start({}, LEASE_MS)
     await wallet.add("a", 1)
     wallet.world.stores.change({ away: "refusing" })

@@ -3,7 +3,7 @@ import { assert, expect, it } from "@effect/vitest"
 import { eitherWay, NAME } from "./wallets.ts"
 
 eitherWay((start) => {
-  it("A commit replaces only the row that its writer has read, whatever its epoch", async () => {
+  it("a commit replaces only the row that its writer has read, whatever its epoch", async () => {
     const { add, entry, holder, inRun, other, row, split, until, world } = await start({
       names: "memory",
       options: { restartLimit: { max: 100, within: 1000 } }
@@ -19,7 +19,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await add(holder, 3), [1, 2, 3])
   })
 
-  it("A commit that arrives after later ones of its writer is refused", async () => {
+  it("a commit that arrives after later ones of its writer is rejected", async () => {
     const { add, coins, pass, pay, restart, until, world } = await start({ nodes: ["a"] })
     await add("a", 1)
     await pass(500)
@@ -34,7 +34,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await coins("a"), [1, 2, 3])
   })
 
-  it("A refused commit writes no part of a log", async () => {
+  it("a rejected commit writes no part of a log", async () => {
     const { holder, logged, other, pay, split } = await start({ hasLog: true })
     await pay(holder, 1, 2)
     await split()
@@ -43,7 +43,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await logged(other), [1, 2, 3, 4])
   })
 
-  it("Every change is a commit", async () => {
+  it("setMetadata, join, alias, reset and unregister each commit a new version of the row", async () => {
     const { add, on, other, row } = await start({}, 60_000)
     await add(other, 1)
     const changes: Array<Parameters<typeof on<unknown>>[1]> = [
@@ -60,7 +60,7 @@ eitherWay((start) => {
     }
   })
 
-  it.each(["stop", "crash"] as const)("An end that an outdated copy has decided is void: a %s in run", async (task) => {
+  it.each(["stop", "crash"] as const)("an outdated instance can't delete its process by a %s in run", async (task) => {
     const { add, coins, heal, holder, inRun, other, split, traces, until } = await start({
       options: { restart: "temporary" }
     })
@@ -75,7 +75,7 @@ eitherWay((start) => {
     await until(async () => (await traces()).length === 0)
   })
 
-  it("A commit whose answer is lost is acknowledged, and its handler runs once", async () => {
+  it("a commit whose response is lost is acknowledged, and its handler runs once", async () => {
     const { add, entry, handled, holder, world } = await start({ nodes: ["a"] })
     await add(holder, 1)
     const before = await entry(holder)
@@ -86,7 +86,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await entry(holder), before)
   })
 
-  it("A commit without an answer has an unknown outcome once another copy has written", async () => {
+  it("a commit without a response has an unknown outcome once another instance has written", async () => {
     const { add, coins, handled, heal, holder, other, world } = await start()
     await add(holder, 1)
     world.stores.change({ lostAnswers: 1 }, { node: holder })
@@ -100,7 +100,7 @@ eitherWay((start) => {
     assert.deepStrictEqual([await coins(holder), handled], [[1, 2, 3], [1, 2, 3]])
   })
 
-  it.each([false, true])("A cached copy takes the row, and another merges it (resolveConflict: %s)", async (merges) => {
+  it.each([false, true])("an outdated instance loads or merges the row (resolveConflict: %s)", async (merges) => {
     const { add, coins, holder, on, other, pay, split, until, world } = await start({ merges })
     await add(holder, 1)
     await split()
@@ -111,7 +111,7 @@ eitherWay((start) => {
     assert.sameMembers([...await coins(holder)], merges ? [1, 2, 3] : [2, 3])
   })
 
-  it("Only a stored end ends a name, and a missing row doesn't", async () => {
+  it("a process is deleted only by a stored deletion, not by a missing row", async () => {
     const { add, coins, inStore, restart } = await start({ nodes: ["a"] })
     const remove = () => inStore((store) => store.remove("Wallets", NAME))
     await add("a", 1)
@@ -123,7 +123,7 @@ eitherWay((start) => {
     assert.deepStrictEqual(await add("a", 3), [3])
   })
 
-  it("The lower epoch yields until the other copy is quiet", async () => {
+  it("the instance with the lower epoch can't commit until the other has stopped writing", async () => {
     const { add, coins, holder, other, pay, split, until, world } = await start({ names: "memory" })
     await add(holder, 1)
     await split()

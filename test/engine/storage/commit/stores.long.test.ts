@@ -11,7 +11,7 @@ const inside = Effect.map(Membership.Membership, (membership) => lookInside(memb
 
 eitherWay((start, transactions) => {
   it.each([["put", false], ["restore", false], ["put", true], ["restore", true]])(
-    "A name goes on after a %s of an earlier row (while it runs: %s)",
+    "a process continues after a %s of an earlier row (while it runs: %s)",
     async (how, isRunning) => {
       const { add, bytes, coins, inStore, pay, restart, row, until } = await start({ nodes: ["a"] })
       await add("a", 1)
@@ -32,7 +32,7 @@ eitherWay((start, transactions) => {
     }
   )
 
-  it("A cached process has no replicas, and fails over by its row", async () => {
+  it("a store-backed process has no replicas, and fails over from its stored row", async () => {
     const wallet = await start()
     await wallet.add("a", 1)
     assert.deepStrictEqual([await keptBy(wallet), warnings(wallet)], [[], ""])
@@ -40,7 +40,7 @@ eitherWay((start, transactions) => {
     await wallet.until(async () => (await wallet.coins(wallet.other)).join() === "1")
   })
 
-  it("A node without a ticket takes the metadata of the row from which it continues", async () => {
+  it("a node that can't read the store's id still restores the stored metadata in a failover", async () => {
     const away = Effect.fail(new SwormError.SnapshotStoreError({ detail: "away" }))
     const { add, entry, holder, on, other, pass, until, world } = await start({
       names: "memory",
@@ -57,7 +57,7 @@ eitherWay((start, transactions) => {
     assert.strictEqual((await entry(other))!.metadata, "changed")
   })
 
-  it("A type that sets replicas has them, and they replace a missing row", async () => {
+  it("a type that sets replicas has them, and they replace a missing row", async () => {
     const wallet = await start({ options: { snapshot: { every: "call", replicas: 1 } } })
     await wallet.add("a", 1)
     assert.deepStrictEqual(await keptBy(wallet), [wallet.other])
@@ -67,7 +67,7 @@ eitherWay((start, transactions) => {
     await wallet.until(async () => (await wallet.coins(wallet.other)).join() === "1")
   })
 
-  it.each(["by spread", "in place"])("A store that is wrapped %s sees all writes", async (how) => {
+  it.each(["by spread", "in place"])("a store that is wrapped %s sees all writes", async (how) => {
     let [seen, arrived] = [0, 0]
     const counted =
       <Args extends Array<unknown>, A>(write: (...args: Args) => A) => (...args: Args) => (seen++, write(...args))
@@ -90,7 +90,7 @@ eitherWay((start, transactions) => {
     assert.strictEqual(seen, arrived)
   })
 
-  it("A name with periodic snapshots stays in memory until a dead node is forgotten", async () => {
+  it("a process with periodic snapshots stays in memory until a dead node is evicted", async () => {
     const { add, coins, holder, on, other, pass, run, until, world } = await start({
       options: { snapshot: { every: 1000 }, idleTimeout: 5000 }
     })
@@ -109,7 +109,7 @@ eitherWay((start, transactions) => {
   })
 
   it.each(["memory", "durable"] as const)(
-    "Nodes with stores of their own warn, replicate, and lose nothing (%s names)",
+    "nodes with stores of their own warn, replicate, and lose nothing (%s names)",
     async (names) => {
       const stores = { a: SnapshotStore.makeMemory(), b: SnapshotStore.makeMemory() }
       const wallet = await start({

@@ -68,7 +68,7 @@ const failuresOf = (part?: string, prefix?: string) =>
     ({ unreadable }) => unreadable.map(({ detail, name }) => `${name}: ${detail.split(":")[0]}`)
   )
 
-it("States.check lists each unreadable part of a name once", async () => {
+it("States.check lists each unreadable part of a process once", async () => {
   const depot = await openDepot(program)
   await depot.run(Shelves.use(Effect.fnUntraced(function* (all) {
     // more than a page of records comes first
@@ -109,14 +109,14 @@ it("States.check of a renamed sworm names the store's other sworms, and counts n
   assert.match(lines.join(), /no data of the sworm "Racks", but it has data of "Shelves"/)
 })
 
-it("States.check passes over a cancelled timer that the record still has", async () => {
+it("States.check skips a cancelled timer that the name record still has", async () => {
   const depot = await openDepot(program)
   const till = await depot.run(Effect.map(Shelves, (all) => all.ensure(Till, "till", OLD)))
   await depot.run(Effect.andThen(till.Begin(), Effect.delay(till.End(OLD), 1000)))
   same(await depot.run(failuresOf("timer")), [])
 })
 
-it("States.check reads answers wherever they are stored, until they expire", async () => {
+it("States.check reads responses wherever they are stored, until they expire", async () => {
   const depot = await openDepot(program, ["a"], { maxStateBytes: 65_536 })
   const many = upTo(100).map((n) => `new ${n}`.padEnd(500))
   const keysOf = { block: ["old", ...many], row: ["old"], spilled: [...many, "old"] }

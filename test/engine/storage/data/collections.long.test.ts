@@ -22,12 +22,12 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
   }
 
   describe(`collections, ${mode}`, () => {
-    it("agree with a map", async () => {
+    it("behave like a Map", async () => {
       const { depot, program } = await open()
       for (const seed of upTo(6)) await depot.run(agreesWithMap(program, seed))
     })
 
-    it("commit or vanish with the state", async () => {
+    it("are committed or rolled back with the state", async () => {
       const { add, depot, read, texts, turn } = await open()
       for (const end of [Effect.die("boom"), Effect.interrupt]) {
         await depot.failure(turn((self) => Effect.all([texts.clear(self), add("lost")(self), end])))
@@ -42,7 +42,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read(), "2: a,b")
     })
 
-    it("keep the turns around one that is undone", async () => {
+    it("keep the turns before and after one that is rolled back", async () => {
       const { add, depot, read, texts, turn } = await open()
       const undone = turn((self) => Effect.andThen(texts.clear(self), add("x".repeat(513))(self)))
       const calls = [turn(add("b")), turn(add("c")), Effect.flip(undone), turn(add("d")), turn(add("e"))]
@@ -52,7 +52,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read(), "5: a,b,c,d,e")
     })
 
-    it("hide pending writes from readers, and take writes only in a turn", async () => {
+    it("hide pending writes from readers, and accept writes only in a turn", async () => {
       const { add, depot, read, summary, turn } = await open()
       let self: Self | undefined
       const slow = depot.fork(turn((own) => Effect.andThen(add("b")(self = own), Effect.sleep(1000))))
@@ -78,7 +78,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read("b"), "7: a,b,c,d,e,f,g")
     })
 
-    it("never show a copy the entries of the other side of a split", async () => {
+    it("never show an instance the entries of the other side of a partition", async () => {
       const { add, depot, read, summary, turn } = await open("b")
       await depot.part(["a"], ["b"])
       const kept = ["a"]
@@ -95,7 +95,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       same(await read(), `${kept.length}: ${kept}`)
     })
 
-    it("undo a call while the store is away, even if its handler goes on", async () => {
+    it("roll back a call while the store is unavailable, even if its handler continues", async () => {
       const { add, depot, page, read, turn } = await open()
       depot.world.stores.change({ away: "refusing" })
       assert.match(
@@ -129,7 +129,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       })
     }
 
-    it("return a send that exceeds a limit, and go on with the next", async () => {
+    it("return a send that exceeds a limit, and continue with the next", async () => {
       const { add, codeOf, depot, read, returned, turn } = await open()
       await depot.run(
         turn((self) => Effect.forEach(["x".repeat(513), "b"], (key) => self.sendTo(ONE, codeOf(add(key)))), TWO)
@@ -162,7 +162,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
         "unregister moved"
       ]
     ) {
-      it(`are empty after ${how}, and leave the store`, async () => {
+      it(`are empty after ${how}, and are removed from the store`, async () => {
         const { add, depot, fill, numbers, read, Shelves, texts, turn } = await open(
           ...how.endsWith("moved") ? ["b"] : []
         )
@@ -179,7 +179,7 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
       })
     }
 
-    it("are swept after a crash of the sweeper, which leaves later entries", async () => {
+    it("are cleaned up after a crash during the cleanup, and later entries are kept", async () => {
       const { depot, fill, numbers, turn } = await open()
       await depot.run(fill(upTo(3500), ""))
       await depot.run(turn((self) => Effect.andThen(numbers.clear(self), numbers.set(self, 1, "new"))))
@@ -191,8 +191,8 @@ for (const [mode, options] of [["with a commit for each turn", {}], ["with group
   })
 }
 
-describe("a collection refuses", () => {
-  it("what exceeds a limit, and undoes the turn without a restart", async () => {
+describe("a collection rejects", () => {
+  it("a write that exceeds a limit, and rolls back the turn without a restart", async () => {
     const program = plainProgram()
     const { get, numbers, texts, turn } = program
     const depot = await openDepot(program)
@@ -228,7 +228,7 @@ describe("a collection refuses", () => {
     )
   })
 
-  it("a mistaken declaration", () => {
+  it("an invalid declaration", () => {
     const { Shelf } = plainProgram()
     assert.throws(() => Collection.of(Shelf, "texts", Schema.Int), /declared twice/)
     for (const name of ["", "\n1", "x".repeat(101)]) {
@@ -237,7 +237,7 @@ describe("a collection refuses", () => {
     assert.throws(() => Collection.of(Shelf, "new", Schema.Int, { keys: "int" as never }), /integer/)
   })
 
-  itVirtual("other stores and names in memory, at the start", () =>
+  itVirtual("unsupported stores and non-durable names at startup", () =>
     Effect.gen(function* () {
       const refusal = <A>(layer: Layer.Layer<A, never, Sworm.Backend>, store: SnapshotStore.SnapshotStore) =>
         layer.pipe(

@@ -20,10 +20,10 @@ const open = async (options?: Process.TypeOptions) => {
   return { ...program, depot, count }
 }
 
-describe("a correction", () => {
+describe("an operator's correction", () => {
   for (const id of "ab") {
     for (const condition of ["running", "moved", "passive", "asleep", "paused"]) {
-      it(`of a name that is ${condition}, by node ${id}, keeps answers and entries, and is logged`, async () => {
+      it(`of a process that is ${condition}, by node ${id}, keeps responses and entries, and is logged`, async () => {
         const { count, depot, get, page, turn } = await open()
         if (condition === "moved") await depot.move("b")
         if (condition === "passive") {
@@ -59,7 +59,7 @@ describe("a correction", () => {
     })
   }
 
-  it("comes too late after a reset of an unreadable state, which also drops its entries", async () => {
+  it("has nothing to recover after a reset, which drops an unreadable state and its entries", async () => {
     const { depot } = await open()
     const next = programOf({ schema: Schema.String }, "", { schema: Schema.String })
     await depot.restart(next)
@@ -68,7 +68,7 @@ describe("a correction", () => {
     same(await depot.run(Effect.all([next.get(), next.turn(next.page)])), ["", {}])
   })
 
-  it("can begin with the alias of a sleeping name", async () => {
+  it("can address a sleeping process by its alias", async () => {
     const { depot, Shelves } = await open()
     await depot.run(Shelves.use((shelves) => shelves.alias("code", ONE)))
     await depot.asleep()
@@ -82,7 +82,7 @@ describe("a correction", () => {
     await depot.eventually(shown, ({ state }) => state === 51)
   })
 
-  it("is refused after a turn that was under way, an end, and a new registration with the same state", async () => {
+  it("is rejected after a concurrent turn, a deletion, or a new registration with the same state", async () => {
     const { depot, get, set, Shelves, turn } = await open()
     const { revision } = await depot.run(shown)
     let isBegun = false
@@ -97,7 +97,7 @@ describe("a correction", () => {
     assert.notInclude(depot.warnings(), "An operator")
   })
 
-  it("leaves the process serving if a turn takes too long, or the store is away", async () => {
+  it("leaves the process serving if a turn takes too long, or the store is unavailable", async () => {
     const { codeOf, count, depot, Shelf, Shelves } = await open()
     const { revision } = await depot.run(shown)
     await depot.run(
@@ -111,7 +111,7 @@ describe("a correction", () => {
     same(await depot.run(count("next")), 2)
   })
 
-  it("whose commit has lost its answer is logged, and reaches the process", async () => {
+  it("whose commit has lost its response is logged, and reaches the process", async () => {
     const { depot, get } = await open()
     const { stores } = depot.world
     const { revision } = await depot.run(shown)

@@ -22,7 +22,7 @@ const [earlier, later] = [release(({ cents }) => ({ euros: cents / 100 })), rele
 const yen = (cents: number): Money => ({ cents, currency: "JPY" })
 const more = (money: Money): Money => ({ ...money, cents: money.cents + 100 })
 
-describe("a program with down", () => {
+describe("a program with a `down` migration", () => {
   it("keeps the later version of a state through a wake, a crash and a move", async () => {
     const depot = await openDepot(later)
     await depot.run(later.set(yen(100)))
@@ -51,7 +51,7 @@ describe("a program with down", () => {
     same(await depot.run(Effect.forEach(names, copy)), [yen(200), yen(200), up({ euros: 2 })].map(Option.some))
   })
 
-  it("keeps that version and its undeclared fields in a merge and a correction", () => {
+  it("keeps the later version and its undeclared fields in a merge and a correction", () => {
     const type = compileType(earlier.Shelf, {}, { resolveConflict: () => yen(300) } as never)
     const stored = (cents: number) => ["~version", 2, { ...yen(cents), note: "kept" }]
     const sideOf = (data: unknown): InstanceImage => ({
@@ -84,7 +84,7 @@ describe("the undeclared fields of a removed struct", () => {
     sends: old.turn((self) => Effect.forEach(codes, (code) => self.sendTo(ONE, code)), "sender")
   }
 
-  it.each(Object.entries(ways))("don't pass to the next one in its place: %s", async (_, replace) => {
+  it.each(Object.entries(ways))("aren't inherited by the struct that replaces it: %s", async (_, replace) => {
     const depot = await openDepot(next)
     await depot.run(next.set({ kept: ada, nulled: ada, deleted: ada }))
     await depot.restart(old)
@@ -96,7 +96,7 @@ describe("the undeclared fields of a removed struct", () => {
   })
 })
 
-it("a raised rememberKeys also counts for spilled answers", async () => {
+it("a longer rememberKeys also applies to responses that are only in the store", async () => {
   const brief = plainProgram({ ...GROUPED, rememberKeys: "5 seconds" })
   const depot = await openDepot(brief, ["a"], { maxStateBytes: 16_384 })
   const count = Effect.flatMap(

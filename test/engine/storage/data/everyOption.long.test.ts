@@ -107,7 +107,7 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
     expect(await (await open(backend, variant))(GRACEFUL)).toEqual(GRACEFUL)
   })
 
-  it("stores no half of a handler with its last periodic snapshot", async () => {
+  it("stores no change of an unfinished handler in its last periodic snapshot", async () => {
     const run = await open(backend, { type: { snapshot: { every: "1 second" } } })
     expect(await run(["leaveDuringHandler"])).toEqual(["leaveDuringHandler"])
   })
@@ -117,7 +117,7 @@ describe.each(["gossip", "strict"])("a durable process on %s", (backend) => {
   })
 })
 
-it("the variants include every option of a process type and a sworm", () => {
+it("the tested variants include every option of a process type and a sworm", () => {
   const declarations = ["args", "state", "versions", "protocol", "processes", "durable", "key", "metadata"]
   const covered = [...declarations, ...variants.flatMap(({ sworm, type }) => Object.keys({ ...sworm, ...type }))]
   expect(Object.keys({ ...Known.processType, ...Known.sworm }).filter((name) => !covered.includes(name))).toEqual([])

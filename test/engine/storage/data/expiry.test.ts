@@ -30,8 +30,8 @@ const openAnswered = async (options?: Process.TypeOptions) => {
   return { ...program, depot, count, items, requests, sweepAfter }
 }
 
-describe("expired answers", () => {
-  it("leave the store without a wake, and all else stays", async () => {
+describe("expired responses", () => {
+  it("are removed from the store without a wake, and all other data stays", async () => {
     const { codeOf, depot, get, items, page, requests, sweepAfter, texts, turn } = await openAnswered()
     same(requests.filter(({ args }) => String(Object(args[0]).items).includes("expiry")).length, 1)
     const code = codeOf((self) => texts.set(self, "timer", "fired"))
@@ -47,7 +47,7 @@ describe("expired answers", () => {
     same([await depot.run(get()), await depot.run(turn(page))], [40, { k: "kept", timer: "fired" }])
   })
 
-  it("stay as long as a later deploy says", async () => {
+  it("are kept if a later deploy has raised rememberKeys", async () => {
     const { count, depot, items, sweepAfter } = await openAnswered()
     const before = await items()
     await depot.restart(plainProgram({ ...GROUPED, rememberKeys: "1 day" }))
@@ -56,7 +56,7 @@ describe("expired answers", () => {
     same(Math.max(...await depot.run(count)), 40)
   })
 
-  it("leave the row of a running process, which goes on", async () => {
+  it("are removed from the row of a running process, which continues", async () => {
     const { depot, get, items, set, sweepAfter } = await openAnswered({ rememberKeys: "5 seconds" })
     await sweepAfter(3)
     same([await items(), depot.names("a")], [[0, 0, 0], [ONE]])
@@ -85,8 +85,8 @@ describe("expired answers", () => {
   })
 })
 
-describe("a former caller", () => {
-  it("leaves the row when its name wakes", async () => {
+describe("the deduplication record of a former caller", () => {
+  it("is removed from the row when the process wakes", async () => {
     const program = plainProgram()
     const depot = await openDepot(program, ["a", "b"])
     const entries = async () => (decodeRow(await depot.run(storedRow)).handled as Array<unknown>).flat().length
@@ -117,11 +117,11 @@ describe("a former caller", () => {
     same([{ age: 9 }, { age: 11 }, { age: 11, timeout: 5 }].map(readerWith({})), [3, 0, 1])
   })
 
-  it("is forgotten although its name wakes often, unless it calls again", () => {
+  it("is dropped even if the process wakes often, unless the caller calls again", () => {
     same([{}, { at: 6 }, { at: 12 }, { at: 18, number: 2 }].map(readerWith({ caller: "dead" })), [3, 3, 0, 3])
   })
 
-  it("is not forgotten by the wall clock in a failover or a split, and a member never is", () => {
+  it("doesn't expire by the wall clock in a failover or a partition, or while it is a member", () => {
     for (const node of ["caller", "holder"]) same(readerWith({ [node]: "dead" })({ age: 60 }), 3)
     same([{ age: 60 }, { at: 60 }].map(readerWith({ caller: "alive" })), [3, 3])
   })

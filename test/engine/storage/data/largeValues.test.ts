@@ -6,7 +6,7 @@ import { openDepot } from "./shelves.ts"
 describe("a read of more than 4 MiB", () => {
   it("takes several requests, and misses nothing", async () => await (await openDepot(large)).run(readsAllInParts))
 
-  it("shows one commit, while turns go on", async () => {
+  it("sees a single commit, although turns continue", async () => {
     const depot = await openDepot(large)
     await depot.run(fillLarge(40))
     let turns = 0

@@ -83,7 +83,7 @@ describe("a secret is hidden, and survives a correction, in", () => {
   }
 })
 
-describe("masking", () => {
+describe("the masking of secrets", () => {
   const stored = { user: "ada", password: TEXT }
   const corrected = (schema: Schema.Top, data: unknown, given: unknown) =>
     Result.merge(unmask(plainCodec(schema), data, given))
@@ -95,7 +95,7 @@ describe("masking", () => {
     }
   })
 
-  it("quotes no secret that doesn't fit, is undeclared, or has an unknown version", () => {
+  it("reveals no secret that is invalid, is undeclared, or has an unknown version", () => {
     const Long = Schema.Struct({
       user: Schema.String,
       password: Schema.RedactedFromValue(Schema.String.check(Schema.isMinLength(20)))
@@ -113,7 +113,7 @@ describe("masking", () => {
     same(corrected(Schema.Array(Login), all, given), [all[2], given[1]])
   })
 
-  it("refuses a correction that would show a secret, or doesn't fit", () => {
+  it("rejects a correction that would show a secret, or doesn't fit", () => {
     assert.match(`${corrected(Login, stored, { user: hidden(0), password: "" })}`, /can't move/)
     assert.match(
       `${corrected(Either, { _tag: "Closed", text: TEXT }, { _tag: "Open", text: hidden(0) })}`,
@@ -123,7 +123,7 @@ describe("masking", () => {
     assert.match(`${corrected(Login, stored, { user: "ada", usr: "bo", password: hidden(0) })}`, /no such field[^]*usr/)
   })
 
-  it("keeps what JSON lacks, and what looks like its tags, through a correction", () => {
+  it("keeps non-JSON values, and data that resembles their tags, through a correction", () => {
     const Open = Schema.Struct({ n: Schema.Int, password: Secret, any: Schema.Any })
     const lookalikes = [{ "~bigint": "5" }, { "~~date": 1 }, hidden(0), { "~log": 1 }]
     const any = [5n, Uint8Array.of(1, 2), new Date(7), NaN, -Infinity, undefined, { a: undefined }, ...lookalikes]
@@ -135,7 +135,7 @@ describe("masking", () => {
     }
   })
 
-  it("refuses a tag with a mistaken text", () => {
+  it("rejects a tagged value with an invalid string", () => {
     const mistakes = [{ "~bigint": "x" }, { "~bytes": "?" }, { "~date": "4.3.2026" }, { "~number": "" }, {
       "~bigint": "1",
       a: 1
@@ -145,7 +145,7 @@ describe("masking", () => {
     }
   })
 
-  it("takes a date that has one meaning, and guesses no other", () => {
+  it("accepts an unambiguous date, and rejects others", () => {
     const due = "2026-03-04T00:00:00.000Z"
     for (const date of [Schema.Date, Schema.DateFromString, Schema.DateTimeUtc, Schema.Redacted(Schema.Date)]) {
       const set = (text: string) => corrected(Schema.Struct({ due: date }), { due }, { due: text })
@@ -158,7 +158,7 @@ describe("masking", () => {
     }
   })
 
-  it("says what a value would become, and lets a HashMap have its own order", () => {
+  it("reports a value that would be stored differently, but accepts a HashMap in any order", () => {
     assert.match(`${corrected(Schema.FiniteFromString, "1", "0x10")}`, /would be stored as "16"/)
     const pairs = [["a", 1], ["b", 2], ["c", 3]]
     for (const given of [pairs, pairs.toReversed()]) {

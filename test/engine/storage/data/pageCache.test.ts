@@ -9,7 +9,7 @@ const byKeys = { keys: ["a", "b"] }
 const headOf = (id: string): RowHead => ({ ...NO_HEAD, id })
 const pageOf = (id: string, bytes: number): FoundItems => ({ id, items: [["a", new Uint8Array(bytes)]] })
 
-it("A cached page is found only by its commit and its query", () => {
+it("a cached page is found only by its commit and its query", () => {
   const [cache, head, page] = [new PageCache(), headOf("w.1"), pageOf("w.1", 1)]
   cache.put(head, query, page)
   assert.deepStrictEqual(cache.get(head, query), page)
@@ -19,7 +19,7 @@ it("A cached page is found only by its commit and its query", () => {
   }
 })
 
-it("A cached entry follows the commits of its copy, and no late answer replaces it", () => {
+it("a cached entry follows its instance's commits, and no late response replaces it", () => {
   const [cache, first, second] = [new PageCache(), headOf("w.1"), headOf("w.2")]
   cache.put(first, byKeys, pageOf("w.1", 1))
   cache.advance(first, second, pageOf("w.2", 2).items)
@@ -30,13 +30,13 @@ it("A cached entry follows the commits of its copy, and no late answer replaces 
   assert.isUndefined(cache.get(second, byKeys))
 })
 
-it("An entry that a full answer has left out is not taken for missing", () => {
+it("an entry that didn't fit into a response is not cached as missing", () => {
   const [cache, head] = [new PageCache(), headOf("w.1")]
   cache.put(head, byKeys, pageOf("w.1", MAX_REQUEST_BYTES))
   assert.isUndefined(cache.get(head, { keys: ["b"] }))
 })
 
-it.each([100, 1000])("The cache keeps the latest pages or entries of %i processes, within 4 MiB", (length) => {
+it.each([100, 1000])("the cache keeps the latest pages or entries of %i processes, within 4 MiB", (length) => {
   for (const asked of [query, byKeys]) {
     const cache = new PageCache()
     const heads = Array.from({ length }, (_, at) => headOf(`w${at}.1`))

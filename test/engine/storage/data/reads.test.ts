@@ -77,7 +77,7 @@ const open = async (ids = ["a"], run?: Code) => {
   return { away, call, client, codeOf, depot, life, shown }
 }
 
-describe("a read while the store is away", () => {
+describe("a collection read while the store is unavailable", () => {
   const fallbacks: ReadonlyArray<(read: Effect.Effect<unknown>) => Effect.Effect<unknown>> = [
     Effect.orElseSucceed(() => "missing"),
     Effect.orDie,
@@ -87,7 +87,7 @@ describe("a read while the store is away", () => {
   ]
 
   for (const tag of CALLS) {
-    it(`fails ${tag}, whatever its code does about it`, async () => {
+    it(`fails ${tag}, even if the code catches the error`, async () => {
       const { away, call, depot, life, shown } = await open(["a", "b"])
       const calls = fallbacks.map((fallback) => call(tag, (self) => fallback(readOne(self))))
       await depot.pass(1000)
@@ -108,7 +108,7 @@ describe("a read while the store is away", () => {
     assert.include(await depot.failure(flow), "a store is unavailable")
   })
 
-  it("fails a reentrant call, and lets none commit a fallback", async () => {
+  it("fails a reentrant call, and no handler commits a fallback value", async () => {
     const { away, call, client, codeOf, depot, life } = await open()
     const shelf = await depot.run(client)
     const heal = Effect.sync(() => depot.world.stores.heal())
@@ -130,7 +130,7 @@ describe("a read while the store is away", () => {
   })
 
   for (const by of ["a timer", "a send", "returned", "run", "a forked fiber"]) {
-    it(`is made again for ${by}`, async () => {
+    it(`is retried for ${by}`, async () => {
       const seen: Array<unknown> = []
       let tries = 0
       const code: Code = (self) =>
@@ -153,7 +153,7 @@ describe("a read while the store is away", () => {
 })
 
 describe("a collection that is replaced", () => {
-  it("and swept before a slow read arrives is read again", async () => {
+  it("and cleaned up before a slow read arrives is read again", async () => {
     const { call, depot } = await open()
     depot.world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
     const reads = depot.fork(Effect.all([call("Look", count), call("Flow", readOne)], { concurrency: 2 }))
@@ -163,14 +163,14 @@ describe("a collection that is replaced", () => {
     same(await depot.ended(reads), Exit.succeed<[number, number]>([5, 1]))
   })
 
-  it("is whole for each read, however often that happens", async () => {
+  it("repeatedly is still complete in each read", async () => {
     const { call, depot } = await open()
     depot.world.stores.change({ delay: { minMs: 0.1, maxMs: 40 } })
     for (const _ of upTo(2)) depot.fork(Effect.forever(call("Run", replaceBy(upTo(3)))))
     for (const _ of upTo(15)) same(await depot.run(Effect.all([call("Look", count), call("Watch", readOne)])), [3, 1])
   })
 
-  it("between two pages repeats a handler, and fails a stream", async () => {
+  it("between two pages of a read retries a handler, and fails a stream", async () => {
     const { call, depot } = await open()
     const twoPages: Code = Effect.fnUntraced(function* (self) {
       const first = yield* numbers.list(self, { limit: 2 })
@@ -195,7 +195,7 @@ describe("a collection that is replaced", () => {
     assert.include(await depot.failure(scanDuring(replaceBy(upTo(600)))), "was cleared while it was read")
   })
 
-  it("before its first page is checked as it is now", async () => {
+  it("before States.check reads its first page is checked with its new entries", async () => {
     const { call, depot } = await open()
     const stop = depot.world.stores.observe(({ method }) => {
       if (method === "range") depot.world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
@@ -244,7 +244,7 @@ describe("a range of keys", () => {
     same(await run((self) => numbers.count(self)), 901)
   })
 
-  it("is not removed by a reader, or with a misspelt bound", async () => {
+  it("is not removed by a read-only handler, or with a misspelt bound", async () => {
     const { call, depot } = await open()
     const refusal = async (tag: "Look" | "Run", options: object) =>
       String(await depot.run(Effect.flip(call(tag, (self) => numbers.removeRange(self, options)))))

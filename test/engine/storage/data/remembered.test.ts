@@ -17,7 +17,7 @@ const open = async (ids?: Array<string>) => {
   return depot
 }
 
-describe("a remembered entry", () => {
+describe("a cached collection entry", () => {
   it.each([20, 200])("lets %i turns that read and write it share their writes", async (length) => {
     const depot = await open()
     const add: Code<void> = (self) => Effect.flatMap(get()(self), (value) => set(value! + 1)(self))
@@ -26,7 +26,7 @@ describe("a remembered entry", () => {
     same(await depot.run(both), [length + 1, length + 1])
   })
 
-  it("is read once after a restart, also if it is missing", async () => {
+  it("is read once after a restart, even if it is missing", async () => {
     const depot = await open()
     await depot.restart()
     const reads = Effect.all([turn(set(5, 5)), turn(get(0)), turn(get(1))])
@@ -34,7 +34,7 @@ describe("a remembered entry", () => {
     assert.lengthOf(requests.filter(({ method }) => method.includes("items")), 2)
   })
 
-  it("has no change of an undone turn, and none that is made in place", async () => {
+  it("is unaffected by a rolled-back turn or an in-place mutation", async () => {
     const depot = await open()
     for (const end of [Effect.interrupt, Effect.die("a bug")]) {
       await depot.failure(turn((self) => Effect.all([set(2)(self), get()(self), end])))
@@ -56,7 +56,7 @@ describe("a remembered entry", () => {
     same(await depot.run(both), [undefined, undefined])
   })
 
-  it("gives way to the write of another copy, once that has refused a commit", async () => {
+  it("is replaced by another instance's write after a rejected commit", async () => {
     const depot = await open(["a", "b"])
     await depot.part(["a"], ["b"])
     await depot.run(turn(set(2)), "b")
@@ -66,7 +66,7 @@ describe("a remembered entry", () => {
     same(await depot.run(both), [2, 2])
   })
 
-  it("takes no reader back behind a commit that it has seen in the store", async () => {
+  it("never shows a reader an older value than it has seen in the store", async () => {
     const depot = await open()
     depot.world.stores.change({ delay: { minMs: 500, maxMs: 500 } })
     depot.fork(turn((self) => Effect.all([set(2, 0)(self), set(2, 1)(self)])))

@@ -20,7 +20,7 @@ const openFull = async (options: Process.TypeOptions, calls = 600) => {
   return { ...program, depot, count, answers, spilled }
 }
 
-describe("answers that have no room in memory", () => {
+describe("remembered responses that overflow into the store", () => {
   it("are those beyond 10,000, and queued calls share their reads", async () => {
     const { answers, count, depot, spilled } = await openFull(GROUPED, 10_500)
     same(spilled, 500)
@@ -32,7 +32,7 @@ describe("answers that have no room in memory", () => {
   })
 
   for (const [mode, options] of [["", {}], [", with groupCommit", GROUPED]] as const) {
-    it(`are repeated after a move, sleep and a restart${mode}`, async () => {
+    it(`are returned to retries after a move, sleep and a restart${mode}`, async () => {
       const { count, depot, get } = await openFull({ ...options, idleTimeout: "5 seconds" })
       const keys = ["twice", "twice", "\0", "🔑".repeat(300) + 1, "🔑".repeat(300) + 2, "twice"]
       const expected = [601, 601, 602, 603, 604, 601]
@@ -47,7 +47,7 @@ describe("answers that have no room in memory", () => {
     })
   }
 
-  it("are known on both sides of a split", async () => {
+  it("are known on both sides of a partition", async () => {
     const { count, depot, get } = await openFull(GROUPED)
     await depot.part(["a"], ["b"])
     same(await depot.run(count(["new"]), "b"), [601])
@@ -67,7 +67,7 @@ describe("answers that have no room in memory", () => {
     assert.match(await depot.failure(pay("ada", "other")), /payload/)
   })
 
-  it("are not taken for missing while the store is away", async () => {
+  it("are not treated as missing while the store is unavailable", async () => {
     const { answers, count, depot } = await openFull(GROUPED)
     // the node would remember the entry that it has just written
     await depot.restart()
@@ -78,7 +78,7 @@ describe("answers that have no room in memory", () => {
     same(await depot.run(count([599, "new"])), [answers[599], 601])
   })
 
-  it("last for rememberKeys, and leave the store with a later commit", async () => {
+  it("are kept for rememberKeys, and removed by a later commit", async () => {
     const { answers, count, depot } = await openFull({ ...GROUPED, rememberKeys: "10 seconds" })
     await depot.pass(9000)
     same(await depot.run(count(["new", 599])), [601, answers[599]])

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import type { RowRange } from "../../../../src/model/rows/transactions.ts"
 import { itemKeys, openDepot, plainProgram, upTo } from "./shelves.ts"
 
-it("a cleared collection is deleted without a search, each part from the end of the last", async () => {
+it("a cleared collection is deleted in batches, each continuing where the last one ended", async () => {
   const program = plainProgram()
   const depot = await openDepot(program)
   await depot.run(program.fill(upTo(2001), ""))

@@ -34,8 +34,8 @@ const second = release({ schema: V2, versions: two }, { amount: 0 })
 const third = release({ schema: V3, versions: two.to(V3, ({ amount }) => ({ cents: BigInt(amount) })) }, { cents: 0n })
 const both = <A>(value: A) => [value, value]
 
-describe("versions", () => {
-  it("raise states and entries once, by all steps", async () => {
+describe("state versions", () => {
+  it("migrate states and entries once, through every step", async () => {
     const depot = await openDepot(first)
     await depot.run(first.write({ amount: 2 }))
     for (const _ of upTo(2)) {
@@ -46,7 +46,7 @@ describe("versions", () => {
     same(await depot.run(third.read), both({ cents: 200n }))
   })
 
-  it("allow going back by one deployment with down, and lose nothing without", async () => {
+  it("allow a rollback by one deploy with `down`, and lose no data without it", async () => {
     const depot = await openDepot(reversible)
     await depot.run(reversible.write({ amount: 250 }))
     await depot.restart(first)
@@ -99,7 +99,7 @@ describe("versions", () => {
     same(await depot.run(noted.get()), { amount: 2, note: "kept" })
   })
 
-  it("carry a log to another field, and its parts end with the name", async () => {
+  it("can move a log to another field, and the log is still deleted with its process", async () => {
     const [Old, New] = [Schema.Struct({ lines: Log.schema }), Schema.Struct({ history: Log.schema })]
     const old = release({ schema: Old }, { lines: Log.empty })
     const next = release({ schema: New, versions: Versions.from(Old).to(New, ({ lines }) => ({ history: lines })) }, {
@@ -170,7 +170,7 @@ describe("States", () => {
     ])
   })
 
-  it("lists what a new program can't read, at which streams and handlers fail", async () => {
+  it("lists the data that a new program can't read, on which streams and handlers fail", async () => {
     const depot = await openDepot(first)
     const odd = { amount: 0.001 }
     await depot.run(

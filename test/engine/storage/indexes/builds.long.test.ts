@@ -10,7 +10,7 @@ const same = assert.deepStrictEqual
 const { Fleet, create, end, move, register } = indexed
 const namesOf = (count: number): ReadonlyArray<string> => Array.makeBy(count, (at) => `${1000 + at}`)
 
-describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 }, (backend) => {
+describe.each(["strict", "gossip"] as const)("an index build on %s", { timeout: 60_000 }, (backend) => {
   /** A program without the index has stored these names, which sleep. */
   const filled = async (count: number) => {
     const cluster = await open(backend, "old")
@@ -20,7 +20,7 @@ describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 
   }
 
   it.each(backend === "strict" ? [105, 1050] : [105])(
-    "writes each of %i rows once, and a page again after a kill",
+    "writes each of %i rows once, and repeats only one page after a kill",
     async (count) => {
       const { join, leave, pass, requests, run, world } = await filled(count)
       await join("a")
@@ -37,7 +37,7 @@ describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 
     }
   )
 
-  it("undoes no turn, and gets past a name that never rests", async () => {
+  it("overwrites no turn, and finishes despite a process that is always busy", async () => {
     const { join, leave, run, world } = await filled(300)
     await join("a")
     await join("b")
@@ -51,7 +51,7 @@ describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 
     same(await run("b", listed), ["1299 oslo", ...names.filter((_, at) => at % 2 === 0).map((name) => `${name} rome`)])
   })
 
-  it("fails by name, and goes on after a correction", async () => {
+  it("names a process that can't be indexed, and continues after a correction", async () => {
     const { join, leave, pass, run, world } = await filled(3)
     await run("old", move("1001", "nowhere"))
     await join("a")
@@ -64,7 +64,7 @@ describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 
     same(await run("a", listed), ["1000 oslo", "1002 oslo", "1001 rome"])
   })
 
-  it("waits for a name that has no stored state and can't start", async () => {
+  it("waits for a process that has no stored state and can't start", async () => {
     const { join, pass, run, world } = await filled(101)
     await run("old", Effect.all([register("x", "closed"), register("y", "rome")]))
     world.crash("old")
@@ -76,7 +76,7 @@ describe.each(["strict", "gossip"] as const)("a build on %s", { timeout: 60_000 
     same((await run("a", listed)).slice(100), ["1100 oslo", "y rome"])
   })
 
-  it("holds through a deploy with the index, and fails a query that one without it overtakes", async () => {
+  it("survives a deploy with the index, and a deploy without it fails a running query", async () => {
     const { join, leave, pass, requests, run, world } = await filled(510)
     await join("a")
     await leave("old")

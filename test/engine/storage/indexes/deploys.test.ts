@@ -89,10 +89,10 @@ it.each<[string, KeyOf, KeyOf, ReadonlyArray<string>]>([
   ["new keys", () => undefined, byTitle, ["Printer"]],
   ["no keys", byTitle, () => undefined, ["Printer"]],
   ["another key beyond the first rows", byTitle, lowerCase, [...Array<string>(60).fill("printer"), "Printer"]]
-])("a node warns of a changed function that returns %s", async (_, before, after, titles) => {
+])("a node warns of a changed index function that returns %s", async (_, before, after, titles) => {
   expect((await deploy(before, after, titles)).mismatches[0]).toContain('The index "byTitle" of "Desk"')
 })
 
-it("a node doesn't warn of an unchanged function", async () => {
+it("a node doesn't warn of an unchanged index function", async () => {
   expect((await deploy(byTitle, byTitle, ["Printer", "Mouse"])).mismatches).toEqual([])
 })

@@ -14,7 +14,7 @@ const reset = (name: string) => Effect.flatMap(Fleet, (fleet) => fleet.reset(nam
 describe("an index in memory", () => {
   const inMemory = Effect.provide(Layer.provide(indexed.layer, Setup.layer({ database: ":memory:" })))
 
-  it.effect("finds names by leading fields and a range, from their registration to their end", () =>
+  it.effect("finds processes by leading fields and a range, from registration to deletion", () =>
     inMemory(Effect.gen(function* () {
       yield* Effect.all([register("c", "oslo", 1), register("b", "oslo", 10), register("a", "oslo", 2)])
       yield* Effect.all([register("d", "oslo2"), register("e", "")])
@@ -30,7 +30,7 @@ describe("an index in memory", () => {
       same(yield* listed, ["e bergen", "c oslo", "d oslo2"])
     })))
 
-  it.effect("refuses a wrong query, and a second declaration", () =>
+  it.effect("rejects an invalid query and a duplicate declaration", () =>
     inMemory(Effect.gen(function* () {
       const queries = [
         // @ts-expect-error: no such option
@@ -54,7 +54,7 @@ describe("an index in memory", () => {
 })
 
 describe("an index", () => {
-  it("has a name whose node is killed by the commit of its registration", async () => {
+  it("includes a process whose node is killed as its registration commits", async () => {
     const { exitOn, join, run, world } = await open("strict", "a")
     world.stores.observe(({ method, node }) => void (method === "commit" && node === "a" && world.crash("a")))
     same(await exitOn("a", register("x", "oslo")), undefined)
@@ -71,7 +71,7 @@ describe("an index", () => {
     same(requests.map(({ args }) => (args[0] as RowCommit).items.length), [0, 2])
   })
 
-  it("lacks turns that are undone, or that leave no valid key", async () => {
+  it("ignores turns that are rolled back, or that leave no valid key", async () => {
     const { pass, run } = await open("strict", "a")
     await run("a", register("x", "oslo"))
     const twin = await run("a", client("x"))
@@ -90,7 +90,7 @@ describe("an index", () => {
     }
   })
 
-  it("lacks a change in place that is refused while the first snapshot is being written", async () => {
+  it("ignores a mutation that is rejected while the first snapshot is being written", async () => {
     const { pass, run, world } = await open("strict", "a")
     world.stores.change({ delay: { minMs: 50, maxMs: 50 } })
     const twin = (await run("a", Fleet)).ensure(Twin, "x", { site: "oslo", firmware: 1 })
@@ -99,7 +99,7 @@ describe("an index", () => {
     same(await run("a", listed), ["x oslo"])
   })
 
-  it("lacks a change in place that is refused while a change outside turns is being written", async () => {
+  it("ignores a mutation that is rejected while a change outside turns is being written", async () => {
     const { pass, run, world } = await open("strict", "a")
     await run("a", create("x", "oslo"))
     const twin = await run("a", client("x"))
@@ -112,7 +112,7 @@ describe("an index", () => {
     same([(await run("a", twin.Report())).site, await run("a", listed)], ["rome", ["x rome"]])
   })
 
-  it("has a name that is taken over without a stored state", async () => {
+  it("includes a process that fails over without a stored state", async () => {
     const { join, pass, run, world } = await open("strict", "old")
     const args = { site: "oslo", firmware: 1 }
     await run("old", Effect.flatMap(Fleet, (fleet) => fleet.register("x", Twin, args, { idleTimeout: "1 hour" })))
@@ -122,7 +122,7 @@ describe("an index", () => {
     same(await run("a", listed), ["x oslo"])
   })
 
-  it("has a name that sleeps without a stored state, and wakes no other", async () => {
+  it("includes a process that sleeps without a stored state, and wakes no other", async () => {
     const { join, run, world } = await open("gossip", "old")
     await run("old", Effect.all([register("x", "oslo"), create("y", "rome")]))
     world.crash("old")
@@ -131,7 +131,7 @@ describe("an index", () => {
     same(await run("a", Effect.flatMap(Fleet, (fleet) => fleet.count())), 1)
   })
 
-  it("fails by name while a change outside turns has no valid key", async () => {
+  it("fails queries, naming the process, while a change outside turns has no valid key", async () => {
     const { pass, run } = await open("strict", "a")
     await run(
       "a",
@@ -175,7 +175,7 @@ describe("an index", () => {
     same(await run("a", onceBuilt), ["y bern", "x rome"])
   })
 
-  it("is void before the first commit of such a program, also if that starts while the store is away", async () => {
+  it("is invalidated before a program without it commits, even one that starts in an outage", async () => {
     const { join, leave, requests, run, world } = await open("strict", "a")
     await run("a", Effect.andThen(register("x", "oslo"), listed))
     await leave("a")
@@ -187,7 +187,7 @@ describe("an index", () => {
     assert.match((requests.find(({ method }) => method === "commit")!.args[0] as RowCommit).name, /^build of/)
   })
 
-  it("is refused while a host lacks it, and while the store is away", async () => {
+  it("rejects queries while a host lacks it, and while the store is unavailable", async () => {
     const { leave, run, world } = await open("strict", "a", "old")
     await run("old", create("x", "oslo"))
     assert.match((await run("a", refusal)).message, /HostLacksIt.*"old"/)

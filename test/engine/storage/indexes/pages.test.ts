@@ -62,7 +62,7 @@ describe("a query of an index, on a host and on a node with layerClient", () => 
     ...[0, -1, 1.5, NaN, "10"].map((limit) => ({ limit })),
     ...["name", null, { name: "a" }, { key: ["oslo", 1] }, { name: "a", key: [NaN] }].map((cursor) => ({ cursor })),
     { reverse: "yes" }
-  ])("refuses %j", async (options) => {
+  ])("rejects %j", async (options) => {
     same((await cluster.run("a", Effect.flip(query(options))))._tag, "InvalidInput")
   })
 })

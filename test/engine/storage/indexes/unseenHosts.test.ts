@@ -32,7 +32,7 @@ describe("an index", () => {
     same((await run("a", refusal)).reason, "Building")
   })
 
-  it("is void before a host that it has never met removes an entry", async () => {
+  it("is invalidated before an unknown host removes an entry", async () => {
     const { pass, run, world } = await open("gossip", "old")
     await run("old", create("x", "oslo"))
     world.start("a", [])

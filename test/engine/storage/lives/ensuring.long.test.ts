@@ -19,7 +19,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
         ["a temporary crash", "Crash", true],
         ["the stop of a name that is not durable", "Close", false]
       ] as const
-    )("starts the next life after %s, on any node", async (_, tag, isDurable) => {
+    )("starts a new process after %s, on any node", async (_, tag, isDurable) => {
       const carts = await openCarts({ backend, options: { restart: "temporary" }, isDurable: () => isDurable })
       await carts.register("a", "first")
       for (const id of "abc") {
@@ -31,7 +31,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
       }
     })
 
-    it("starts the next life after a stop that has outlasted all nodes", async () => {
+    it("starts a new process after a stop that has outlasted all nodes", async () => {
       const carts = await openCarts({ backend })
       await carts.register("a", "first")
       assert.strictEqual(await carts.call("a", "Leave"), "ok")
@@ -40,7 +40,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
       assert.strictEqual(await carts.call("b", "Show"), "second []")
     })
 
-    it("returns a name that can't start", async () => {
+    it("returns an existing process that can't start", async () => {
       const carts = await openCarts({ backend })
       await carts.register("a", "first")
       await carts.on("a", () => carts.storesOf("a").snapshots.put("Carts", NAME, Uint8Array.of(1)))
@@ -49,7 +49,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
       assert.isEmpty(carts.cluster.running())
     })
 
-    it("fails at its deadline if the end can't be stored", async () => {
+    it("fails at its deadline if the previous process's deletion can't be stored", async () => {
       const carts = await openCarts({ backend })
       await carts.register("a", "first")
       await carts.call("a", "Leave")
@@ -60,7 +60,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
     })
   })
 
-  it.each(["Close", "Leave"] as const)("doesn't return a copy after %s on the other side of a split", async (tag) => {
+  it.each(["Close", "Leave"] as const)("doesn't return the old instance after %s across a partition", async (tag) => {
     const carts = await openCarts({ backend: "gossip" })
     await carts.register("a", "first")
     await carts.add("a", 1)
@@ -74,7 +74,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
   })
 
   it.each(["Close", "unregister"] as const)(
-    "doesn't return a copy after %s on a node that it never saw",
+    "doesn't return the old instance after %s on a node that it never saw",
     async (end) => {
       const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], hasRun: false })
       await carts.register("a", "first")
@@ -89,7 +89,7 @@ describe.each(Object.entries(ways))("%s", (_, ensure) => {
     }
   )
 
-  it("returns a running process while the store is away, if no member is", async () => {
+  it("returns a running process during a store outage, if all nodes are reachable", async () => {
     const carts = await openCarts({ backend: "gossip" })
     await carts.register("a", "first")
     for (const away of ["refusing", "silent"] as const) {

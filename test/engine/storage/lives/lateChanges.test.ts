@@ -2,8 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-describe.each(backends)("the next life, on %s,", (backend) => {
-  it("gets no alias from a registrar that was frozen", async () => {
+describe.each(backends)("the next registration of a name, on %s,", (backend) => {
+  it("gets no outdated alias from a registrar that was suspended", async () => {
     const { Cart, cluster, on, register, sides, stores, unregister } = await openCarts({ backend })
     await register("a", "ada")
     const [holder, other] = sides()

@@ -5,7 +5,7 @@ import { backends, LEASE_MS, NAME, openCarts } from "./carts.ts"
 describe.each([true, false])("names and rows in one store: %s", (isOneStore) => {
   describe.each(backends)("on the %s backend", (backend) => {
     it.each(["stop", "crash"] as const)(
-      "A late %s in run erases nothing that the next owner has taken",
+      "a late %s in run erases nothing that the next owner has taken",
       async (task) => {
         const carts = await openCarts({ backend, isOneStore, options: { restart: "temporary" } })
         await carts.register("a", "first")
@@ -34,7 +34,7 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
     return { carts, holder, other }
   }
 
-  it("The lease of an ended registration doesn't end the next one", async () => {
+  it("the lease of a deleted process doesn't end the next registration of its name", async () => {
     const { carts, holder, other } = await withLoneLease()
     await carts.unregister(other)
     await carts.register(other, "second")
@@ -46,7 +46,7 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
     assert.strictEqual(await carts.call(other, "Show"), "second [3]")
   })
 
-  it("An expired name doesn't come back from a copy whose lease has started over", async () => {
+  it("an expired process isn't revived by an instance whose lease has restarted", async () => {
     const { carts, other } = await withLoneLease()
     await carts.cluster.until("it has expired", () => !carts.cluster.isRegistered(other, NAME))
     await carts.cluster.heal()
@@ -54,7 +54,7 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
     assert.strictEqual(await carts.add(other, 3), "NotRegistered")
   })
 
-  it("A copy that starts while another clears a collection takes the row", async () => {
+  it("an instance that starts while another clears a collection loads the newer row", async () => {
     const carts = await openCarts({ backend: "gossip", ids: ["a", "b"], hasRun: false, isOneStore })
     await carts.register("a", "first")
     await carts.add("a", 1)
@@ -73,7 +73,7 @@ describe.each([true, false])("names and rows in one store: %s", (isOneStore) => 
   })
 })
 
-it("A reset doesn't store the stop of an outdated copy", async () => {
+it("a reset doesn't store the stop of an outdated instance", async () => {
   const carts = await openCarts({ backend: "gossip" })
   const { Cart, cluster } = carts
   await carts.register("a", "first")

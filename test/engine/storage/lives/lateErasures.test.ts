@@ -6,7 +6,7 @@ import { encodeRow } from "../../../../src/protocol/wire/rows.ts"
 import { backends, NAME, openCarts } from "./carts.ts"
 
 describe.each(backends)("on the %s backend", (backend) => {
-  it("A late erasure spares the next registration", async () => {
+  it("a delayed deletion of data doesn't affect the next registration", async () => {
     const carts = await openCarts({ backend, hasRun: false, ids: ["a", "b"], isOneStore: false })
     const { cluster } = carts
     // the tombstone gets more ends than a row lists
@@ -30,7 +30,7 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 
   // 0.1.3 makes such erasures, and a row lists only its last eight ends
-  it.each([true, false])("No state outlives its erased entries, with one store: %s", async (isOneStore) => {
+  it.each([true, false])("no state outlives its deleted collection entries, with one store: %s", async (isOneStore) => {
     const carts = await openCarts({ backend, hasRun: false, ids: ["a"], isOneStore })
     await carts.register("a", "first")
     await carts.add("a", 1)

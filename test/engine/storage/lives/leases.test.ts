@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-describe.each(backends)("the lease of a life, on %s,", (backend) => {
-  it("counts the renewals that wait for a move that fails", async () => {
+describe.each(backends)("the lease of a durable process, on %s,", (backend) => {
+  it("is extended by renewals that were queued during a failed move", async () => {
     const { call, cluster, register, sides } = await openCarts({ backend })
     await register("a", "ada", 2000)
     const [holder, other] = sides()
@@ -28,7 +28,7 @@ describe.each(backends)("the lease of a life, on %s,", (backend) => {
   })
 })
 
-it("a lease that a node has lost with its session doesn't end the name's next life there", async () => {
+it("a name's lease from before a node lost its session doesn't end the next registration", async () => {
   const { arrival, call, Cart, cluster, heal, loseStore, register, sides } = await openCarts({ backend: "strict" })
   await register("a", "ada", 3000)
   const [holder, other] = sides()

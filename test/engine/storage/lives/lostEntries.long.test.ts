@@ -136,8 +136,8 @@ const losses: ReadonlyArray<[string, ReadonlyArray<string>]> = [
   ["register old lag unregister register", []]
 ]
 
-describe.each(["strict", "gossip"])("On %s", (backend) => {
-  describe.each(losses)("%s", (history, texts) => {
+describe.each(["strict", "gossip"])("after a database failover that loses writes, on %s", (backend) => {
+  describe.each(losses)("the state matches its collection entries: %s", (history, texts) => {
     it.each(["touch", "read touch", "sleep", "move read touch", "leave touch", "crash"])("then %s", async (next) => {
       const { assertHas, hasWarned, play } = await open(backend)
       await play(`${history} failover ${next}`)
@@ -147,13 +147,13 @@ describe.each(["strict", "gossip"])("On %s", (backend) => {
     })
   })
 
-  it("a loss is found although it makes the store of a new node look like another", async () => {
+  it("the loss is detected even if a new node seems to have a different store", async () => {
     const { assertHas, play } = await open(backend)
     await play("register lag join new failover join touch read")
     await assertHas([])
   })
 
-  it("the target of a move finds a loss", async () => {
+  it("the target of a move detects the loss", async () => {
     const { assertHas, play } = await open(backend)
     await play("register old lag new failover move touch")
     await assertHas(["old"])
@@ -182,20 +182,20 @@ describe.each(["strict", "gossip"])("On %s", (backend) => {
   })
 })
 
-it("An idle process that has lost a turn sleeps", async () => {
+it("an idle process still sleeps after the database has lost one of its turns", async () => {
   const { assertHas, play } = await open("strict")
   await play("register old lag new failover sleep")
   await assertHas(["old"])
 })
 
-it("A state starts over if the backend has lost its writes, too", async () => {
+it("a process starts afresh if a database failover also loses the backend's writes", async () => {
   const { assertHas, play, standby } = await open("strict")
   await play("register lag new timer")
   await standby.promote()
   await assertHas([])
 })
 
-it("A state outlives the answers for which it had no room", async () => {
+it("a state survives a database failover that loses its overflowed responses", async () => {
   const { cart, each, play } = await open("gossip")
   await play("lag register")
   for (let round = 0; round < 21; round++) {

@@ -2,11 +2,16 @@
 import { it } from "@effect/vitest"
 import { assertForgotten } from "./lostTurns.ts"
 
-it("A returning node forgets a lost timer", () => assertForgotten("a timer", "all stay"))
-it("A returning node forgets a lost first timer", () => assertForgotten("a first timer", "only the holder stays"))
-it("A returning node forgets a lost end", () => assertForgotten("an end without a life", "all stay"))
-it("A node forgets the lost writes of a dead one", () => assertForgotten("a second life", "the holder dies"))
-it("A running process that goes back to its row forgets a lost timer", () => assertForgotten("a timer", "unnoticed"))
-it("A running process that goes back to its row forgets a lost first timer", () =>
+it("a returning node discards a timer that the database has lost", () => assertForgotten("a timer", "all stay"))
+it("a returning node discards a first timer that the database has lost", () =>
+  assertForgotten("a first timer", "only the holder stays"))
+it("a returning node discards a deletion that the database has lost", () =>
+  assertForgotten("a non-transactional deletion", "all stay"))
+it("a node discards a dead node's writes that the database has lost", () =>
+  assertForgotten("a second registration", "the holder dies"))
+it("a running process that reloads its row discards a timer that the database has lost", () =>
+  assertForgotten("a timer", "unnoticed"))
+it("a running process that reloads its row discards a first timer that the database has lost", () =>
   assertForgotten("a deferred first timer", "unnoticed"))
-it("A read finds a lost entry before the next commit", () => assertForgotten("a note with an entry", "found by a read"))
+it("a read detects an entry that the database has lost before the next commit", () =>
+  assertForgotten("a note with an entry", "found by a read"))

@@ -3,8 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Tracer } from "effect"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-describe.each(backends)("a new name on the %s backend", (backend) => {
-  it("takes one call, and one read", async () => {
+describe.each(backends)("a call by ensure to a new name, on the %s backend,", (backend) => {
+  it("is sent once, and reads the store once", async () => {
     const { Cart, on, stores } = await openCarts({ backend, ids: ["a"] })
     const spans: Array<Tracer.NativeSpan> = []
     const tracer = Tracer.make({ span: (options) => spans[spans.push(new Tracer.NativeSpan(options)) - 1]! })
@@ -21,7 +21,7 @@ describe.each(backends)("a new name on the %s backend", (backend) => {
     assert.deepStrictEqual(requests, ["lookUp"])
   })
 
-  it("fails the call with the error of its registration", async () => {
+  it("fails with the error of its registration", async () => {
     const { Cart, on } = await openCarts({ backend, ids: ["a"] })
     assert.strictEqual(await on("a", (all) => all.ensure(Cart, NAME, { owner: 1 as never }).Mark()), "InvalidInput")
   })

@@ -20,7 +20,7 @@ const open = async () => {
   return { ...dog, aliasing: cluster.begin("a", (dogs) => dogs.alias(ALIAS, DOG)) }
 }
 
-describe("an alias that is refused at first", () => {
+describe("an alias that is rejected at first", () => {
   it("leaves the timers as they are", async () => {
     const { barks, cluster, shown } = await open()
     await cluster.pass(14_000)
@@ -30,7 +30,7 @@ describe("an alias that is refused at first", () => {
     assert.deepStrictEqual(barks, ["early 15000"])
   })
 
-  it("exists once it is answered, although timers have changed meanwhile", async () => {
+  it("exists once it is acknowledged, although timers have changed meanwhile", async () => {
     const { aliasing, cluster, set } = await open()
     cluster.world.stores.change({ delay: { minMs: 100, maxMs: 100 } }, { store: "strict" })
     await cluster.until("the alias is on its way to the backend", () => cluster.whereis("a", ALIAS) === "a")

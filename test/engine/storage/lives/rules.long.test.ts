@@ -15,7 +15,7 @@ const loseAnswer = ({ stores }: Carts): void => {
 }
 
 describe.each(backends)("on the %s backend", (backend) => {
-  it("unregister succeeds although the store's answer is lost", async () => {
+  it("unregister succeeds although the store's response is lost", async () => {
     const carts = await openCarts({ backend })
     await carts.register("a", "first")
     loseAnswer(carts)
@@ -23,7 +23,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.register("c", "second"), "ok")
   })
 
-  it("A name goes on after an unregister that has not reached the store", async () => {
+  it("a process continues after an unregister that has not reached the store", async () => {
     const carts = await openCarts({ backend })
     await carts.register("a", "first")
     await carts.add("a", 1)
@@ -34,7 +34,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.add("b", 2), "first [1,2]")
   })
 
-  it("Nothing of an ended life reaches the next, although its node was killed before the tombstone", async () => {
+  it("a new process inherits nothing from a deleted one whose node was killed during the deletion", async () => {
     const carts = await openCarts({ backend })
     const { Cart, cluster, on } = carts
     await carts.register("a", "first", 40_000)
@@ -61,7 +61,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await on(other, (all) => all.client(Cart, "old").Show()), "NotRegistered")
   })
 
-  it.each([true, false])("A handler can unregister its own name (durable: %s)", async (isDurable) => {
+  it.each([true, false])("a handler can unregister its own name (durable: %s)", async (isDurable) => {
     const carts = await openCarts({ backend, isDurable: () => isDurable })
     await carts.register("a", "first")
     await carts.call("a", "Unregister")
@@ -69,7 +69,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.register("a", "second"), "ok")
   })
 
-  it("A refused adopt doesn't keep a sleeping process from starting", async () => {
+  it("a rejected adopt doesn't keep a sleeping process from starting", async () => {
     const carts = await openCarts({ backend, ids: ["a"], options: { idleTimeout: "1 second" } })
     await carts.register("a", "first")
     await carts.cluster.until("it sleeps", () => carts.cluster.running().length === 0)
@@ -77,7 +77,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.add("a", 1), "first [1]")
   })
 
-  it("A host that keeps no lives can end one", async () => {
+  it("a host with separate stores can delete a process that was registered in a single store", async () => {
     let keepsLives = true
     const carts = await openCarts({ backend, isOneStore: () => keepsLives })
     await carts.register("a", "first")
@@ -93,8 +93,8 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 })
 
-describe("in a split", () => {
-  it("Of two sides that register a name at once, one begins a life", async () => {
+describe("in a partition", () => {
+  it("only one of two sides that register a name concurrently creates a process", async () => {
     const carts = await openCarts({ backend: "gossip", ids: ["a", "b"] })
     await carts.cluster.part(["a"], ["b"])
     carts.stores.change({ delay: { minMs: 20, maxMs: 20 } })
@@ -106,7 +106,7 @@ describe("in a split", () => {
     assert.strictEqual(await carts.add("b", 1), "first [1]")
   })
 
-  it("An ended life stays ended after more ends than any list holds", async () => {
+  it("a deleted process stays deleted, however many deletions follow", async () => {
     const { carts, holder, other } = await withEndedCopy()
     for (let count = 0; count < 120; count++) {
       await carts.register(other, "later")

@@ -31,7 +31,7 @@ const writesOf = async (
 }
 
 describe.each(backends)("on the %s backend", (backend) => {
-  it("Each life has a higher number, in its record and its row", async () => {
+  it("each registration of a name has a higher number, in its record and its row", async () => {
     const carts = await openCarts({ backend })
     for (let before = 0, count = 0; count < 3; count++) {
       await carts.register("a", "first")
@@ -43,7 +43,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     }
   })
 
-  it("A life begins by one transaction, before any node sees it", async () => {
+  it("a durable process is created in one transaction, before any node sees it", async () => {
     const carts = await openCarts({ backend })
     const registering = carts.cluster.begin("a", (all) => all.register(NAME, carts.Cart, { owner: "first" }))
     await carts.arrival(({ method }) => method === "commit" || method === "write")
@@ -59,7 +59,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     ["a stop in run", (carts) => carts.inRun(carts.sides()[0], "stop")],
     ["a temporary crash", (carts) => carts.call("b", "Crash")],
     ["an expiry", (carts) => carts.cluster.pass(LEASE_MS)]
-  ])("A life ends by one transaction: %s", async (_, end) => {
+  ])("a durable process is deleted in one transaction: %s", async (_, end) => {
     const carts = await openCarts({ backend, options: { restart: "temporary" } })
     await carts.register("a", "first", LEASE_MS)
     await carts.add("a", 1)
@@ -68,7 +68,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.strictEqual(await carts.call("c", "Show"), "NotRegistered")
   })
 
-  it("The stop of a permanent process ends no life", async () => {
+  it("the stop of a permanent process keeps its registration", async () => {
     const carts = await openCarts({ backend, options: { restart: "permanent" } })
     await carts.register("a", "first")
     const before = await livesOf(carts)
@@ -103,7 +103,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     }
   )
 
-  it("A registration becomes a life once all hosts keep lives", async () => {
+  it("a registration becomes transactional once all hosts support that", async () => {
     const carts = await openCarts({ backend, isOneStore: (id) => id !== "c" })
     await carts.register("a", "first")
     await carts.add("a", 1)
@@ -118,7 +118,7 @@ describe.each(backends)("on the %s backend", (backend) => {
     assert.deepStrictEqual(await writesOf(carts, () => carts.unregister("b")), ["both"])
   })
 
-  it("A program that switches to durable names keeps its states, also if it is killed as their lives begin", async () => {
+  it("a program that switches to durable names keeps its states, even if it is killed during the switch", async () => {
     let isDurable = false
     const carts = await openCarts({ backend, isDurable: () => isDurable })
     await carts.register("a", "first")
@@ -136,8 +136,8 @@ describe.each(backends)("on the %s backend", (backend) => {
   })
 })
 
-describe("in a split", () => {
-  it("unregister ends the life that the store has, not the one that its node knows", async () => {
+describe("in a partition", () => {
+  it("unregister deletes the registration in the store, not the one that its node knows", async () => {
     const { carts, holder, other } = await withEndedCopy()
     await carts.register(other, "second")
     carts.stores.heal()
@@ -146,7 +146,7 @@ describe("in a split", () => {
     assert.strictEqual(await carts.call(other, "Show"), "NotRegistered")
   })
 
-  it("A later life ends an earlier one whose tombstone is lost", async () => {
+  it("a later registration ends an earlier one whose tombstone is lost", async () => {
     const { carts, holder, other } = await withEndedCopy()
     const { cluster } = carts
     const side = [..."abc"].filter((id) => id !== holder)
@@ -161,9 +161,9 @@ describe("in a split", () => {
   })
 
   it.each([
-    ["a name that is forgotten stays ended", END_RETENTION_MS, "NotRegistered"],
+    ["a long-deleted process stays deleted", END_RETENTION_MS, "NotRegistered"],
     ["a store that has lost a name gets it again", 0, "ok"]
-  ])("Without record and row, %s", async (_, awayMs, expected) => {
+  ])("if the store has neither record nor row, %s", async (_, awayMs, expected) => {
     const { carts, holder, other } = await withEndedCopy()
     const { names, snapshots } = carts.storesOf(other)
     await carts.on(other, () => Effect.all([names.forget(Infinity), snapshots.remove("Carts", NAME)]))
@@ -175,7 +175,7 @@ describe("in a split", () => {
   })
 })
 
-it("A name that is not durable any more erases the row of its life, also after an outage", async () => {
+it("a process that is no longer durable has its old row deleted, even after an outage", async () => {
   let isDurable = true
   const carts = await openCarts({ backend: "gossip", ids: ["a"], isDurable: () => isDurable })
   await carts.register("a", "first")
@@ -189,7 +189,7 @@ it("A name that is not durable any more erases the row of its life, also after a
   assert.isTrue(isEmptyRow((await carts.stored()).row!))
 })
 
-it("A call doesn't share a look-up that has read the record before the name was registered", async () => {
+it("a call doesn't share a look-up that has read the record before the name was registered", async () => {
   const carts = await openCarts({ backend: "gossip", ids: ["a", "b"] })
   await carts.cluster.part(["a"], ["b"])
   carts.stores.change({ delay: { minMs: 500, maxMs: 500 } }, { node: "a" })

@@ -12,7 +12,7 @@ class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable:
 const code = Boxes.toLayer(Box, { init: () => Effect.succeed(0), handlers: { Stop: (_, self) => self.stop } })
 
 it.each(["strict", "gossip"])(
-  "a stop that the expiry has overtaken is answered once the name is free (%s)",
+  "a stop that races with a lease expiry gets its response once the name is free (%s)",
   async (backend) => {
     const stage = new Stage()
     let recordCommits = 0

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { TIMEOUT_MS } from "../../support.ts"
 import { backends, NAME, openCarts } from "./carts.ts"
 
-it.each(backends)("the name is free once that call is answered, on %s", async (backend) => {
+it.each(backends)("a call that stops its process during a move returns with the name free, on %s", async (backend) => {
   const carts = await openCarts({ backend, hasRun: false, ids: ["a", "b"] })
   const { Cart, cluster, stores } = carts
   stores.change({ delay: { minMs: 10, maxMs: 20 } })

@@ -42,7 +42,7 @@ export const timerCases = (backend: typeof backends[number]): void => {
     same(dog.barks, ["postponed 60000", "added 61000"])
   })
 
-  it("are not taken from a row that a copy without snapshots has left behind", async () => {
+  it("are not restored from an old row after an instance has run without snapshots", async () => {
     const { barks, cluster, program, restart, set, shown } = await openWatchdog(backend, ["a"])
     await set("cancelled", 30_000)
     program.hasSnapshots = false
@@ -58,7 +58,7 @@ export const timerCases = (backend: typeof backends[number]): void => {
   })
 
   // each write of a claim also writes the record
-  it("change the record only to make it earlier, or when it is overdue", async () => {
+  it("rewrite the name record only if its due time gets earlier or has passed", async () => {
     const { cluster, record, set } = await openWatchdog(backend)
     await set("watch", 60_000)
     await cluster.pass(100)
@@ -80,7 +80,7 @@ export const timerCases = (backend: typeof backends[number]): void => {
     same([later.revision, later.dueMs! > first.dueMs!], [first.revision + 2, true])
   })
 
-  it("are in the claim while a host announces no lives", async () => {
+  it("are kept in the registry while a host lacks transactional registrations", async () => {
     const { cluster, record, set } = await openWatchdog(backend)
     await set("watch", 60_000)
     await set("watch", null)

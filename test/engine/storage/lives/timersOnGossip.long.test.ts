@@ -1,4 +1,4 @@
 import { describe } from "@effect/vitest"
 import { timerCases } from "./timerCases.ts"
 
-describe("the timers of a life on gossip", () => timerCases("gossip"))
+describe("the timers of a durable process on gossip", () => timerCases("gossip"))

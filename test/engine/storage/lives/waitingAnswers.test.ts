@@ -21,7 +21,7 @@ it("a failover doesn't repeat a call whose reply has waited while a join was sto
   assert.strictEqual(await carts.call(other, "Show"), "first! [1]")
 })
 
-it.each(backends)("a failover doesn't repeat a call whose reply has waited for a failed end: %s", async (backend) => {
+it.each(backends)("a failover doesn't rerun a call whose reply waited for a failed deletion: %s", async (backend) => {
   const carts = await openCarts({ backend })
   const { Cart, cluster } = carts
   await carts.register("a", "first")

@@ -47,7 +47,7 @@ const open = async () => {
   }
 }
 
-describe("a name whose row is fenced ahead of the clock", { timeout: TIMEOUT_MS }, () => {
+describe("a process whose stored fencing token is ahead of the clock", { timeout: TIMEOUT_MS }, () => {
   it.each([2 ** 16, 2 ** 33])("can be registered again (%d ms ahead)", async (aheadMs) => {
     const { add, fence, unregister } = await open()
     await add()

@@ -57,7 +57,7 @@ const textOf = (exit: Exit.Exit<unknown, { readonly _tag: string }>): string =>
     ? failureOf(exit) ?? String(exit)
     : JSON.stringify(exit.value, (key, value) => key === "epoch" ? undefined : value)
 
-describe.each(["gossip", "strict"])("on %s, a sleeping name", { timeout: TIMEOUT_MS }, (backend) => {
+describe.each(["gossip", "strict"])("on %s, a sleeping process", { timeout: TIMEOUT_MS }, (backend) => {
   const rows = Object.entries(uses).flatMap(([what, use]) => [
     { use, key: `${what} by name`, suffix: "@a" },
     { use, key: `${what} by alias`, suffix: "" }
@@ -91,13 +91,13 @@ describe.each(["gossip", "strict"])("on %s, a sleeping name", { timeout: TIMEOUT
     return results
   }
 
-  it.each(["a", "web"])("gives the results of one that is awake, from %s", async (id) => {
+  it.each(["a", "web"])("gives the same results as a running one, from %s", async (id) => {
     const awake = await resultsOn(id, false)
     assert.match(awake["takeAsAlias by alias"]!, /^NameTaken 2/)
     assert.deepStrictEqual(await resultsOn(id, true), awake)
   })
 
-  it("keeps the limit of its groups", async () => {
+  it("is still subject to the limit on groups", async () => {
     const { asleep, cluster } = await openDesksOn(backend)
     await cluster.get("a", prepare("ada"))
     let groups = 0
@@ -109,7 +109,7 @@ describe.each(["gossip", "strict"])("on %s, a sleeping name", { timeout: TIMEOUT
     }
   })
 
-  it("shows its type, aliases and timers, and sleeps on", async () => {
+  it("shows its type, aliases and timers without waking", async () => {
     const { asleep, cluster } = await openDesksOn(backend)
     await cluster.get("a", prepare("ada"))
     await cluster.get("a", (desks) => desks.client(Desk, "ada").Arm())

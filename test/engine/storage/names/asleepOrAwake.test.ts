@@ -4,7 +4,7 @@ import { failureOf } from "../../testCluster.ts"
 import { TIMEOUT_MS } from "../../support.ts"
 import { openDesksOn, prepare } from "./desks.ts"
 
-describe.each(["gossip", "strict"])("on %s, a sleeping name", { timeout: TIMEOUT_MS }, (backend) => {
+describe.each(["gossip", "strict"])("on %s, a sleeping process", { timeout: TIMEOUT_MS }, (backend) => {
   it("keeps its alias", async () => {
     const { asleep, cluster } = await openDesksOn(backend)
     await cluster.get("a", prepare("ada"))

@@ -11,7 +11,7 @@ import { TIMEOUT_MS } from "../../support.ts"
 import { leaveBehind, namesOf, warningsOf, withLine } from "./crowds.ts"
 import { clusterOn, startLater, Stores } from "./rooms.ts"
 
-describe("due names", { timeout: TIMEOUT_MS }, () => {
+describe("sleeping processes with due timers", { timeout: TIMEOUT_MS }, () => {
   it.each(["a", "b"])("are tried again if their node can't reach the store for a minute: %s", async (id) => {
     const stores = new Stores()
     const names = namesOf(10, `@${id}`)
@@ -27,7 +27,7 @@ describe("due names", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(withLine(stores, names, "rang"), names)
   })
 
-  it("are tried again after the search has passed them", async () => {
+  it("are retried after the scan for due timers has passed them", async () => {
     const stores = new Stores()
     const names = namesOf(3)
     await leaveBehind(stores, names, 10_000)
@@ -82,7 +82,7 @@ describe("due names", { timeout: TIMEOUT_MS }, () => {
     assert.lengthOf(withLine(stores, names, "rang"), names.length)
   })
 
-  it("cause no more clock requests when there are ten times as many names", async () => {
+  it("cause no more clock requests when there are ten times as many", async () => {
     const countRequests = async (size: number): Promise<number> => {
       const stores = new Stores()
       const names = namesOf(size)

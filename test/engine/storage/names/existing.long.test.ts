@@ -13,7 +13,7 @@ const listed = (query?: Parameters<DevicesClient["list"]>[0]) => (devices: Devic
   Stream.runCollect(Stream.map(devices.list(query), ({ isAsleep, name }) => isAsleep ? `${name} asleep` : name))
 
 describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "abc"]] as const)(
-  "sleeping names (%s, nodes %s)",
+  "sleeping processes (%s, nodes %s)",
   (backend, ids) => {
     const asker = ids.at(-1)!
 
@@ -69,7 +69,7 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
       same(await cluster.get(asker, listed()), [...names.map((name) => `${name} asleep`), ...adopted].sort())
     })
 
-    it("make exists and list fail with Unavailable while the store is away", async () => {
+    it("make exists and list fail with Unavailable during a store outage", async () => {
       const cluster = await withSleeping("d")
       cluster.world.stores.change({ away: "refusing" })
       for (const name of ["d", "nobody"]) {
@@ -84,7 +84,7 @@ describe.each([["gossip", "a"], ["gossip", "abc"], ["strict", "a"], ["strict", "
       same(await cluster.get(asker, listed()), ["d asleep"])
     })
 
-    it("are told from unknown ones, after an outage, by a monitor that has begun during it", async () => {
+    it("are distinguished from unknown names by a monitor that has started during an outage", async () => {
       const cluster = await withSleeping("d")
       cluster.world.stores.change({ away: "refusing" })
       const seen = { d: [] as Array<string>, nobody: [] as Array<string> }

@@ -65,7 +65,7 @@ const open = async () => {
 }
 
 describe("the first call by ensure on the name's home", { timeout: TIMEOUT_MS }, () => {
-  it("acquires the name during its look-up, and stores its turn beside the claim", async () => {
+  it("acquires the name during its look-up, and stores its turn in parallel with the claim", async () => {
     const { add, asleep, cluster, name, trips } = await open()
     assert.deepStrictEqual(await cluster.ended(add("b", name)), Exit.succeed(1))
     assert.deepStrictEqual(trips, [["lookUp", "txn"], ["commit"], ["commit", "txn"]])
@@ -105,7 +105,7 @@ describe("the first call by ensure on the name's home", { timeout: TIMEOUT_MS },
     assert.deepStrictEqual(await cluster.ended(add("a", name)), Exit.succeed(2))
   })
 
-  it("can change its name without waiting for the claim first", async () => {
+  it("can change its registration without waiting for the claim first", async () => {
     const { add, cluster, hooks, name, trips } = await open()
     const lamps = await cluster.get("b", Effect.succeed)
     hooks.handler = Effect.forkDetach(lamps.join("hall", name), { startImmediately: true })

@@ -27,13 +27,13 @@ describe.each([["with a state", Schema.Null], ["without a state", undefined]])("
     expect(yield* list()).toHaveLength(0)
   })
 
-  it.effect('on ":memory:"', () =>
+  it.effect('is listed with its latest changes on ":memory:"', () =>
     Effect.provide(
       Docs.use((docs) => changeAndList(docs, "plans")),
       Layer.provide(layer, Setup.layer({ database: ":memory:" }))
     ))
 
-  it.each(["gossip", "strict"])("on %s, with records that are slower than rows", async (backend) => {
+  it.each(["gossip", "strict"])("is listed with its latest changes on %s, with a slow name store", async (backend) => {
     const strict = () => backend === "strict" ? { sleepingNames: true } : undefined
     const cluster = new TestCluster({ service: Docs, layer }, { transactions: true, strict })
     await cluster.form("a", "b")

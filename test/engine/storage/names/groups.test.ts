@@ -52,7 +52,7 @@ describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(warningsOf(cluster), "")
   })
 
-  it("counts the timeout of a multicall from when a member runs", async () => {
+  it("starts the timeout of a multicall only once a member is awake", async () => {
     const { names, serial, cluster } = await asleep(30)
     serial.readMs = 50
     const results = await cluster.get(
@@ -75,7 +75,7 @@ describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(lines, [["news"], [], ["news"]])
   })
 
-  it("waits for a store that is away, before and after the members are listed", async () => {
+  it("waits for a store that is unavailable, before and after the members are listed", async () => {
     const { names, stores, cluster } = await asleep(3, (stores) => {
       const names = stores.namesFor("a")
       const cutAfterLast = (page: ReadonlyArray<unknown>) => Effect.sync(() => page.length === 0 && stores.cut.add("a"))
@@ -137,7 +137,7 @@ describe("a message to a group", { timeout: TIMEOUT_MS }, () => {
   })
 })
 
-describe("a cast to a durable name", { timeout: TIMEOUT_MS }, () => {
+describe("a cast to a durable process", { timeout: TIMEOUT_MS }, () => {
   it("is logged and counted if the name can't be woken in time", async () => {
     const { names, stores, cluster } = await asleep(3, (stores) => stores.namesFor("a"))
     stores.cut.add("a")
@@ -151,7 +151,7 @@ describe("a cast to a durable name", { timeout: TIMEOUT_MS }, () => {
     assert.match(warningsOf(cluster), /2 casts were dropped/)
   })
 
-  it("wakes a name that has left memory while the cast was on its way", async () => {
+  it("wakes a process that has fallen asleep while the cast was on its way", async () => {
     const stores = new Stores()
     const cluster = clusterOn(stores, { weather: { delay: { minMs: 100, maxMs: 100 } } })
     await cluster.form("a", "b")

@@ -132,7 +132,7 @@ class History {
 const SEEDS = Number(process.env["SWORM_SEEDS"] ?? 6)
 const FROM = Number(process.env["SWORM_FROM"] ?? 1)
 
-describe("random histories of durable names", { timeout: TIMEOUT_MS }, () => {
+describe("durable processes keep their guarantees in random histories", { timeout: TIMEOUT_MS }, () => {
   it.each(Array.from({ length: SEEDS }, (_, at) => FROM + at))("seed %i", async (seed) => {
     const stores = new Stores(seed)
     const history = new History(seed)

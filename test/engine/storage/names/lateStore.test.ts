@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Account, AccountCluster, NAME } from "../../process/turns/accounts.ts"
 import { failureOf } from "../../testCluster.ts"
 
-it("a durable name that a caller was given stays, although its registration has timed out at the store", async () => {
+it("a durable process that a caller has received stays, although its registration timed out at the store", async () => {
   const books = new AccountCluster()
   const { stores, cluster } = books
   await cluster.form("a", "b")

@@ -97,45 +97,50 @@ const makeCluster = (fork: (effect: Effect.Effect<void>) => void = () => {}) => 
 
 const nameAt = (at: number): string => `room ${String(at).padStart(4, "0")}`
 
-describe("the registry and a store beside it", () => {
-  itVirtual("are merged in order, and the registry has the later data", () =>
-    Effect.gen(function* () {
-      const { caller, host, registry, write } = makeCluster()
-      const random = seededRandom(1)
-      const expected: Array<readonly [string, Claim]> = []
-      for (let at = 0; at < 1300; at++) {
-        // long runs of one kind, and mixed ones
-        const kind = at < 750 ? ["asleep", "ended", "new"][Math.floor(at / 250)] : ["asleep", "ended", "new", "both"][
-          Math.floor(random() * 4)
-        ]
-        const [stored, live] = ["stored", "live"].map((from) => claimOf(from, random() < 0.5 ? ["open"] : []))
-        if (kind !== "new") yield* write(nameAt(at), stored!)
-        if (kind !== "asleep") registry.set(nameAt(at), kind === "ended" ? undefined : live)
-        if (kind !== "ended") expected.push([nameAt(at), kind === "asleep" ? stored! : live!])
-      }
-      for (const listing of [host, caller]) {
-        for (const query of [{}, { group: "open" }, { prefix: "room 07" }] as { group?: string; prefix?: string }[]) {
-          const wanted = expected
-            .filter(([name, { groups }]) => name.startsWith(query.prefix ?? "") && (!query.group || groups.length > 0))
-            .map(([name, { metadata }]) => `${name} ${metadata} ${metadata === "stored"}`)
-          const shown = (all: ReadonlyArray<{ name: string; metadata: unknown; isAsleep: boolean }>) =>
-            all.map(({ isAsleep, metadata, name }) => `${name} ${metadata} ${isAsleep}`)
-          assert.deepStrictEqual(shown(yield* Stream.runCollect(listing.all("Rooms", query))), wanted)
-          let after: string | undefined
-          for (let at = 0; at < wanted.length; at += 170) {
-            const page = yield* listing.page("Rooms", { ...query, after, limit: 170 })
-            assert.deepStrictEqual(shown(page), wanted.slice(at, at + 170))
-            after = page.at(-1)!.name
-          }
+describe("a list of running and sleeping processes", () => {
+  itVirtual(
+    "merges the registry and the store in order, and prefers the registry's data",
+    () =>
+      Effect.gen(function* () {
+        const { caller, host, registry, write } = makeCluster()
+        const random = seededRandom(1)
+        const expected: Array<readonly [string, Claim]> = []
+        for (let at = 0; at < 1300; at++) {
+          // long runs of one kind, and mixed ones
+          const kind = at < 750 ? ["asleep", "ended", "new"][Math.floor(at / 250)] : ["asleep", "ended", "new", "both"][
+            Math.floor(random() * 4)
+          ]
+          const [stored, live] = ["stored", "live"].map((from) => claimOf(from, random() < 0.5 ? ["open"] : []))
+          if (kind !== "new") yield* write(nameAt(at), stored!)
+          if (kind !== "asleep") registry.set(nameAt(at), kind === "ended" ? undefined : live)
+          if (kind !== "ended") expected.push([nameAt(at), kind === "asleep" ? stored! : live!])
         }
-        assert.deepStrictEqual(
-          [...(yield* listing.members("Rooms", "open", true)).names].sort(),
-          expected.filter(([, { groups }]) => groups.length > 0).map(([name]) => name)
-        )
-      }
-    }))
+        for (const listing of [host, caller]) {
+          for (const query of [{}, { group: "open" }, { prefix: "room 07" }] as { group?: string; prefix?: string }[]) {
+            const wanted = expected
+              .filter(([name, { groups }]) =>
+                name.startsWith(query.prefix ?? "") && (!query.group || groups.length > 0)
+              )
+              .map(([name, { metadata }]) => `${name} ${metadata} ${metadata === "stored"}`)
+            const shown = (all: ReadonlyArray<{ name: string; metadata: unknown; isAsleep: boolean }>) =>
+              all.map(({ isAsleep, metadata, name }) => `${name} ${metadata} ${isAsleep}`)
+            assert.deepStrictEqual(shown(yield* Stream.runCollect(listing.all("Rooms", query))), wanted)
+            let after: string | undefined
+            for (let at = 0; at < wanted.length; at += 170) {
+              const page = yield* listing.page("Rooms", { ...query, after, limit: 170 })
+              assert.deepStrictEqual(shown(page), wanted.slice(at, at + 170))
+              after = page.at(-1)!.name
+            }
+          }
+          assert.deepStrictEqual(
+            [...(yield* listing.members("Rooms", "open", true)).names].sort(),
+            expected.filter(([, { groups }]) => groups.length > 0).map(([name]) => name)
+          )
+        }
+      })
+  )
 
-  itVirtual("are read no more for a page if there are ten times as many names", () =>
+  itVirtual("reads no more for a page if there are ten times as many names", () =>
     Effect.gen(function* () {
       const readsAmong = Effect.fnUntraced(function* (count: number, query: StoredQuery) {
         const { counts, host, registry } = makeCluster()
@@ -151,7 +156,7 @@ describe("the registry and a store beside it", () => {
       }
     }))
 
-  itVirtual("keep the order of the names only while lists need it", () =>
+  itVirtual("keeps the sorted names in memory only while they are needed", () =>
     Effect.scoped(Effect.gen(function* () {
       const { host, orders, registry } = makeCluster(yield* FiberSet.makeRuntime())
       for (let at = 0; at < 600; at++) registry.set(nameAt(at), claimOf("live", []))
@@ -164,7 +169,7 @@ describe("the registry and a store beside it", () => {
       assert.isTrue(orders.isEmpty)
     })))
 
-  itVirtual("miss no name that falls asleep while the store is read", () =>
+  itVirtual("misses no process that falls asleep while the store is read", () =>
     Effect.gen(function* () {
       const { events, host, registry, write } = makeCluster()
       const claim = claimOf("live", [])
@@ -173,7 +178,7 @@ describe("the registry and a store beside it", () => {
       assert.deepStrictEqual((yield* host.page("Rooms")).map(({ name }) => name), ["lobby"])
     }))
 
-  itVirtual("are not listed in part while the hosts are gone", () =>
+  itVirtual("returns no partial result while the hosts are gone", () =>
     Effect.gen(function* () {
       const { caller, events, registry } = makeCluster()
       registry.set("lobby", claimOf("live", []))

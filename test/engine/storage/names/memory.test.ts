@@ -58,7 +58,7 @@ describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await linesOf(cluster, "b", "one@a"), ["rang"])
   })
 
-  it("leaves memory after a move, and goes on where placement wants it", async () => {
+  it("sleeps after a move, and wakes on its home", async () => {
     const cluster = clusterOn(new Stores())
     await cluster.form("a", "b")
     await cluster.get("b", (rooms) => rooms.register("one@c", sleeper, {}))
@@ -71,7 +71,7 @@ describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(cluster.running(), ["one@c on c"])
   })
 
-  it("stays in memory while a node is dead, which may come back with an older copy", async () => {
+  it("stays in memory while a node is dead, which may come back with an older instance", async () => {
     const cluster = clusterOn(new Stores())
     await cluster.form("a", "b", "c")
     await cluster.get("b", (rooms) => rooms.register("one@a", sleeper, {}))
@@ -109,7 +109,7 @@ describe("an idle process with a durable name", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("a sworm with durable names", { timeout: TIMEOUT_MS }, () => {
-  it("is refused by a node whose names are in another store", async () => {
+  it("is rejected by a node whose names are in another store", async () => {
     const [stores, others] = [new Stores(), NameStore.makeMemory()]
     const cluster = clusterOn(stores, { names: (id) => id === "c" ? others : stores.namesFor(id) })
     await cluster.form("a", "b")

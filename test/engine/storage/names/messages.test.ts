@@ -5,8 +5,8 @@ import { Membership } from "@sworm/sworm"
 import { lookInside } from "../../../../src/services/inspection/inside.ts"
 import { clusterOn, Sleeper, Stores } from "./rooms.ts"
 
-describe("the message to a sleeping name", () => {
-  it("is found by the name's record, and its absence is explained", async () => {
+describe("inspecting a message of a sleeping process", () => {
+  it("finds its type through the name record, or explains why there is none", async () => {
     const cluster = clusterOn(new Stores())
     await cluster.form("a")
     await cluster.get("a", (rooms) => rooms.register("room", Sleeper, {}))

@@ -34,7 +34,7 @@ const open = async (first: StoreOptions | undefined, ...ids: ReadonlyArray<strin
   return { stores, next, cluster, say, add, inMemory, asleep, restart, lines, record }
 }
 
-describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
+describe("with sleepingNames, an idle process", { timeout: TIMEOUT_MS }, () => {
   it("leaves memory, and starts once when all nodes call it", async () => {
     const { add, asleep, lines, cluster } = await open(WITH, "a", "b", "c")
     await add()
@@ -50,7 +50,7 @@ describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
     assert.isTrue(Exit.isSuccess(await lines("b")))
   })
 
-  it("is woken by its timer and by its group, also after a restart of all nodes", async () => {
+  it("is woken by its timer and by its group, even after a restart of all nodes", async () => {
     const { add, asleep, inMemory, lines, restart, cluster } = await open(WITH, "a", "b")
     await add()
     await cluster.get("a", (rooms) => rooms.client(Sleeper, NAME).Arm({ afterMs: 50_000 }))
@@ -64,7 +64,7 @@ describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await lines("c"), Exit.succeed(["first", "rang", "to all"]))
   })
 
-  it("is taken, and once unregistered it begins anew", async () => {
+  it("keeps its name taken, and starts afresh after an unregister", async () => {
     const { add, asleep, lines, restart, cluster } = await open(WITH, "a", "b")
     await add()
     await asleep()
@@ -77,7 +77,7 @@ describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await lines("a"), Exit.succeed(["first"]))
   })
 
-  it("is unregistered with a certain outcome, although that races with its start", async () => {
+  it("is unregistered with a definite outcome, even if that races with its start", async () => {
     const { add, asleep, cluster } = await open(WITH, "a", "b")
     const names = Array.from({ length: 12 }, (_, at) => `${at}@b`)
     for (const name of names) await add(name)
@@ -112,14 +112,14 @@ describe("with sleepingNames, an idle name", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
-  it("a name stays in memory, and an empty store of names stays empty", async () => {
+  it("a process stays in memory, and an empty name store stays empty", async () => {
     const { add, inMemory, record, cluster } = await open({}, "a", "b")
     await add()
     await cluster.always("it is in memory", () => inMemory().length === 1, 10_000)
     assert.isUndefined(record())
   })
 
-  it("on one member, all names come back to memory, and sleep again when that has left", async () => {
+  it("on one member, all processes wake, and sleep again when that member has left", async () => {
     const { add, asleep, inMemory, next, cluster } = await open(WITH, "a")
     for (const name of ["one@a", "two@a", "three@a"]) await add(name)
     await asleep()
@@ -131,7 +131,7 @@ describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
     assert.isEmpty(inMemory())
   })
 
-  it("a name that ends on a node with no store of names doesn't come back", async () => {
+  it("a process that is deleted on a node without a name store doesn't come back", async () => {
     const stores = new Stores()
     const cluster = clusterOn(stores, {
       strict: (id) => id === "a" ? WITH : {},
@@ -151,7 +151,7 @@ describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
     )
   })
 
-  it("names that were registered before the option was turned on sleep, too", async () => {
+  it("at first, existing processes sleep once the option is turned on", async () => {
     const { add, asleep, lines, next, cluster } = await open({}, "a")
     await add()
     next.backend = WITH
@@ -163,7 +163,7 @@ describe("without sleepingNames", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
-  it.each([WITH, {}])("keeps names, states and ends: from gossip to a strict one with %o, and back", async (strict) => {
+  it.each([WITH, {}])("keeps names, states and deletions: from gossip to strict with %o, and back", async (strict) => {
     const { add, lines, restart, say, cluster } = await open(undefined, "a", "b")
     await add()
     await add("ended@a")
@@ -178,7 +178,7 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
     assert.match(String(await lines("d", "ended@a")), /NotRegistered/)
   })
 
-  it("to a strict one that still has its claims of an earlier time follows the store of names", async () => {
+  it("to a strict one with outdated claims follows the name store", async () => {
     const { restart, cluster } = await open(WITH, "a")
     for (const name of [NAME, "ended@a"]) await cluster.get("a", (rooms) => rooms.register(name, Room, {}))
     const room = (id: string, line: string) => cluster.get(id, (rooms) => rooms.client(Room, NAME).Say({ line }))
@@ -191,7 +191,7 @@ describe("a change of the backend", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await room("c", "again"), 3)
   })
 
-  it.each([WITH, {}])("back to a strict one with %o starts no claim that is older than its record", async (strict) => {
+  it.each([WITH, {}])("back to a strict one with %o starts no process from an outdated claim", async (strict) => {
     const { lines, restart, say, cluster, stores } = await open(WITH, "a")
     for (const name of ["anew", "changed", "ended"]) {
       await cluster.get("a", (rooms) => rooms.register(name, Room, {}, { metadata: "old" }))

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { startBank } from "./accounts.ts"
 
 for (const side of ["other", "holder"] as const) {
-  it(`A lease that is renewed only on the ${side}'s side of a split keeps the state`, async () => {
+  it(`a lease that is renewed only on the ${side}'s side of a partition keeps the state`, async () => {
     const { balance, cutOff, deposit, heal, keepRenewing, open, pass } = await startBank()
     const nodes = await open("a", { lease: 10_000 })
     await deposit(nodes.holder, 100)
@@ -16,7 +16,7 @@ for (const side of ["other", "holder"] as const) {
   })
 }
 
-it("A lease that is no longer renewed expires while a member is dead", async () => {
+it("a lease that is no longer renewed expires while a member is dead", async () => {
   const { metadata, on, open, pass, world } = await startBank()
   const { holder, other } = await open("a", { lease: 10_000 })
   world.crash(other)
@@ -28,7 +28,7 @@ it("A lease that is no longer renewed expires while a member is dead", async () 
   assert.isUndefined(await metadata(holder))
 })
 
-it("Keys survive a copy that overtakes another and dies after a block of answers", async () => {
+it("idempotency keys survive an instance that takes over and dies while storing its responses", async () => {
   const { balance, cutOff, deposit, open, pass, restart, world } = await startBank()
   const { holder, other } = await open()
   const depositAll = async () => {
@@ -50,7 +50,7 @@ it("Keys survive a copy that overtakes another and dies after a block of answers
   assert.strictEqual(await balance(holder), 301)
 })
 
-it("A registration that continues a stored state doesn't lose to its older lineage", async () => {
+it("a registration that continues a stored state wins a conflict with the older instance", async () => {
   const { balance, cutOff, deposit, heal, open } = await startBank({ isDurable: false })
   await cutOff("a")
   await open("a")
@@ -61,7 +61,7 @@ it("A registration that continues a stored state doesn't lose to its older linea
   assert.strictEqual(await balance("b"), 120)
 })
 
-it("A copy that overtakes a lost one takes its metadata", async () => {
+it("an instance that takes over from a lost one gets its metadata", async () => {
   const { balance, cutOff, deposit, metadata, on, open, pass, restart } = await startBank()
   const { holder, other, others } = await open()
   await deposit(holder, 100)
@@ -74,7 +74,7 @@ it("A copy that overtakes a lost one takes its metadata", async () => {
   assert.deepStrictEqual([await balance(holder), await metadata(holder)], [120, "blocked"])
 })
 
-it("An evicted node doesn't return over a later registration that sleeps", async () => {
+it("an evicted node that returns doesn't replace a newer, sleeping process", async () => {
   const { balance, cutOff, deposit, heal, on, open, pass, world } = await startBank({ sleeps: true }, {
     forgetAfter: 120_000
   })
@@ -92,7 +92,7 @@ it("An evicted node doesn't return over a later registration that sleeps", async
   assert.strictEqual(await balance(other), 7)
 })
 
-it("A late write replaces no newer one", async () => {
+it("a delayed write doesn't overwrite a newer one", async () => {
   const { balance, deposit, open, pass, restart, world } = await startBank()
   const { holder } = await open()
   await deposit(holder, 100)
@@ -106,7 +106,7 @@ it("A late write replaces no newer one", async () => {
   assert.strictEqual(await balance(holder), 123)
 })
 
-it("The end of a name deletes the parts of its log", async () => {
+it("deleting a process deletes its stored log", async () => {
   const { Account, on, open, pass, world } = await startBank()
   const parts = new Set<unknown>()
   world.stores.observe(({ args: [, key], method }) => {

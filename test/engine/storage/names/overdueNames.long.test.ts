@@ -93,7 +93,7 @@ describe("the timers of sleeping processes", { timeout: TIMEOUT_MS }, () => {
     assert.isNotEmpty(rung)
   })
 
-  it("fire without delay if their waker has left, and the next waker has already passed them", async () => {
+  it("fire without delay if the node that should wake them has left, and the next has skipped them", async () => {
     const { cluster, names, passDueBy, rung } = await withSleepers("strict", 12)
     const [slow, correct] = OTHERS as [string, string]
     for (const id of [KEEPER, slow]) cluster.world.nodes.get(id)!.machine.jump(-300_000)

@@ -15,7 +15,7 @@ import {
   withSlowInit
 } from "./rooms.ts"
 
-describe("many names that start at once", { timeout: TIMEOUT_MS }, () => {
+describe("many processes that start together", { timeout: TIMEOUT_MS }, () => {
   it("read their states a few at a time, so that no read times out", async () => {
     const stores = new Stores()
     const names = namesOf(200)

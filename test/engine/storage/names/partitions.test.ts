@@ -26,7 +26,7 @@ const withSleeping = async (stores: Stores, type = Room): Promise<RoomCluster> =
 }
 
 describe("a network partition", { timeout: TIMEOUT_MS }, () => {
-  it("lets both sides wake a name, and merges what they had", async () => {
+  it("lets both sides wake a process, and their states are merged afterwards", async () => {
     const cluster = await withSleeping(new Stores())
     await cluster.part(["a", "b"], ["c", "d"])
     const [one, other] = [await say(cluster, "b", "one side"), await say(cluster, "d", "other side")]
@@ -42,7 +42,7 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
     assert.isTrue(Exit.isSuccess(await say(cluster, "d", "together")))
   })
 
-  it("lets a copy that the store has replaced answer until it heals, and acknowledge no change", async () => {
+  it("lets a superseded instance respond until it heals, but not acknowledge changes", async () => {
     const cluster = await withSleeping(new Stores())
     assert.isTrue(Exit.isSuccess(await say(cluster, "b", "together")))
     await cluster.part(["a", "b"], ["c", "d"])
@@ -58,7 +58,7 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
     assert.isTrue(Exit.isSuccess(await say(cluster, "b", "again")))
   })
 
-  it("does not bring back a name that one side has ended, also if the other is then lost", async () => {
+  it("does not bring back a process that one side has deleted, even if the other is then lost", async () => {
     const stores = new Stores()
     const cluster = await withSleeping(stores)
     await say(cluster, "a", "awake")
@@ -74,7 +74,7 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await linesOf(last, "b"), [])
   })
 
-  it("finds a copy that slept while another ran behind the partition", async () => {
+  it("finds an instance that slept while another ran behind the partition", async () => {
     const cluster = await withSleeping(new Stores(), sleeper)
     await cluster.part(["a", "b"], ["c", "d"])
     const exits = [await say(cluster, "b", "one side", sleeper), await say(cluster, "d", "other side", sleeper)]
@@ -91,7 +91,7 @@ describe("a network partition", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("a store that can't be reached", { timeout: TIMEOUT_MS }, () => {
-  it("makes calls, registrations and ends fail as unavailable, and works again afterwards", async () => {
+  it("makes calls, registrations and deletions fail as unavailable until it is back", async () => {
     const stores = new Stores()
     const cluster = await withSleeping(stores)
     for (const id of ["a", "b", "c", "d"]) stores.cut.add(id)

@@ -52,7 +52,7 @@ const twoWriters = () => {
   return { store, a: writerOn(store, "a@1"), b: writerOn(store, "b@1") }
 }
 
-it.effect("a record is read before a write only if it is not recent", () =>
+it.effect("a name record is read before a write only if it is not cached", () =>
   Effect.gen(function* () {
     const { a } = twoWriters()
     assert.deepStrictEqual([yield* a.claim(1), yield* a.claim(2)], ["written: read write", "written: write"])
@@ -60,21 +60,21 @@ it.effect("a record is read before a write only if it is not recent", () =>
     assert.strictEqual(yield* a.claim(3), "written: read write")
   }))
 
-it.effect("a recent record that another node has replaced is read again", () =>
+it.effect("a cached name record that another node has replaced is read again", () =>
   Effect.gen(function* () {
     const { a, b } = twoWriters()
     yield* Effect.all([a.claim(1), b.claim(5)])
     assert.strictEqual(yield* a.claim(2), "outdated: write read")
   }))
 
-it.effect("a claim that equals the recent record is still compared with the store's", () =>
+it.effect("a claim that equals the cached name record is still compared with the store's", () =>
   Effect.gen(function* () {
     const { a, b } = twoWriters()
     yield* Effect.all([a.claim(1), b.claim(5)])
     assert.strictEqual(yield* a.claim(1), "outdated: read")
   }))
 
-it.effect("an ended record is not mistaken for a later one with the same revision", () =>
+it.effect("a deleted name's record is not mistaken for a later one with the same revision", () =>
   Effect.gen(function* () {
     const { a, b, store } = twoWriters()
     yield* Effect.all([a.end(1), store.forget(1), b.claim(5)])

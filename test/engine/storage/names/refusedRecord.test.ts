@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import { SwormError } from "@sworm/sworm"
 import { clusterOn, Room, Stores } from "./rooms.ts"
 
-it("fails its own registration, and neither those of its batch nor later ones", async () => {
+it("a name record that the store rejects fails only its own registration, not its batch", async () => {
   const stores = new Stores()
   const refusal = Effect.fail(new SwormError.SnapshotStoreError({ detail: "a constraint" }))
   const cluster = clusterOn(stores, {

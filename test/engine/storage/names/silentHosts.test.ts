@@ -31,7 +31,7 @@ const withSleeper = async (hosts: ReadonlyArray<string>) => {
 const listed = (rooms: RoomsClient) => Stream.runCollect(Stream.map(rooms.list(), ({ name }) => name))
 
 describe("a node that has only the client of a durable sworm", { timeout: TIMEOUT_MS }, () => {
-  it("asks the next host whether a name exists", async () => {
+  it("asks the next host whether a name exists if the first doesn't respond", async () => {
     const { cluster, name } = await withSleeper(["a", "b"])
     cluster.world.network.partition([GATEWAY], ["a"])
     assert.isTrue(await cluster.get(GATEWAY, (rooms) => rooms.exists(name)))
@@ -55,7 +55,7 @@ describe("a node that has only the client of a durable sworm", { timeout: TIMEOU
     assert.isBelow(cluster.nowMs - sinceMs, 2 * QUICK_REQUEST_TIMEOUT_MS)
   })
 
-  it("gives up after a few hosts, and goes on with the others the next time", async () => {
+  it("gives up after a few silent hosts, and tries the others the next time", async () => {
     const hosts = [..."abcdefgh"].slice(0, MAX_ASKED_HOSTS + 1)
     const { cluster, name } = await withSleeper(hosts)
     cluster.world.network.partition([GATEWAY], hosts.slice(0, -1))

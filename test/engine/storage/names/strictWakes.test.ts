@@ -35,7 +35,7 @@ const open = async (...names: ReadonlyArray<string>) => {
   return { add, cluster, start }
 }
 
-describe("a name that wakes on a strict backend", { timeout: TIMEOUT_MS }, () => {
+describe("a process that wakes on a strict backend", { timeout: TIMEOUT_MS }, () => {
   it("takes two transactions of its home, whichever node looks it up", async () => {
     const names = Array.from({ length: 6 }, (_, n) => `${n}@b`)
     const { add, cluster } = await open(...names)
@@ -48,7 +48,7 @@ describe("a name that wakes on a strict backend", { timeout: TIMEOUT_MS }, () =>
     }
   })
 
-  it("is found by a linearizable look-up that overtakes its claim", async () => {
+  it("is found by a linearizable look-up before its claim is stored", async () => {
     const { cluster } = await open(NAME)
     const found = await cluster.get("b", (lamps) => lamps.whereis(NAME, "linearizable"))
     assert.strictEqual(Option.getOrUndefined(found.ref)?.node, "b")
@@ -62,7 +62,7 @@ describe("a name that wakes on a strict backend", { timeout: TIMEOUT_MS }, () =>
     assert.strictEqual(starts, 1)
   })
 
-  it("is released at once if it can't start, and tried again", async () => {
+  it("is released immediately if it can't start, and tried again", async () => {
     const { add, cluster, start } = await open(NAME)
     const steps: Array<string> = []
     cluster.world.stores.observe(({ args, method }) => void (method === "txn" && steps.push(JSON.stringify(args))))
@@ -84,7 +84,7 @@ describe("a name that wakes on a strict backend", { timeout: TIMEOUT_MS }, () =>
     assert.deepStrictEqual(await cluster.ended(call), Exit.succeed(2))
   })
 
-  it("keeps an answered call if its home is lost before the claim is stored", async () => {
+  it("keeps an acknowledged call if its home is lost before the claim is stored", async () => {
     const { add, cluster, start } = await open(NAME)
     start.before = Effect.sync(() => cluster.world.stores.change({ away: "refusing" }, { store: "strict", node: "b" }))
     assert.deepStrictEqual(await cluster.ended(add("b")), Exit.succeed(2))

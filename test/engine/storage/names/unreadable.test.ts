@@ -20,8 +20,8 @@ import {
 
 const recordOf = ({ names }: Stores, name: string) => Effect.runSync(names.read("Rooms", [name]))[0]!
 
-describe("a durable name", { timeout: TIMEOUT_MS }, () => {
-  it("whose type no node has names that type, and loses nothing", async () => {
+describe("a durable process", { timeout: TIMEOUT_MS }, () => {
+  it("whose type no node has reports that type, and loses nothing", async () => {
     const stores = new Stores()
     await leaveBehind(stores, ["hall"])
     const stored = () => [recordOf(stores, "hall"), Effect.runSync(stores.snapshots.get("Rooms", "hall"))]
@@ -46,7 +46,7 @@ describe("a durable name", { timeout: TIMEOUT_MS }, () => {
     assert.isDefined(recordOf(stores, "hall").endedMs)
   })
 
-  it("whose record does not decode is reported and kept, and is never absent", async () => {
+  it("whose record can't be decoded is reported and kept, and never treated as absent", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a")

@@ -29,7 +29,7 @@ const linesOf = (cluster: RoomCluster, id: string, name: string) =>
   cluster.get(id, (rooms) => rooms.client(Room, name).Lines())
 
 describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
-  it("finds its names again when they are used, with state, groups, aliases and timers", async () => {
+  it("restores its processes on first use, with state, groups, aliases and timers", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b", "c")
@@ -62,7 +62,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(failureOf(await after.ask("b", (rooms) => rooms.client(Room, "gone@b").Lines())), "CallError")
   })
 
-  it("wakes a name whose timer came due while no node was there", async () => {
+  it("wakes a process whose timer came due while no node was running", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")
@@ -76,7 +76,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await linesOf(after, "b", HALL), ["rang"])
   })
 
-  it("knows the group that a handler had joined when its caller got the answer", async () => {
+  it("keeps a group membership from an acknowledged call", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")
@@ -89,7 +89,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(stored.map(({ name }) => name), [HALL])
   })
 
-  it("does not bring back a room that had closed itself when its caller got the answer", async () => {
+  it("does not bring back a process that stopped itself in an acknowledged call", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")
@@ -101,7 +101,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.match(messageOf(await after.ask("a", (rooms) => rooms.client(Room, HALL).Lines())), /NotRegistered/)
   })
 
-  it("does not give a stored name to somebody else, and ensures the process that has it", async () => {
+  it("keeps a stored name taken, and ensure returns its existing process", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")
@@ -164,7 +164,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(stored.map(({ name }) => name), ["renewed@a"])
   })
 
-  it("goes on above its old epochs if all clocks are set back", async () => {
+  it("continues with higher epochs even if all clocks are set back", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await startLater(before, 7_200_000, "a", "b")
@@ -181,7 +181,7 @@ describe("a cluster that loses every node", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await linesOf(last, "a", HALL), ["1", "2"])
   })
 
-  it("knows nothing of its names without the option, and finds them when it is back", async () => {
+  it("finds no process while durable names are off, and all once they are on again", async () => {
     const stores = new Stores()
     const before = clusterOn(stores)
     await before.form("a", "b")

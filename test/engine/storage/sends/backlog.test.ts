@@ -12,7 +12,7 @@ const protocol = [Rpc.make("Send"), Rpc.make("Refuse", { error: Schema.String })
 const Desk = Process.make("Desk", { state: Schema.Int, protocol })
 class Desks extends Sworm.Service<Desks>()("Desks", { processes: [Desk], durable: true }) {}
 
-it.each(["receiver", "sender"])("a send arrives, returns and is forgotten while its %s has a backlog", async (busy) => {
+it.each(["receiver", "sender"])("a send is delivered and returned while its %s has a backlog", async (busy) => {
   const seen: Array<string> = []
   const note = (what: string): Effect.Effect<void> => Effect.sync(() => void seen.push(what))
   const live = Desks.toLayer(Sends.from(Desk, [Desk]), {

@@ -17,7 +17,7 @@ const filled = async (options?: TellersOptions): Promise<Tellers> => {
 }
 
 describe("a full outbox", () => {
-  it("undoes the turn of a call with Overloaded, and of a cast with a warning, and crashes nobody", async () => {
+  it("rolls back a call with Overloaded and a cast with a warning, without a crash", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `1000* >${BO} wait door`)
     await bank.cluster.get("a", (names) => names.cast(Account, ADA, "Do", { steps: ["+debit", `>${CY} +1`] }))
@@ -26,7 +26,7 @@ describe("a full outbox", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.told("Crashed")], [[], 0])
   })
 
-  it("leaves no answer of a keyed call whose handler has gone on", async () => {
+  it("stores no response for a keyed call whose handler continues after the error", async () => {
     const bank = await filled({ run: () => Effect.never })
     const pay = () =>
       bank.cluster.ask("a", (names) => names.client(Account, ADA).Pay({ steps: [`try >${CY} ${padding(4)}`] }))
@@ -47,7 +47,7 @@ describe("a full outbox", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.told("TimerFailed")], [["passed"], 0])
   })
 
-  it("that waits for itself in a circle lets a send come back", async () => {
+  it("that waits for itself in a cycle returns a send to its sender", async () => {
     const bank = await openAlone()
     const large = `>${ADA} >${ADA} ${padding(250)}`
     await bank.done("a", ADA, `4* ${large}`)
@@ -57,7 +57,7 @@ describe("a full outbox", () => {
     assert.match(bank.details("SendReturned")[0]!, /in a circle/)
   })
 
-  it("has room for the sends of returned", async () => {
+  it("still accepts sends from the `returned` hook", async () => {
     const bank = await openAlone()
     bank.onReturn = () => [`2* >${BO} +passed on;${padding(200)}`]
     await bank.done("a", ADA, `4* >nobody ${padding(250)}`)
@@ -78,7 +78,7 @@ describe("a turn with more sends than any outbox holds", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.count("+1")], [[], 0])
   })
 
-  it("brings its own send back", async () => {
+  it("returns the send that caused it to its sender", async () => {
     const bank = await openAlone()
     bank.onReturn = (_, { reason }) => [`+${reason}`]
     await bank.done("a", ADA, `>${BO} 1001* >${ADA} +1`)
@@ -101,7 +101,7 @@ describe("the size", () => {
     assert.deepStrictEqual(bank.ledger(ADA).pending, [])
   })
 
-  it("of a handler's sends brings its own send back if no outbox can hold them", async () => {
+  it("of a handler's sends, if no outbox can hold them, returns the send being handled", async () => {
     const bank = await openAlone()
     bank.code.set("flood", ({ send }) => Effect.forever(send(Account, ADA, "Do", { steps: [padding(250)] })))
     await bank.done("a", ADA, `>${BO} code flood`)
@@ -110,8 +110,8 @@ describe("the size", () => {
   })
 })
 
-describe("a receiver with 1,000 senders on record", () => {
-  it("lets a further one wait until it has forgotten some", async () => {
+describe("a receiver that already tracks 1,000 senders", () => {
+  it("makes another sender wait until it has dropped some of them", async () => {
     const bank = await openAlone()
     const record = { sworm: "Bank", name: "gone", number: 1, to: BO, refusal: undefined }
     bank.code.set("crowd", () =>
@@ -128,7 +128,7 @@ describe("a receiver with 1,000 senders on record", () => {
 })
 
 describe.each(backends)("on %s", (backend) => {
-  it("a transfer costs two writes in steady traffic, of snapshots that don't grow", async () => {
+  it("a send costs two writes in steady traffic, and the snapshots don't grow", async () => {
     const bank = await openAlone(backend)
     const transfer = async (): Promise<void> => {
       await bank.done("a", ADA, `>${BO} sleep 0`)
@@ -142,7 +142,7 @@ describe.each(backends)("on %s", (backend) => {
     assert.isAtMost(last!, first! + 8)
   })
 
-  it("a process that sends nothing writes what it would without Sends.from, to the byte", async () => {
+  it("a process that sends nothing writes the same bytes as without Sends.from", async () => {
     const writesOf = async (sendsNothing: boolean) => {
       const bank = await openAlone(backend, { sendsNothing })
       for (const name of [ADA, BO, ADA]) await bank.done("a", name, "+line")
@@ -156,7 +156,7 @@ describe.each(backends)("on %s", (backend) => {
   })
 })
 
-it("both ends lose their marks when a transfer is settled, and write no more", async () => {
+it("once a send is confirmed, neither process is scheduled to wake, and neither writes again", async () => {
   const bank = await openAlone()
   const dueOf = () => Effect.runSync(bank.stores.names.read("Bank", [ADA, BO])).map((one) => one?.dueMs !== undefined)
   await bank.done("a", ADA, `>${BO} +1`)

@@ -43,7 +43,7 @@ const removing = (bank: Tellers, how: (remove: Effect.Effect<void>) => Effect.Ef
 }
 
 describe.each<Backend>(backends)("on %s, a busy sender", (backend) => {
-  it("stores its receipt without the changes of its turn, and keeps its timers and answers", async () => {
+  it("stores its receipt without the changes of its turn, and keeps its timers and responses", async () => {
     const bank = await openBank(backend)
     const pay = () => bank.cluster.get("a", (one) => one.client(Account, ADA).Pay({ steps: ["+paid"] }))
     await pay()
@@ -70,7 +70,7 @@ describe.each<Backend>(backends)("on %s, a busy sender", (backend) => {
 })
 
 describe("a busy sender", () => {
-  it("doesn't get its send back by a rollback", async () => {
+  it("doesn't make a confirmed send pending again by a rollback", async () => {
     const bank = await openAlone()
     await deliver(bank)
     const turn = await occupy(bank, ["+lost"], ["interrupt"])
@@ -85,7 +85,7 @@ describe("a busy sender", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.count("+credit")], [[], 1])
   })
 
-  it("delays the deletion until the store has its receipt", async () => {
+  it("delays its receiver's deletion until the receipt is stored", async () => {
     const bank = await openAlone()
     await deliver(bank)
     await occupy(bank)
@@ -97,7 +97,7 @@ describe("a busy sender", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["credit"])
   })
 
-  it("answers for the sends of an earlier instance only after a write", async () => {
+  it("confirms that an earlier instance's send is done only after a write", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+stored")
     await occupy(bank)
@@ -108,7 +108,7 @@ describe("a busy sender", () => {
     assert.strictEqual(bank.writes, before + 1)
   })
 
-  it("answers during its first turn", async () => {
+  it("confirms finished sends to a receiver during its first turn", async () => {
     const bank = await openAlone()
     await occupy(bank, ["+unstored"])
     assert.isTrue(
@@ -118,7 +118,7 @@ describe("a busy sender", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), [])
   })
 
-  it("answers a request that has arrived during its start", async () => {
+  it("responds to a receiver's request that has arrived during its start", async () => {
     const bank = await openAlone()
     await deliver(bank)
     bank.onInit = Effect.sleep(300)
@@ -127,7 +127,7 @@ describe("a busy sender", () => {
     await unregisterPromptly(bank)
   })
 
-  it("answers while a move waits for its turn", async () => {
+  it("confirms finished sends to a receiver while a move waits for its turn", async () => {
     const bank = await openBank()
     await deliver(bank)
     await occupy(bank, [], ["interrupt"])
@@ -158,8 +158,8 @@ describe("a busy sender", () => {
   })
 })
 
-describe("a send that its receiver has refused", () => {
-  it("doesn't delay the deletion until returned has run, and comes back once after a kill", async () => {
+describe("a send that its receiver has rejected", () => {
+  it("doesn't make the deletion wait for `returned`, and is returned once after a kill", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>>${BO} sleep 200;fail`)
     await occupy(bank)
@@ -170,7 +170,7 @@ describe("a send that its receiver has refused", () => {
     assert.deepStrictEqual([await bank.lines("a", ADA), bank.count("fail")], [["Failed: sleep 200;fail"], 1])
   })
 
-  it("lets returned unregister the receiver", async () => {
+  it("lets the `returned` hook unregister the receiver", async () => {
     const bank = await openAlone()
     const outcome = removing(bank)
     bank.onReturn = (line) => ["code remove", `+${line}`]
@@ -196,7 +196,7 @@ describe("unregister of a process whose send waits for the calling handler", () 
     await bank.done("a", BO, "+alive")
   })
 
-  it.each<Backend>(backends)("succeeds on %s if only the repetition of a handled send is queued", async (backend) => {
+  it.each<Backend>(backends)("succeeds on %s if only a duplicate of a handled send is queued", async (backend) => {
     const bank = await openBank(backend)
     const outcome = removing(bank)
     await bank.done("a", BO, `>${ADA} wait door;+reply`)

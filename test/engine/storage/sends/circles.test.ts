@@ -6,7 +6,7 @@ import { Memory, Process, Sends, Sworm } from "@sworm/sworm"
 import { makeWorld } from "../../../support/world.ts"
 
 it.each([true, false])(
-  "With reentrant: %s, a send's handler that calls itself is told what helps",
+  "with reentrant: %s, a send's handler that calls its own process gets an error with advice",
   async (reentrant) => {
     const Echo = Process.make("Echo", {
       state: Schema.String,

@@ -32,8 +32,8 @@ const ends = {
 }
 
 describe.each(backends)("on %s", (backend) => {
-  describe.each(Object.entries(ends))("a sender that ends by %s", (_, end) => {
-    it("delivers its sends first, and reports a refund into its state", async () => {
+  describe.each(Object.entries(ends))("a sender that is deleted by %s", (_, end) => {
+    it("delivers its sends first, and reports a send that is returned meanwhile", async () => {
       const bank = await new Tellers(backend).open(["a"], BO)
       bank.code.set(
         "send",
@@ -94,8 +94,8 @@ describe.each(backends)("on %s", (backend) => {
   )
 })
 
-describe("a sender that is ending", () => {
-  it("can pass a refund on, and then loses nothing", async () => {
+describe("a sender that is being deleted", () => {
+  it("can forward a returned send, and then loses nothing", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO, CY)
     bank.onReturn = (line, { isEnding }) => [isEnding ? `>${CY} +${line}` : `+${line}`]
     await ends.stop(bank, `>${BO} fail`)
@@ -103,7 +103,7 @@ describe("a sender that is ending", () => {
     assert.deepStrictEqual([await bank.lines("a", CY), bank.told("SendsDropped")], [["Failed: fail"], 0])
   })
 
-  it("refuses calls and sends meanwhile, and ends after the loss of all nodes", async () => {
+  it("rejects calls and sends, and is deleted even after the loss of all nodes", async () => {
     const bank = await openAlone()
     await bank.cluster.get("a", (names) => names.register(CY, Account, {}))
     await bank.done("a", ADA, `>${BO} wait door;+1`, "stop")
@@ -126,7 +126,7 @@ describe("a sender that is ending", () => {
     await gone(bank, ADA)
   })
 
-  it("goes on as before if unregister fails, and keeps its refunds", async () => {
+  it("continues as before if unregister fails, and keeps the changes of `returned`", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} sleep 500;fail`, `>${BO} wait door`)
     assert.match(textOf(await bank.cluster.ask("a", (names) => names.unregister(ADA))), /has pending sends/)
@@ -139,7 +139,7 @@ describe("a sender that is ending", () => {
 })
 
 describe("a sender whose lease has expired", () => {
-  it("refuses calls while it waits for its sends, and serves again if the lease is renewed", async () => {
+  it("rejects calls while it waits for its sends, and serves again if the lease is renewed", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO)
     await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 5000 }))
     await bank.done("a", ADA, `>${BO} wait door`)
@@ -151,7 +151,7 @@ describe("a sender whose lease has expired", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), ["served"])
   })
 
-  it("ends although calls that send go on", async () => {
+  it("is deleted even if calls that would send keep arriving", async () => {
     const bank = await new Tellers("gossip").open(["a"], BO)
     await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { lease: 300 }))
     let acknowledged = 0
@@ -167,7 +167,7 @@ describe("a sender whose lease has expired", () => {
 })
 
 describe("a receiver", () => {
-  it("ends only when its senders are done, so that its name can be registered again", async () => {
+  it("is deleted only when its senders are done, so that its name can be registered again", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} +old`)
     await bank.cluster.until("it is handled", () => bank.ledger(BO).senders.length > 0)
@@ -192,7 +192,7 @@ describe("reset with dropState", () => {
     assert.deepStrictEqual(bank.details("SendsDropped"), ["its state was reset, with 1 pending send"])
   })
 
-  it.each(backends)("reports those of a process that no node can start, on %s", async (backend) => {
+  it.each(backends)("reports the pending sends of a process that no node can start, on %s", async (backend) => {
     const bank = await openAlone(backend)
     await bank.done("a", ADA, `2* >${BO} wait door`)
     bank.refusesStates = true
@@ -204,7 +204,7 @@ describe("reset with dropState", () => {
   })
 
   it.each([true, false])(
-    "set to %s reports that a state which no node can read may have had some",
+    "set to %s reports that an unreadable state may have had pending sends",
     async (dropState) => {
       const bank = await openAlone("gossip", { releases: { c: "otherState" } })
       await bank.done("a", ADA, "+debit", `>${BO} wait door`)
@@ -217,7 +217,7 @@ describe("reset with dropState", () => {
   )
 })
 
-describe("a receiver whose node is lost while it removes its mark", () => {
+describe("a receiver whose node is lost while it clears its marker for unsettled sends", () => {
   const isMarked = async ({ stores }: Tellers): Promise<boolean> => {
     const [record] = await Effect.runPromise(stores.names.read("Bank", [BO]))
     return decodeDurableName(record!.data).claim?.extras?.hasSends === true
@@ -236,14 +236,14 @@ describe("a receiver whose node is lost while it removes its mark", () => {
     return bank
   }
 
-  it("ends without a report of dropped sends", async () => {
+  it("is deleted without a report of dropped sends", async () => {
     const bank = await lost()
     await bank.cluster.get("a", (names) => names.unregister(BO))
     await bank.cluster.pass(1000)
     assert.deepStrictEqual([bank.cluster.whereis("a", BO), bank.told("SendsDropped")], [undefined, 0])
   })
 
-  it("removes the mark from its record on the next node", async () => {
+  it("clears the marker on the next node", async () => {
     const bank = await lost()
     await bank.cluster.pass(10_000)
     assert.isFalse(await isMarked(bank))

@@ -8,7 +8,7 @@ const numbers = (count: number): ReadonlyArray<string> => Array.from({ length: c
 describe.each(backends)("on %s, sends", (backend) => {
   const open = (seed = 1) => new Tellers(backend, seed).open(["a", "b", "c"], ADA, BO)
 
-  it("arrive in order or come back once, while both ends move", async () => {
+  it("arrive in order or are returned once, while sender and receiver move", async () => {
     const bank = await open()
     for (const line of numbers(8)) {
       await bank.done("c", ADA, `>${BO} sleep 20;+${line}`, `>${BO} +${line};fail`)
@@ -36,7 +36,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     assert.deepStrictEqual([await bank.lines("c", BO), await bank.lines("c", ADA)], [["1", "2"], []])
   })
 
-  it("don't leave while the store is away, and arrive once when it is back", async () => {
+  it("aren't delivered during a store outage, and arrive once afterwards", async () => {
     const bank = await open()
     bank.stores.cut.add("all")
     await bank.do("c", ADA, "+1", `>${BO} +credit`)
@@ -47,7 +47,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [["1"], ["credit"]])
   })
 
-  it.each([0, 6, 20])("are not delivered again by a copy that was frozen %i ms after its turn", async (afterMs) => {
+  it.each([0, 6, 20])("are not redelivered by an instance that was frozen %i ms after its turn", async (afterMs) => {
     const bank = await open(afterMs + 1)
     await bank.done("a", ADA, `>${BO} +1`, `>${CY} +early`)
     await bank.cluster.pass(afterMs)
@@ -62,7 +62,7 @@ describe.each(backends)("on %s, sends", (backend) => {
   })
 
   it.each([1, 2])(
-    "in both directions are handled once in a split with traffic on both sides, seed %i",
+    "in both directions are handled once in a partition with traffic on both sides, seed %i",
     async (seed) => {
       const bank = await new Tellers(backend, seed).open(["a", "b", "c", "d"], ADA, BO)
       const transfer = (id: string, from: string, to: string, line: string) =>
@@ -92,7 +92,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     }
   )
 
-  it("of two full outboxes to each other all arrive or come back", async () => {
+  it("between two processes with full outboxes all arrive or are returned", async () => {
     const bank = await openBank(backend)
     const padding = `0* ${"x".repeat(250 * 1024)}`
     bank.onReturn = () => ["+back"]
@@ -119,7 +119,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     await bank.cluster.until("both have ended", () => bank.told("Stopped") === 2)
   })
 
-  it("stay with a permanent process that stops, and come back to its new state", async () => {
+  it("survive the stop of a permanent process, and are returned to its new state", async () => {
     const bank = await new Tellers(backend).open(["a", "b"], BO)
     await bank.cluster.get("a", (names) => names.register(ADA, Account, {}, { restart: "permanent" }))
     await bank.done("a", ADA, "+old", `>${BO} +1`, `>${BO} fail`, "stop")
@@ -136,7 +136,7 @@ describe.each(backends)("on %s, sends", (backend) => {
     assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [[], ["1"]])
   })
 
-  it("wake a receiver that has left memory, and their sender stays until they are settled", async () => {
+  it("wake a sleeping receiver, and their sender stays awake until they are confirmed", async () => {
     const bank = await new Tellers(backend).open(["a", "b"])
     for (const name of [ADA, BO]) {
       await bank.cluster.get("a", (names) => names.register(name, Account, {}, { idleTimeout: 1000 }))

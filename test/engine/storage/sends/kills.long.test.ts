@@ -27,8 +27,8 @@ const outcomeAfter = async (bank: Tellers, lost: string): Promise<string> => {
   return JSON.stringify([await bank.lines(left, BO), await bank.lines(left, ADA)])
 }
 
-describe.each(backends)("on %s, a transfer", (backend) => {
-  it.each(["before", "after"])("is whole or absent if the writer or all are killed %s each write", async (when) => {
+describe.each(backends)("on %s, a transfer by a send", (backend) => {
+  it.each(["before", "after"])("is atomic if the writing node or all nodes are killed %s each write", async (when) => {
     const calm = await opened(backend, 1)
     const first = calm.written.length
     begin(calm)
@@ -57,7 +57,7 @@ describe.each(backends)("on %s, a transfer", (backend) => {
   })
 
   // the strict backend's writes of names, and the frames between the writes
-  it.each(["all", "a", "b"])("is whole or absent, at whichever moment %s is lost", async (lost) => {
+  it.each(["all", "a", "b"])("is atomic, at whichever moment %s is lost", async (lost) => {
     const outcomes = new Set<string>()
     for (let atMs = 0; atMs < 100; atMs += 11) {
       const bank = await opened(backend, atMs + 1)

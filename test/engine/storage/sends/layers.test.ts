@@ -54,10 +54,10 @@ const faults: ReadonlyArray<readonly [string, End, string]> = [
 ]
 
 describe("the layer of a sworm that sends", () => {
-  itVirtual("is built if both ends are fit", () => Effect.map(refusalOf(layersOf({}, {})), assert.isEmpty))
+  itVirtual("is built if sender and receiver qualify", () => Effect.map(refusalOf(layersOf({}, {})), assert.isEmpty))
 
   for (const [what, end, advice] of faults) {
-    itVirtual(`is refused if either end has ${what}, whichever is built first`, () =>
+    itVirtual(`is rejected if sender or receiver has ${what}, whichever is built first`, () =>
       Effect.gen(function* () {
         for (const [name, layers] of [["Buyer", layersOf(end, {})], ["Shop", layersOf({}, end)]] as const) {
           const expected = `"Buyer" of "Buyers" sends to "Shop", but ${advice.replace("END", name)}`
@@ -67,7 +67,7 @@ describe("the layer of a sworm that sends", () => {
       }))
   }
 
-  itVirtual("is refused without a store that has conditional writes", () =>
+  itVirtual("is rejected without a store that has conditional writes", () =>
     Effect.gen(function* () {
       for (const store of [SnapshotStore.layerMemory, Layer.empty]) {
         assert.include(
@@ -77,13 +77,13 @@ describe("the layer of a sworm that sends", () => {
       }
     }))
 
-  itVirtual("is refused without returned", () =>
+  itVirtual("is rejected without a `returned` hook", () =>
     Effect.map(
       refusalOf(layersOf({ code: { returned: undefined } }, {})),
       (text) => assert.include(text, "Add returned")
     ))
 
-  itVirtual("is refused if it names a type of another sworm without that sworm", () => {
+  itVirtual("is rejected if it names a type of another sworm without that sworm", () => {
     const shop = endOf("Shop", {}, [])
     return Effect.map(
       refusalOf([shop.layer, endOf("Buyer", {}, [shop.type]).layer]),

@@ -14,8 +14,8 @@ const split = async (): Promise<Tellers> => {
   return bank
 }
 
-describe("an idle copy whose rival is lost", () => {
-  it("delivers the sends that the rival has stored", async () => {
+describe("an idle instance, after the instance across a partition is lost,", () => {
+  it("delivers the sends that the lost instance has stored", async () => {
     const bank = await split()
     await bank.done("b", ADA, `>${BO} wait door;+paid`)
     await bank.begins("wait door")
@@ -25,7 +25,7 @@ describe("an idle copy whose rival is lost", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["paid"])
   })
 
-  it("fires the timers that the rival has stored", async () => {
+  it("fires the timers that the lost instance has stored", async () => {
     const bank = await split()
     await bank.done("b", ADA, "after 20000 +rang")
     bank.cluster.world.crash("b")
@@ -34,7 +34,7 @@ describe("an idle copy whose rival is lost", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), ["before", "rang"])
   })
 
-  it("catches up if it is only read", async () => {
+  it("loads the newer state even if it only gets reads", async () => {
     const bank = await split()
     await bank.done("b", ADA, "+there")
     bank.cluster.world.crash("b")
@@ -45,7 +45,7 @@ describe("an idle copy whose rival is lost", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), ["before", "there"])
   })
 
-  it("catches up unasked, once the rival's node has started again", async () => {
+  it("loads the newer state without a message once the lost node has restarted", async () => {
     const bank = await split()
     await bank.done("b", ADA, "+there")
     const epoch = bank.cluster.epoch("b", ADA)!
@@ -57,7 +57,7 @@ describe("an idle copy whose rival is lost", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), ["before", "there"])
   })
 
-  it("ends, if the rival has ended the name", async () => {
+  it("stops if the lost instance has deleted the process", async () => {
     const bank = await split()
     await bank.cluster.get("b", (accounts) => accounts.unregister(ADA))
     bank.cluster.world.crash("b")
@@ -65,7 +65,7 @@ describe("an idle copy whose rival is lost", () => {
   })
 })
 
-it("two idle copies in a split leave each other alone", async () => {
+it("two idle instances in a partition don't disturb each other", async () => {
   const bank = await new Tellers("gossip").open(["a", "b"], CY)
   await bank.cluster.get("a", (accounts) => accounts.client(Account, CY).Do({ steps: ["+before"] }))
   await bank.cluster.pass(35_000)

@@ -20,7 +20,7 @@ const waiting = async (bank: Tellers, id: string): Promise<string> => {
 }
 
 describe.each(backends)("on %s, another node", (backend) => {
-  it("lists the sends that wait, up to a limit, and reports them until they are gone", async () => {
+  it("lists the pending sends, up to a limit, and reports them until they are gone", async () => {
     const bank = await new Tellers(backend).open(["a", "b", "c"], ADA, BO)
     await bank.do("c", BO, `>${ADA} +first`)
     await bank.do("c", ADA, `>${BO} sleep 20000`, ...Array.from({ length: 59 }, () => `>${BO} +later`))

@@ -75,7 +75,7 @@ const open = async (backend: Backend) => {
 }
 
 describe.each(backends)("on %s, a send to another sworm", (backend) => {
-  it("starts its receiver with args, and comes back with a typed name and error", async () => {
+  it("starts its receiver with args, and is returned with a typed name and error", async () => {
     const { buy, orders, returned, cluster } = await open(backend)
     await buy(7, 1n, true)
     await buy(7, 10n)
@@ -90,7 +90,7 @@ describe.each(backends)("on %s, a send to another sworm", (backend) => {
     )
   })
 
-  it("waits for a receiver that is away for an hour, whose last receipt was not stored", async () => {
+  it("waits for a receiver that is unavailable for an hour, whose last receipt was not stored", async () => {
     const { buy, orders, returned, cluster } = await open(backend)
     await buy(7, 1n, true)
     await cluster.pass(1000)

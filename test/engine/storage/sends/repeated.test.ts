@@ -40,7 +40,7 @@ describe("a send whose receipt is not stored", () => {
     assert.deepStrictEqual([bank.count("+credit"), await bank.lines("c", BO)], [1, ["credit"]])
   })
 
-  it("comes back if it was refused before the loss of all nodes", async () => {
+  it("is returned if it was rejected before the loss of all nodes", async () => {
     const bank = await openAlone()
     holdWrites(bank, (name) => name === ADA && bank.count("fail") > 0 && !bank.cluster.ids.has("c"))
     await delivered(bank, `>${BO} fail`)
@@ -49,14 +49,14 @@ describe("a send whose receipt is not stored", () => {
     assert.deepStrictEqual([bank.count("fail"), await bank.lines("c", ADA)], [1, ["Failed: fail"]])
   })
 
-  it("stays on record for as long as its sender can't store the receipt", async () => {
+  it("is remembered by its receiver as long as its sender can't store the receipt", async () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
     holdWrites(bank, (name) => name === ADA)
     await bank.cluster.always("it is on record", () => bank.ledger(BO).senders.length === 1, 15_000)
   })
 
-  it("is not repeated to another process to which its alias has passed", async () => {
+  it("is not delivered again to another process that has taken the alias", async () => {
     const bank = await new Tellers("gossip").open(["a"], ADA, BO, CY)
     await bank.cluster.get("a", (names) => names.alias("robert", BO))
     await delivered(bank, ">robert +credit")
@@ -70,7 +70,7 @@ describe("a send whose receipt is not stored", () => {
 
   it.each([
     ["is not handled again after a reset", false, []],
-    ["comes back as OutcomeUnknown after a reset that lets its receiver end", true, ["OutcomeUnknown: +credit"]]
+    ["is returned as OutcomeUnknown after a reset that lets its receiver end", true, ["OutcomeUnknown: +credit"]]
   ])("%s", async (_, isEnding, returned) => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA, BO)
     await delivered(bank, `>${BO} +credit`)
@@ -83,7 +83,7 @@ describe("a send whose receipt is not stored", () => {
     assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [returned, []])
   })
 
-  it("comes back as OutcomeUnknown if its receiver was ended by force", async () => {
+  it("is returned as OutcomeUnknown if its receiver was deleted by force", async () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
     await bank.restart("z")
@@ -95,7 +95,7 @@ describe("a send whose receipt is not stored", () => {
 })
 
 describe("a sender", () => {
-  it("is reported once if it is ended by force, and the store's answer is lost", async () => {
+  it("is reported once if it is deleted by force, and the store's response is lost", async () => {
     const bank = await openAlone()
     await delivered(bank, `>${BO} +credit`)
     await bank.restart("z")
@@ -106,7 +106,7 @@ describe("a sender", () => {
     assert.strictEqual(bank.told("SendsDropped"), 1)
   })
 
-  it("stores no send before its name is marked", async () => {
+  it("stores no send before its name record shows that it has pending sends", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
     bank.stores.cut.add("a")
@@ -114,7 +114,7 @@ describe("a sender", () => {
     assert.deepStrictEqual([bank.ledger(ADA).pending, bank.count("+credit")], [[], 0])
   })
 
-  it("repeats a delivery only after a fenced write", async () => {
+  it("retries a delivery only after a conditional write", async () => {
     const bank = await openAlone()
     let isHeld = true
     holdWrites(bank, (name) => isHeld && name === ADA && bank.count("die") > 0)
@@ -125,7 +125,7 @@ describe("a sender", () => {
     await bank.begins("die", 2)
   })
 
-  it("vouches for a send of another copy only by a fenced write", async () => {
+  it("confirms that another instance's send is done only after a conditional write", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, "+opened")
     const ask = () => bank.internal("a", ADA, IsDone, { series: "other", number: 1, to: { sworm: "Bank", name: BO } })
@@ -136,7 +136,7 @@ describe("a sender", () => {
     assert.deepStrictEqual([isDone, bank.writes - before], [true, 1])
   })
 
-  it("takes no send back on the word of another copy", async () => {
+  it("doesn't accept a returned send that is addressed to another instance", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} wait door`)
     const { series, number } = bank.ledger(ADA).pending[0]!
@@ -145,7 +145,7 @@ describe("a sender", () => {
     assert.deepStrictEqual([why, await bank.lines("a", ADA)], ["another copy of the sender has it", []])
   })
 
-  it("reuses no number when it is restored from a backup, although the clock has gone back", async () => {
+  it("reuses no sequence number after a restore from a backup, even if the clock has gone back", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} +1`)
     await bank.settled()
@@ -161,7 +161,7 @@ describe("a sender", () => {
     assert.deepStrictEqual(await bank.lines("c", BO), ["1", "2", "3"])
   })
 
-  it("reuses no number when its state is dropped, or its name is registered again", async () => {
+  it("reuses no sequence number when its state is dropped, or its name is registered again", async () => {
     const bank = await openAlone()
     const goBack = () => bank.cluster.world.nodes.get("a")!.machine.jump(-60_000)
     await delivered(bank, `>${BO} +1`)
@@ -177,7 +177,7 @@ describe("a sender", () => {
 })
 
 describe("a receiver", () => {
-  it("forgets a sender that is done, and takes no late copy of its delivery for new", async () => {
+  it("drops its record of a finished sender, and still ignores a late duplicate", async () => {
     const bank = await openAlone()
     const send = await delivered(bank, `>${BO} +credit`)
     await bank.settled()
@@ -187,7 +187,7 @@ describe("a receiver", () => {
     assert.deepStrictEqual([again.obstacle?._tag, await bank.lines("a", BO)], ["Doubted", ["credit"]])
   })
 
-  it("of another type refuses a send only by a fenced write", async () => {
+  it("of another type rejects a send only after a conditional write", async () => {
     const bank = await openAlone()
     const send = await delivered(bank, `>${BO} +credit`)
     const before = bank.writes
@@ -198,7 +198,7 @@ describe("a receiver", () => {
 })
 
 describe("a release that can't decode a pending send", () => {
-  it("keeps it and those behind it from the handler, for one that can", async () => {
+  it("keeps it and later sends pending until a release can decode it", async () => {
     const bank = await openBank("gossip", { releases: { b: "otherPayload" } })
     await bank.done("a", ADA, `>${BO} +1`, `>${BO} +2`)
     await bank.warns("a", "can't read the send")
@@ -207,7 +207,7 @@ describe("a release that can't decode a pending send", () => {
     assert.deepStrictEqual([await bank.lines("a", BO), await bank.lines("a", ADA)], [["1", "2"], []])
   })
 
-  it("keeps it from returned, for one that can", async () => {
+  it("doesn't pass it to `returned`, and keeps it for a release that can decode it", async () => {
     const bank = await new Tellers("gossip", 1, { releases: { c: "otherPayload" } }).open(["a"], ADA)
     bank.onReturn = () => ["die"]
     await bank.done("a", ADA, ">nobody +1")

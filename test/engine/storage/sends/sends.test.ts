@@ -6,7 +6,7 @@ import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, BO, openAlone, openBank, type Self } from "./tellers.ts"
 
 describe("a send", () => {
-  it("changes its receiver once, and in order", async () => {
+  it("is handled once by its receiver, and in order", async () => {
     const bank = await openBank()
     await bank.done("a", ADA, `>${BO} +1`, `>${BO} +2`, `>${ADA} +own`)
     await bank.done("a", ADA, `>${BO} +3`)
@@ -14,7 +14,7 @@ describe("a send", () => {
     assert.deepStrictEqual([await bank.lines("a", BO), await bank.lines("a", ADA)], [["1", "2", "3"], ["own"]])
   })
 
-  it("is gone with a turn that dies or is interrupted, and stays with one that fails", async () => {
+  it("is discarded if its turn dies or is interrupted, and kept if the turn fails", async () => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} +first`)
     await bank.do("a", ADA, `>${BO} +died`, "sleep 1000", "die")
@@ -39,7 +39,7 @@ describe("a send", () => {
     assert.deepStrictEqual([bank.count("sleep 7000"), await bank.lines("a", BO)], [1, ["slow"]])
   })
 
-  it("may be made by a timer, by the handler of another send, and by returned", async () => {
+  it("may be made by a timer, by the handler of another send, and by `returned`", async () => {
     const bank = await openAlone()
     bank.onReturn = (line) => [`>${BO} +${line}`]
     await bank.done("a", ADA, `after 100 >${BO} >${ADA} >nobody +x`)
@@ -48,7 +48,7 @@ describe("a send", () => {
     assert.deepStrictEqual(await bank.lines("a", BO), ["NotRegistered: +x"])
   })
 
-  it("is made once by a keyed call that is repeated, also after the loss of all nodes", async () => {
+  it("is made once by a keyed call that is retried, even after the loss of all nodes", async () => {
     const bank = await openAlone()
     const pay = (id: string) =>
       bank.cluster.get(id, (names) => names.client(Account, ADA).Pay({ steps: ["+debit", `>${BO} +credit`] }))
@@ -60,7 +60,7 @@ describe("a send", () => {
     assert.deepStrictEqual([await bank.lines("c", ADA), await bank.lines("c", BO)], [["debit"], ["credit"]])
   })
 
-  it("continues the trace of its turn, also from the store", async () => {
+  it("continues the trace of its turn, even after it is loaded from the store", async () => {
     const spans: Array<Tracer.Span> = []
     const tracer = Tracer.make({ span: (options) => spans[spans.push(new Tracer.NativeSpan(options)) - 1]! })
     const bank = await openAlone("gossip", { tracer })
@@ -99,7 +99,7 @@ describe("a send", () => {
     assert.deepStrictEqual(bank.ledger(ADA).pending, [])
   })
 
-  it("is refused from a fiber that has outlived its handler", async () => {
+  it("is rejected from a fiber that has outlived its handler", async () => {
     const bank = await openAlone()
     let text: string | undefined
     bank.code.set(
@@ -126,7 +126,7 @@ describe("a send that can't be delivered", () => {
     [BO, "+half;sleep 5500;die", "Crashed", 7],
     [BO, "+half;sleep 5500;interrupt", "Crashed", 7],
     ["nobody", "+half", "NotRegistered", 0]
-  ])("to %s with %s comes back once as %s, and has changed nothing", async (to, steps, reason, tries) => {
+  ])("to %s with %s is returned once as %s, and has changed nothing", async (to, steps, reason, tries) => {
     const bank = await openAlone()
     await bank.done("a", ADA, `>${BO} +before`, `>${to} ${steps}`, `>${BO} +after`)
     await bank.settled([ADA])
@@ -135,7 +135,7 @@ describe("a send that can't be delivered", () => {
     assert.deepStrictEqual([bank.count("+half"), bank.told("Crashed"), bank.told("SendReturned")], [tries, 0, 1])
   })
 
-  it("comes back after seven deaths, also if its receiver has moved between them", async () => {
+  it("is returned after its handler has died seven times, even if the receiver has moved", async () => {
     const bank = await openBank()
     await bank.done("a", ADA, `>${BO} die`)
     await bank.begins("die", 2)
@@ -144,7 +144,7 @@ describe("a send that can't be delivered", () => {
     assert.strictEqual(bank.count("die"), 7)
   })
 
-  it("leaves no change in place, no timer, no send and no stop behind, and brings the error", async () => {
+  it("is returned with the error, and its mutations, timers, sends and stop are rolled back", async () => {
     const bank = await openAlone()
     bank.onReturn = (_, send) => [`+${send.reason === "Failed" && send.error} by ${send.name} of ${send.sworm}`]
     await bank.done("a", ADA, `>${BO} +before`, `>${BO} !half;after 10 +timer;>${ADA} +sent;stop;fail`)
@@ -153,7 +153,7 @@ describe("a send that can't be delivered", () => {
     assert.deepStrictEqual(await bank.lines("a", ADA), [`declined by ${BO} of Bank`])
   })
 
-  it("is kept while returned dies, and so are its refusal and the sends behind it", async () => {
+  it("is kept, with its error and later sends, while the `returned` hook keeps dying", async () => {
     const bank = await openAlone()
     let isBroken = true
     bank.onReturn = (line) => [`+${line}`, ...isBroken ? ["die"] : []]

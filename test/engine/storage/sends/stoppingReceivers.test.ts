@@ -15,7 +15,7 @@ const stopTogether = async (steps: Readonly<Record<string, string>>): Promise<Te
   return bank
 }
 
-describe("stopping processes that send with start", () => {
+describe("stopping processes whose sends have the `start` option", () => {
   it("deliver all sends of a chain", async () => {
     const bank = await stopTogether({ [ADA]: `>>${BO} +1`, [BO]: `>>${CY} +1`, [CY]: ">>last sleep 3000" })
     assert.deepStrictEqual([bank.count("+1"), bank.told("SendReturned")], [2, 0])
@@ -48,8 +48,8 @@ it("a handler replaces its receiver with two sends", async () => {
   assert.deepStrictEqual(await bank.lines("a", BO), ["new"])
 })
 
-describe("the chain in a receipt", () => {
-  it("takes the place that earlier releases ignore, and counts as a cycle if it is missing", () => {
+describe("the list of waiting processes in a receipt", () => {
+  it("is encoded where earlier releases ignore it, and counts as a cycle if it is missing", () => {
     const obstacle = { _tag: "Ending", wait: Rules.waitOfDeletion("receiver", []) } as const
     assert.deepStrictEqual(receipt.encode({ handled: 0, obstacle }), [0, [5, [0, ["receiver"]]]])
     assert.isTrue(Rules.mayWaitForSender(undefined, "sender"))

@@ -5,7 +5,7 @@ import { textOf } from "../../process/turns/accounts.ts"
 import { Account, ADA, backends, BO, Tellers } from "./tellers.ts"
 
 describe("a send to a process whose name is not stored yet", () => {
-  it("is not handled there while a later copy of its sender finds the name absent", async () => {
+  it("is not handled there while a later instance of its sender finds the name absent", async () => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA)
     let isAway = true
     // the store fails between the look-up of the name and the write of its record
@@ -30,7 +30,7 @@ describe("a send to a process whose name is not stored yet", () => {
 })
 
 describe.each(backends)("on %s, a send with args", (backend) => {
-  it("doesn't come back because other senders start its receiver first", async () => {
+  it("isn't returned just because other senders start its receiver first", async () => {
     const senders = Array.from({ length: 14 }, (_, at) => `s${at}@${"abc"[at % 3]}`)
     const bank = await new Tellers(backend).open(["a", "b", "c"], ...senders)
     for (const name of senders) {
@@ -40,7 +40,7 @@ describe.each(backends)("on %s, a send with args", (backend) => {
     assert.deepStrictEqual([bank.count("+done"), bank.told("SendReturned")], [senders.length, 0])
   })
 
-  it("pauses between the starts of a receiver that ends at once", async () => {
+  it("pauses between the starts of a receiver that ends immediately", async () => {
     const bank = await new Tellers(backend, 1, { run: ({ name, stop }) => name === "fleeting" ? stop : Effect.void })
       .open(["a", "b", "c"], ADA)
     await bank.do("a", ADA, ">>fleeting +1")
@@ -49,7 +49,7 @@ describe.each(backends)("on %s, a send with args", (backend) => {
     assert.isBelow(bank.told("Stopped"), 16)
   })
 
-  it("comes back from an adopted name", async () => {
+  it("is returned if the name is adopted", async () => {
     const bank = await new Tellers(backend).open(["a", "b", "c"], ADA)
     bank.cluster.begin("b", (names) => Effect.scoped(Effect.andThen(names.adopt("guest"), Effect.never)))
     await bank.cluster.pass(1000)
@@ -59,24 +59,27 @@ describe.each(backends)("on %s, a send with args", (backend) => {
   })
 })
 
-describe("a name with pending sends whose type no node has", () => {
-  it.each([["gossip", 1], ["strict", 0]] as const)("on %s ends only with a report", async (backend, reports) => {
-    const bank = await new Tellers(backend).open(["a", "b", "z"], ADA, BO)
-    await bank.do("a", ADA, `>${BO} sleep 600000`)
-    await bank.cluster.pass(1000)
-    for (const id of ["a", "b"]) bank.cluster.world.crash(id)
-    await bank.cluster.pass(30_000)
-    const ended = await bank.cluster.ask("z", (names) => names.unregister(ADA))
-    await bank.cluster.pass(1000)
-    assert.strictEqual(bank.told("SendsDropped"), reports)
-    // without a store of names, nothing would tell its senders of the end
-    if (reports === 0) assert.match(textOf(ended), /has pending sends/)
-    else assert.strictEqual(ended._tag, "Success")
-  })
+describe("a process with pending sends whose type no node has", () => {
+  it.each([["gossip", 1], ["strict", 0]] as const)(
+    "on %s reports them when it is deleted",
+    async (backend, reports) => {
+      const bank = await new Tellers(backend).open(["a", "b", "z"], ADA, BO)
+      await bank.do("a", ADA, `>${BO} sleep 600000`)
+      await bank.cluster.pass(1000)
+      for (const id of ["a", "b"]) bank.cluster.world.crash(id)
+      await bank.cluster.pass(30_000)
+      const ended = await bank.cluster.ask("z", (names) => names.unregister(ADA))
+      await bank.cluster.pass(1000)
+      assert.strictEqual(bank.told("SendsDropped"), reports)
+      // without a store of names, nothing would tell its senders of the end
+      if (reports === 0) assert.match(textOf(ended), /has pending sends/)
+      else assert.strictEqual(ended._tag, "Success")
+    }
+  )
 })
 
 describe("a send whose handler always dies", () => {
-  it("comes back soon, though its receiver was away for long, and is replaced again and again", async () => {
+  it("is returned soon, even if its receiver was long unavailable and keeps being replaced", async () => {
     const bank = await new Tellers("gossip").open(["a", "b"], ADA, "cy@a", BO)
     await bank.do("a", "cy@a", `>${BO} wait door;stop`)
     await bank.do("a", ADA, `>>${BO} die`)

@@ -122,7 +122,7 @@ const crashAll = (cluster: TestCluster<Books, Client>): void => {
 const memory = async () => new Fickle(await build(SnapshotStore.layerMemory))
 
 describe("[H23] a cluster that loses every node, with snapshots in files", { timeout: TIMEOUT_MS }, () => {
-  it.each([1, 2, 3])("continues from what was acknowledged, and ended names stay ended (seed %i)", async (seed) => {
+  it.each([1, 2, 3])("restores what was acknowledged, and revives no deleted process (seed %i)", async (seed) => {
     const directory = await mkdtemp(join(tmpdir(), "sworm-storing-"))
     try {
       const names = ["one@a", "two/../@b", "drei@c", "x".repeat(510) + "@a", "gone@b"]
@@ -197,7 +197,7 @@ describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
       await added(cluster, "b", "z")
     })
 
-    it(`${how} on the registration of a name: that fails, and succeeds when the store works again`, async () => {
+    it(`${how} on a registration: it fails, and succeeds when the store works again`, async () => {
       const store = await memory()
       const cluster = await form(store, "a", "b")
       await register(cluster, "a")
@@ -251,7 +251,7 @@ describe("[H23] a snapshot store that fails", { timeout: TIMEOUT_MS }, () => {
 })
 
 describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
-  it("is deleted with its name, also before anything new was stored", async () => {
+  it("is deleted with its process, even before anything new was stored", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b")
     await register(cluster, "a", Sketch)
@@ -328,7 +328,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     assert.strictEqual(await cluster.get("b", (books) => books.client(Changed, ONE).Add({ op: "y" })), 1)
   })
 
-  it("that is ahead of all clocks: a registration has a higher epoch, and continues from it", async () => {
+  it("whose epoch is ahead of all clocks is restored by a registration with a higher epoch", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b")
     await register(cluster, "a")
@@ -342,7 +342,7 @@ describe("[H23] a state in a snapshot store", { timeout: TIMEOUT_MS }, () => {
     await added(cluster, "b", "y")
   })
 
-  it("of several copies after a split is the latest one's: no other copy acknowledges anything from then on", async () => {
+  it("belongs to the newest instance after a partition, and no other acknowledges anything", async () => {
     const store = await memory()
     const cluster = await form(store, "a", "b", "c")
     await register(cluster, "a")

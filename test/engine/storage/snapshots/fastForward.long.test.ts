@@ -45,7 +45,7 @@ const restartOften = async ({ holder, cluster }: Split): Promise<void> => {
   }
 }
 
-describe("[R7] after a split, an `eachCall` process without `resolveConflict`", { timeout: TIMEOUT_MS }, () => {
+describe("[R7] after a partition, an `eachCall` process without `resolveConflict`", { timeout: TIMEOUT_MS }, () => {
   it("has the changes of its first node, if the other side has only read it", async () => {
     const sides = await split("before")
     await sides.cluster.get(sides.holder, add(Once, "one", "during"))
@@ -53,13 +53,13 @@ describe("[R7] after a split, an `eachCall` process without `resolveConflict`", 
     assert.deepStrictEqual(await healed(sides), ["before", "during"])
   })
 
-  it("has them if it had no snapshot before the split", async () => {
+  it("has the changes of its first node, even without a snapshot before the partition", async () => {
     const sides = await split()
     await sides.cluster.get(sides.holder, add(Once, "one", "during"))
     assert.deepStrictEqual(await healed(sides), ["during"])
   })
 
-  it("has them if its first node dies before the split heals", async () => {
+  it("has the changes of its first node, even if that dies before the partition heals", async () => {
     const sides = await split("before")
     await sides.cluster.get(sides.holder, add(Once, "one", "during"))
     sides.cluster.world.crash(sides.holder)
@@ -94,7 +94,7 @@ describe("[R7] after a split, an `eachCall` process without `resolveConflict`", 
     assert.deepStrictEqual(await healed({ cluster, holder: "c", beside: "a", across: "b" }), ["before", "during"])
   })
 
-  it("has the state of the surviving copy, if both sides have changed it", async () => {
+  it("has the state of the surviving instance, if both sides have changed it", async () => {
     const sides = await split("before")
     await sides.cluster.get(sides.holder, add(Once, "one", "here"))
     await sides.cluster.get(sides.across, add(Once, "one", "there"))

@@ -28,7 +28,7 @@ const begun = async (
   return { cluster, holder, replica: keptBy(cluster, holder, "one")[0]! }
 }
 
-describe("[H23] an answer that waits until its state is stored", { timeout: TIMEOUT_MS }, () => {
+describe("[H23] a response that waits until its state is stored", { timeout: TIMEOUT_MS }, () => {
   it("isn't sent if its process has crashed meanwhile", async () => {
     let isToFail = false
     const failing = Effect.gen(function* () {
@@ -50,7 +50,7 @@ describe("[H23] an answer that waits until its state is stored", { timeout: TIME
     else assert.strictEqual(failureOf(exit), "CallError")
   })
 
-  it("doesn't prevent the merge of its process after a split", async () => {
+  it("doesn't prevent the merge of its process after a partition", async () => {
     const { holder, cluster } = await begun(2)
     const beside = others(holder)[0]!
     await cluster.part([holder, beside], others(holder, beside))
@@ -89,7 +89,7 @@ describe("[H23] an answer that waits until its state is stored", { timeout: TIME
 })
 
 describe("[H23] a stream of a process with snapshots", { timeout: TIMEOUT_MS }, () => {
-  it.each([1, 2, 3, 4])("delivers a stream, whichever copy answers in the end (seed %i)", async (seed) => {
+  it.each([1, 2, 3, 4])("is delivered even if its node is lost before it responds (seed %i)", async (seed) => {
     const { holder, replica, cluster } = await begun(seed)
     const [asked] = others(holder, replica)
     const read = (ledgers: LedgersClient) => Stream.runCollect(ledgers.client(Once, "one").Follow({ op: "second" }))
@@ -119,7 +119,7 @@ describe("[H23] a process that has ended normally and starts again", { timeout: 
   const stop = (ledgers: LedgersClient) => ledgers.call(Once, "one", "Stop", undefined)
   const crash = (ledgers: LedgersClient) => ledgers.call(Once, "one", "Crash", undefined)
 
-  it("doesn't return to an earlier state when it crashes at once", async () => {
+  it("doesn't return to an earlier state when it crashes immediately", async () => {
     const { holder, replica, cluster } = await ended(1)
     cluster.world.network.change({ delay: { minMs: 200, maxMs: 200 } })
     await cluster.get(holder, stop)
@@ -140,7 +140,7 @@ describe("[H23] a process that has ended normally and starts again", { timeout: 
 })
 
 describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
-  it("keeps it if the claim changes before that lists the replica", async () => {
+  it("keeps the state if the claim changes before it lists the replica", async () => {
     for (let seed = 1; seed <= 8; seed++) {
       const cluster = await clusterOf(IDS, { seed })
       await cluster.get("a", register(Once, "one"))
@@ -172,7 +172,7 @@ describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
     assert.includeMembers([...await cluster.get(asked!, get(Once, "one"))], ["first"])
   })
 
-  it("returns it although it was declared dead when it was asked", async () => {
+  it("returns the state even if it was declared dead at the time of the request", async () => {
     const { holder, replica, cluster } = await begun(6)
     const rest = others(holder, replica)
     cluster.world.network.partition([replica], rest)
@@ -192,7 +192,7 @@ describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
     assert.sameMembers([...ops], ["first", "second"])
   })
 
-  it("returns what a copy had acknowledged after another had taken over from it", async () => {
+  it("returns changes that an instance acknowledged after another had taken over", async () => {
     const { holder, replica, cluster } = await begun(7)
     const beside = others(holder, replica)[0]!
     const across = others(holder, beside)
@@ -220,7 +220,7 @@ describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(await cluster.get(asked!, get(Once, "one")), ["first"])
   })
 
-  it("leaves at once if there is no other node for the state", async () => {
+  it("leaves immediately if there is no other node for the state", async () => {
     const cluster = await clusterOf(["a", "b"], { seed: 9 })
     await cluster.get("a", register(Once, "one"))
     const holder = cluster.whereis("a", "one")!
@@ -230,7 +230,7 @@ describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
     assert.isBelow(cluster.nowMs - since, 1000)
   })
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("doesn't return what its own node has anyway (seed %i)", async (seed) => {
+  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("causes no merge of a state with its own changes (seed %i)", async (seed) => {
     const twice: Array<string> = []
     const resolved = (mine: ReadonlyArray<string>, theirs: ReadonlyArray<string>) => {
       if (theirs.every((op) => mine.includes(op))) twice.push(`${mine.join()} + ${theirs.join()}`)
@@ -255,7 +255,7 @@ describe("[H23] a replica of a state", { timeout: TIMEOUT_MS }, () => {
     assert.deepStrictEqual(twice, [])
   })
 
-  it("has room again when a name has ended", async () => {
+  it("has room again when a process is deleted", async () => {
     const { holder, replica, cluster } = await begun(8)
     await cluster.ended(cluster.moving("one", others(holder, replica)[0]!, holder))
     await cluster.get(replica, add(Once, "one", "second"))

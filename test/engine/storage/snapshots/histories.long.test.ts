@@ -228,13 +228,13 @@ describe("[H23] acknowledged changes survive", { timeout: 4 * TIMEOUT_MS }, () =
     await play(seed, ["cut", "heal", "move", "process"])
   })
   // 7004: a call is sent again to the other side, and waits there while the side that has done it is merged
-  it.each([...seeds, 7004])("splits (seed %i)", async (seed) => {
+  it.each([...seeds, 7004])("partitions (seed %i)", async (seed) => {
     await play(seed, ["part", "heal", "move", "process"])
   })
   it.each(seeds)("the loss of as many nodes as there are replicas (seed %i)", async (seed) => {
     await play(seed, ["crash", "crash", "move", "hold", "release"], { names: [["two", Twice, 2]], losses: 2 })
   })
-  it.each(seeds)("splits in which the majority continues (seed %i)", async (seed) => {
+  it.each(seeds)("partitions in which the majority continues (seed %i)", async (seed) => {
     await play(seed, ["part", "part", "heal", "move", "process", "hold", "release"], {
       ledger: { placement: Placement.quorum(3) }
     })

@@ -53,7 +53,7 @@ const writing = async (cluster: Shop, at: number, line: string): Promise<number>
 const sum = (cluster: Shop, id: string) => cluster.get(id, (books) => books.client(Book, NAME).Sum())
 
 describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT_MS }, () => {
-  it("sends little for a small change, wherever that is, and its next holder has all of it", async () => {
+  it("sends little data for a small change anywhere in it, and is complete on the next node", async () => {
     const cluster = await filled(20_000)
     for (const at of [0, 10_000, 19_999, 20_000]) {
       assert.isBelow(await writing(cluster, at, `changed ${at}`), 10_000, `at ${at}, of some 4 MB`)
@@ -78,7 +78,7 @@ describe("[H23] a large state that is stored with each call", { timeout: TIMEOUT
     assert.strictEqual(await sum(cluster, "c"), before)
   })
 
-  it("is fetched by a next holder that is far from the replica", async () => {
+  it("is fetched by the process's next node, even one that is far from the replica", async () => {
     const cluster = await filled(20_000, ["b", "c"], { weather: { delay: { minMs: 150, maxMs: 151 } } })
     const before = await sum(cluster, "a")
     const explained = Effect.flatMap(Supervisor.Supervisor, (supervisor) => supervisor.explain("Books", NAME))

@@ -27,7 +27,7 @@ const withLostTicketOfB = async (backend: "strict" | "gossip") => {
 }
 
 it.each([["strict", "a"], ["strict", "b"], ["gossip", "a"], ["gossip", "b"]] as const)(
-  "Hosts share a store that has lost a ticket (%s, %s restarts)",
+  "hosts still recognize a shared store that has lost a node's marker (%s, %s restarts)",
   async (backend, id) => {
     const { assertShared, join, leave } = await withLostTicketOfB(backend)
     await leave(id)
@@ -36,7 +36,7 @@ it.each([["strict", "a"], ["strict", "b"], ["gossip", "a"], ["gossip", "b"]] as 
   }
 )
 
-it("A node replaces its lost ticket with its lease, so the next one sees no other store", async () => {
+it("a node rewrites its lost store marker with a new lease, so the next node sees the same store", async () => {
   const { assertShared, join, pass, world } = await withLostTicketOfB("strict")
   world.stores.change({ away: "refusing" })
   await pass(6000)

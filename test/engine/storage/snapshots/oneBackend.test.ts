@@ -48,7 +48,7 @@ for (const [title, [marks, expected]] of Object.entries(cases)) {
     }))
 }
 
-itVirtual("of two backends that start at the same moment, one is refused", () =>
+itVirtual("of two backends that start on one store at the same moment, one is rejected", () =>
   Effect.gen(function* () {
     const memory = SnapshotStore.makeMemory()
     const store: Store = { ...memory, get: (...key) => Effect.tap(memory.get(...key), Effect.sleep(10)) }
@@ -60,15 +60,18 @@ itVirtual("of two backends that start at the same moment, one is refused", () =>
     expect(exits.map(Exit.isSuccess)).toEqual([true, false, true])
   }))
 
-itVirtual("a start leaves the mark of another cluster as it is", () =>
-  Effect.gen(function* () {
-    const store = SnapshotStore.makeMemory()
-    yield* write(store, { cluster: "staging" })
-    yield* start(store, "etcd")
-    expect((yield* readMark(store))?.cluster).toBe("staging")
-  }))
+itVirtual(
+  "a starting node doesn't overwrite another cluster's ownership marker in the store",
+  () =>
+    Effect.gen(function* () {
+      const store = SnapshotStore.makeMemory()
+      yield* write(store, { cluster: "staging" })
+      yield* start(store, "etcd")
+      expect((yield* readMark(store))?.cluster).toBe("staging")
+    })
+)
 
 itVirtual(
-  "a silent store refuses no start",
+  "a store that doesn't respond doesn't keep a node from starting",
   () => start({ ...SnapshotStore.makeMemory(), get: () => Effect.never }, "etcd")
 )

@@ -47,8 +47,8 @@ const healed = async (cluster: LedgerCluster, name = "one"): Promise<ReadonlyArr
   return await cluster.get("a", get(Once, name))
 }
 
-describe("[H23] an outdated copy continues from the stored state", { timeout: TIMEOUT_MS }, () => {
-  it.each([true, false])("when restarts have raised its epoch (conditional writes: %s)", async (isFenced) => {
+describe("[H23] with a snapshot store", { timeout: TIMEOUT_MS }, () => {
+  it.each([true, false])("a restarted, outdated instance loads its row (conditional writes: %s)", async (isFenced) => {
     const store = SnapshotStore.makeMemory()
     const { holder, cluster } = await outdated(isFenced ? store : { ...store, fenced: undefined })
     await crashOften(cluster, holder)
@@ -56,7 +56,7 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
     assert.deepStrictEqual(await healed(cluster), ["before", "there", "here"])
   })
 
-  it("when moves have raised it", async () => {
+  it("an outdated instance loads the stored state although moves have raised its epoch", async () => {
     const { beside, holder, cluster } = await outdated()
     for (const to of [beside, holder, beside]) await cluster.ended(cluster.moving("one", to, holder))
     await cluster.pass(1000)
@@ -65,7 +65,7 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
   })
 
   it.each([1, 2, 3])(
-    "but one that is up to date fails no call, however quickly it moves on (seed %i)",
+    "an up-to-date instance fails no call, however quickly it moves again (seed %i)",
     async (seed) => {
       const cluster = await clusterOf(IDS, { seed, store: new Stores(seed).slowSnapshots(true) }, { merges: false })
       await cluster.get("a", register(Once, "one"))
@@ -78,7 +78,7 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
     }
   )
 
-  it("and one that moves on after its first write has failed is not merged with its own past", async () => {
+  it("an instance that moves after a failed first write is not merged with its own earlier state", async () => {
     const store = SnapshotStore.makeMemory()
     let failsNextWrite = false
     const put: typeof store.put = (...args) =>
@@ -101,7 +101,7 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
     assert.deepStrictEqual([cluster.whereis("a", "one"), failsNextWrite, merges], [third, false, 0])
   })
 
-  it("and the snapshot before a move has nothing of a handler that crashes while the move waits for it", async () => {
+  it("the snapshot before a move has no change of a handler that crashes while the move waits", async () => {
     // slow writes keep the first snapshot after a move due until the next move begins
     const store = SnapshotStore.makeMemory()
     const written: Array<string> = []
@@ -124,7 +124,7 @@ describe("[H23] an outdated copy continues from the stored state", { timeout: TI
     assert.deepStrictEqual(["before", "half"].filter((op) => written.some((text) => text.includes(op))), ["before"])
   })
 
-  it("and that takes no fence, and no other epoch after a move", async () => {
+  it("writes before and after an ordinary move need no fencing request and no extra epoch", async () => {
     const { counts, store } = countingStore()
     const cluster = await clusterOf(IDS, { store }, { merges: false })
     const { node } = await cluster.get("a", register(Once, "one"))
@@ -187,7 +187,7 @@ describe("[H23] with a store, no acknowledged change is lost", { timeout: TIMEOU
     (seed) => checkHistory(seed, false)
   )
   it.each([8, 13])(
-    "if a failover drops a snapshot with the answer to a repeated call (seed %i)",
+    "if a failover drops a snapshot with the response to a retried call (seed %i)",
     (seed) => checkHistory(seed)
   )
 })

@@ -8,8 +8,8 @@ const NAMES = Array.from({ length: 40 }, (_, at) => `n${at}`)
 /** Seeds in which a copy learns of the promise during a move, or its replicas change meanwhile. */
 const SEEDS = [1, 7, 18, 19, 23, 41, 55, 71, 75]
 
-describe("[H23] a name with snapshots that one side of a split has registered", { timeout: TIMEOUT_MS }, () => {
-  it.each(SEEDS)("has one copy with its state after the sides have met (seed %i)", async (seed) => {
+describe("[H23] a process with snapshots that one side of a partition has registered", { timeout: TIMEOUT_MS }, () => {
+  it.each(SEEDS)("has one instance, with its state, after the partition heals (seed %i)", async (seed) => {
     const cluster = await clusterOf(["a", "b", "c", "d", "e"], { seed, weather: { delay: { minMs: 0.2, maxMs: 20 } } })
     await cluster.part(["a", "b", "c"], ["d", "e"])
     for (const name of NAMES) {

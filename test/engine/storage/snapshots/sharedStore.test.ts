@@ -62,7 +62,7 @@ describe.each([
   ["in memory", SnapshotStore.layerMemory],
   ["in a KeyValueStore", Layer.provide(SnapshotStore.layerKeyValueStore(), KeyValueStore.layerMemory)]
 ])("a snapshot store %s that two clusters are given", (_, layer) => {
-  it.effect("belongs to the first; the second learns whose it is, and gets it when the first has ended", () =>
+  it.effect("belongs to the first, and the second names the owner and gets it once the first has stopped", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(Date.UTC(2026, 0, 1))
       const store = yield* build(layer)
@@ -103,7 +103,7 @@ describe.each([
     }).pipe(Effect.scoped))
 })
 
-it.effect("two clusters with the same name can't be told apart, but the first one's log says what may be wrong", () =>
+it.effect("if two clusters with the same name share a store, the first one logs the likely cause", () =>
   Effect.gen(function* () {
     yield* TestClock.setTime(Date.UTC(2026, 0, 1))
     const store = yield* build(SnapshotStore.layerMemory)

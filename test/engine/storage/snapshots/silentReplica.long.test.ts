@@ -10,7 +10,7 @@ import { steer, TIMEOUT_MS } from "../../support.ts"
 
 const NAME = "one@b"
 
-describe.each([2, 9])("a node that reaches only the database, of %i", { timeout: TIMEOUT_MS }, (size) => {
+describe.each([2, 9])("one of %i nodes that reaches only the database", { timeout: TIMEOUT_MS }, (size) => {
   const isolate = async (type: Type) => {
     const ids = [..."abcdefghi"].slice(0, size)
     let conflicts = 0

@@ -170,7 +170,7 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
   )
 
   it.each([1, 2, 3, 4, 5, 6])(
-    "lets the next copy answer calls in flight when its node is lost, each executed once (seed %i)",
+    "lets the next instance answer calls in flight when its node is lost, each executed once (seed %i)",
     async (seed) => {
       const cluster = await form(seed)
       await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))
@@ -185,7 +185,7 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
     }
   )
 
-  it("is on as many nodes as configured, so that two may be lost at once", async () => {
+  it("is on as many nodes as configured, so that two may be lost together", async () => {
     const cluster = await form(7)
     await cluster.get("a", (books) => books.register("two", Twice, { first: "0" }))
     const holder = await home(cluster, "a", "two")
@@ -200,7 +200,7 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
     assert.deepStrictEqual(await cluster.get(survivor, get(Twice, "two")), ["0", "x"])
   })
 
-  it("is counted for each replica and call that changes it, not for reads", async () => {
+  it("counts one snapshot per replica for each call that changes it, and none for reads", async () => {
     const cluster = await form(16)
     await cluster.get("a", (books) => books.register("two", Twice, { first: "0" }))
     const caller = other(cluster, await home(cluster, "a", "two"))
@@ -286,7 +286,7 @@ describe("[H23] a state that is stored with each call", { timeout: TIMEOUT_MS },
   })
 
   it.each([1, 2, 3, 4])(
-    "[D7] is merged after a split without losing anything acknowledged on either side (seed %i)",
+    "[D7] is merged after a partition without losing anything acknowledged on either side (seed %i)",
     async (seed) => {
       const cluster = await form(seed)
       await cluster.get("a", (books) => books.register("one", Ledger, { first: "0" }))

@@ -6,8 +6,8 @@ import { Memory, Process, SnapshotStore, Sworm } from "@sworm/sworm"
 import { itVirtual } from "../../../support/virtualTime.ts"
 import { until } from "../../support.ts"
 
-describe("answers in a snapshot store", () => {
-  itVirtual("are written once, and removed with their name", () => {
+describe("responses in a snapshot store", () => {
+  itVirtual("are written once, and deleted with their process", () => {
     const Account = Process.make("Account", {
       state: Schema.Int,
       protocol: [

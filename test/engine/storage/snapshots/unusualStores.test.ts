@@ -87,9 +87,9 @@ const slowStore = (): Store => {
   }
 }
 
-describe("a row", () => {
+describe("the stored row of a process", () => {
   it.each([false, true])(
-    "goes to the new holder although a cut-off copy writes without a pause; durable: %s",
+    "is taken over by the new instance although a cut-off one keeps writing; durable: %s",
     async (isDurable) => {
       const store = slowStore()
       const { Counter, Counters, call, holder, others, pass, world } = await open({ isDurable, storeOf: () => store })
@@ -130,7 +130,7 @@ describe("a row", () => {
     assert.strictEqual(await call(others[0]!, "Get"), 5)
   })
 
-  it("takes entries again when a node with another store has gone", async () => {
+  it("accepts collection entries again when a node with another store has gone", async () => {
     const store = SnapshotStore.makeMemory()
     const storeOf = (id: string): Store => id === "d" ? SnapshotStore.makeMemory() : store
     const { call, holder, pass, start, world } = await open({ hasCollection: true, storeOf })
@@ -141,7 +141,7 @@ describe("a row", () => {
     assert.deepStrictEqual([await call(holder, "Add"), await call(holder, "Count")], [6, 6])
   })
 
-  it("wins over a replica that has a turn without its entries, while a new node has no ticket yet", async () => {
+  it("wins over a replica that lacks a turn's entries, while a new node's store is unverified", async () => {
     const { Counter, Counters, call, holder, others, pass, start, world } = await open({ hasCollection: true })
     for (const node of [holder, "d"]) world.stores.change({ away: "refusing" }, { node, store: "snapshots" })
     world.run(holder, Effect.flatMap(Counters, (counters) => counters.client(Counter, "x").Add()))
@@ -155,7 +155,7 @@ describe("a row", () => {
     assert.deepStrictEqual([await call(others[0]!, "Get"), await call(others[0]!, "Count")], [5, 5])
   })
 
-  it("that is damaged leaves its collections to the replica that replaces it", async () => {
+  it("that is damaged is replaced from a replica, and keeps its collections", async () => {
     const store = SnapshotStore.makeMemory()
     const { call, holder, others, pass, world } = await open({ hasCollection: true, replicas: 1, storeOf: () => store })
     await pass(1000)
@@ -166,7 +166,7 @@ describe("a row", () => {
   })
 
   it.each([[false, 7], [true, 5]])(
-    "that has gone back takes its process along only with collections: %s",
+    "that is reverted also reverts the running process only if that has collections: %s",
     async (hasCollection, count) => {
       const store = SnapshotStore.makeMemory()
       const { call, holder, pass } = await open({ hasCollection, storeOf: () => store })

@@ -232,7 +232,7 @@ const rows: ReadonlyArray<Row> = [
   }
 ]
 
-describe("[D6] the loss of state", { timeout: TIMEOUT_MS }, () => {
+describe("[D6] no more state is lost than documented", { timeout: TIMEOUT_MS }, () => {
   for (const { happens, left, what } of rows) {
     it.each(types.map((type, at) => [type.name, type, left[at]!] as const))(
       `with ${what}: %s`,
@@ -276,7 +276,7 @@ describe("[D6] the loss of state", { timeout: TIMEOUT_MS }, () => {
   )
 
   it.each(types.map((type) => [type.name, type] as const))(
-    "of a call in flight at the loss of its node: %s",
+    "with a call in flight at the loss of its node: %s",
     async (_, type) => {
       const story = await Story.of(type, 1)
       const { asked, source, cluster } = story
@@ -294,7 +294,7 @@ describe("[D6] the loss of state", { timeout: TIMEOUT_MS }, () => {
   )
 
   it.each(types.map((type) => [type.name, type] as const))(
-    "with a split is what resolveConflict leaves out: %s",
+    "with a partition, which loses only what resolveConflict leaves out: %s",
     async (_, type) => {
       const story = await Story.of(type, 1)
       const { replicas, source, target, cluster } = story
