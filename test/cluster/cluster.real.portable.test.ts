@@ -122,13 +122,13 @@ layer(Layer.effect(Cluster)(startThree("cluster", "wan")), { excludeTestServices
     )
 
     it.effect(
-      "100 registrations of one name at once have one success and 99 NameTaken with its ref",
+      "of 100 concurrent registrations of a name, one succeeds and 99 get NameTaken with its ref",
       () => Effect.flatMap(Cluster, (nodes) => race(nodes, ["wanted"])),
       timeout_ms
     )
 
     it.effect(
-      "100 registrations of each of 200 names at once have one success each",
+      "of 100 concurrent registrations of each of 200 names, one per name succeeds",
       () => Effect.flatMap(Cluster, (nodes) => race(nodes, named("wanted", 200))),
       timeout_ms
     )

@@ -59,7 +59,7 @@ const splits: ReadonlyArray<Split> = [
     until: (victim, others) => Effect.as(Effect.all(others.map((other) => thinks(other, victim, "dead"))), true)
   },
   {
-    title: "a node that can do neither",
+    title: "a node that can neither send nor receive",
     cut: (network, id, others) => isolate(network, id, others, { says: "drop", hears: "drop" }),
     until: (victim, others) =>
       Effect.as(
@@ -68,7 +68,7 @@ const splits: ReadonlyArray<Split> = [
       )
   },
   {
-    title: "a node that can do neither, whose frames arrive late",
+    title: "an isolated node whose frames arrive late",
     cut: (network, id, others) => isolate(network, id, others, { says: "hold", hears: "hold" }),
     until: (victim, others) =>
       Effect.as(
@@ -81,9 +81,9 @@ const splits: ReadonlyArray<Split> = [
 /** Runs two tests at a time: they wait most of the time. */
 const room = Semaphore.makeUnsafe(2)
 
-describe.concurrent("a network that is split and healed", () => {
+describe.concurrent("a network partition that heals", () => {
   for (const { cut, title, until } of splits) {
-    needing(onNode).live(`${title}: one copy of each name is left`, () =>
+    needing(onNode).live(`${title}: one instance of each process is left`, () =>
       Effect.gen(function* () {
         const { history, network, nodes, stop } = yield* prepare("split")
         const victim = nodes[2]!

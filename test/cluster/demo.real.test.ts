@@ -116,7 +116,7 @@ describe("the demo", () => {
   )
 
   needing(onNode).live(
-    "kills a node with --kill, and loses nothing that was answered",
+    "kills a node with --kill, and loses nothing that was acknowledged",
     () =>
       Effect.gen(function* () {
         const records = 5000
@@ -147,7 +147,7 @@ describe("the demo", () => {
 
   const withProc = { isMet: hasProc, otherwise: "no /proc to look for child processes" }
 
-  needing(onNode, withProc).live("leaves no child when it is interrupted", () =>
+  needing(onNode, withProc).live("leaves no child process when it is interrupted", () =>
     Effect.gen(function* () {
       const demo = yield* startDemo("--json")
       const children = yield* nodesOf(demo)
@@ -158,7 +158,7 @@ describe("the demo", () => {
     }), timeout_ms)
 
   needing(onNode, withProc).live(
-    "leaves no child when it is interrupted together with its nodes, as by Ctrl-C",
+    "leaves no child process when it is interrupted together with its nodes, as by Ctrl-C",
     () =>
       Effect.gen(function* () {
         const demo = yield* startDemo("--json")

@@ -73,7 +73,7 @@ const serves = Effect.fnUntraced(function* (
 /** Runs two tests at a time: they wait most of the time. */
 const room = Semaphore.makeUnsafe(2)
 
-describe.concurrent("a node continues to serve, and leaves in order, while its log", () => {
+describe.concurrent("a node continues to serve, and leaves gracefully, while its log", () => {
   for (const index of [0, 1, 2] as const) {
     const { name } = three[index]
     {

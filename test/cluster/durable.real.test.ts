@@ -147,7 +147,7 @@ const temporary = Effect.acquireRelease(
 )
 
 it.live(
-  "everything acknowledged is there after all nodes were killed, and nothing that had ended",
+  "after all nodes are killed, acknowledged changes survive and deleted processes stay deleted",
   () =>
     Effect.gen(function* () {
       const folder = yield* temporary
@@ -159,7 +159,7 @@ it.live(
 )
 
 it.live(
-  "the same if the disk was full in between, and another program kept the database locked",
+  "acknowledged changes and deletions also survive a full disk and a locked database",
   (context) =>
     Effect.gen(function* () {
       const folder = yield* temporary

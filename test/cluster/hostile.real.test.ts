@@ -124,7 +124,7 @@ layer(Layer.effect(Nodes)(nodes), { excludeTestServices: true, timeout: timeout_
   )
 
   it.effect(
-    "a client with a wrong proof is refused, which both sides report",
+    "a client with a wrong secret is rejected, which both sides report",
     () =>
       onEach((node) =>
         Effect.scoped(Effect.gen(function* () {

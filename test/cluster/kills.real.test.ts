@@ -34,7 +34,7 @@ const refOf = (refs: ReadonlyArray<Ref>, name: string): string => JSON.stringify
 
 describe("under calls and registrations", () => {
   it.live(
-    "one node is killed: its names run again, others aren't affected, and nothing acknowledged is lost",
+    "one node is killed: its processes run again, others aren't affected, and nothing acknowledged is lost",
     () =>
       Effect.gen(function* () {
         const history = new History()
@@ -62,7 +62,7 @@ describe("under calls and registrations", () => {
   )
 
   needing(onNode).live(
-    "two nodes of five are killed at once: all their names run again",
+    "two nodes of five are killed together: all their processes run again",
     () =>
       Effect.gen(function* () {
         const history = new History()
@@ -126,7 +126,7 @@ describe("under calls and registrations", () => {
   )
 
   needing(onNode).live(
-    "a node is frozen until it is declared dead, and resumes: one copy of each process is left, with its state",
+    "a node is frozen until it is declared dead, and resumes: one instance of each process is left, with its state",
     () =>
       Effect.gen(function* () {
         const history = new History()

@@ -111,7 +111,7 @@ const deaths = (nodes: ReadonlyArray<TestNode>) =>
   )
 
 needing(onNode).describe(
-  "a silent link",
+  "a connection that silently drops all data",
   () => {
     it.live("between two nodes is replaced by a new connection", () =>
       Effect.gen(function* () {

@@ -26,7 +26,7 @@ const ROUNDS = currentRuntimeName === "node" ? 2 : 1
 const MOVES = 20 * ROUNDS
 
 describe("[D12] moves, joins, leaves and a rolling restart under constant load", () => {
-  it.live("answer each call once, execute it once at most and in order, and lose no answered one", () => {
+  it.live("answer each call once, run calls in order and at most once, and lose no acknowledged call", () => {
     const random = seededRandom(1)
     const pick = <A>(all: ReadonlyArray<A>): A => all[Math.floor(random() * all.length)]!
     const written = new Written([...named("plain", 12), ...named("kept", 4)])
@@ -87,7 +87,7 @@ describe("[D6] a node that is killed during moves, with callers on all other nod
   const cases = [["as the source", ["source"]], ["as the target", ["target"]], ["both", ["source", "target"]]] as const
   for (const [what, lost] of cases) {
     needing(onNode).live(
-      `${what}: leaves one copy of each process, and loses nothing acknowledged`,
+      `${what}: leaves one instance of each process, and loses nothing acknowledged`,
       () =>
         Effect.gen(function* () {
           const written = new Written(named("kept", MANY))
@@ -125,7 +125,7 @@ describe("[D6] a node that is killed during moves, with callers on all other nod
 
 describe("[D6] a node that is killed while it leaves, with groups of processes in transfer", () => {
   needing(onNode).live(
-    "leaves one copy of each process, and loses nothing acknowledged",
+    "leaves one instance of each process, and loses nothing acknowledged",
     () =>
       Effect.gen(function* () {
         const written = new Written(named("kept", LEAVING))

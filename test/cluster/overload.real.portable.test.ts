@@ -7,7 +7,7 @@ const MS = 2
 const FOR_MS = 4000
 
 describe("a node that gets ten times as many calls as it can handle", () => {
-  it.live("refuses the rest, is not declared dead, and recovers by itself", () =>
+  it.live("rejects the excess, is not declared dead, and recovers by itself", () =>
     Effect.gen(function* () {
       const busy = yield* start(same, { id: "busy" })
       const others = [

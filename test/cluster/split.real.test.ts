@@ -59,9 +59,9 @@ const split = Effect.gen(function* () {
   assert.isAtLeast(after.length, before.length)
 })
 
-describe("a split between real processes", () => {
+describe("a partition between real processes", () => {
   needing(onNode).it(
-    "heals to one copy of each name, and loses nothing acknowledged",
+    "heals to one instance of each process, and loses nothing acknowledged",
     async (context) => {
       const refused = await Effect.runPromise(
         Effect.scoped(split).pipe(

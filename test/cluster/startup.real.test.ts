@@ -131,9 +131,9 @@ describe("a node that can't start", () => {
   )
 })
 
-describe("a node from outside", () => {
+describe("a node that doesn't belong to the cluster", () => {
   it.live(
-    "[D21] with another secret or cluster learns why it is refused, and stays alone; the cluster continues",
+    "[D21] with another secret or cluster learns why it is rejected, and stays alone; the cluster continues",
     () =>
       Effect.gen(function* () {
         const host = yield* start(three[2], { id: "host" })

@@ -26,7 +26,7 @@ const tagOf = (exit: Exit.Exit<unknown, CommandFailed | NodeGone>): string => {
 
 describe("metadata that can't be encoded", () => {
   for (const [index, kind] of kinds.entries()) {
-    it.live(`${kind}: fail with a typed error, and both nodes continue`, () =>
+    it.live(`${kind}: fails with a typed error, and both nodes continue`, () =>
       Effect.gen(function* () {
         const a = yield* start(three[index % 3]!, { id: "a" })
         const b = yield* start(three[(index + 1) % 3]!, { id: "b", join: [a.address()] })

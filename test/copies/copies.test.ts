@@ -30,7 +30,7 @@ const connect = Effect.fnUntraced(function* (protocol: Protocol, headers: Record
   return yield* route.Remote.connect(RoomApi, { ...wire.options(protocol), headers: Effect.succeed(headers) })
 })
 
-it("the copies have their own modules", () => {
+it("two copies of Sworm load separate modules", () => {
   assert.notStrictEqual(route.Sworm.Service, page.Sworm.Service)
   assert.notStrictEqual(route.Web.layer, page.Web.layer)
   assert.notStrictEqual(Latest, page.rooms.Latest)
@@ -155,7 +155,7 @@ itVirtual("a route finds the dispatcher and the monitor of another copy's node",
     assert.isTrue(first === second)
   }))
 
-it.effect("a node logs the mistakes of another copy, and lists its warnings", () =>
+it.effect("a node logs the usage errors of another copy of Sworm, and lists its warnings", () =>
   Effect.gen(function* () {
     const log: Array<string> = []
     const logger = Logger.layer([Logger.make(({ message }) => void log.push(String(message)))])
@@ -166,7 +166,7 @@ it.effect("a node logs the mistakes of another copy, and lists its warnings", ()
     expect(page.lastWarnings().at(-1)?.text).toBe("A route warns")
   }))
 
-it("the nodes of both copies share one listener for signals", () => {
+it("the nodes of two copies of Sworm share one listener for signals", () => {
   const before = process.listenerCount("SIGINT")
   const removers = [page, route].map(({ closeOnSignals }) => closeOnSignals(() => Promise.resolve()))
   const during = process.listenerCount("SIGINT")
@@ -189,7 +189,7 @@ it("a CallError of another copy is a direct instance, but an error of a subclass
   expect(errors.map((error) => route.isDirectInstanceOf(route.SwormError.CallError, error))).toEqual([true, false])
 })
 
-itVirtual("a client on another copy's node runs the probes of its own copy", () =>
+itVirtual("a client on the node of another copy of Sworm checks the Effect internals of its own copy", () =>
   Effect.map(
     Layer.build(Layer.provide(Rooms.layerClient, durableNode)),
     () => assert.isTrue(Object.hasOwn(route.exitPrototypeProbe, "passes"))

@@ -6,7 +6,7 @@ import { tryOut } from "./spoil.ts"
 
 const TIMES = 3000
 
-describe("a decoder of external data, given nearly valid input", () => {
+describe("a decoder accepts or rejects nearly valid input, and never throws", () => {
   for (const [seed, [what, decoder]] of Object.entries(decoders).entries()) {
     it(what, () => {
       const { refused, taken } = tryOut(decoder, TIMES, seed + 1)

@@ -19,7 +19,7 @@ const puppet = (name: string, ...first: ReadonlyArray<string>) => {
 }
 
 describe("[P70] several sources of addresses", () => {
-  it.effect("give all their addresses, each once", () =>
+  it.effect("return all their addresses without duplicates", () =>
     Effect.gen(function* () {
       const { addresses } = yield* from(
         puppet("a", "x:1", "y:1").source,
@@ -28,7 +28,7 @@ describe("[P70] several sources of addresses", () => {
       assert.deepStrictEqual(yield* addresses, ["x:1", "y:1", "z:1"])
     }))
 
-  it.effect("keep the last result of one that fails, with one log line until it answers again", () =>
+  it.effect("keep the last addresses of a failing source, and log the failure once", () =>
     Effect.gen(function* () {
       const [a, b] = [puppet("a", "x:1"), puppet("b", "y:1")]
       const { addresses } = yield* from(a.source, b.source)
@@ -52,7 +52,7 @@ describe("[P70] several sources of addresses", () => {
       assert.deepStrictEqual(yield* effect, ["y:1"])
     }))
 
-  it.effect("wait 5 seconds at most for one that is silent", () =>
+  it.effect("wait at most 5 seconds for a source that doesn't respond", () =>
     Effect.gen(function* () {
       const silent = puppet("a", "x:1")
       const { addresses } = yield* from(silent.source, puppet("b", "y:1").source)
@@ -65,7 +65,7 @@ describe("[P70] several sources of addresses", () => {
       assert.deepStrictEqual(yield* Fiber.join(looking), ["x:1", "y:1"])
     }))
 
-  it.effect("wake the dialler when one has a change, also after it has failed", () =>
+  it.effect("trigger a dial when a source changes, even after it has failed", () =>
     Effect.gen(function* () {
       const heard = yield* Queue.unbounded<"news" | "failure">()
       const news = Stream.fromQueue(heard).pipe(Stream.mapEffect((what) =>

@@ -22,7 +22,7 @@ describe("Consul as a source of addresses", () => {
       assert.strictEqual(asked!.token, "t0ken")
     }))
 
-  it.live("reports changes, not equal answers, and starts again when the index falls", () =>
+  it.live("reports only real changes, and starts over if Consul's index decreases", () =>
     Effect.gen(function* () {
       const { agent, url } = yield* startAgent
       agent.instances = [["10.0.0.1", "", 4100]]

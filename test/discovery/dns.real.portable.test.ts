@@ -59,7 +59,7 @@ describe("[P70] DNS as a source of addresses", () => {
       ])
     }))
 
-  it.live("distinguishes a failure from an empty answer", () =>
+  it.live("distinguishes a failure from an empty response", () =>
     Effect.gen(function* () {
       const { server, servers } = yield* startDns
       server.set("there.example", SRV, srv(1, "a"))

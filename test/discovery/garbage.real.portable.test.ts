@@ -47,7 +47,7 @@ const checkMany = (source: Source, answer: (text: string) => void, document: unk
     assert.isAbove(bad, 10)
   })
 
-describe("an invalid answer", () => {
+describe("an invalid response", () => {
   needing(withOpenssl).live("of Kubernetes, to a request or a watch, is reported", () =>
     Effect.gen(function* () {
       const { api, credentials, url } = yield* startCluster

@@ -116,7 +116,7 @@ needing(withOpenssl).describe("[P70] Kubernetes as a source of addresses", () =>
       assert.strictEqual(api.lists, 1)
     }))
 
-  it.live("repeats a request that an overloaded API server has refused, at the time that it names", () =>
+  it.live("retries after the delay that an overloaded API server asks for", () =>
     Effect.gen(function* () {
       const cluster = yield* startCluster
       const { api } = cluster
@@ -149,7 +149,7 @@ needing(withOpenssl).describe("[P70] Kubernetes as a source of addresses", () =>
       yield* waitUntil("it tells again", () => told.count === 2)
     }))
 
-  it.effect("gives up a silent watch, and a request without an answer", () =>
+  it.effect("times out on a silent watch, and on a request without a response", () =>
     Effect.gen(function* () {
       const cluster = yield* startCluster
       const source = open(cluster)

@@ -70,7 +70,7 @@ describe("an announcement in the local network", () => {
     expect(decode(Buffer.concat([next, self.sign(next), Buffer.of(1)]), self)).toBe("version")
   })
 
-  it("is refused if it is invalid, even if it is signed", () => {
+  it("is rejected if it is invalid, even if it is signed", () => {
     const random = seededRandom(2)
     const head = encode(announcement, self).subarray(0, 10)
     for (let run = 0; run < 2000; run++) {
@@ -98,7 +98,7 @@ describe("neighbours in the local network", () => {
     receivedNonces
   })
 
-  it("count once they have received this node's announcement, and are new once", () => {
+  it("are listed once they have echoed this node's announcement, and are reported as new only once", () => {
     const { neighbours } = make()
     expect(neighbours.receive(from("a:1"))).toBe(false)
     expect(neighbours.addresses()).toEqual([])
@@ -110,7 +110,7 @@ describe("neighbours in the local network", () => {
     expect(neighbours.addresses()).toEqual(["a:1"])
   })
 
-  it("are forgotten, and a recorded announcement neither prolongs nor restores one", () => {
+  it("expire, and a replayed announcement neither extends nor restores them", () => {
     const { neighbours, time } = make()
     neighbours.announce(nonceOf(50))
     const recorded = from("a:1", nonceOf(50))

@@ -59,7 +59,7 @@ describe("[P72] a file as a source of addresses", () => {
       }))
   }
 
-  it.live("reports a change of its content, also if it is a link that points elsewhere now", () =>
+  it.live("reports a change of its content, even if it is a link that points elsewhere now", () =>
     Effect.gen(function* () {
       const directory = yield* folder
       const path = (name: string): string => join(directory, name)
@@ -80,7 +80,7 @@ describe("[P72] a file as a source of addresses", () => {
       assert.deepStrictEqual(yield* source.look, [`node-${next}:4100`])
     }))
 
-  it.effect("warns once about a line, until another one is invalid", () =>
+  it.effect("warns only once about the same invalid line", () =>
     Effect.gen(function* () {
       const path = join(yield* folder, "peers.txt")
       writeFileSync(path, "10.0.0.1\nhttp://10.0.0.2\n")

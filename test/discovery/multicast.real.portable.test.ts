@@ -103,7 +103,7 @@ describe("discovery in the local network", () => {
       assert.deepStrictEqual(other.log, [])
     }))
 
-  it.live("ignores recorded announcements, and finds others among many invalid datagrams", () =>
+  it.live("ignores replayed announcements, and finds others among many invalid datagrams", () =>
     Effect.gen(function* () {
       const options = { port: yield* freePort }
       const recorded: Array<Buffer> = []

@@ -6,7 +6,7 @@ import { expect, it } from "vitest"
 import { parseAllDocuments } from "yaml"
 import { root } from "../../scripts/run.ts"
 
-it("the role in docs/discovery.md matches its schema, and is bound", () => {
+it("the Kubernetes role in docs/discovery.md is valid, and has a binding", () => {
   const page = readFileSync(join(root, "docs/discovery.md"), "utf8")
   const text = /^### Kubernetes pods$.*?^```yaml\n(.*?)^```$/ms.exec(page)?.[1] ?? ""
   const [role, binding, ...others] = parseAllDocuments(text).map((one) => one.toJS())

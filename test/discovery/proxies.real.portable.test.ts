@@ -24,7 +24,7 @@ const listening = async () => {
   return { asked, port: (server.address() as AddressInfo).port, server }
 }
 
-it("requests to this machine don't go to a proxy that variables name", async () => {
+it("requests to this machine bypass the proxy from environment variables", async () => {
   const [proxy, here] = [await listening(), await listening()]
   const address = `http://127.0.0.1:${proxy.port}`
   const names = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"].flatMap((name) => [name, name.toLowerCase()])

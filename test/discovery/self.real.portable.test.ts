@@ -19,7 +19,7 @@ const selfOf = (options: WebSocketTransport.WebSocketOptions) =>
 
 const bytes = new TextEncoder().encode("here I am")
 
-describe("a source that needs its own node", () => {
+describe("a discovery source that uses its own node", () => {
   it.effect("gets the cluster and the node's address", () =>
     Effect.gen(function* () {
       const { address, cluster } = yield* selfOf({ cluster: "blue" })
@@ -49,7 +49,7 @@ describe("a source that needs its own node", () => {
       expect(b.isSigned(bytes, new Uint8Array())).toBe(false)
     }))
 
-  it.effect("is verified by all nodes that have one of its secrets", () =>
+  it.effect("has its signature accepted by all nodes that share a secret", () =>
     Effect.gen(function* () {
       const selves = yield* Effect.forEach([["old"], ["new", "old"], ["new"]], (secret) => selfOf({ secret }))
       const hears = selves.map((hearer) => selves.map((self) => hearer.isSigned(bytes, self.sign(bytes))))

@@ -50,7 +50,7 @@ const times = (count: number, once: (time: number) => Effect.Effect<void, unknow
 /** Addresses of one port, as pods have them. */
 const hosts = all.map((at) => `127.0.0.${at + 11}`)
 
-describe("five nodes that start at once form one cluster", () => {
+describe("five nodes that start concurrently form one cluster", () => {
   it.live("ten times by a file", () =>
     times(10, (time) =>
       Effect.gen(function* () {

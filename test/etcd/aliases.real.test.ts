@@ -47,8 +47,8 @@ const run = (clientOf: (id: string) => Effect.Effect<Etcd.EtcdClient, unknown, S
     }
   })
 
-describe(`${MANY} aliases of one process`, () => {
-  it.live("in memory", () =>
+describe(`a process can have ${MANY} aliases`, () => {
+  it.live("on the in-memory etcd", () =>
     Effect.scoped(Effect.gen(function* () {
       const etcd = yield* Etcd.EtcdMemory.make
       yield* run((name) => etcd.client({ name, requestTimeout: "500 millis" }))

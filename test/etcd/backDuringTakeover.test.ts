@@ -84,8 +84,8 @@ const takenFromA = Effect.gen(function* () {
 const quietly = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.provideService(effect, References.MinimumLogLevel, "None")
 
-describe("a node that returns while its name is taken over", () => {
-  itVirtual("leaves the name running", () =>
+describe("a node that returns during the failover of its process", () => {
+  itVirtual("leaves the process running", () =>
     Effect.gen(function* () {
       const { back, hasSaid, heard, isAbove, open, rings } = yield* takenFromA
       yield* back("a")
@@ -97,7 +97,7 @@ describe("a node that returns while its name is taken over", () => {
     }).pipe(Effect.scoped, quietly))
 
   itVirtual(
-    "leaves the name running also if the node that takes it over loses its lease",
+    "leaves the process running even if the new node loses its lease",
     () =>
       Effect.gen(function* () {
         const { away, back, hasSaid, isAbove, open, rings } = yield* takenFromA

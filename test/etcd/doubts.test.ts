@@ -55,15 +55,15 @@ const started = Effect.gen(function* () {
   return { learn, refused: doubts.refused(new NameTaken({ ref })) }
 })
 
-describe("the refusal of a registration", () => {
-  it.effect("doesn't count if that registration itself has taken the name", () =>
+describe("a registration that is rejected because its name is taken", () => {
+  it.effect("succeeds if that same registration holds the name", () =>
     Effect.gen(function* () {
       const { learn, refused } = yield* started
       learn(claimOf(mine))
       assert.deepStrictEqual(yield* refused, { section: holding, version: 3, epoch })
     }))
 
-  it.effect("is checked when the claim of that registration has arrived", () =>
+  it.effect("waits for the holder's claim, and succeeds if that is its own", () =>
     Effect.gen(function* () {
       const { learn, refused } = yield* started
       learn(claimOf(other, epoch - 1))
@@ -75,7 +75,7 @@ describe("the refusal of a registration", () => {
       assert.strictEqual(outcome.pollUnsafe()?._tag, "Success")
     }))
 
-  it.effect("counts if another registration has the name, known to this node or not", () =>
+  it.effect("fails if another registration holds the name, even an unknown one", () =>
     Effect.gen(function* () {
       const { learn, refused } = yield* started
       const outcome = yield* Effect.forkChild(Effect.flip(refused), { startImmediately: true })

@@ -22,7 +22,7 @@ const hosting = Effect.fnUntraced(function* (harness: Conformance.Harness, id: s
 
 const NAMES = Array.from({ length: 200 }, (_, at) => `note ${at}`)
 
-describe("names that have ended", () => {
+describe("deleted processes", () => {
   itVirtual("don't hold up renewals or repeated changes of other names", () =>
     Effect.gen(function* () {
       const etcd = yield* Etcd.EtcdMemory.make
@@ -48,7 +48,7 @@ describe("names that have ended", () => {
     }).pipe(Effect.scoped))
 
   itVirtual(
-    "cause no writes by others if their node is gone, whose section is dropped after tombAge",
+    "cause no writes after their node is gone, and its entries are dropped after tombAge",
     () =>
       Effect.gen(function* () {
         const etcd = yield* Etcd.EtcdMemory.make

@@ -72,8 +72,8 @@ const setUp = Effect.fnUntraced(function* (
   }
 })
 
-describe.each(["etcd", "gossip"] as const)("on %s, a durable name", (backend) => {
-  itVirtual("keeps its state if its node is lost before the end is stored", () =>
+describe.each(["etcd", "gossip"] as const)("on %s, a durable process that is being deleted", (backend) => {
+  itVirtual("keeps its state if its node is lost before the deletion is stored", () =>
     Effect.gen(function* () {
       const { a, cutOff, start } = yield* setUp(backend)
       yield* cutOff(true)
@@ -83,7 +83,7 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable name", (backend) =>
       assert.strictEqual(yield* (yield* start("b")).till.Add(), 2)
     }))
 
-  itVirtual("loses its state when the end is stored after a long outage", () =>
+  itVirtual("loses its state when the deletion is stored after a long outage", () =>
     Effect.gen(function* () {
       const { a, cutOff, hasState } = yield* setUp(backend)
       yield* cutOff(true)
@@ -95,7 +95,7 @@ describe.each(["etcd", "gossip"] as const)("on %s, a durable name", (backend) =>
       assert.isFalse(yield* hasState)
     }))
 
-  itVirtual("loses its state if its node leaves right after the end", () =>
+  itVirtual("loses its state if its node leaves right after the deletion", () =>
     Effect.gen(function* () {
       const { a, hasState, leave } = yield* setUp(backend)
       yield* a.tills.unregister("till")

@@ -10,7 +10,7 @@ import { startServers, withEtcd } from "./servers.ts"
 
 needing(withEtcd).describe("a node on etcd that is frozen for longer than its lease", () => {
   it.live(
-    "can't do anything when it wakes, and its names belong to another",
+    "can do nothing when it resumes, and its processes run elsewhere",
     () =>
       Effect.scoped(Effect.gen(function* () {
         const { endpoints: [endpoint] } = yield* startServers()

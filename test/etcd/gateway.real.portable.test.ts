@@ -67,7 +67,7 @@ describe("a server that doesn't behave like etcd", () => {
       assert.strictEqual((yield* both.range({ key: "a" })).revision, 7)
     }))
 
-  it.live("that isn't there: requests that were not sent have no unknown outcome", () =>
+  it.live("that is down: unsent requests fail with a known outcome", () =>
     Effect.gen(function* () {
       const gone = yield* Effect.scoped(answering(200, "{}"))
       const client = yield* open([gone])
@@ -87,7 +87,7 @@ describe("a server that doesn't behave like etcd", () => {
       yield* fails(client.put("a", "1"), "Unreachable", true)
     }))
 
-  it.live("that closes a connection which has served others: a write is sent once, on all runtimes", () =>
+  it.live("that closes a reused connection: a write is sent once, on all runtimes", () =>
     Effect.gen(function* () {
       let writes = 0
       const endpoint = yield* serving((path, response) => {
@@ -162,7 +162,7 @@ describe("a server that doesn't behave like etcd", () => {
       assert.strictEqual(seen.error()?.reason, "TooLarge")
     }))
 
-  it.live("with an invalid address: that is refused before any request", () =>
+  it.live("with an invalid address: that is rejected before any request", () =>
     Effect.gen(function* () {
       for (const endpoints of [[], [""], ["10.0.0.9:2379"], ["http://a", "http://b/path"]]) {
         yield* fails(Effect.scoped(open(endpoints)), "Invalid")

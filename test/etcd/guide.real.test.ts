@@ -96,7 +96,7 @@ class Bells extends Sworm.Service<Bells>()("Bells", { processes: [Bell] }) {}
 const BellLayer = Bells.toLayer(Bell, { init: () => Effect.void, handlers: { Ring: () => Effect.void } })
 
 needing(onLinux, withEtcd, withEtcdctl, withOpenssl).describe(
-  "the guide's demands on certificates, servers and users",
+  "the etcd guide's settings for certificates, servers and users",
   () => {
     it.live("work together", () =>
       Effect.scoped(Effect.gen(function* () {

@@ -43,7 +43,7 @@ const quietly = <A, E>(effect: Effect.Effect<A, E>) => Effect.provideService(eff
 export const casesOfLostLease = (test: Tests["live"], makeBed: MakeBed): void => {
   for (const fault of ["silent", "unreachable"] as const) {
     test(
-      `refuses messages, and its processes have ended before others start: the store is ${fault}`,
+      `rejects messages, and its processes stop before their failover: the store is ${fault}`,
       () =>
         quietly(Effect.scoped(Effect.gen(function* () {
           const { a, b, bed, first, name, record } = yield* cast(makeBed)

@@ -21,7 +21,7 @@ const isGivenUp = (operation: Etcd.Operation): boolean => {
 }
 
 describe("a node that loses its lease twice", () => {
-  itVirtual("starts its registered names again", () =>
+  itVirtual("restarts its registered processes", () =>
     Effect.gen(function* () {
       const etcd = yield* Etcd.EtcdMemory.make
       const away = etcd.fault("unreachable", { client: "a" })

@@ -50,7 +50,7 @@ const withRareChecks = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, E> 
     return Effect.provideService(effect, Clock.Clock, Object.assign(Object.create(clock), { sleep }))
   })
 
-describe("a node that gets a new lease at once after losing one", () => {
+describe("a node that gets a new lease immediately after losing one", () => {
   itVirtual("starts its processes again at higher epochs", () =>
     Effect.gen(function* () {
       const { bells, loseLease } = yield* start
@@ -74,7 +74,7 @@ describe("a node that gets a new lease at once after losing one", () => {
       Effect.provideService(References.MinimumLogLevel, "None")
     ))
 
-  itVirtual("tells a watch that its names are gone only for now", () =>
+  itVirtual("tells a watch that its processes are only temporarily gone", () =>
     Effect.gen(function* () {
       const { bells, loseLease } = yield* start
       yield* bells.register("bell", Bell, {})

@@ -74,7 +74,7 @@ describe("a node whose lease is renewed just after it has run out by its clock",
   )
 
   itVirtual(
-    "lets a process serve that has resumed meanwhile",
+    "serves calls to a process whose move has failed meanwhile",
     () =>
       inOneSession(Effect.fnUntraced(function* ({ bells, move }) {
         assert.propertyVal(yield* Effect.flip(move), "reason", "Ignored")

@@ -31,7 +31,7 @@ const bedOf = (memory: Memory.EtcdMemory): Bed => ({
   until: adjustUntil
 })
 
-describe("the in-memory etcd keeps the client's contract", () => {
+describe("the in-memory etcd fulfils the client's contract", () => {
   for (const [name, run] of cases) {
     it.effect(name, () => Effect.flatMap(Memory.make, (memory) => run(bedOf(memory), "test/")))
   }
@@ -45,7 +45,7 @@ const open = (options: Memory.MemoryClientOptions = {}) =>
     return { memory, client: yield* memory.client({ retryFor: 0, ...options }) }
   })
 
-describe("a client during a fault", () => {
+describe("an etcd client during a fault", () => {
   it.effect("of a silent member: reads time out, and writes have an unknown outcome", () =>
     Effect.gen(function* () {
       const { client, memory } = yield* open({ requestTimeout: "3 seconds" })
@@ -72,7 +72,7 @@ describe("a client during a fault", () => {
       assert.strictEqual((yield* client.get("a"))?.version, 1)
     }))
 
-  it.effect("uses the next endpoint at once for requests that were not sent, and keeps the one that works", () =>
+  it.effect("uses the next endpoint immediately for requests that were not sent, and keeps the one that works", () =>
     Effect.gen(function* () {
       const { client, memory } = yield* open({ retryFor: "5 seconds", endpoints: two })
       yield* memory.fault("unreachable", { endpoint: "http://one" })
@@ -138,7 +138,7 @@ describe("a client during a fault", () => {
       assert.strictEqual((yield* client.deleteRange({ key: "a" })).deleted, 1)
     }))
 
-  it.effect("repeats requests with delays until they succeed, or until the limit", () =>
+  it.effect("retries requests with delays until they succeed, or until the limit", () =>
     Effect.gen(function* () {
       const { client, memory } = yield* open({ retryFor: "5 seconds", endpoints: two })
       yield* memory.fault("unreachable")

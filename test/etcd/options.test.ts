@@ -20,7 +20,7 @@ describe("requestTimeout", () => {
   })
 })
 
-describe("invalid options are refused", () => {
+describe("invalid options are rejected", () => {
   it.effect("by the layer of a client", () =>
     Effect.gen(function* () {
       for (const bad of [[], ["10.0.0.9:2379"], ["http://10.0.0.9:2379/path"]]) {

@@ -87,7 +87,7 @@ const answered = Effect.fnUntraced(function* (node: Running, name: string) {
 })
 
 describe("while etcd is unavailable", () => {
-  itVirtual("for one node, that node doesn't deny a name that was registered meanwhile", () =>
+  itVirtual("for one node, that node doesn't report a newly registered name as missing", () =>
     Effect.gen(function* () {
       const { etcd, start } = yield* startTestCluster("2 seconds")
       const [a, b] = [yield* start("a"), yield* start("b")] as const

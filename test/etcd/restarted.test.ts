@@ -12,7 +12,7 @@ const Bell = Process.make("Bell", { protocol: [Rpc.make("Ring")] })
 class Bells extends Sworm.Service<Bells>()("Bells", { processes: [Bell] }) {}
 const BellLayer = Bells.toLayer(Bell, { init: () => Effect.void, handlers: { Ring: () => Effect.void } })
 
-describe("a cluster that is started again completely", () => {
+describe("a restarted cluster runs its processes again", () => {
   for (const isKilled of [false, true]) {
     itVirtual(
       isKilled ? "after a crash of all nodes" : "after all nodes have left",

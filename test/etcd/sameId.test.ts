@@ -38,7 +38,7 @@ const cluster = Effect.gen(function* () {
 })
 
 describe("two nodes with one id on etcd", () => {
-  itVirtual("don't run at once: the second waits until the first has ended", () =>
+  itVirtual("don't run concurrently: the second waits until the first has ended", () =>
     Effect.gen(function* () {
       const { isSeen, start } = yield* cluster
       const first = yield* start("a", "a")
@@ -55,7 +55,7 @@ describe("two nodes with one id on etcd", () => {
       yield* waitUntil("it is the member", isSeen(b, second.boot))
     }))
 
-  itVirtual("follow each other also if the clock of the second was set back", () =>
+  itVirtual("run one after the other, even if the second node's clock is behind", () =>
     Effect.gen(function* () {
       const { etcd, isSeen, network, start } = yield* cluster
       const first = yield* start("a", "a")

@@ -22,7 +22,7 @@ const bedOf = (servers: Servers): Bed => {
   }
 }
 
-needing(withEtcd).describe("the contract on a server", () => {
+needing(withEtcd).describe("the client's contract on a real etcd server", () => {
   const scope = Scope.makeUnsafe()
   let servers: Servers
   beforeAll(async () => {
@@ -106,7 +106,7 @@ needing(withEtcd).describe("three members", () => {
 })
 
 needing(withEtcd).describe("a full database", () => {
-  it.live("a full server refuses writes with the reason", () =>
+  it.live("a full server rejects writes with the reason", () =>
     Effect.gen(function* () {
       const servers = yield* startServers({ flags: ["--quota-backend-bytes", String(1024 * 1024)] })
       const client = yield* open(servers)

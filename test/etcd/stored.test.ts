@@ -48,8 +48,8 @@ const backends = {
 }
 
 for (const [title, backend] of Object.entries(backends)) {
-  describe(`stored on ${title}`, () => {
-    itVirtual("has the order of UTF-8, pages, filters and counts", () =>
+  describe(`the list of stored names on ${title}`, () => {
+    itVirtual("is sorted by UTF-8, and supports pages, filters and counts", () =>
       Effect.gen(function* () {
         const { lots, stored } = yield* backend
         // UTF-16 has another order for the last two
@@ -119,7 +119,7 @@ describe("on a strict backend", () => {
       })
   )
 
-  itVirtual("a page is full behind more ended names than a pass selects", () =>
+  itVirtual("a page is complete although 850 deleted names precede it", () =>
     Effect.gen(function* () {
       const { lots, stored } = yield* (yield* onEtcd)("a")
       const names = Array.from({ length: 900 }, (_, at) => `lot ${String(at * 7 % 900).padStart(3, "0")}`)

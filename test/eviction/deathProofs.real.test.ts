@@ -38,7 +38,7 @@ for (const runtime of runtimeNames) {
   needing(onNode, onLinux, withRuntime(runtime)).describe(`a program on ${runtime}`, () => {
     const start = startChild(runtime, PROGRAM)
 
-    it.live("abandons its ports when it is killed, but not while it runs or is stopped", () =>
+    it.live("releases its ports when it is killed, but not while it runs or is stopped", () =>
       Effect.gen(function* () {
         const [owner, witness] = [yield* start, yield* start]
         const ports: Array<string> = []
@@ -86,7 +86,7 @@ for (const runtime of runtimeNames) {
     for (const ending of Object.keys(endings) as Array<Ending>) {
       // Deno calls no exit listener after an error.
       if (runtime === "deno" && ending !== "process.exit") continue
-      it.live(`sends a last frame from each of its nodes after ${ending}`, () =>
+      it.live(`sends an exit notice from each of its nodes after ${ending}`, () =>
         Effect.gen(function* () {
           const child = yield* start
           const peers = yield* Effect.forEach(
@@ -128,7 +128,7 @@ for (const isFixed of [true, false]) {
 }
 
 needing(onNode, onLinux).live(
-  "a node whose runtime reports a host name instead of an address gives no proof",
+  "a node whose runtime reports a host name instead of an address gives no proof of death",
   () =>
     Effect.gen(function* () {
       const proofs = yield* makeDeathProofs({ host: "localhost", port: 4100 }, () => {})
@@ -137,7 +137,7 @@ needing(onNode, onLinux).live(
 )
 
 needing(onNode, onLinux, withRuntime("deno")).live(
-  "Deno without all permissions gives and uses no proof",
+  "Deno without all permissions neither gives nor uses a proof of death",
   () =>
     Effect.gen(function* () {
       const owner = yield* startChild("deno", PROGRAM)

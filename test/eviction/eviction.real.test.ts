@@ -57,7 +57,7 @@ const cases = (backend: Effect.Effect<SetupOptions, unknown, Scope.Scope>): void
       assert.strictEqual(yield* successor.ask("add", name), 3)
     }))
 
-  it.live("is evicted after its last frame, where its port proves nothing", () =>
+  it.live("is evicted after its exit notice if its port can't prove its death", () =>
     Effect.gen(function* () {
       const { name, survivor, victim } = yield* startPair(yield* backend)
       yield* removeMarker(victim.port)
@@ -66,7 +66,7 @@ const cases = (backend: Effect.Effect<SetupOptions, unknown, Scope.Scope>): void
       assert.strictEqual(yield* survivor.ask("add", name), 2)
     }))
 
-  it.live("is evicted without a proof if all members have evictOnSuspicion", () =>
+  it.live("is evicted without a proof of death if all members have evictOnSuspicion", () =>
     Effect.gen(function* () {
       const { name, survivor, victim } = yield* startPair({ ...yield* backend, evictOnSuspicion: true })
       yield* removeMarker(victim.port)
@@ -87,7 +87,7 @@ needing(onNode, onLinux, withPostgres).describe("a dead node", () => {
       cases(Effect.zipWith(onPostgres, startServers(), (options, { endpoints }) => ({ ...options, etcd: endpoints })))
   )
 
-  it.live("keeps its lease without a proof, unless it has evictOnSuspicion itself", () =>
+  it.live("keeps its lease without a proof of death, unless it has evictOnSuspicion itself", () =>
     Effect.gen(function* () {
       const options = yield* onPostgres
       const { survivor, victim } = yield* startPair({ ...options, evictOnSuspicion: true }, options)

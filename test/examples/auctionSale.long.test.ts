@@ -88,7 +88,7 @@ class Sale {
 const SOLD_TO_ADA = { ada: 700, bo: 1000, paid: [{ to: "sam", cents: 300 }], phase: "sold" }
 
 describe("a lot of examples/auction", () => {
-  it("goes to the highest bidder, and its payout is repeated with one key until it is confirmed", async () => {
+  it("goes to the highest bidder, and its payout is retried with one key until it is confirmed", async () => {
     const sale = await new Sale().open()
     assert.isUndefined(await sale.bid("bo", 200))
     await sale.cluster.pass(SECONDS * 1000 - 500)
@@ -103,7 +103,7 @@ describe("a lot of examples/auction", () => {
     assert.strictEqual(await sale.bid("bo", 500), "Closed")
   })
 
-  it("passes over bidders without the money or without a wallet", async () => {
+  it("skips bidders without the money or without a wallet", async () => {
     const sale = await new Sale().open()
     for (const [user, cents] of Object.entries({ ada: 300, cy: 400, bo: 1001 })) await sale.bid(user, cents)
     assert.deepStrictEqual<unknown>(await sale.result(), SOLD_TO_ADA)
@@ -146,7 +146,7 @@ describe("a lot of examples/auction", () => {
       assert.isAbove(steps, 10, "five turns come before the payout")
     })
 
-    it("is paid out once, though the service has paid and not answered", async () => {
+    it("is paid out once, although the payment service's response is lost", async () => {
       const sale = await new Sale().open()
       await sale.bid("ada", 300)
       await sale.cluster.until("the seller has the money", () => sale.provider.paid.size > 0)

@@ -60,7 +60,7 @@ const story = async (database: string, servers: Array<Server>): Promise<void> =>
 }
 
 needing(withPostgres).describe("examples/billing", () => {
-  it.live("recounts exactly after a kill, a bad deploy and its rollback", () =>
+  it.live("has exact totals after a kill, a bad deploy and its rollback", () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()
       const servers: Array<Server> = []

@@ -39,7 +39,7 @@ const beginningAt = (date: string) =>
   )
 
 describe("examples/chat", () => {
-  itVirtual("shows edits of old messages at once, reports, and erases one customer", () =>
+  itVirtual("shows edits of old messages immediately, reports, and erases one customer", () =>
     Effect.gen(function* () {
       const { chat, texts } = yield* open("acme/1/a", 60)
       yield* Effect.all([chat.Edit({ n: 1, text: "new" }), chat.Delete({ n: 2 }), chat.Edit({ n: 2, text: "back" })])

@@ -50,7 +50,7 @@ describe("examples/dynamic-supervisor", () => {
   )
 
   itVirtual(
-    "a worker that crashes too often is given up and leaves its name and group, without an effect on others",
+    "a worker that crashes too often fails permanently and leaves its name and group, without an effect on others",
     () =>
       play(() =>
         Effect.gen(function* () {

@@ -150,7 +150,7 @@ const editThroughFailures = async (database: string): Promise<void> => {
 }
 
 needing(onNode, withRuntimes, withChromium, withPostgres).live(
-  "Two pages edit through a deploy, kill -9, an expired token and a minute offline, and end with the text of a new page",
+  "Two pages edit through a deploy, kill -9, an expired token and a minute offline, and end with the stored text",
   () => Effect.flatMap(startServer(), ({ url }) => Effect.promise(() => editThroughFailures(url))),
   480_000
 )

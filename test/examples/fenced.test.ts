@@ -44,7 +44,7 @@ describe("examples/fenced", () => {
   )
 
   itVirtual(
-    "keeps acknowledged deposits of both copies during a split, and no refused ones",
+    "keeps acknowledged deposits of both instances during a partition, and no rejected ones",
     () =>
       play(() =>
         Effect.gen(function* () {

@@ -113,7 +113,7 @@ const checkTwins = Effect.fnUntraced(function* (devices: ReadonlyArray<Device>) 
 const withAllRuntimes = { isMet: runtimeNames.every(findRuntime), otherwise: "needs Node, Deno and Bun" }
 
 needing(withPostgres, onNode, withAllRuntimes).live(
-  "the recount of the fleet is exact after a kill and a rolling deploy",
+  "the fleet's totals are exact after a kill and a rolling deploy",
   Effect.fnUntraced(function* () {
     const { url: database } = yield* startServer()
     const port = yield* Effect.promise(() => freePort(1, 2))

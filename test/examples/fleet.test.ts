@@ -34,7 +34,7 @@ const connect = Effect.fnUntraced(function* (id: string) {
 
 describe("examples/fleet", () => {
   it.effect(
-    "keeps six hours, counts a repeated reading once, and notices silence",
+    "keeps six hours of readings, ignores a duplicate, and detects a silent device",
     () =>
       inApp(Effect.gen(function* () {
         const twin = yield* provision("a")
@@ -70,7 +70,7 @@ describe("examples/fleet", () => {
       }))
   )
 
-  it.effect("notes the totals each night", () =>
+  it.effect("records the totals each night", () =>
     inApp(Effect.gen(function* () {
       yield* (yield* provision("a")).Report(reading(1))
       yield* TestClock.adjust("2 days")

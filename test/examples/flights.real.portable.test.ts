@@ -20,7 +20,7 @@ const failing = (times: number, reason: SwormError.CallFailure) => {
 }
 
 describe("the calls of the flights example", () => {
-  it.effect("are repeated with the same number while their outcome is unknown", () =>
+  it.effect("are retried with the same number while their outcome is unknown", () =>
     Effect.gen(function* () {
       const calls = new Calls(5)
       yield* calls.make(() => Effect.void)
@@ -33,7 +33,7 @@ describe("the calls of the flights example", () => {
       assert.deepStrictEqual([calls.repeated, calls.failed], [4, 0])
     }))
 
-  it.effect("are repeated a limited number of times, and not if they have certainly failed", () =>
+  it.effect("are retried a limited number of times, and not if they have certainly failed", () =>
     Effect.gen(function* () {
       const calls = new Calls(2)
       const [unknown, refused] = [failing(9, "Timeout"), failing(9, "NotRegistered")]
@@ -43,7 +43,7 @@ describe("the calls of the flights example", () => {
       assert.deepStrictEqual([calls.repeated, calls.failed], [2, 2])
     }))
 
-  it.effect("are repeated with growing delays if a node is overloaded", () =>
+  it.effect("are retried with growing delays if a node is overloaded", () =>
     Effect.gen(function* () {
       const calls = new Calls(0)
       const madeMs: Array<number> = []
@@ -65,7 +65,7 @@ describe("the calls of the flights example", () => {
       assert.deepStrictEqual([calls.repeated, calls.failed], [0, 0])
     }))
 
-  it.effect("state below which number all are answered", () =>
+  it.effect("carry the number below which all calls are complete", () =>
     Effect.gen(function* () {
       const calls = new Calls(1)
       const settled: Array<number> = []

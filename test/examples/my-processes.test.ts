@@ -17,7 +17,7 @@ const start = Effect.gen(function* () {
 
 describe("examples/my-processes", () => {
   itVirtual(
-    "with handoff, hands processes over with their state when a node stops, and without it afresh",
+    "moves processes when a node stops, and keeps their states only with handoff",
     () =>
       play(() =>
         Effect.gen(function* () {

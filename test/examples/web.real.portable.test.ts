@@ -46,7 +46,7 @@ describe(`examples/web, on ${currentRuntimeName}`, () => {
     }
   }, 120_000)
 
-  it("answers open requests before it stops, also if the signal comes twice", async () => {
+  it("answers open requests before it stops, even if the signal comes twice", async () => {
     const port = await freePort(1000)
     const server = new Server("web/main.ts", String(port))
     const agent = new Agent({ keepAlive: true })

@@ -160,7 +160,7 @@ describe("examples/workers", () => {
   )
 
   itVirtual(
-    "resolve_conflict: after a split one copy is left, with the state of both",
+    "resolve_conflict: after a partition one instance is left, with the state of both",
     () =>
       play(() =>
         Effect.gen(function* () {

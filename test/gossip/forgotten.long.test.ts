@@ -28,7 +28,7 @@ const isOne = (cluster: SwimCluster): void => {
   for (const swim of cluster.swims.values()) assert.sameMembers(swim.roster.retainedIds(), [...cluster.swims.keys()])
 }
 
-describe("a split that lasts longer than dead nodes are remembered", () => {
+describe("a network partition that lasts longer than forgetAfter", () => {
   it.each(seeds)("heals: all nodes of the smaller side rejoin, and no others (seed %i)", (seed) => {
     const cluster = new SwimCluster(["a", "b", "x", "y", "z"], config, seed)
     cluster.run(30_000)
@@ -44,7 +44,7 @@ describe("a split that lasts longer than dead nodes are remembered", () => {
   })
 })
 
-describe("a split in which one side has forgotten the other early", () => {
+describe("a network partition in which one side evicts the other early", () => {
   it("keeps tombstones until all nodes know of the eviction", () => {
     const cluster = new SwimCluster(["a", "b", "c", "x"], config, 1)
     cluster.run(30_000)
@@ -103,7 +103,7 @@ describe("a split in which one side has forgotten the other early", () => {
     assert.notInclude(cluster.returned, "a")
   })
 
-  it.each(seeds)("makes only a node rejoin whose own data is old (seed %i)", (seed) => {
+  it.each(seeds)("makes a node rejoin only if its own data is outdated (seed %i)", (seed) => {
     const cluster = new SwimCluster(["a", "b", "c", "w", "z"], config, seed)
     cluster.run(30_000)
     cluster.part(["w"])
@@ -120,7 +120,7 @@ describe("a split in which one side has forgotten the other early", () => {
     assert.deepStrictEqual(cluster.returned, ["z"])
   })
 
-  it("repeated at random leaves one cluster in the end, and always some node to learn from", () => {
+  it("ends in one cluster if it recurs at random, and always leaves a node to sync from", () => {
     for (let seed = 1; seed <= 60; seed++) {
       const random = seededRandom(seed)
       const ids = ["a", "b", "c", "d", "e"].slice(0, 2 + Math.floor(random() * 4))
@@ -145,7 +145,7 @@ describe("a split in which one side has forgotten the other early", () => {
   })
 })
 
-it("a node that has rejoined is accepted when it says so, or when it knows the same of all members", () => {
+it("a rejoined node is accepted once it reports the rejoin itself, or has the same member list", () => {
   const alive = { boot: 1, incarnation: 0, status: "alive", address: "", synced: true, labels: {} } as const
   for (const says of ["so", "the same"]) {
     const roster = new Roster({ ...alive, id: "a" }, 60_000, () => [])

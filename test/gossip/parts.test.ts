@@ -35,7 +35,7 @@ const pair = (arrivals?: ReplicationHooks["arrivals"]) => {
   return { a: nodes.get("a")!, b: nodes.get("b")!, frames, later }
 }
 
-describe("the full state", () => {
+describe("a full sync of the registry", () => {
   it("arrives in parts, which are merged 64 entries at a time, and without a gap at any time", () => {
     const { a, b, frames, later } = pair()
     for (let i = 0; i < KEYS; i++) a.replica.write(`key ${i}`, i)
@@ -62,7 +62,7 @@ describe("the full state", () => {
     assert.strictEqual(b.replica.digestHash(), a.replica.digestHash())
   })
 
-  it("is announced with its number of keys, so that the first names need no objects either", () => {
+  it("announces its number of keys, so that even the first names are stored compactly", () => {
     const expected: Array<number | undefined> = []
     const { a, b, frames, later } = pair((_section, _sworm, keys) => void expected.push(keys))
     const run = (): void => {
@@ -104,7 +104,7 @@ describe("the full state", () => {
     assert.lengthOf(later, 0)
   })
 
-  it.each([true, false])("goes on after a message that fails (a part: %s)", (isPart) => {
+  it.each([true, false])("continues after a message that fails (a part: %s)", (isPart) => {
     const later: Array<() => void> = []
     const parts = new PartQueue((_, run) => void later.push(run))
     let isTaken = false

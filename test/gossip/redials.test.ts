@@ -23,7 +23,7 @@ const dialsOf = (redials: Redials, dead = 1): ReadonlyArray<number> => {
   }
 }
 
-describe("the dials of dead nodes", () => {
+describe("attempts to reconnect to dead nodes", () => {
   it.each([1, 2, 3, 4, 5])(
     "seed %i: follow each other after a twentieth of the time since the death, plus the duration of a hanging dial",
     (seed) => {
@@ -47,7 +47,7 @@ describe("the dials of dead nodes", () => {
     assert.isEmpty(one.filter((at) => other.includes(at)))
   })
 
-  it("are limited per second and at a time, however many nodes are dead", () => {
+  it("are limited in rate and concurrency, however many nodes are dead", () => {
     for (const dead of [1, 8, 9, 50, 200, 1000]) {
       const redials = make()
       const { afterMs = Infinity, timeoutMs = 0 } = redials.next("x", 0, dead) ?? {}
@@ -56,7 +56,7 @@ describe("the dials of dead nodes", () => {
     }
   })
 
-  it("[H19] are made later each time for a node that dies repeatedly within a minute, and not for others", () => {
+  it("[H19] back off for a node that dies repeatedly within a minute, and not for others", () => {
     const redials = make()
     const leastOf = (id: string): number => redials.next(id, 0, 1)?.afterMs ?? MAX_MS
     const pauses: Array<number> = []

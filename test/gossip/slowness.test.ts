@@ -46,7 +46,7 @@ const untilSuspected = (slow: (tick: (byMs: number) => void, swim: Swim) => void
 
 const normal = untilSuspected(() => {})
 
-describe("[D22] the time that a node gives others to answer", () => {
+describe("[D22] a node's probe timeout", () => {
   it("is the shortest if the node itself is healthy", () => {
     assert.isAtMost(
       normal,
@@ -70,7 +70,7 @@ describe("[D22] the time that a node gives others to answer", () => {
     assert.isAbove(slow, 2 * normal)
   })
 
-  it("is the shortest again after as many answers", () => {
+  it("returns to its minimum after enough successful probes", () => {
     const again = untilSuspected((tick) => {
       for (let times = 0; times < 8; times++) tick(1000)
       for (let times = 0; times < 400; times++) tick(TICK_MS)

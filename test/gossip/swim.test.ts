@@ -378,8 +378,8 @@ const alone = <A>(swim: Swim, ms: number, look: (now: number) => A | undefined):
   return undefined
 }
 
-describe("a second observer", () => {
-  it("[H19] is required if there is one: a silent member stays suspect without a confirmation", () => {
+describe("a second node's confirmation of a death", () => {
+  it("[H19] is required if a third node exists, so a silent member stays suspect without it", () => {
     const a = make("a")
     a.receive("b", { _tag: "State", updates: [update("x"), update("b")], answer: true, digest: 0 }, 0)
     alone(a, 60_000, () => {
@@ -390,7 +390,7 @@ describe("a second observer", () => {
     assert.strictEqual(a.members.get("b")!.status, "alive")
   })
 
-  it("[H19] isn't required if there is none", () => {
+  it("[H19] isn't required if no third node exists", () => {
     const a = make("a")
     a.receive("x", { _tag: "State", updates: [update("x")], answer: true, digest: 0 }, 0)
     const died = alone(a, 60_000, (now) => a.members.get("x")!.status === "dead" ? now : undefined)
@@ -487,7 +487,7 @@ describe("a second observer", () => {
 
 describe("a crashed node whose port refuses connections", () => {
   it.each(seeds.flatMap((seed) => [[seed, three], [seed, five]] as const))(
-    "[D24] seed %i, %j: is dead for all at once, after a second observer has confirmed it",
+    "[D24] seed %i, %j: is dead for all immediately, after a second observer has confirmed it",
     (seed, ids) => {
       const cluster = formed(seed, ...ids)
       cluster.run(1000 + 130 * seed)
@@ -504,7 +504,7 @@ describe("a crashed node whose port refuses connections", () => {
     cluster.until("dead everywhere", () => cluster.everyoneSees("b", "dead"), config.suspicionMaxMs)
   })
 
-  it.each(seeds)("seed %i: is declared dead at once by the other of two nodes alone", (seed) => {
+  it.each(seeds)("seed %i: is declared dead immediately by the other of two nodes alone", (seed) => {
     const cluster = formed(seed, "a", "b")
     cluster.run(1000)
     cluster.crash("b")
@@ -522,7 +522,7 @@ describe("a crashed node whose port refuses connections", () => {
   })
 
   it.each(seeds)(
-    "[H8] [H9] seed %i: is alive at once with its next boot, and the death of the earlier one doesn't affect that",
+    "[H8] [H9] seed %i: is alive immediately with its next boot, and the death of the earlier one doesn't affect that",
     (seed) => {
       const cluster = formed(seed, ...three)
       cluster.run(2000)
@@ -577,7 +577,7 @@ describe("a node that was wrongly suspected or declared dead", () => {
   )
 
   it.each(seeds)(
-    "[H9] seed %i: is alive for all again after a split in which both sides had declared the other dead",
+    "[H9] seed %i: is alive for all again after a partition in which both sides had declared the other dead",
     (seed) => {
       const cluster = formed(seed, ...five)
       const side = (id: string): boolean => id < "c"
@@ -706,7 +706,7 @@ describe("a node that leaves", () => {
     assert.strictEqual(a.self.status, "left")
   })
 
-  it("is no longer present, and doesn't die", () => {
+  it("is no longer present, and isn't declared dead", () => {
     const a = make("a")
     a.receive(
       "b",
@@ -843,7 +843,7 @@ describe("the messages of SWIM", () => {
   )
 
   it.each(seeds)(
-    "[P78] seed %i: bring updates that were lost to all nodes soon, also if nothing else changes",
+    "[P78] seed %i: bring updates that were lost to all nodes soon, even if nothing else changes",
     (seed) => {
       const cluster = formed(seed, ...five)
       cluster.run(30_000)
@@ -902,7 +902,7 @@ describe("the messages of SWIM", () => {
     for (const [i, at] of exchangedAt.entries()) if (i > 0) assert.isAtLeast(at - exchangedAt[i - 1]!, 1000)
   })
 
-  it("[T2] make a node dial a member at once that it takes for dead and another reports as alive", () => {
+  it("[T2] make a node dial a member immediately that it considers dead and another reports as alive", () => {
     const seenBy = (known: Partial<Update>, told: Partial<Update>): ReadonlyArray<string> => {
       const a = make("a")
       a.receive("b", { _tag: "State", updates: [update("b"), update("x")], answer: true, digest: 0 }, 0)
@@ -921,7 +921,7 @@ describe("the messages of SWIM", () => {
     assert.deepStrictEqual(seenBy({}, {}), [])
   })
 
-  it("[R11] make all nodes forget a dead one together, also those that learned of its death late", () => {
+  it("[R11] make all nodes evict a dead node together, also those that learned of its death late", () => {
     const a = make("a")
     a.receive("x", {
       _tag: "State",
@@ -1016,7 +1016,7 @@ describe("the messages of SWIM", () => {
     assert.strictEqual(JSON.stringify([...a.members]), members)
   })
 
-  it("with an answer from another node than the probed one are ignored", () => {
+  it("with a response from another node than the probed one are ignored", () => {
     const a = make("a")
     a.receive("x", { _tag: "State", updates: [update("x")], answer: true, digest: 0 }, 0)
     let status: Status | undefined
@@ -1057,7 +1057,7 @@ describe("the messages of SWIM", () => {
     assert.deepStrictEqual(make("c").receive("a", { _tag: "PingReq", seq: 1, target: "nobody" }, 0), [])
   })
 
-  it("[P83] tell a member at once, and whenever it asks, that it is taken for dead", () => {
+  it("[P83] tell a member immediately, and whenever it asks, that it is considered dead", () => {
     const a = make("a")
     a.receive("x", { _tag: "State", updates: [update("x")], answer: true, digest: 0 }, 0)
     a.tick(0)
@@ -1098,7 +1098,7 @@ describe("the messages of SWIM", () => {
     assert.strictEqual(a.members.get("x")!.status, "dead")
   })
 
-  it("[H19] dial at once after another node's refused connection: the member is dead if this node sees the same", () => {
+  it("[H19] dial immediately after another node's refused connection: the member is dead if this node sees the same", () => {
     const { a, seq } = probing()
     assert.deepStrictEqual(a.receive("b", { _tag: "Nack", seq, outcome: "refused" }, 20), [
       { _tag: "Send", to: "x", message: { _tag: "Ping", seq, updates: [] } }
@@ -1133,7 +1133,7 @@ describe("the messages of SWIM", () => {
     assert.deepStrictEqual(a.dialFailed("a", true, 10), [])
   })
 
-  it.each(["dead", "left"] as const)("don't probe a member that is %s, at once or later", (status) => {
+  it.each(["dead", "left"] as const)("don't probe a member that is %s, immediately or later", (status) => {
     const a = make("a")
     a.receive("b", { _tag: "Gossip", updates: [update("x", { status })] }, 0)
     assert.deepStrictEqual(a.receive("b", { _tag: "PingReq", seq: 7, target: "x" }, 0), [])
@@ -1172,7 +1172,7 @@ describe("the messages of SWIM", () => {
   })
 })
 
-describe("forgotten members", () => {
+describe("evicted members", () => {
   it("[H24] are those that have been dead for forgetAfter, and no living ones", () => {
     const swim = new Swim(update("a"), { ...config, forgetAfterMs: 10_000 }, seededRandom(1))
     const updates = [

@@ -42,7 +42,7 @@ it("each fiber keeps its own context, and its changes to it", async () => {
   assert.deepStrictEqual(seen, [[1, -1, -1], [2, -2, -2]])
 })
 
-it("other resources stay the current resource of their scope", () => {
+it("an AsyncResource that is not Effect's still runs in its own scope", () => {
   const resource = new AsyncResource("other")
   // Bun doesn't implement `executionAsyncResource`.
   if (currentRuntimeName !== "bun") assert.strictEqual(resource.runInAsyncScope(executionAsyncResource), resource)
@@ -58,7 +58,7 @@ it("other resources stay the current resource of their scope", () => {
   )
 })
 
-it("a second node does not wrap the prototype again", async () => {
+it("a second node does not patch AsyncResource again", async () => {
   const { runInAsyncScope } = AsyncResource.prototype
   await startNode()
   assert.strictEqual(AsyncResource.prototype.runInAsyncScope, runInAsyncScope)

@@ -45,7 +45,7 @@ describe.each(["strict", "gossip"] as const)("an inbox on the %s backend", { tim
   })
 
   it.each(["broken handler", "broken init", "broken schema"] as const)(
-    "outlasts a deploy with a %s",
+    "survives a deploy with a %s",
     async (version) => {
       const { deploy, get, log, pass, until } = await openCluster(programOf(version), { backend })
       await get(sendAll("acme", idsUpTo(3)))
@@ -125,7 +125,7 @@ describe("an inbox", { timeout: TIMEOUT_MS }, () => {
     await until(handledBy("acme"), idsUpTo(60))
   })
 
-  it("accepts messages that meet the deletion of their empty inbox", async () => {
+  it("accepts messages that arrive while the empty inbox is deleted", async () => {
     const { get, until } = await openCluster(programOf("good", { rememberIds: 1 }))
     const race = (name: string, at: number) =>
       Effect.andThen(send(name, `${name} first`), Effect.delay(send(name, `${name} second`), 1940 + 2 * at))

@@ -41,12 +41,12 @@ const SIGNS: ReadonlyArray<readonly [what: string, sign: RegExp, probes: Readonl
   ["Deno's core", /\bDeno\??\.(internal|core)\b/, ["async context"]]
 ]
 
-it("each probe passes with the installed Effect on this runtime", () => {
+it("each probe of Effect's internals passes on this runtime", () => {
   expect(Object.entries(NODE_RELIANCES).filter(([, { probe }]) => !probe.passes)).toEqual([])
   expect(Object.entries(WORKFLOW_RELIANCES).filter(([, { probe }]) => !probe())).toEqual([])
 })
 
-it("the page lists exactly the probes of the source", () => {
+it("the page on Effect's internals lists exactly the probes in the source", () => {
   const otherProbes = matchesOf(allCode, /(?:warnOfFailure\(\s*|probe )"([\w ]+)"/g)
   const probes = [...Object.keys({ ...NODE_RELIANCES, ...WORKFLOW_RELIANCES }), ...otherProbes]
   expect(listedProbes.toSorted()).toEqual(probes.toSorted())
@@ -56,13 +56,13 @@ it("a node reports each instance of Probe", () => {
   expect(allCode.match(/new Probe\(/g)).toHaveLength(Object.keys(NODE_RELIANCES).length)
 })
 
-it("each probe has a test in which it fails", () => {
+it("each probe of Effect's internals has a test in which it fails", () => {
   const tests = read("test/internals/altered.real.portable.test.ts") + read("test/internals/driver.real.test.ts")
   const tested = [...ALTERATIONS.flatMap(({ probes }) => probes), ...matchesOf(tests, /failureOf\("(.+?)"\)/g)]
   expect(listedProbes.filter((probe) => !tested.includes(probe))).toEqual([])
 })
 
-it("the page names only files that exist", () => {
+it("the page on Effect's internals names only files that exist", () => {
   for (const path of matchesOf(page, /`([\w./]+\.tsx?)`/g)) expect(() => read(path)).not.toThrow()
 })
 

@@ -10,7 +10,7 @@ import { ended, lostRead, lostRegister, lostUnregister, none, notThere, ok, seen
 type Histories = ReadonlyArray<readonly [what: string, history: ReadonlyArray<Operation>]>
 
 const wrong: Histories = [
-  ["a stale read, after the end", [ok(1, 2, "n1@1"), ended(3, 4), seen(5, 6, "n1@1")]],
+  ["a stale read after a deletion", [ok(1, 2, "n1@1"), ended(3, 4), seen(5, 6, "n1@1")]],
   ["a stale read after a takeover was seen", [ok(1, 2, "n1@1"), seen(3, 4, "n2@2"), seen(5, 6, "n1@1")]],
   ["a stale read while the register operation has not returned", [
     ok(1, 9, "n2@2"),
@@ -22,8 +22,8 @@ const wrong: Histories = [
   ["a lost registration, according to unregister", [ok(1, 2, "n1@1"), notThere(3, 4)]],
   ["a name registered twice", [ok(1, 2, "n1@1"), ok(3, 4, "n2@2")]],
   ["a name registered twice at once", [ok(1, 3, "n1@1"), ok(2, 4, "n2@2")]],
-  ["one copy for two registrations", [ok(1, 3, "n1@1"), ok(2, 4, "n1@1")]],
-  ["a name registered twice, with one end between three registrations", [
+  ["one instance for two registrations", [ok(1, 3, "n1@1"), ok(2, 4, "n1@1")]],
+  ["a name registered twice, with one deletion between three registrations", [
     ok(1, 2, "n1@1"),
     ended(3, 10),
     ok(4, 5, "n1@2"),
@@ -33,7 +33,7 @@ const wrong: Histories = [
   ["an epoch that is repeated", [ok(1, 2, "n1@1"), ended(3, 4), ok(5, 6, "n1@1")]],
   ["an epoch that was used by a takeover", [ok(1, 2, "n1@1"), seen(3, 4, "n2@2"), ended(5, 6), ok(7, 8, "n1@2")]],
   ["one epoch on two nodes", [ok(1, 2, "n1@1"), seen(3, 4, "n2@1")]],
-  ["no epoch left for a copy between two", [
+  ["no epoch left for an instance between two", [
     ok(1, 2, "n1@1"),
     ended(3, 4),
     lostRegister(5),
@@ -43,12 +43,17 @@ const wrong: Histories = [
   ["an unregister that takes effect twice", [ok(1, 2, "n1@1"), ended(3, 4), ended(5, 6)]],
   ["two concurrent unregisters that both succeed", [ok(1, 2, "n1@1"), ended(3, 5), ended(4, 6)]],
   ["an unregister of a name that nobody has", [ended(1, 2)]],
-  ["a read of a copy that nobody registered", [seen(1, 2, "n1@1")]],
-  ["a read of a copy whose register was refused", [ok(1, 2, "n1@1"), taken(3, 4), ended(5, 6), seen(7, 8, "n2@2")]],
-  ["a read of a later copy", [seen(1, 2, "n1@1"), ok(3, 4, "n1@1")]],
-  ["a register that a later copy refuses", [taken(1, 2, "n1@1"), ok(3, 4, "n1@1")]],
-  ["a read of a later copy of unknown result", [seen(1, 2, "n1@1"), lostRegister(3)]],
-  ["an end that is seen before it was requested", [ok(1, 2, "n1@1"), none(3, 4), ended(5, 6)]],
+  ["a read of an instance that nobody registered", [seen(1, 2, "n1@1")]],
+  ["a read of an instance whose register was rejected", [
+    ok(1, 2, "n1@1"),
+    taken(3, 4),
+    ended(5, 6),
+    seen(7, 8, "n2@2")
+  ]],
+  ["a read of a later instance", [seen(1, 2, "n1@1"), ok(3, 4, "n1@1")]],
+  ["a register that is rejected because of a later instance", [taken(1, 2, "n1@1"), ok(3, 4, "n1@1")]],
+  ["a read of a later instance of unknown result", [seen(1, 2, "n1@1"), lostRegister(3)]],
+  ["a deletion that is seen before it was requested", [ok(1, 2, "n1@1"), none(3, 4), ended(5, 6)]],
   ["two readers who disagree about the order", [
     ok(1, 12, "n3@3"),
     seen(2, 5, "n1@1"),
@@ -64,10 +69,10 @@ const wrong: Histories = [
     ok(6, 7, "n1@3")
   ]],
   ["a read of unknown result that would be needed as an explanation", [lostRead(1), seen(2, 3, "n1@1")]],
-  ["a register that is refused without a copy", [taken(1, 2)]],
-  ["a register that an ended copy refuses", [ok(1, 2, "n1@1"), ended(3, 4), taken(5, 6, "n1@1")]],
-  ["a register that a copy refuses which never existed", [ok(1, 2, "n1@2"), taken(3, 4, "n2@1")]],
-  ["a register that returns the copy of another one", [
+  ["a register that is rejected without an instance", [taken(1, 2)]],
+  ["a register that is rejected because of a deleted instance", [ok(1, 2, "n1@1"), ended(3, 4), taken(5, 6, "n1@1")]],
+  ["a register that is rejected because of a nonexistent instance", [ok(1, 2, "n1@2"), taken(3, 4, "n2@1")]],
+  ["a register that returns the instance of another one", [
     ok(1, 10, "n2@2"),
     seen(2, 3, "n1@1"),
     ended(4, 5),
@@ -91,29 +96,29 @@ const right: Histories = [
   ["epochs with gaps", [ok(1, 2, "n1@3"), ended(3, 4), ok(5, 6, "n2@9")]],
   ["one of two concurrent registers", [ok(1, 3, "n1@1"), taken(2, 4, "n1@1")]],
   ["the later of two concurrent registers", [taken(1, 4, "n1@1"), ok(2, 3, "n1@1")]],
-  ["both of two registers with an end between them", [ok(1, 6, "n1@1"), ended(2, 5), ok(3, 4, "n1@2")]],
-  ["a read of a copy that is being registered", [ok(1, 4, "n1@1"), seen(2, 3, "n1@1")]],
-  ["a read of nothing while a copy is being registered", [ok(1, 4, "n1@1"), none(2, 3)]],
-  ["a read of an ended copy that began before the end", [ok(1, 2, "n1@1"), seen(3, 6, "n1@1"), ended(4, 5)]],
+  ["both of two registers with a deletion between them", [ok(1, 6, "n1@1"), ended(2, 5), ok(3, 4, "n1@2")]],
+  ["a read of an instance that is being registered", [ok(1, 4, "n1@1"), seen(2, 3, "n1@1")]],
+  ["a read of nothing while an instance is being registered", [ok(1, 4, "n1@1"), none(2, 3)]],
+  ["a read of a deleted instance that began before the deletion", [ok(1, 2, "n1@1"), seen(3, 6, "n1@1"), ended(4, 5)]],
   ["reads that return in another order", [ok(1, 2, "n1@1"), seen(3, 6, "n2@2"), seen(4, 5, "n1@1")]],
   ["one of two concurrent unregisters", [ok(1, 2, "n1@1"), ended(3, 5), notThere(4, 6)]],
   ["a takeover without a request", [ok(1, 2, "n1@1"), seen(3, 4, "n2@2"), seen(5, 6, "n1@3")]],
   ["a restart on the same node", [ok(1, 2, "n1@1"), seen(3, 4, "n1@2"), ended(5, 6), ok(7, 8, "n1@3")]],
   ["takeovers that nobody saw", [ok(1, 2, "n1@1"), ended(3, 4), ok(5, 6, "n1@7")]],
-  ["a register that is refused by the copy after a takeover", [
+  ["a register that is rejected by the instance after a takeover", [
     ok(1, 2, "n1@1"),
     taken(3, 4, "n2@2"),
     seen(5, 6, "n2@2")
   ]],
-  ["a register that returns the copy after a takeover", [ok(1, 4, "n2@2"), seen(2, 3, "n1@1")]],
+  ["a register that returns the instance after a takeover", [ok(1, 4, "n2@2"), seen(2, 3, "n1@1")]],
   ["a register that returns after two takeovers, and then a third", [
     ok(1, 6, "n3@3"),
     seen(2, 3, "n1@1"),
     seen(4, 5, "n2@2"),
     seen(7, 8, "n1@4")
   ]],
-  ["a register that returns the copy before a takeover", [ok(1, 4, "n1@1"), seen(2, 3, "n2@2")]],
-  ["a register that returns a copy that nobody else saw", [
+  ["a register that returns the instance before a takeover", [ok(1, 4, "n1@1"), seen(2, 3, "n2@2")]],
+  ["a register that returns an instance that nobody else saw", [
     ok(1, 8, "n2@2"),
     seen(2, 3, "n1@1"),
     ended(4, 5),
@@ -141,7 +146,12 @@ const right: Histories = [
     seen(5, 6, "n1@4"),
     none(7, 8)
   ]],
-  ["two registers of unknown result with an end between", [lostRegister(1), lostRegister(2), ended(3, 4), ended(5, 6)]],
+  ["two registers of unknown result with a deletion between", [
+    lostRegister(1),
+    lostRegister(2),
+    ended(3, 4),
+    ended(5, 6)
+  ]],
   ["an epoch that an operation of unknown result has used", [lostRegister(1), ended(2, 3), ok(4, 5, "n1@2")]],
   ["the earlier of two operations of unknown result", [lostRegister(1), seen(2, 3, "n1@1"), lostRegister(4)]],
   ["two operations of unknown result whose effects are needed later than first possible", [
@@ -158,7 +168,7 @@ const right: Histories = [
 
 const tagOf = (history: ReadonlyArray<Operation>): string => check(history)._tag
 
-describe("rejects", () => {
+describe("the linearizability checker rejects", () => {
   it.each(wrong)("%s", (_, history) => {
     assert.strictEqual(tagOf(history), "Violation")
     assert.strictEqual(tagOf([...history].reverse()), "Violation")
@@ -166,7 +176,7 @@ describe("rejects", () => {
   })
 })
 
-describe("accepts", () => {
+describe("the linearizability checker accepts", () => {
   it.each(right)("%s", (_, history) => {
     assert.strictEqual(tagOf(history), "Linearizable")
     assert.strictEqual(tagOf([...history].reverse()), "Linearizable")
@@ -182,7 +192,7 @@ describe("accepts", () => {
   })
 })
 
-describe("a verdict", () => {
+describe("a linearizability verdict", () => {
   it("has the order that it found, with the late effects of unknown operations", () => {
     const [late, before, after] = [lostRegister(1, 2), none(3, 4), seen(5, 6, "n1@1")]
     const verdict = check([late, before, after])

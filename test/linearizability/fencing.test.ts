@@ -17,8 +17,8 @@ type Events = ReadonlyArray<readonly [what: string, events: ReadonlyArray<CopyEv
 
 const right: Events = [
   ["nothing", []],
-  ["one copy after the other", [started(1, "n1@1"), stopped(2, "n1@1"), started(3, "n2@2"), stopped(4, "n2@2")]],
-  ["a copy that serves to the end", [started(1, "n1@1"), stopped(2, "n1@1"), started(3, "n2@5")]],
+  ["one instance after the other", [started(1, "n1@1"), stopped(2, "n1@1"), started(3, "n2@2"), stopped(4, "n2@2")]],
+  ["an instance that serves to the end", [started(1, "n1@1"), stopped(2, "n1@1"), started(3, "n2@5")]],
   ["events that were reported in another order", [started(3, "n2@2"), stopped(2, "n1@1"), started(1, "n1@1")]],
   ["a killed node", [started(1, "n1@1"), killed(2, "n1"), started(3, "n2@2")]],
   ["a killed node that returns", [started(1, "n1@1"), killed(2, "n1"), started(3, "n1@2")]],
@@ -28,7 +28,7 @@ const right: Events = [
     started(3, "n2@2"),
     stopped(4, "n1@1")
   ]],
-  ["a copy that never served", [stopped(1, "n1@1"), started(2, "n2@2")]],
+  ["an instance that never served", [stopped(1, "n1@1"), started(2, "n2@2")]],
   ["several names at once", [started(1, "n1@7"), started(2, "n1@1", "bee"), started(3, "n2@1", "cat")]]
 ]
 
@@ -45,7 +45,7 @@ const wrong: ReadonlyArray<readonly [string, ReadonlyArray<CopyEvent>, ReadonlyA
   ["another copy stopped", [started(1, "n1@1"), stopped(2, "n1@3"), stopped(3, "n1@1", "bee"), started(4, "n2@2")], [
     `"ant" served twice at once: n1@1 [1, ...] and n2@2 [4, ...]`
   ]],
-  ["all pairs of three copies", [started(1, "n1@1"), started(2, "n2@2"), started(3, "n3@3")], [
+  ["all pairs of three instances", [started(1, "n1@1"), started(2, "n2@2"), started(3, "n3@3")], [
     `"ant" served twice at once: n1@1 [1, ...] and n2@2 [2, ...]`,
     `"ant" served twice at once: n1@1 [1, ...] and n3@3 [3, ...]`,
     `"ant" served twice at once: n2@2 [2, ...] and n3@3 [3, ...]`
@@ -65,7 +65,7 @@ const wrong: ReadonlyArray<readonly [string, ReadonlyArray<CopyEvent>, ReadonlyA
   ]]
 ]
 
-describe("fencing", () => {
+describe("the fencing checker", () => {
   it.each(right)("accepts %s", (_, events) => assert.deepStrictEqual(fencing(events), []))
   it.each(wrong)("rejects %s", (_, events, expected) => {
     assert.deepStrictEqual(fencing(events), expected)

@@ -33,14 +33,14 @@ describe("a history of a few operations", () => {
     assert.isTrue(agrees(small(diceOf(seed))))
   }, runs(1000))
 
-  it.prop("with wrong results gets the verdict of brute force", [aSeed], ([seed]) => {
+  it.prop("with wrong results gets the same verdict as from brute force", [aSeed], ([seed]) => {
     const dice = diceOf(seed)
     let history = small(dice)
     for (let times = 1 + dice.below(3); times > 0; times--) history = corrupted(dice, history)
     agrees(history)
   }, runs(3000))
 
-  it.prop("at random gets the verdict of brute force", [aSeed], ([seed]) => {
+  it.prop("that is random gets the same verdict as from brute force", [aSeed], ([seed]) => {
     const dice = diceOf(seed)
     agrees(nonsense(dice, 1 + dice.below(6)))
   }, runs(3000))
@@ -79,8 +79,8 @@ describe("a history of 200 operations", () => {
   }, TIMEOUT_MS)
 })
 
-describe("shrink", () => {
-  it.prop("makes no right history wrong, in any of its steps", [aSeed], ([seed]) => {
+describe("shrinking a history", () => {
+  it.prop("never turns a valid history into an invalid one", [aSeed], ([seed]) => {
     const dice = diceOf(seed)
     const history = dice.chance(0.5)
       ? small(dice)

@@ -94,8 +94,8 @@ const ruled = (s: State, id: number): string => {
   return tags.size === 0 ? "nothing" : [...tags].join()
 }
 
-describe("the model and the product", () => {
-  it(`decide the same in ${WALKS} random walks`, { timeout: 120_000 }, () => {
+describe("the protocol's model and its implementation", () => {
+  it(`make the same decisions in ${WALKS} random walks`, { timeout: 120_000 }, () => {
     let count = 0
     for (let seed = 1; seed <= WALKS; seed++) {
       const random = randomOf(seed)

@@ -25,7 +25,7 @@ const told = (world: World, violation: Violation | undefined): string => {
 
 describe("the model with all rules", () => {
   it.each(strainNames)(
-    `breaks no promise in random walks (${WALKS} for each): %s`,
+    `breaks no guarantee in random walks (${WALKS} for each): %s`,
     { timeout: TIMEOUT_MS },
     (name) => {
       const world = worldOf(name, allRules)
@@ -37,7 +37,7 @@ describe("the model with all rules", () => {
 
   for (const [name, { depth, world }] of Object.entries(breadths)) {
     const steps = depth - SHALLOWER
-    it(`breaks no promise in any history of up to ${steps} steps: ${name}`, { timeout: TIMEOUT_MS }, () => {
+    it(`breaks no guarantee in any history of up to ${steps} steps: ${name}`, { timeout: TIMEOUT_MS }, () => {
       const found = breadthFirst(world(allRules), steps)
       assert.strictEqual(told(world(allRules), found.violation), "")
       assert.strictEqual(found.depth, steps)
@@ -50,7 +50,7 @@ describe("the model without one rule", () => {
     const found = catches[name]
     if (found === undefined) continue
     const [strain, seed] = found
-    it(`without ${name}, breaks a promise in ${strain} from walk ${seed} on: ${switches[name]}`, {
+    it(`without ${name}, breaks a guarantee in ${strain} from walk ${seed} on: ${switches[name]}`, {
       timeout: TIMEOUT_MS
     }, () => {
       const { violation } = walk(worldOf(strain, without(name)), seed, (walks) => walks >= MAX_WALKS)
@@ -58,12 +58,12 @@ describe("the model without one rule", () => {
     })
   }
 
-  it("breaks none if other rules do the same", () => {
+  it("breaks no guarantee if other rules cover the missing one", () => {
     const missed = Object.keys(switches).filter((name) => !(name in catches))
     assert.deepStrictEqual(missed, [...superfluous])
   })
 
-  it.each(strainNames)("without the rules of a simple design, breaks a promise at once: %s", (name) => {
+  it.each(strainNames)("without the rules of a simple design, breaks a guarantee immediately: %s", (name) => {
     const { violation, walks } = walk(worldOf(name, naive), 1, (walks) => walks >= 100)
     assert.notStrictEqual(violation, undefined)
     assert.isBelow(walks, 100)
@@ -71,13 +71,13 @@ describe("the model without one rule", () => {
 })
 
 describe("[H20] the model with a quorum, and clocks that agree on durations", () => {
-  it("never runs two copies at once, in any history with up to three starts", { timeout: TIMEOUT_MS }, () => {
+  it("never runs two instances concurrently, in any history with up to three starts", { timeout: TIMEOUT_MS }, () => {
     const { states, twice } = exploreQuorum(quorumRules)
     assert.strictEqual(twice?.join("\n  ") ?? "", "")
     assert.isAbove(states, 10_000)
   })
 
-  it.each(Object.keys(quorumRules))("runs two copies without a rule: %s", { timeout: TIMEOUT_MS }, (name) => {
+  it.each(Object.keys(quorumRules))("runs two instances without a rule: %s", { timeout: TIMEOUT_MS }, (name) => {
     assert.notStrictEqual(exploreQuorum({ ...quorumRules, [name]: false }).twice, undefined)
   })
 })

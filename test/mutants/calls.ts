@@ -39,7 +39,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     edits: edit(calls, "isExpired = deadlineMs + MAX_DUPLICATE_DELAY_MS", "isExpired = deadlineMs"),
     test: [
       "test/protocol/calls.test.ts",
-      "[H21] remembers an answer until a minute after the call's deadline, because copies of the call may be that late"
+      "[H21] remembers an answer until a minute after the call's deadline, because duplicates may be that late"
     ]
   },
   {
@@ -112,7 +112,7 @@ export const callMutants: ReadonlyArray<Mutant> = [
     what: "a late copy of a refused call is executed",
     rule: "H21",
     edits: edit(calls, "    if (this.#isRejected(caller, seq)) return REJECTED_CALL_RECORD\n", ""),
-    test: ["test/protocol/calls.test.ts", "[H21] answers a refused call with the same refusal whenever it comes again"]
+    test: ["test/protocol/calls.test.ts", "[H21] rejects each retry of a rejected call with the same error"]
   },
   {
     id: "copies-count-as-work",

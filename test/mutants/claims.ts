@@ -212,7 +212,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     edits: edit(decide, `mode !== "prepared" && (mode`, "(mode"),
     test: [
       "test/protocol/withdrawnCopies.test.ts",
-      "3. keeps a claim that was released to nobody, or to a node without a copy"
+      "3. keeps a claim that was released to nobody, or to a node without an instance"
     ]
   },
   {
@@ -313,7 +313,7 @@ export const claimMutants: ReadonlyArray<Mutant> = [
     what: "a name goes on waiting for a dead member to stop after that has turned out to have left",
     rule: "H20",
     edits: edit(fence, "      this.#emitAwaitedRemovals()\n", ""),
-    test: ["test/simulation/simulation.test.ts", "a fault that was found once"]
+    test: ["test/simulation/simulation.test.ts", "a bug that a simulation once"]
   },
   {
     id: "prepared-not-fenced",

@@ -7,7 +7,7 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a password with a slash is read as a port and a database",
     rule: "stores",
     edits: edit("adapters/postgres/address.ts", "if (hasLateHost) throw", "if (false) throw"),
-    test: ["test/postgres/address.test.ts", "which shows no password"]
+    test: ["test/postgres/address.test.ts", "that is invalid gives"]
   },
   {
     id: "sweep-from-start",
@@ -25,21 +25,21 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a session that was given up is replaced while the server still has it",
     rule: "stores",
     edits: edit("adapters/postgres/SessionSlot.ts", "this.#wasUsed = true", "this.#wasUsed = false"),
-    test: ["test/postgres/slots.test.ts", "a slot cancels no statement"]
+    test: ["test/postgres/slots.test.ts", "a connection slot cancels"]
   },
   {
     id: "renewal-cancelled",
     what: "a renewal that waits for a standby is cancelled",
     rule: "stores",
     edits: edit("adapters/postgres/TaggedSession.ts", "? runDetached(rows)", "? rows"),
-    test: ["test/postgres/slots.test.ts", "a slot cancels no statement"]
+    test: ["test/postgres/slots.test.ts", "a connection slot cancels"]
   },
   {
     id: "lost-write-runs-twice",
     what: "a transaction whose response is lost is committed a second time",
     rule: "stores",
     edits: edit("adapters/postgres/store.ts", "[...when, ...unchangedConditions]", "when"),
-    test: ["test/postgres/idle.real.test.ts", "neither run twice nor reported as refused"]
+    test: ["test/postgres/idle.real.test.ts", "whose transaction has committed, the write"]
   },
   {
     id: "idle-session-warns",
@@ -127,13 +127,13 @@ export const databaseMutants: ReadonlyArray<Mutant> = [
     what: "a row that the database refuses fails the others of its transaction",
     rule: "stores",
     edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isRowError(error)", "isCausedByRows: false"),
-    test: ["test/sql/groupCommit.test.ts", "fails only the row that the database refuses"]
+    test: ["test/sql/groupCommit.test.ts", "fails only the row that the database rejects"]
   },
   {
     id: "unknown-commit-repeated",
     what: "a transaction that may have been committed is repeated in halves",
     rule: "stores",
     edits: edit("adapters/sql/GroupCommit.ts", "isCausedByRows: isRowError(error)", "isCausedByRows: true"),
-    test: ["test/sql/groupCommit.test.ts", "repeats no transaction that may have been committed"]
+    test: ["test/sql/groupCommit.test.ts", "retries no transaction that may have been committed"]
   }
 ]

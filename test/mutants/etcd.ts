@@ -112,6 +112,6 @@ export const etcdMutants: ReadonlyArray<Mutant> = [
     what: "a process that has resumed just before such a renewal never serves",
     rule: "etcd",
     edits: edit("src/membership/strict/session.ts", "authority.leaseRenewed()", "void authority"),
-    test: [renewedLate, "lets a process serve that has resumed meanwhile"]
+    test: [renewedLate, "serves calls to a process whose move has failed"]
   }
 ]

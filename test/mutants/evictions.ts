@@ -10,56 +10,56 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     what: "a free port proves nothing",
     rule: "eviction",
     edits: edit(source, "(yield* deathProofs.isAbandoned(presence.port))", "false"),
-    test: [rules, "a free port evicts"]
+    test: [rules, "a node on the same"]
   },
   {
     id: "evict-without-proof",
     what: "a lost connection counts as a death",
     rule: "eviction",
     edits: edit(source, "(yield* deathProofs.isAbandoned(presence.port))", "true"),
-    test: [rules, "a refusing port is no proof"]
+    test: [rules, "a refused connection alone"]
   },
   {
     id: "evict-looks-once",
     what: "a port that closes after its connections waits for the next dials",
     rule: "eviction",
     edits: edit(source, "Effect.delay(examine, SECOND_CHECK_MS)", "Effect.void"),
-    test: [rules, "a free port evicts"]
+    test: [rules, "a node on the same"]
   },
   {
     id: "evict-looks-late",
     what: "a lost connection starts no examination",
     rule: "eviction",
     edits: edit(source, "    this.examineMembers()\n", ""),
-    test: [rules, "a free port evicts"]
+    test: [rules, "a node on the same"]
   },
   {
     id: "evict-never-repeats",
     what: "a member is examined only once",
     rule: "eviction",
     edits: edit(source, "this.#membersUnderExamination.delete(section)", "{}"),
-    test: [rules, "an eviction is repeated"]
+    test: [rules, "an eviction is retried"]
   },
   {
     id: "evict-keeps-marker",
     what: "the marker of a dead node stays",
     rule: "eviction",
     edits: edit(source, "deathProofs.forget(port)", "undefined"),
-    test: [rules, "a free port evicts"]
+    test: [rules, "a node on the same"]
   },
   {
     id: "evict-no-last-frame",
     what: "an exiting node sends no last frame",
     rule: "eviction",
     edits: edit(source, "() => this.#sendLastFrame()", "() => {}"),
-    test: [rules, "a last frame evicts once"]
+    test: [rules, "a node's exit notice evicts"]
   },
   {
     id: "evict-while-connected",
     what: "a last frame evicts a node that is still connected",
     rule: "eviction",
     edits: edit(source, "this.#parts.transport.peers().map(({ boot, id }) => sectionId(id, boot))", ""),
-    test: [rules, "a last frame evicts once"]
+    test: [rules, "a node's exit notice evicts"]
   },
   {
     id: "evict-by-visitor",
@@ -108,7 +108,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     what: "a failed revocation is not repeated",
     rule: "eviction",
     edits: edit(source, "{ times: 3 }", "{ times: 0 }"),
-    test: [rules, "the lease is revoked"]
+    test: [rules, "an evicted node's lease"]
   },
   {
     id: "evict-no-grace",
@@ -122,7 +122,7 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     what: "a later run at the address clears a suspect",
     rule: "eviction",
     edits: edit(source, "boot > bootOf(section)", "false"),
-    test: [rules, "a later run"]
+    test: [rules, "a killed node is evicted if a new"]
   },
   {
     id: "evict-partial-option",
@@ -171,14 +171,14 @@ export const evictionMutants: ReadonlyArray<Mutant> = [
     what: "a failed answer is not repeated",
     rule: "eviction",
     edits: edit(source, "times: 5", "times: 0"),
-    test: [rules, "repeats an answer"]
+    test: [rules, "a suspect retries its refutation"]
   },
   {
     id: "evict-waits-for-mark",
     what: "a node that loses a peer renews only once",
     rule: "eviction",
     edits: edit(source, "fork(later(RENEWAL_DEADLINE_MS / 2, () => this.#renewPresence()))", ""),
-    test: [rules, "renews its presence twice"]
+    test: [rules, "a node that loses a peer"]
   },
   {
     id: "evict-reconnected",

@@ -46,7 +46,7 @@ export const extraMutants: ReadonlyArray<Mutant> = [
     rule: "links",
     edits: edit("src/protocol/rules/claimExtras.ts", ": Math.max(stamp, link.answered)", ": link.answered"),
     seeds: [],
-    test: ["test/protocol/claimExtras.test.ts", "follows no failure again under an older link"]
+    test: ["test/protocol/claimExtras.test.ts", "doesn't restart again for a failure when an outdated"]
   },
   {
     id: "declared-as-failure",

@@ -18,7 +18,7 @@ export const listingMutants: ReadonlyArray<Mutant> = [
     what: "on a strict backend, names in cold storage are not listed",
     rule: "lists",
     edits: edit(directory, "of this.#restingNames.keys()", "of []"),
-    test: ["test/etcd/stored.test.ts", "has the order of UTF-8, pages, filters and counts"]
+    test: ["test/etcd/stored.test.ts", "is sorted by UTF-8, and supports pages, filters"]
   },
   {
     id: "stored-data-listed",

@@ -167,7 +167,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/gossip/swim.test.ts",
-      ": bring updates that were lost to all nodes soon, also if nothing else changes"
+      "bring updates that were lost to all nodes soon, even if nothing else changes"
     ]
   },
   {
@@ -205,7 +205,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/gossip/swim.test.ts",
-      "[R11] make all nodes forget a dead one together, also those that learned of its death late"
+      "[R11] make all nodes evict a dead node together, also those that learned of its death late"
     ]
   },
   {
@@ -225,7 +225,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
     edits: edit(swim, 'this.#outputs.push({ _tag: "Seen", id })', "void id"),
     test: [
       "test/gossip/swim.test.ts",
-      "[T2] make a node dial a member at once that it takes for dead and another reports as alive"
+      "[T2] make a node dial a member immediately that it considers dead and another reports as"
     ]
   },
   {
@@ -255,7 +255,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "baseIntervalMs * Math.max(1, deadCount / MAX_DEAD_AT_FULL_RATE)",
       "baseIntervalMs * Math.max(1, 0 * deadCount / MAX_DEAD_AT_FULL_RATE)"
     ),
-    test: ["test/gossip/redials.test.ts", "are limited per second and at a time, however many nodes are dead"]
+    test: ["test/gossip/redials.test.ts", "are limited in rate and concurrency, however many nodes are dead"]
   },
   {
     id: "dials-replace-each-other",
@@ -277,7 +277,7 @@ export const membershipMutants: ReadonlyArray<Mutant> = [
       "return Effect.sync(cancelDial)",
       "return Effect.sync(() => void cancelDial)"
     ),
-    test: ["test/websocket/dials.real.portable.test.ts", "is undone at once if it is interrupted"]
+    test: ["test/websocket/dials.real.portable.test.ts", "is cancelled immediately if it is interrupted"]
   },
   {
     id: "contested-moves",

@@ -520,7 +520,7 @@ export const moveMutants: ReadonlyArray<Mutant> = [
     what: "the claim of a parked state is erased for a target that has never served",
     rule: "R6, R8",
     edits: edit("src/protocol/rules/decide.ts", "continuity !== ownClaim.continuity", "true"),
-    test: ["test/protocol/withdrawnCopies.test.ts", "has released its prepared claim"]
+    test: ["test/protocol/withdrawnCopies.test.ts", "2. keeps the source's claim if the target"]
   },
   {
     id: "prepared-state-dropped",

@@ -7,21 +7,21 @@ export const originMutants: ReadonlyArray<Mutant> = [
     what: "an entry of `origins` admits origins that only begin like it",
     rule: "access",
     edits: edit("adapters/web/origins.ts", ': ""}$`, "iu")', ': ""}`, "iu")'),
-    test: ["test/web/origins.test.ts", "and none that look alike"]
+    test: ["test/web/origins.test.ts", "An entry of origins admits"]
   },
   {
     id: "star-with-cookies",
     what: "a page that only the star admits calls with the cookies of its visitor",
     rule: "access",
     edits: edit("adapters/web/guard.ts", 'trust === "anonymous" ? withoutCredentials(request) : request', "request"),
-    test: ["test/web/origins.test.ts", "but without the login of its visitor"]
+    test: ["test/web/origins.test.ts", "The origin * admits every page, but"]
   },
   {
     id: "star-past-middleware",
     what: "such a page gets in although a middleware has seen those cookies",
     rule: "access",
     edits: edit("adapters/web/guard.ts", " || hasUnfilteredCredentials", ""),
-    test: ["test/web/origins.test.ts", "or the request is refused"]
+    test: ["test/web/origins.test.ts", "Under the origin *, the server's"]
   },
   {
     id: "forwarded-not-begun",

@@ -276,7 +276,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (survivor.section !== self) return declineDecision",
       "if (survivor.section !== self) return undefined"
     ),
-    test: ["test/protocol/withdrawnCopies.test.ts", "says so, also while another copy waits for it"]
+    test: ["test/protocol/withdrawnCopies.test.ts", "declines the name, even while another instance"]
   },
   {
     id: "return-claiming",
@@ -357,7 +357,7 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "if (roster.hasStayedAlive(id, now)) return true",
       "if (id !== undefined) return true"
     ),
-    test: ["test/gossip/forgotten.long.test.ts", "makes only a node rejoin whose own data is old"]
+    test: ["test/gossip/forgotten.long.test.ts", "makes a node rejoin only if its own data is outdated"]
   },
   {
     id: "company-of-the-forgotten",
@@ -382,6 +382,6 @@ export const replicationMutants: ReadonlyArray<Mutant> = [
       "delta.swept > Math.max(localVersion, section.sweptAtCreation)",
       "delta.swept > Infinity"
     ),
-    test: ["test/protocol/replica.test.ts", "[R11] a copy that nobody waited for"]
+    test: ["test/protocol/replica.test.ts", "[R11] a replica that has missed dropped"]
   }
 ]

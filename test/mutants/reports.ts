@@ -113,7 +113,7 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a tiny share of failed calls is a condition",
     rule: "reports",
     edits: edit("adapters/observe/failingCalls.ts", " && failures >= MIN_FAILURE_RATE * calls", ""),
-    test: ["test/observe/conditions.test.ts", "are no condition if"]
+    test: ["test/observe/conditions.test.ts", "raise no condition if they"]
   },
   {
     id: "repeated-timer-unreported",
@@ -124,21 +124,21 @@ export const reportMutants: ReadonlyArray<Mutant> = [
       "hasFailed = failures >= FAST_RETRY_COUNT",
       "hasFailed = failures >= FAST_RETRY_COUNT && timer.everyMs === undefined"
     ),
-    test: ["test/observe/conditions.test.ts", "a repeated timer is reported"]
+    test: ["test/observe/conditions.test.ts", "a periodic timer is reported"]
   },
   {
     id: "warnings-unfolded",
     what: "a repeated warning hides all others from `doctor`",
     rule: "reports",
     edits: edit("src/services/inspection/foldedWarnings.ts", "shape = shapeOf(text)", "shape = text"),
-    test: ["test/observe/conditions.test.ts", "repeated warnings take one line"]
+    test: ["test/observe/conditions.test.ts", "repeated warnings share one line"]
   },
   {
     id: "sleepers-counted-without-rest",
     what: "an open dashboard counts millions of names without a rest",
     rule: "reports",
     edits: edit("adapters/observe/sleepers.ts", "RECOUNT_DELAY_FACTOR = 20", "RECOUNT_DELAY_FACTOR = 0"),
-    test: ["test/observe/conditions.test.ts", "sleeping names cost less"]
+    test: ["test/observe/conditions.test.ts", "sleeping processes costs less"]
   },
   {
     id: "waiting-name-unseen",
@@ -152,14 +152,14 @@ export const reportMutants: ReadonlyArray<Mutant> = [
     what: "a due name that can't be woken is no condition",
     rule: "reports",
     edits: edit("src/storage/names/dueNames.ts", "OVERDUE_MS = 60_000", "OVERDUE_MS = Infinity"),
-    test: ["test/observe/unattended.long.test.ts", "whose record is damaged"]
+    test: ["test/observe/unattended.long.test.ts", "a process with a due"]
   },
   {
     id: "spent-timer-unseen",
     what: "a timer that is answered with errors is no condition",
     rule: "reports",
     edits: edit("src/node/reports.ts", "if (isSpent)", "if (false)"),
-    test: ["test/observe/unattended.long.test.ts", "answered with errors"]
+    test: ["test/observe/unattended.long.test.ts", "a timer whose handler keeps"]
   },
   {
     id: "failed-transaction-unseen",

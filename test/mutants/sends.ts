@@ -75,7 +75,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a proof for one process holds for a later one of its name",
     rule: "sends: once",
     edits: edit(rules, "proof?.continuity === continuity &&", "proof !== undefined &&"),
-    test: [pure, "takes a send for new, or doubts it"]
+    test: [pure, "decides whether a send is new or"]
   },
   {
     id: "send-never-doubted",
@@ -249,7 +249,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a new holder removes the mark before it has stored its state",
     rule: "sends: marks",
     edits: edit(names, "preservesMark === true && hadSends ?", "false ?"),
-    test: ["test/protocol/durableNames.test.ts", "keeps it until the next holder"]
+    test: ["test/protocol/durableNames.test.ts", "keeps the flag until the next"]
   },
   {
     id: "send-mark-lingers",
@@ -263,7 +263,7 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a new ledger takes sends from before it for new",
     rule: "sends: marks",
     edits: edit(rules, "lastSerial: now, forgottenNumber: now,", "lastSerial: now,"),
-    test: [pure, "doubts the sends and tickets from before it"]
+    test: [pure, "treats earlier sends and tickets as possible"]
   },
   {
     id: "send-forced-unreported",
@@ -288,14 +288,14 @@ export const sendMutants: ReadonlyArray<Mutant> = [
     what: "a process has any number of pending sends",
     rule: "sends: bounds",
     edits: edit(rules, "pending.length < factor * MAX_PENDING_SENDS &&", ""),
-    test: [pure, "has room, or none"]
+    test: [pure, "decides whether its outbox"]
   },
   {
     id: "send-bytes-unbounded",
     what: "pending sends have any size together",
     rule: "sends: bounds",
     edits: edit(rules, "<= factor * MAX_PENDING_BYTES", "<= Infinity"),
-    test: [pure, "has room, or none"]
+    test: [pure, "decides whether its outbox"]
   },
   {
     id: "send-size-unbounded",

@@ -127,7 +127,7 @@ export const sheddingMutants: ReadonlyArray<Mutant> = [
     what: "a transaction that times out fails all its rows",
     rule: "pacing",
     edits: edit("adapters/sql/GroupCommit.ts", "isRepeated === true ||", "true ||"),
-    test: ["test/sql/narrowLink.test.ts", "times out in smaller ones"]
+    test: ["test/sql/narrowLink.test.ts", "that times out in smaller"]
   },
   {
     id: "batch-fills-link",

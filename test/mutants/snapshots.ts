@@ -35,7 +35,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     ),
     test: [
       "test/protocol/snapshots.test.ts",
-      "refuses snapshots below the epoch that it has promised, which only rises"
+      "rejects snapshots below the epoch that it has promised, which only rises"
     ]
   },
   {
@@ -47,7 +47,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
       "    if (before === undefined || isNewer(snapshot, before)) newest.set(snapshot.holder, snapshot)",
       "    if (newest.size === 0 || (before !== undefined && isNewer(snapshot, before))) newest.set(snapshot.holder, snapshot)"
     ),
-    test: ["test/protocol/snapshots.test.ts", "are the newest snapshots of holders whose state has gone into no other"]
+    test: ["test/protocol/snapshots.test.ts", "are the newest snapshots of the instances that no other state includes"]
   },
   {
     id: "answer-before-kept",
@@ -125,7 +125,7 @@ export const snapshotMutants: ReadonlyArray<Mutant> = [
     what: "the lack of a state at one epoch counts for earlier epochs, too",
     rule: "H23, R7",
     edits: edit("src/protocol/rules/snapshots.ts", "(including.seq > 0 || seq === 0)", "including.seq >= 0"),
-    test: ["test/protocol/snapshots.test.ts", "covers nothing of a holder without a snapshot, and says so"]
+    test: ["test/protocol/snapshots.test.ts", "covers nothing of an instance without a snapshot, and says"]
   },
   {
     id: "debts-not-paid-here",

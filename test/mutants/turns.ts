@@ -361,7 +361,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a merge brings back a timer that one copy has consumed",
     rule: "rule 4",
     edits: edit("src/protocol/rules/timers.ts", ".filter((timer) => !ended.has(keyOf(timer)))", ""),
-    test: ["test/protocol/timers.test.ts", "are merged alike both ways"]
+    test: ["test/protocol/timers.test.ts", "are merged the same in either"]
   },
   {
     id: "state-ends-before-name",
@@ -469,7 +469,7 @@ export const turnMutants: ReadonlyArray<Mutant> = [
     what: "a node without its lease answers that a name is not registered",
     rule: "rule 1",
     edits: edit("src/registry/lookups.ts", "authority?.holds() === false", "false"),
-    test: ["test/etcd/outage.test.ts", "doesn't deny a name"]
+    test: ["test/etcd/outage.test.ts", "for one node, that node"]
   },
   {
     id: "restart-keeps-unstored",

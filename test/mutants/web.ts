@@ -13,14 +13,14 @@ export const webMutants: ReadonlyArray<Mutant> = [
     what: "the client takes a proxy's 503 for a call that has not begun, and repeats it",
     rule: "at most once",
     edits: edit(http, "headers.get(NOT_BEGUN_MARK.header) !== NOT_BEGUN_MARK.value", "status !== 503"),
-    test: [once, "without Sworm's mark"]
+    test: [once, "without Sworm's not-begun header"]
   },
   {
     id: "last-attempt-counts",
     what: "a call over HTTP that may have run is reported as not executed if its repetition finds no server",
     rule: "at most once",
     edits: edit(http, "request.mayHaveRun ||= outcome.mayHaveRun", "request.mayHaveRun = outcome.mayHaveRun"),
-    test: [once, "its repetitions find no server"]
+    test: [once, "keeps mayHaveRun when its retries"]
   },
   {
     id: "restart-clears-doubt",
@@ -38,7 +38,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     what: "a call that may have run fails with the refusal of its repetition",
     rule: "at most once",
     edits: edit("adapters/remote/sending.ts", "mayHaveRun && isKeyed &&", "mayHaveRun && !isKeyed &&"),
-    test: [once, "its repetition is refused"]
+    test: [once, "keeps mayHaveRun when its retry"]
   },
   {
     id: "allow-reorders",
@@ -52,7 +52,7 @@ export const webMutants: ReadonlyArray<Mutant> = [
     what: "a view goes on after `allow` has withdrawn the right",
     rule: "access",
     edits: edit(calls, "failWhenRevoked(rules, call, recheckEvery)", "Effect.never"),
-    test: [rights, "once allow no longer agrees"]
+    test: [rights, "a view and a stream end within"]
   },
   {
     id: "list-shows-all",

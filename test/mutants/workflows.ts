@@ -61,14 +61,14 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "an outdated copy begins a step",
     rule: "workflows",
     edits: edit("adapters/workflow/steps.ts", "yield* journal.confirm", ""),
-    test: [cluster, "begins no step on the copy that is outdated"]
+    test: [cluster, "begins no step on the instance that is outdated"]
   },
   {
     id: "running-execution-unmarked",
     what: "a running execution waits for a call after the loss of all nodes",
     rule: "workflows",
     edits: edit("adapters/workflow/turns.ts", 'status === "Running" || isExpired ||', "isExpired ||"),
-    test: [cluster, "go on unasked after restarts of all nodes"]
+    test: [cluster, "continue by themselves after restarts of all"]
   },
   {
     id: "move-compensates",
@@ -89,14 +89,14 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "an interrupt skips the activity that a lost node has begun",
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "this.#isRecovering && wasRunning", "false && wasRunning"),
-    test: [cluster, "undo an activity that a crash cuts off"]
+    test: [cluster, "compensate an activity that a crash"]
   },
   {
     id: "recovery-outruns-interrupt",
     what: "an execution goes on after a crash, in spite of its interrupt",
     rule: "workflows",
     edits: edit("adapters/workflow/pass.ts", "this.#isRecovering &&= ", "void "),
-    test: [cluster, "undo an activity that a crash cuts off"]
+    test: [cluster, "compensate an activity that a crash"]
   },
   {
     id: "interrupt-not-final",
@@ -159,14 +159,14 @@ export const workflowMutants: ReadonlyArray<Mutant> = [
     what: "a takeover after an outage of the store counts as a death",
     rule: "workflows",
     edits: edit("src/supervisor/probations.ts", "followsOutage(core, suspicion)", "false"),
-    test: [innocents, "outages make no suspect"]
+    test: [innocents, "database outages put no"]
   },
   {
     id: "no-early-retry",
     what: "the first quarantine of an execution lasts for minutes",
     rule: "workflows",
     edits: edit("adapters/workflow/engine.ts", "retriesEarly: true", "retriesEarly: false"),
-    test: [innocents, "a healthy execution goes on"]
+    test: [innocents, "a healthy execution continues"]
   },
   {
     id: "overload-ends-job-lease",

@@ -44,7 +44,7 @@ describe("the HTTP API", () => {
       assert.include((yield* act("/call", { sworm: "Tills", name: "till", message: "Hang" }))[1], "123 ms")
     }))
 
-  it.live("calls, moves and ends processes, and drains nodes", () =>
+  it.live("calls, moves and deletes processes, and drains nodes", () =>
     Effect.gen(function* () {
       const a = yield* start({ id: "a" })
       const b = yield* start({ id: "b", join: [a.nodeAddress] })
@@ -95,7 +95,7 @@ describe("the HTTP API", () => {
       assert.match(message, /count-0/)
     }))
 
-  it.live("refuses requests from pages of another origin, forms, and large bodies", () =>
+  it.live("rejects requests from pages of another origin, forms, and large bodies", () =>
     Effect.gen(function* () {
       const { act, address, counters } = yield* start()
       yield* counters.register("one", Counter, {})

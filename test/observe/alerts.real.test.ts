@@ -92,7 +92,7 @@ it("each alert has a test", () => {
 })
 
 needing(withPrometheus).describe("the alerts", () => {
-  it("fire and end, each by its own series", () => {
+  it("fire and resolve, each on its own time series", () => {
     assertAlerts(
       ...Object.entries(badSeries).map(([name, series]) =>
         [{ ...series, sworm_ready: "1x110" }, [[3, []], [40, [name]], [100, []]]] as const
@@ -130,7 +130,7 @@ needing(withPrometheus).describe("the alerts", () => {
     assertAlerts([series, Array.from({ length: 28 }, (_, at) => [at, []])])
   }, timeout_ms)
 
-  it("fire for one stuck execution behind 100,000 others, and no scrape reads the store", async () => {
+  it("fire for one stuck execution among 100,000 others, and no scrape reads the store", async () => {
     const cluster = await WatchedCluster.open()
     const { world } = cluster
     const start = (key: string) =>

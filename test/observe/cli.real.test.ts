@@ -73,7 +73,7 @@ describe("the sworm command", () => {
       assert.deepStrictEqual((yield* run("end", "device-2")).code, 1)
     }), 120_000)
 
-  it.live("names a timer that is kept on another node, by its id", () =>
+  it.live("shows the id of a timer that another node can't handle", () =>
     Effect.gen(function* () {
       const programWith = (tag: "Ring") => {
         const Clock = Process.make("Clock", { protocol: [Rpc.make(tag)] })

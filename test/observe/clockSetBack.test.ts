@@ -22,7 +22,7 @@ const JobLayer = Jobs.toLayer(Job, {
 const App = Layer.merge(Layer.provide(Jobs.layer, JobLayer), Layer.effectDiscard(watchNode))
 
 it.each([["every", MONTH_MS, 1], ["cron", MONTH_MS, 1], ["every", 30_000, 0], ["cron", -MONTH_MS, 0]])(
-  "with a timer of `%s`, a clock that is set back by %i ms causes %i warnings, at once and at the next start",
+  "with a timer of `%s`, a clock that is set back by %i ms causes %i warnings, immediately and at the next start",
   async (name, backMs, expected) => {
     const world = new Simulation.World<Jobs, unknown>({
       seed: 1,

@@ -228,12 +228,12 @@ const inAllPlaces = async (cluster: WatchedCluster, check: (found: ReadonlyArray
 }
 
 describe("a condition", { timeout: TIMEOUT_MS }, () => {
-  it("has a case here", () => {
+  it("of each kind has a test case in this file", () => {
     assert.sameMembers([...new Set(cases.map(({ condition }) => condition))], [...CONDITIONS])
   })
 
   it.each(cases)(
-    "comes and goes in all five places: $condition, by $by",
+    "is reported everywhere, and then cleared: $condition, caused by $by",
     async ({ backend, cause, condition, remedy }) => {
       program.rejectsStates = false
       const cluster = await WatchedCluster.open(backend)

@@ -30,19 +30,19 @@ describe("failing calls", () => {
     lastFailure: "Timeout"
   })
 
-  it("are found beside a busy message that succeeds", () => {
+  it("are reported although many calls of another message succeed", () => {
     const found = failingCalls("a", [], [totals("Get", 1e6, 10), totals("Pay", 100, 5)])
     assert.match(found!.text, /^5 of 100 calls of "Pay" .* Timeout$/)
   })
 
-  it("are no condition if they are few, rare or old", () => {
+  it("raise no condition if they are few, rare or old", () => {
     assert.isUndefined(failingCalls("a", [], [totals("Pay", 4, 4)]))
     assert.isUndefined(failingCalls("a", [], [totals("Pay", 101, 5)]))
     assert.isUndefined(failingCalls("a", [totals("Pay", 50, 50)], [totals("Pay", 60, 50)]))
   })
 })
 
-it("a repeated timer is reported if it keeps failing, or can't be read", () => {
+it("a periodic timer is reported if it keeps failing, or can't be read", () => {
   const process = {}
   const timer = (id: string) => ({ id, atMs: 0, everyMs: 1000 }) as Timer
   for (let tries = 0; tries < FAST_RETRY_COUNT; tries++) countFailure(process, timer("dies"), 0, true)
@@ -50,7 +50,7 @@ it("a repeated timer is reported if it keeps failing, or can't be read", () => {
   assert.deepStrictEqual(stuckTimersOf(process), [{ id: "dies", hasFailed: true }, { id: "unknown", hasFailed: false }])
 })
 
-it("repeated warnings take one line, and push out no other", () => {
+it("repeated warnings share one line, and displace no other warning", () => {
   const repeated = [..."abcdefghijkl"].map((name, ms) => `"${name}" of "Carts" took ${ms} ms`)
   const texts = ['"a" of "Rooms" took 1 ms', `${repeated[0]} (and 7 more like this, not logged)`, ...repeated]
   assert.deepStrictEqual(recentWarnings(texts.map((text) => ({ atMs: 0, text })), 0), [
@@ -60,7 +60,7 @@ it("repeated warnings take one line, and push out no other", () => {
 })
 
 it.effect.each([500_000, 5_000_000])(
-  "%i sleeping names cost less than a request a second, however often one asks",
+  "polling the conditions of %i sleeping processes costs less than one request a second",
   (size) =>
     Effect.gen(function* () {
       let requests = 0

@@ -22,7 +22,7 @@ const clusterOf = (...ids: ReadonlyArray<string>) => {
 
 const sum = (column: ReadonlyArray<number | null>): number => column.reduce<number>((all, one) => all + (one ?? 0), 0)
 
-describe("the record of a cluster", () => {
+describe("the dashboard's data", () => {
   it("has the calls, errors, moves and processes of each node", async () => {
     const { ask, charts, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
@@ -58,7 +58,7 @@ describe("the record of a cluster", () => {
     assert.deepStrictEqual(messages[0]!.nodes.map(({ node }) => node), ["b"])
   }, TIMEOUT_MS)
 
-  it("goes on where it was when it is asked again, and shows dead nodes as silent", async () => {
+  it("continues from the previous request, and shows dead nodes as silent", async () => {
     const { ask, charts, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
     await simulated.pass(2 * POINT_MS)
@@ -78,7 +78,7 @@ describe("the record of a cluster", () => {
     assert.isAbove(nodes.find(({ node }) => node === "b")!.points.length, 3)
   }, TIMEOUT_MS)
 
-  it("has the calls after a long rest in their own period", async () => {
+  it("assigns calls after a long idle time to the right period", async () => {
     const { charts, formed, cluster: simulated } = clusterOf("a")
     await formed
     await simulated.get("a", (things) => things.register("one", Thing, { start: 0 }))
@@ -95,7 +95,7 @@ describe("the record of a cluster", () => {
     assert.isTrue(processes.every((count) => count === 1))
   }, TIMEOUT_MS)
 
-  it("counts the calls of two nodes in one program apart", async () => {
+  it("counts the calls of two nodes in one program separately", async () => {
     const { ask, formed, cluster: simulated } = clusterOf("a", "b")
     await formed
     for (const [id, calls] of [["a", 10], ["b", 3]] as const) {
@@ -109,7 +109,7 @@ describe("the record of a cluster", () => {
     assert.sameDeepMembers(messages[0]!.nodes.map(({ calls, node }) => [node, calls]), [["a", 10], ["b", 3]])
   }, TIMEOUT_MS)
 
-  it("groups alike events, and names the death of a node once", async () => {
+  it("groups similar events, and reports a node's death once", async () => {
     const { events, formed, cluster: simulated } = clusterOf("a", "b", "c")
     await formed
     await simulated.get("a", (things) =>

@@ -106,7 +106,7 @@ describe("sworm doctor", () => {
     assert.deepStrictEqual(found.map(({ text }) => text), ['On "a", "b": both', 'On "b": there'])
   })
 
-  it("folds similar warnings of different nodes", () => {
+  it("groups similar warnings of different nodes", () => {
     const warned = (node: string) =>
       condition(node, { problems: { obstacles: [], warnings: [2].map((n) => `"${node}${n}" of "Carts" crashed`) } })
     assert.deepStrictEqual(wrong({ conditions: [warned("b"), warned("c")] }).map(({ text }) => text), [

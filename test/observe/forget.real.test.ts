@@ -6,7 +6,7 @@ import { until } from "../workflow/support.ts"
 import { sworm } from "./command.ts"
 import { start } from "./support.ts"
 
-it.live("only a member that is gone is forgotten", () =>
+it.live("an operator can evict a member only if it is gone", () =>
   Effect.gen(function* () {
     const { act, address, nodeAddress } = yield* start({ token: "t" })
     const forget = (node: string) => act("/forget", { node }, { authorization: "Bearer t" })

@@ -198,7 +198,7 @@ describe("access to the HTTP endpoints is refused", () => {
       assert.strictEqual(yield* status(ask("/ready")), 200)
     }))
 
-  it.live("to a page whose own name leads here, a GET request with a body, and other methods", () =>
+  it.live("to a DNS rebinding page, a GET request with a body, and other methods", () =>
     Effect.gen(function* () {
       const { address } = yield* start()
       assert.strictEqual(yield* raw(address, "/members", { host: "evil.example" }), 421)
@@ -226,7 +226,7 @@ describe("access to the HTTP endpoints is refused", () => {
     for (const near of ["127.0.0.1", "::1", "::ffff:127.0.0.1"]) assert.isUndefined(ask(near, "/members"))
   })
 
-  it.live("only without regard to a line break at the end of a token file", () =>
+  it.live("without the right token, ignoring a token file's final line break", () =>
     Effect.gen(function* () {
       const { ask } = yield* start({ token: "right\n" })
       assert.strictEqual(yield* status(ask("/members", { headers: { authorization: "Bearer right" } })), 200)

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import type { HappenedResponse, OverviewResponse } from "../../adapters/observe/responses.ts"
 import { Counter, start } from "./support.ts"
 
-it.live("ten thousand names are one number and a few events", () =>
+it.live("the dashboard summarizes 10,000 names as a count and a few events", () =>
   Effect.gen(function* () {
     const { counters, read } = yield* start()
     const names = Array.from({ length: 10_000 }, (_, n) => `counter-${n}`)

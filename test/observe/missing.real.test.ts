@@ -23,7 +23,7 @@ describe("a node counts as missing", () => {
     expect(looks("a b c", [1, "a b- c-"], [9, "a b c-"], [10, "a b c-"])).toEqual(["bc", "c", "c"])
   })
 
-  it("unless the other has joined just before the death; earlier nodes don't replace it", () => {
+  it("unless a replacement has joined just before its death, but not long before", () => {
     expect(looks("a b c", [1, "a b c d"], [4, "a b c- d"])).toEqual(["", ""])
     expect(looks("a b c", [1, "a b c d"], [400, "a b c- d"])).toEqual(["", "c"])
     expect(looks("a b c", [1, "a b c d"], [4, "a b- c- d"])).toEqual(["", "c"])
@@ -34,7 +34,7 @@ describe("a node counts as missing", () => {
     expect(looks("a", [1, "a b"], [3, "a b d=b"], [5, "a b- d=b"])).toEqual(["", "", ""])
   })
 
-  it("unless it has left, was forgotten, or had died before this node joined", () => {
+  it("unless it has left, was evicted, or had died before this node joined", () => {
     expect(looks("a b c", [1, "a b c."], [2, "a b"])).toEqual(["", ""])
     expect(looks("a b c", [1, "a b c-"], [2, "a b"])).toEqual(["c", ""])
     expect(looks("a b c-", [1, "a b c- d-"])).toEqual([""])

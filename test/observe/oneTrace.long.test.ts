@@ -136,13 +136,13 @@ describe.each(backends)("a trace on %s", (backend) => {
     assert.includeMembers(collector.traceOf("request"), ["Account/Credit", "crediting"])
   })
 
-  it("has a send that comes back", async () => {
+  it("includes a returned send", async () => {
     const { collector, request } = await open(backend)
     await request(Effect.flatMap(account("ada@a"), (one) => one.PayNobody()))
     assert.include(collector.traceOf("request"), "refunding")
   })
 
-  it("begins with a timer", async () => {
+  it("begins when a timer fires", async () => {
     const { collector, request } = await open(backend)
     await request(Effect.flatMap(account("ada@a"), (one) => one.Plan()))
     assert.deepStrictEqual(collector.traceOf("paying"), ["Account/Pay", "paying", "Account/Credit", "crediting"])

@@ -58,7 +58,7 @@ View.of(Counter, "total", Schema.Struct({ text: Schema.String }), (count) => ({ 
 
 const EVIL = `<img src=x onerror="document.title='broken'">`
 
-needing(withChromium).describe("the page of a node", () => {
+needing(withChromium).describe("the dashboard of a node", () => {
   it.live("charts the connections and events of rooms once a room is used", () =>
     Effect.gen(function* () {
       const { Chat, ChatApi, Chats, layer } = makeChat()
@@ -96,7 +96,7 @@ needing(withChromium).describe("the page of a node", () => {
       yield* noOverflow(page, "rooms")
     }).pipe(Effect.provideService(Metric.MetricRegistry, new Map())), 120_000)
 
-  it.live("shows members that come and go, finds names, and moves and ends processes", () =>
+  it.live("shows members come and go, finds names, and moves and deletes processes", () =>
     Effect.gen(function* () {
       const a = yield* start({ id: "a" })
       for (const name of ["device-10", "device-2", EVIL]) yield* a.counters.register(name, Counter, {})
@@ -213,7 +213,7 @@ needing(withChromium).describe("the page of a node", () => {
     }), 120_000)
 })
 
-needing(withChromium).describe("the page of a made-up cluster", () => {
+needing(withChromium).describe("the dashboard of a mock cluster", () => {
   const open = Effect.fnUntraced(function* (cluster: MadeUp, hash = "") {
     const { url } = yield* Effect.acquireRelease(
       Effect.promise(() => serveMadeUp(cluster)),
@@ -243,7 +243,7 @@ needing(withChromium).describe("the page of a made-up cluster", () => {
       assert.deepStrictEqual(page.errors, [])
     }), 120_000)
 
-  it.live("sends no requests in a hidden tab, and goes on when it is visible", () =>
+  it.live("sends no requests in a hidden tab, and continues when it is visible", () =>
     Effect.gen(function* () {
       const page = yield* open({ nodes: 2 })
       yield* shows(page, "main table", "node-2")

@@ -43,14 +43,14 @@ needing(withPrometheus).describe("Prometheus", () => {
     assert.strictEqual(status, 0, stderr)
   })
 
-  it("fires and ends the alerts when it should", () => {
+  it("fires and resolves the alerts at the right times", () => {
     const { status, stderr, stdout } = spawnSync("promtool", ["test", "rules", join(root, "test/observe/alerts.yml")], {
       encoding: "utf8"
     })
     assert.strictEqual(status, 0, stdout + stderr)
   })
 
-  it.live("reads a cluster, fills the dashboard, and shows a node that isn't ready", () =>
+  it.live("scrapes a cluster, fills the dashboard, and shows a node that isn't ready", () =>
     Effect.gen(function* () {
       const a = yield* start({ id: "a" })
       const b = yield* start({ id: "b", join: [a.nodeAddress] })

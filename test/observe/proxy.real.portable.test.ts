@@ -38,7 +38,7 @@ const authorization = "Bearer right"
 const browser = { origin: "https://cluster.example", "sec-fetch-site": "same-origin" }
 
 describe("a node behind a reverse proxy", () => {
-  it.live("handles the actions of its page, and streams events at once", () =>
+  it.live("handles the actions of its dashboard, and streams events immediately", () =>
     Effect.gen(function* () {
       const { address } = yield* start({ token: "right" })
       const shown = { ...browser, authorization }
@@ -55,7 +55,7 @@ describe("a node behind a reverse proxy", () => {
       }
     }))
 
-  it("refuses requests without a token, since all seem to come from its own machine", () => {
+  it("rejects requests without a token, since all seem to come from its own machine", () => {
     const get = (headers: Record<string, string>, url = "/members", httpVersion = "1.1", token?: string) =>
       rejectionOf({
         method: "GET",
@@ -76,7 +76,7 @@ describe("a node behind a reverse proxy", () => {
     }
   })
 
-  it("refuses pages of another origin, even if the proxy adds the token", () => {
+  it("rejects pages of another origin, even if the proxy adds the token", () => {
     const act = (site: string) =>
       rejectionOf({
         method: "POST",

@@ -93,7 +93,7 @@ describe("sworm run", () => {
 
   for (const on of runtimeNames) {
     it.live(
-      `starts one more, replaces the next node when the last is ready, and all end if the command is killed (${on})`,
+      `adds a node, replaces the next node when the last is ready, and all end if the command is killed (${on})`,
       () =>
         Effect.gen(function* () {
           const port = yield* freePort
@@ -122,7 +122,7 @@ describe("sworm run", () => {
   }
 
   it.live(
-    "takes a program without a health check for ready after it has listened for a while",
+    "treats a program without a health check as ready once it has listened for a while",
     () =>
       Effect.gen(function* () {
         const port = yield* freePort

@@ -3,6 +3,6 @@ import { assert, it } from "@effect/vitest"
 import { readFileSync } from "node:fs"
 import { pageModules } from "../../scripts/page.ts"
 
-it("the page's script and style sheet are up to date: `node scripts/page.ts` writes them", () => {
+it("the dashboard's script and style sheet are up to date: `node scripts/page.ts` writes them", () => {
   for (const [path, text] of pageModules()) assert.isTrue(readFileSync(path, "utf8") === text, path)
 })

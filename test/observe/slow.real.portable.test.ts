@@ -25,7 +25,7 @@ const store: SnapshotStore.SnapshotStore = {
   remove: () => Effect.void
 }
 
-it.live("a blocked event loop is blamed, and not the store", () =>
+it.live("calls that a blocked event loop delays are not blamed on the store", () =>
   Effect.gen(function* () {
     const services = yield* Layer.build(Auctions.layer.pipe(
       Layer.provide(AuctionLayer),

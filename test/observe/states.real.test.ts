@@ -63,7 +63,7 @@ const open = Effect.fnUntraced(
 )
 
 describe("stored states", () => {
-  it.live("are off by default, and need the token", () =>
+  it.live("are not exposed by default, and need the token", () =>
     Effect.gen(function* () {
       assert.match(String(yield* Effect.flip(start({ states: true }))), /give the option token/)
       const [off, on] = [yield* start({ token: "t" }), yield* start({ token: "t", states: true })]
@@ -79,7 +79,7 @@ describe("stored states", () => {
       assert.match((yield* sworm(off.address, ["export", "Counters"])).err, /states: true/)
     }))
 
-  it.live("are corrected through another node by files of Windows, with their secrets and logs", () =>
+  it.live("can be corrected through another node from Windows files, and keep their secrets and logs", () =>
     Effect.gen(function* () {
       const file = yield* newFile
       const a = yield* open(file)
@@ -99,7 +99,7 @@ describe("stored states", () => {
       same(a.logged.filter((line) => line.includes("An operator has replaced")).length, 2)
     }))
 
-  it.live("are not replaced by a mistaken file", () =>
+  it.live("are not replaced by an invalid file", () =>
     Effect.gen(function* () {
       const { command, done, run, saved } = yield* open(yield* newFile)
       yield* run(write)
@@ -119,7 +119,7 @@ describe("stored states", () => {
       same(yield* done("state", "get", ONE), text)
     }))
 
-  it.live("are read and corrected while asleep and unreadable", () =>
+  it.live("can be read and corrected while asleep and undecodable", () =>
     Effect.gen(function* () {
       const [file, before] = [yield* newFile, plainProgram()]
       yield* Effect.scoped(Effect.flatMap(open(file, before.layer), ({ run }) => run(before.set(7))))
@@ -131,7 +131,7 @@ describe("stored states", () => {
       same([yield* run(next.Shelves.use(({ registered }) => registered)), yield* run(next.get())], [[], "seven"])
     }))
 
-  it.live("stay with a reset of a paused name, unless it drops them", () =>
+  it.live("survive the reset of a paused process, except with --drop-state", () =>
     Effect.gen(function* () {
       const { command, done, run } = yield* open(yield* newFile)
       yield* run(Effect.andThen(write, Effect.flip(program.turn(() => Effect.die("boom")))))
@@ -146,7 +146,7 @@ describe("stored states", () => {
       same((yield* command("reset", "nobody", "--sworm", "Shelves")).code, 1)
     }))
 
-  it.live("are exported with entries and logs, and past a damaged one", () =>
+  it.live("are exported with entries and logs, even after a damaged state", () =>
     Effect.gen(function* () {
       const { command, run } = yield* open(yield* newFile)
       yield* run(Effect.andThen(write, program.fill(upTo(1200, -1), card)))

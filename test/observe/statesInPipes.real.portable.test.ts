@@ -22,7 +22,7 @@ const open = <A, E>(layer: Layer.Layer<A, E, Layer.Success<typeof Node>>) =>
 const Doc = Schema.Struct({ title: Schema.String, data: Schema.Any })
 const program = programOf({ schema: Doc }, { title: "", data: null }, { schema: Schema.Any })
 
-it.live("an export reaches its end past a bigint, or ends quietly with its reader", () =>
+it.live("an export handles a bigint, and ends quietly if its pipe closes", () =>
   Effect.gen(function* () {
     const { address, run } = yield* open(program.layer)
     yield* run(program.fill(upTo(1000), [5n, "x".repeat(500)]))
@@ -34,7 +34,7 @@ it.live("an export reaches its end past a bigint, or ends quietly with its reade
     expect(first.err).toMatch(/^(\d+ states, \d+ entries\n)*exit 0\n$/)
   }))
 
-it.live("a correction comes from standard input, and leaves other fields alone", () =>
+it.live("a state can be corrected from standard input, and its other fields stay", () =>
   Effect.gen(function* () {
     const { address, run } = yield* open(program.layer)
     yield* run(program.set({ title: "old", data: [Uint8Array.of(1, 2), 5n, new Date(7)] }))

@@ -31,8 +31,8 @@ const startAsleep = Effect.fnUntraced(function* (...names: ReadonlyArray<string>
   return { ...node, rooms, inMemory }
 })
 
-describe("names that are asleep", () => {
-  it.live("are listed page by page, found and explained, and go on sleeping", () =>
+describe("sleeping processes", () => {
+  it.live("are listed page by page, found and explained, and continue sleeping", () =>
     Effect.gen(function* () {
       const odd = "room-\u001b[2J'&"
       const { address, ask, inMemory, read, rooms } = yield* startAsleep("room-1", "room-2", "tower", odd)
@@ -99,7 +99,7 @@ describe("names that are asleep", () => {
     }), 120_000)
 
   needing(withChromium).live(
-    "are found on the page, which says that their next message wakes them",
+    "are found on the dashboard, which says that their next message wakes them",
     () =>
       Effect.gen(function* () {
         const { address, inMemory } = yield* startAsleep("room-1", "tower")

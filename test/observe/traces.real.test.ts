@@ -139,7 +139,7 @@ describe("a trace", () => {
     }).pipe(Effect.withTracer(tracer))
   }, TIMEOUT_MS)
 
-  it.live("is one for all processes that move together", () => {
+  it.live("is shared by all processes that move together", () => {
     const { spans, tracer } = noting()
     return Effect.gen(function* () {
       const layer = Layer.provide(Idlers.layer, Idlers.toLayer(Idler, { init: () => Effect.void, handlers: {} }))

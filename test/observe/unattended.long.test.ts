@@ -27,7 +27,7 @@ const withSleeper = async (onStores?: WatchedCluster["onStores"]): Promise<Watch
 }
 
 describe("a condition is caused by", { timeout: TIMEOUT_MS }, () => {
-  it("a name whose init dies when its timer wakes it", async () => {
+  it("a process whose init dies when its timer wakes it", async () => {
     const cluster = await withSleeper()
     cluster.onInit = bug
     await comesAndGoes(
@@ -38,7 +38,7 @@ describe("a condition is caused by", { timeout: TIMEOUT_MS }, () => {
     )
   })
 
-  it("a due name whose record is damaged", async () => {
+  it("a process with a due timer and a damaged record", async () => {
     let damage = {}
     const cluster = await withSleeper(({ snapshots }) => {
       const transactions = transactionsOf(snapshots)!
@@ -56,7 +56,7 @@ describe("a condition is caused by", { timeout: TIMEOUT_MS }, () => {
     )
   })
 
-  it("a timer that is answered with errors", async () => {
+  it("a timer whose handler keeps failing", async () => {
     const cluster = await WatchedCluster.open()
     cluster.onAdd = () => Effect.fail("declined")
     await cluster.get(Effect.flatMap(cart("one"), (one) => one.Repeat()))

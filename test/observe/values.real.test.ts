@@ -39,7 +39,7 @@ const open = Effect.fnUntraced(function* (states: boolean) {
 })
 
 it.live(
-  "values need states: true and the token, and actions a request of the page itself",
+  "reading values needs states: true and the token, and actions need a same-origin request",
   () =>
     Effect.gen(function* () {
       const [off, on] = [yield* open(false), yield* open(true)]
@@ -70,7 +70,7 @@ it.live(
 )
 
 needing(withChromium).live(
-  "the page shows values as text, page by page, and acts after a confirmation",
+  "the dashboard shows values as text, page by page, and acts after a confirmation",
   () =>
     Effect.gen(function* () {
       const { address, notes } = yield* open(true)

@@ -36,7 +36,7 @@ const Hosting = Layer.provide(
   )
 )
 
-describe("a process on the page", () => {
+describe("a process on the dashboard", () => {
   it.live("is explained by any node, and shows only its declared views", () =>
     Effect.gen(function* () {
       const host = yield* start({ id: "host", also: Hosting })

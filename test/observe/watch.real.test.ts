@@ -62,7 +62,7 @@ describe("sworm run --watch", () => {
   const cases: ReadonlyArray<readonly [RuntimeName, number]> = [["node", 1], ["deno", 1], ["bun", 2]]
   for (const [on, count] of cases) {
     it.live(
-      `renews ${count} with a saved file, and keeps the states (${on})`,
+      `restarts ${count} when a file is saved, and keeps the states (${on})`,
       () =>
         Effect.gen(function* () {
           const { adds, ended, pid, read, said, save, total } = yield* runCopy(on, count)
@@ -101,7 +101,7 @@ describe("sworm run --watch", () => {
   }
 
   it.live(
-    "keeps the states on the additional node if a renewal fails halfway",
+    "keeps the states on the additional node if a restart fails halfway",
     () =>
       Effect.gen(function* () {
         const { adds, said, save, total } = yield* runCopy("bun", 1)
@@ -156,7 +156,7 @@ describe("sworm run refuses", () => {
       assert.match(said(), message)
     })
 
-  it.live("to watch what is no file", () => refused(["missing.ts", "--watch"], /"missing.ts" is no file/))
+  it.live("to watch a path that is not a file", () => refused(["missing.ts", "--watch"], /"missing.ts" is no file/))
   it.live(
     "ports that overlap",
     () =>

@@ -63,7 +63,7 @@ const runServed = Effect.fnUntraced(function* (on: RuntimeName) {
 describe("sworm run --watch", () => {
   for (const on of ["node", "deno", "bun"] as const) {
     it.live(
-      `renews with a saved .env, and answers on the web port all the time (${on})`,
+      `restarts when .env is saved, and answers on the web port all the time (${on})`,
       () =>
         Effect.gen(function* () {
           const { command, remove, said, web, write } = yield* runServed(on)

@@ -104,7 +104,7 @@ it.live("the doctor names an execution that is stuck", () =>
   }), timeout_ms)
 
 needing(withChromium).live(
-  "the page lists executions, and shows the steps of one with their names as text",
+  "the dashboard lists executions, and shows the steps of one with their names as text",
   () =>
     Effect.gen(function* () {
       const { address, ids } = yield* withOrders()

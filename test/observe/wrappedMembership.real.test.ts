@@ -16,7 +16,7 @@ const wrappers: Record<string, (inner: Membership.Membership) => Membership.Memb
 }
 
 for (const [title, wrap] of Object.entries(wrappers)) {
-  it.live(`a wrapper that ${title} keeps the routes working, and is used by them`, () =>
+  it.live(`a Membership wrapper that ${title} keeps the routes working, and is used by them`, () =>
     Effect.gen(function* () {
       let isLeaving = false
       const wrapped = Layer.effect(Membership.Membership)(Membership.Membership.useSync((inner) => ({

@@ -61,7 +61,7 @@ for (const clone of ["fresh", "installed"]) {
       assertCounts(app, "deno run -A one.ts", "deno run -A one.ts")
     }, timeout_ms)
 
-    it("runs in Bun likewise, and warns of the second copy that an import by path loads", () => {
+    it("runs in Bun, and warns if an import by path loads a second copy of effect", () => {
       const app = `${clone}/bun`
       writeTutorial(app)
       writeFileSync(join(place, app, "tsconfig.json"), tsconfig)
@@ -156,13 +156,13 @@ needing(onNode).describe("[U6] the installed package", () => {
     assert.match(sh("pnpm", "node counter.ts"), PRINTS_42)
   }, timeout_ms)
 
-  it("runs it on Bun", () => {
+  it("runs the first example on Bun", () => {
     folder("bun")
     sh("bun", installOf(fromPackage).replace("npm install", "bun add"))
     assert.match(sh("bun", "bun counter.ts"), PRINTS_42)
   }, timeout_ms)
 
-  it("runs it on Deno, which takes the sources", () => {
+  it("runs the first example on Deno, from the sources", () => {
     assert.match(sh(folder("deno"), readmeForDeno), PRINTS_HELLO)
     assert.match(sh("deno", "deno run -A --quiet counter.ts"), PRINTS_42)
   }, timeout_ms)
@@ -173,7 +173,7 @@ needing(onNode).describe("[U6] the installed package", () => {
     assert.match(sh("url", "npx --no-install sworm --version"), /^sworm v/)
   }, timeout_ms)
 
-  onNode20.it("is built likewise with Node 20, which runs no TypeScript", () => {
+  onNode20.it("is also built with Node 20, which runs no TypeScript", () => {
     const node = folderOfNode("20")
     assert.match(sh(folder("url20"), fromUrl.replace(/^node .*# before .*: /m, ""), node), PRINTS_HELLO)
     assert.match(sh("url20", "npx --no-install sworm --version", node), /^sworm v/m)

@@ -45,7 +45,7 @@ needing(onNode).describe("[U6] the packed package", () => {
     writeFileSync(join(place, "package/nodes/node.ts"), ours(clustered))
   }, timeout_ms)
 
-  it("is fit for a registry's page", () => {
+  it("has what its page on a package registry needs", () => {
     const read = (file: string): string => readFileSync(join(place, "package/node_modules/@sworm/sworm", file), "utf8")
     const { keywords, repository } = JSON.parse(read("package.json")) as Record<string, unknown>
     assert.isNotEmpty(keywords)
@@ -101,7 +101,7 @@ needing(onNode).describe("[U6] the packed package", () => {
     assert.match(sh("package", `${command} counter.ts`), PRINTS_42)
   }, timeout_ms)
 
-  it("makes three nodes that talk, one on each runtime", async () => {
+  it("forms a cluster with one node on each runtime", async () => {
     const running: Array<ChildProcess> = []
     try {
       assert.lengthOf(commands, 3)

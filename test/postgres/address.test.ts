@@ -70,7 +70,7 @@ describe("an address of PostgreSQL", () => {
     }
   })
 
-  it("that can't be read has a fault, which shows no password", () => {
+  it("that is invalid gives an error without the password", () => {
     for (const [text, problem] of unreadable) {
       const address = parseAddress(text)
       assert.include("problem" in address ? address.problem : "", problem, text)
@@ -78,7 +78,7 @@ describe("an address of PostgreSQL", () => {
     }
   })
 
-  it.effect("that can't be read fails the layer at once", () =>
+  it.effect("that is invalid fails the layer immediately", () =>
     Effect.gen(function* () {
       const network = Layer.succeed(VirtualNetwork.VirtualNetwork)(yield* VirtualNetwork.make())
       const failureOf = (url: Postgres.PostgresBackendOptions["url"]) =>
@@ -96,7 +96,7 @@ describe("an address of PostgreSQL", () => {
     }))
 })
 
-it("a certificate names an IP address as libpq reads it", () => {
+it("an IP address in a certificate is matched as libpq matches it", () => {
   const accepts = (CN: string, subjectaltname?: string) =>
     checkHost("10.0.0.9", { subject: { CN }, subjectaltname } as PeerCertificate) === undefined
   assert.isTrue(accepts("db", "IP Address:10.0.0.9"))

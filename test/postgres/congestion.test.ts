@@ -10,7 +10,7 @@ describe("a request with a limit of 2 s", () => {
     { tookMs: 1900, agoMs: 0, limitMs: 5000 },
     { tookMs: 1900, agoMs: 10_000, limitMs: 2000 }
   ])(
-    "has $limitMs ms if an answer took $tookMs ms, $agoMs ms ago",
+    "gets $limitMs ms if a response took $tookMs ms, $agoMs ms ago",
     ({ agoMs, limitMs, tookMs }) =>
       Effect.gen(function* () {
         const clock = yield* Clock.Clock

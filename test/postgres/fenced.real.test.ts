@@ -9,7 +9,7 @@ import { needing } from "../support/needs.ts"
 import { fencedStore } from "../engine/services/fenced/fencedStores.ts"
 import { type Server, startServer, withPostgres } from "./servers.ts"
 
-needing(withPostgres).describe("on a server", () => {
+needing(withPostgres).describe("fenced values on PostgreSQL", () => {
   const scope = Scope.makeUnsafe()
   let server: Server
   let stores = 0
@@ -18,7 +18,7 @@ needing(withPostgres).describe("on a server", () => {
   })
   afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
 
-  it.live("a write that was given up doesn't replace a later one of the same copy, which has arrived before it", () =>
+  it.live("an abandoned write that arrives late doesn't overwrite a newer write of the same instance", () =>
     Effect.scoped(Effect.gen(function* () {
       const { changes } = yield* connectToServer([server.url])
       const client = PgClient.layer({ url: Redacted.make(server.url) })

@@ -26,7 +26,7 @@ const writers = {
 
 const cases = (): void => {
   for (const [part, writerAt] of Object.entries(writers)) {
-    logging(`of the ${part} loses its locks, and the program's transactions stay`, () =>
+    logging(`in the ${part} loses its locks, and the program's transactions survive`, () =>
       Effect.gen(function* () {
         const { url } = yield* startServer()
         const [relay, administer, program] = yield* Effect.all([
@@ -49,4 +49,4 @@ const cases = (): void => {
   }
 }
 
-needing(withPostgres).describe("half a request", () => void describe.concurrent("by a node", cases))
+needing(withPostgres).describe("a half-sent request", () => void describe.concurrent("from a node", cases))

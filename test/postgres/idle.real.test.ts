@@ -54,7 +54,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
     return { administer, put, sent, store, wire }
   })
 
-  logging("or has kept it, a write after a quiet moment takes one round trip", () =>
+  logging("or has kept it open, a write after an idle time takes one round trip", () =>
     Effect.gen(function* () {
       const { administer, put, sent } = yield* storeOnWire
       yield* put("1")
@@ -94,7 +94,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
     }))
 
   logging(
-    "with a committed transaction, that is neither run twice nor reported as refused",
+    "whose transaction has committed, the write is neither retried nor reported as rejected",
     () =>
       Effect.gen(function* () {
         const { put, store, wire } = yield* storeOnWire
@@ -135,7 +135,7 @@ needing(withPostgres).describe("after PostgreSQL has ended a session", () => {
       yield* writeAll(2)
     }))
 
-  logging("a moment ago, fenced values are read and written", () =>
+  logging("a moment ago, fenced values can still be read and written", () =>
     Effect.gen(function* () {
       const { administer, url } = yield* aDatabase()
       const fenced = yield* fencedOn(clientAt(url))

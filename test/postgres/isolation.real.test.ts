@@ -52,7 +52,7 @@ needing(withPostgres).describe("with default_transaction_isolation = serializabl
       }))
   })
 
-  logging("a store goes on if the server gets that setting while it runs", () =>
+  logging("a store continues if the server gets that setting while it runs", () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()
       const [store, administer] = [yield* sharedOn(clientAt(url)), yield* administrator(url)]

@@ -22,7 +22,7 @@ needing(withPostgres).describe("a node that has lost its lease in PostgreSQL", (
   casesOfLostLease(it.live, Effect.suspend(() => serverBed(server)))
 
   it.live(
-    "because it was frozen, can't do anything when it wakes, and its names belong to another",
+    "because it was frozen, can do nothing on resuming, and its processes run elsewhere",
     () =>
       Effect.scoped(Effect.gen(function* () {
         const { url } = server

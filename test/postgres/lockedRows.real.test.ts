@@ -32,10 +32,10 @@ const losesClient = Effect.fnUntraced(function* (url: string) {
 needing(withPostgres).describe("locked rows", () => {
   const aDatabase = onOneServer()
 
-  logging("a lost client's transaction ends", () => Effect.flatMap(aDatabase(), ({ url }) => losesClient(url)))
+  logging("a lost client's transaction is ended", () => Effect.flatMap(aDatabase(), ({ url }) => losesClient(url)))
 
   needing(withPgbouncer).live(
-    "it ends behind a pooler, whose sessions keep their settings",
+    "a lost client's transaction is ended behind a pooler, whose sessions keep their settings",
     () =>
       Effect.gen(function* () {
         const url = yield* startPooler((yield* aDatabase()).server)
@@ -54,7 +54,7 @@ needing(withPostgres).describe("locked rows", () => {
   for (const table of ["snapshots", "names"]) {
     const lock = `select 1 from sworm_${table} where name = 'n0' for update`
 
-    logging(`a locked row of ${table} fails alone, until it is free`, () =>
+    logging(`a locked row of ${table} fails only its own writes, until it is unlocked`, () =>
       Effect.gen(function* () {
         const { administer, url } = yield* aDatabase()
         const { names, snapshots } = yield* storesOn(ownClient({ url }))

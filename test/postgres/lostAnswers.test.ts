@@ -25,7 +25,7 @@ it.effect("a fenced write succeeds if its first attempt is stored", () =>
     (stored) => assert.deepStrictEqual(stored, written)
   ))
 
-it.effect("a fenced write has an unknown outcome if a later copy has written since", () =>
+it.effect("a fenced write has an unknown outcome if a later instance has written since", () =>
   Effect.map(
     Effect.flip(writeFinding({ epoch: 2, copy: '["b",1]', value: "5" })),
     ({ message }) => assert.include(message, "the connection broke")

@@ -47,7 +47,7 @@ const cases = (options: Partial<Setup.SetupOptions>): void => {
   const newDatabase = onOneServer()
   for (const row of ["missing", "empty", "older"]) {
     for (const finder of ["read", "commit"]) {
-      logging(`a ${finder} finds that the row is ${row}`, (logged) =>
+      logging(`a ${finder} detects that the stored row is ${row}`, (logged) =>
         Effect.gen(function* () {
           const { administer, url: database } = yield* newDatabase()
           const node = yield* Layer.build(Layer.provide(Shop.layer, [CartLayer, Setup.layer({ ...options, database })]))
@@ -72,7 +72,7 @@ const cases = (options: Partial<Setup.SetupOptions>): void => {
   }
 }
 
-needing(withPostgres).describe("a state goes back with its entries", () => {
+needing(withPostgres).describe("if the database loses writes, a state reverts together with its collections", () => {
   describe("on the strict backend", () => cases({}))
   describe("on gossip", () => cases({ peers: [], listen: "127.0.0.1:0" }))
 })

@@ -6,7 +6,7 @@ it.each([
   { ranMs: 499, ageMs: 9999, expires: false },
   { ranMs: 500, ageMs: 500, expires: true },
   { ranMs: 0, ageMs: 10_000, expires: true }
-])("plans that have run for $ranMs ms within $ageMs ms expire: $expires", ({ ageMs, expires, ranMs }) => {
+])("whether query plans expire after running for $ranMs ms within $ageMs ms: $expires", ({ ageMs, expires, ranMs }) => {
   const expiry = new PlanExpiry(0)
   expiry.addRunTime(ranMs)
   assert.deepStrictEqual([expiry.resetIfExpired(ageMs), expiry.resetIfExpired(ageMs)], [expires, false])

@@ -43,10 +43,10 @@ const open = Effect.fnUntraced(function* (url: string) {
   return { database, inBothSessions, live }
 })
 
-needing(withPostgres).describe("the plans of Sworm's own sessions", () => {
+needing(withPostgres).describe("the query plans of Sworm's own sessions", () => {
   const aDatabase = onOneServer({ settings: ["autovacuum=off"] })
 
-  logging("are generic, and as many for 20 names as for 2", () =>
+  logging("are generic, and 20 names need no more plans than 2", () =>
     Effect.gen(function* () {
       const { inBothSessions, live } = yield* open((yield* aDatabase()).url)
       const plans = inBothSessions("select count(*)::int, sum(custom_plans)::int from pg_prepared_statements")
@@ -58,7 +58,7 @@ needing(withPostgres).describe("the plans of Sworm's own sessions", () => {
     }))
 
   for (const rows of [0, 20]) {
-    logging(`that were made for ${rows} analyzed rows do not stay for 30,000`, () =>
+    logging(`that were made for ${rows} analyzed rows are replaced at 30,000 rows`, () =>
       Effect.gen(function* () {
         const { administer, url } = yield* aDatabase()
         const { inBothSessions, live } = yield* open(url)

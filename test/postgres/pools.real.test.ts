@@ -62,7 +62,7 @@ needing(withPostgres).describe("pools", () => {
       ]
     ] as const
   ) {
-    logging(`with ${what} the stores share the pool, and the log names that`, (logged) =>
+    logging(`with ${what} the stores share the pool, and the log says so`, (logged) =>
       Effect.gen(function* () {
         const database = yield* aDatabase()
         const { administer, name, url } = database

@@ -126,7 +126,7 @@ needing(withPostgres).describe("a role in PostgreSQL", () => {
     }))
 
   logging(
-    "is refused a store whose rows it can't see, and told the policy that it lacks",
+    "can't open a store whose rows it can't see, and is told which policy it lacks",
     () =>
       Effect.gen(function* () {
         const { administer, client, grantAll, roleUrl, url } = yield* hardened

@@ -108,7 +108,7 @@ needing(withPostgres).describe("the store in PostgreSQL", () => {
   )
 
   test(
-    "a database that flushes late is made to wait",
+    "a crash loses no write, even with synchronous_commit=off",
     () =>
       Effect.gen(function* () {
         const server = yield* startServer({ settings: ["synchronous_commit=off"] })
@@ -152,7 +152,7 @@ needing(withPostgres).describe("the store in PostgreSQL", () => {
       assert.deepStrictEqual(logged, [])
     }))
 
-  test("after a failover that has lost changes, revisions go on above the last one seen, and leases have ended", (logged) =>
+  test("after a failover that has lost changes, revisions stay above the last one seen, and leases have ended", (logged) =>
     Effect.gen(function* () {
       const primary = yield* startServer()
       const standby = yield* startStandby(primary, "s1")
@@ -206,7 +206,7 @@ needing(withPostgres).describe("the store in PostgreSQL", () => {
       yield* waitUntil("the lease has ended", Effect.map(keys, (all) => all.length === 0))
     }))
 
-  test("a full disk loses nothing, and is said; with room again it goes on", () =>
+  test("a full disk is reported and loses nothing, and writes resume once there is space", () =>
     Effect.gen(function* () {
       const disk = yield* smallDisk(90)
       if (disk === undefined) return
@@ -234,7 +234,7 @@ needing(withPostgres).describe("the store in PostgreSQL", () => {
     }))
 
   needing(withPgbouncer).describe("behind a pooler", () => {
-    test("that swallows notifications: it says so, and goes on by polling", (logged) =>
+    test("that drops notifications, the store warns and falls back to polling", (logged) =>
       Effect.gen(function* () {
         const server = yield* startServer()
         const pooler = yield* startPooler(server)

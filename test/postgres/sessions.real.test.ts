@@ -77,7 +77,7 @@ const cases = (): void => {
   for (const [way, need, urlOf] of ways) {
     needing(need).describe(way, () => {
       logging(
-        "stay limited while a standby is away, and none stops waiting for it",
+        "stay limited while a standby is unavailable, and none stops waiting for it",
         () =>
           Effect.gen(function* () {
             const server = yield* startServer()
@@ -149,7 +149,7 @@ const cases = (): void => {
       })
   )
 
-  logging("listen again after a renewal was given up", () =>
+  logging("listen for notifications again after a lease renewal was abandoned", () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()
       const locker = yield* administrator(url)

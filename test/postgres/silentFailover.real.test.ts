@@ -44,7 +44,7 @@ const connectNode = Effect.fnUntraced(function* (url: string) {
   return { ...yield* connectionsOf(client), pool, askPool }
 })
 
-needing(withPostgres).describe("without an answer from PostgreSQL", () => {
+needing(withPostgres).describe("without a response from PostgreSQL", () => {
   const aDatabase = onOneServer()()
 
   it.live("a later login overtakes those that hang, and they are closed", () =>
@@ -64,7 +64,7 @@ needing(withPostgres).describe("without an answer from PostgreSQL", () => {
       yield* gate.hasOpen(1)
     }))
 
-  it.live("a node that closes leaves no login behind", () =>
+  it.live("a node that closes leaves no pending login", () =>
     Effect.gen(function* () {
       const gate = yield* startGate(yield* aDatabase, () => false)
       yield* Effect.scoped(Effect.gen(function* () {

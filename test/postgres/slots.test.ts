@@ -4,7 +4,7 @@ import { Effect, Fiber } from "effect"
 import type { Logins } from "../../adapters/postgres/Logins.ts"
 import { SessionSlot } from "../../adapters/postgres/SessionSlot.ts"
 
-it.effect("a slot cancels no statement, and waits for the end of the session that it has given up", () =>
+it.effect("a connection slot cancels no statement, and waits until its abandoned session has ended", () =>
   Effect.gen(function* () {
     const events: Array<string> = []
     const note = (event: string) => Effect.sync(() => void events.push(event))

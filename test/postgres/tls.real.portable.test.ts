@@ -134,7 +134,7 @@ needing(withPostgres, withOpenssl).describe("TLS to PostgreSQL", () => {
   )
 
   logging(
-    "a file that can't be used fails at once, and what has no effect is logged",
+    "a file that can't be used fails immediately, and what has no effect is logged",
     (logged) =>
       Effect.gen(function* () {
         const open = (query: string) => connectToServer([urlOf("postgres@127.0.0.1", query)])

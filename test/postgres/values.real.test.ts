@@ -20,7 +20,7 @@ needing(withPostgres).describe("values in PostgreSQL", () => {
   const encodedAs = (encoding: string) => aDatabase(`template template0 locale 'C' encoding '${encoding}'`)
 
   for (const encoding of ["LATIN1", "EUC_JP", "SQL_ASCII"]) {
-    logging(`any text is stored in a database with the encoding ${encoding}`, () =>
+    logging(`any string is stored in a database with the encoding ${encoding}`, () =>
       Effect.gen(function* () {
         const client = clientAt((yield* encodedAs(encoding)).url)
         const { names } = yield* storesOn(client)
@@ -52,7 +52,7 @@ needing(withPostgres).describe("values in PostgreSQL", () => {
       assert.deepStrictEqual(yield* fenced.read("é"), { token: { ...TOKEN, node: "é" }, value: "é" })
     }))
 
-  logging("a row that the server refuses fails alone", () =>
+  logging("a row that the server rejects fails alone", () =>
     Effect.gen(function* () {
       const client = clientAt((yield* aDatabase()).url)
       const { names } = yield* storesOn(client)
@@ -69,7 +69,7 @@ needing(withPostgres).describe("values in PostgreSQL", () => {
     }))
 
   logging(
-    "states and names above the driver's limit of 16 MiB are read whole, and those beside them",
+    "states and names above the driver's limit of 16 MiB are read whole, as are their neighbours",
     () =>
       Effect.gen(function* () {
         const { names, snapshots } = yield* storesOn(clientAt((yield* aDatabase()).url))
@@ -95,7 +95,7 @@ needing(withPostgres).describe("values in PostgreSQL", () => {
       })
   )
 
-  logging("fenced values and the backend's values above that limit are read, too", () =>
+  logging("fenced values and the backend's values above 16 MiB are read whole", () =>
     Effect.gen(function* () {
       const client = clientAt((yield* aDatabase()).url)
       const [fenced, store] = [yield* fencedOn(client), yield* sharedOn(client)]

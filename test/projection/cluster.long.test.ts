@@ -84,7 +84,7 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
   })
 
   it.for(["fails", "hangs"])(
-    "keeps one marker for each name while the table %s, and reports the lag",
+    "keeps one pending change for each name while the table %s, and reports the lag",
     async (how) => {
       const { matches, pass, run, status, table } = await withAccounts(100)
       table.before = () => how === "fails" ? Effect.fail("down") : Effect.never
@@ -221,7 +221,7 @@ describe.each(["strict", "gossip"] as const)("a projection on the %s backend", {
     await matches(table)
   })
 
-  it("reports a missing writer, and leaves no marker after it was removed and purged", async () => {
+  it("reports a missing writer, and leaves no pending change after it was removed and purged", async () => {
     const { deploy, pass, run, status } = await open(backend, billing.layer)
     const purge = Effect.flatMap(projections, (all) => all.purge(REPORT))
     await run(add(...namesOf(300)))

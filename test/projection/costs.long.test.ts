@@ -50,7 +50,7 @@ it(
   240_000
 )
 
-it("a backlog of more than one page is written in batches of up to 500, and leaves no marker", async () => {
+it("a backlog of more than one page is written in batches of up to 500, and leaves no pending change", async () => {
   const { deploy, matches, run, status } = await open("strict", billing.layer, ["a"])
   await run(Effect.replicateEffect(add(...namesOf(600)), 8))
   const [table, sizes] = [new MemoryTable(), new Array<number>()]

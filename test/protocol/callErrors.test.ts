@@ -32,7 +32,7 @@ it("a subclass inherits the code, or keeps its own", () => {
   assert.include({ ...new Coded({ ...full, code: "own" }) }, { code: "own" })
 })
 
-it("a response of 0.2.0 may have run, and a future code is kept", () => {
+it("an error from 0.2.0 has mayHaveRun, and an unknown code is preserved", () => {
   const read = (...value: ReadonlyArray<unknown>) =>
     errorOf(decodeResponse("a", OwnTurn, { kind: CALL_ERROR, value })) as object
   assert.include(read("Reentrant", ""), { code: "Reentrant", mayHaveRun: true })
@@ -68,7 +68,7 @@ itVirtual("retrySafely retries only what is safe and transient", () =>
     }
   }))
 
-itVirtual("a refused retry doesn't hide an attempt that may have run", () =>
+itVirtual("a rejected retry doesn't hide an attempt that may have run", () =>
   Effect.gen(function* () {
     const errors = [repeatable, refused]
     const error = yield* Effect.failSync(() => errors.shift()!).pipe(retrySafely({ times: 1 }), Effect.flip)
@@ -85,7 +85,7 @@ it("a program's own errors are passed on unchanged", () => {
   }
 })
 
-it("a refusal that is passed on keeps its class and fields, and may have run", () => {
+it("a rejection that a handler passes on keeps its class and fields, but has mayHaveRun", () => {
   const { Forbidden, KeyReused, StoreUnavailable } = SwormError
   for (const Class of [CallError, Overloaded, Forbidden, KeyReused, StoreUnavailable, Remote.Unreachable]) {
     const error = errorForCaller(new Class({ ...full, detail: "why", mayHaveRun: false })) as object

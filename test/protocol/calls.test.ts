@@ -8,7 +8,7 @@ import { int, list } from "./support.ts"
 const caller = "7/a"
 
 describe("CallTable", () => {
-  it("[H21] recognises a repeated call, running or answered", () => {
+  it("[H21] recognises a retried call, running or answered", () => {
     const table = new CallTable()
     assert.isUndefined(table.receive(caller, 1, "p", 100))
     const running = { _tag: "Running", process: "p", deadlineMs: 100, reply: undefined } as const
@@ -38,7 +38,7 @@ describe("CallTable", () => {
     assert.strictEqual(table.receive(caller, 1, "p", 100)?._tag, "Answered")
   })
 
-  it("ignores an answer to a call that it doesn't know", () => {
+  it("ignores a response to a call that it doesn't know", () => {
     const table = new CallTable()
     table.recordResponse(caller, 1, "stray")
     table.receive(caller, 2, "p", 100)
@@ -47,7 +47,7 @@ describe("CallTable", () => {
     assert.isUndefined(table.receive(caller, 1, "p", 100))
   })
 
-  it("executes a call again after it was told to forget it, and no other", () => {
+  it("executes a call again only if that call was explicitly forgotten", () => {
     const table = new CallTable()
     table.receive(caller, 1, "p", 100)
     table.receive(caller, 2, "p", 100)
@@ -58,7 +58,7 @@ describe("CallTable", () => {
     assert.strictEqual(table.receive(caller, 2, "p", 100)?._tag, "Running")
   })
 
-  it("drops answers below a caller's floor, but no running calls and no other caller's answers", () => {
+  it("drops responses below a caller's watermark, but no running calls and no other caller's responses", () => {
     const table = new CallTable()
     for (const seq of [1, 2, 3, 4]) table.receive(caller, seq, "p", 100)
     table.receive("7/b", 1, "p", 100)
@@ -72,7 +72,7 @@ describe("CallTable", () => {
     assert.strictEqual(table.receive("7/b", 1, "p", 100)?._tag, "Answered")
   })
 
-  it("[H21] never executes a call below its caller's floor, whether it knows the call or not", () => {
+  it("[H21] never executes a call below its caller's watermark, whether it knows the call or not", () => {
     const table = new CallTable()
     table.receive(caller, 1, "p", 100)
     table.receive(caller, 2, "p", 100)
@@ -85,7 +85,7 @@ describe("CallTable", () => {
     assert.strictEqual(table.size, 2)
   })
 
-  it("[H21] never lowers a caller's floor, and accepts one before the first call", () => {
+  it("[H21] never lowers a caller's watermark, and accepts one before the first call", () => {
     const table = new CallTable()
     table.settleBelow(caller, 5)
     table.settleBelow(caller, 2)
@@ -94,7 +94,7 @@ describe("CallTable", () => {
     for (const other of ["8/a", "7/b"]) assert.isUndefined(table.receive(other, 4, "p", 100), other)
   })
 
-  it("[D14] [H21] remembers the floor of a silent caller for ten minutes after its last call", () => {
+  it("[D14] [H21] remembers the watermark of a silent caller for ten minutes after its last call", () => {
     const table = new CallTable()
     const minutes = (count: number): number => count * 60_000
     const settled = (): boolean => table.receive(caller, 1, "p", minutes(99))?._tag === "Settled"
@@ -111,7 +111,7 @@ describe("CallTable", () => {
     assert.isFalse(settled())
   })
 
-  it("[H21] counts these ten minutes anew after each call", () => {
+  it("[H21] restarts a caller's ten-minute expiry with each call", () => {
     const table = new CallTable()
     table.settleBelow(caller, 5)
     table.expire(0)
@@ -124,7 +124,7 @@ describe("CallTable", () => {
     assert.isUndefined(table.receive(caller, 1, "p", 9e9))
   })
 
-  it("[H21] remembers an answer until a minute after the call's deadline, because copies of the call may be that late", () => {
+  it("[H21] remembers an answer until a minute after the call's deadline, because duplicates may be that late", () => {
     const table = new CallTable()
     table.receive(caller, 1, "p", 100)
     table.receive(caller, 2, "p", 200)
@@ -139,7 +139,7 @@ describe("CallTable", () => {
     assert.strictEqual(table.size, 0)
   })
 
-  it("[H21] hands the answers of one process to another table, which then answers repeated calls", () => {
+  it("[H21] hands the responses of a process to another table, which then answers retries", () => {
     const source = new CallTable()
     for (const seq of [1, 2, 3]) source.receive(caller, seq, seq === 3 ? "other" : "p", 100 + seq)
     source.receive("7/b", 9, "p", 500)
@@ -166,7 +166,7 @@ describe("CallTable", () => {
     assert.strictEqual(source.movingWith("p").length, 3, "the source still answers if the move fails")
   })
 
-  it("[H21] takes in moved answers in any order, and drops those below a later floor", () => {
+  it("[H21] accepts moved answers in any order, and drops those below a later watermark", () => {
     const table = new CallTable()
     table.receive(caller, 5, "q", 1000)
     table.mergeMoved(
@@ -181,7 +181,7 @@ describe("CallTable", () => {
     assert.strictEqual(table.receive(caller, 7, "p", 1000)?._tag, "Answered")
   })
 
-  it("[H21] drops a moved answer if its caller has settled that call here", () => {
+  it("[H21] drops a moved response if its caller has settled that call here", () => {
     const table = new CallTable()
     table.settleBelow(caller, 3)
     table.mergeMoved("p", [
@@ -195,7 +195,7 @@ describe("CallTable", () => {
     assert.strictEqual(table.receive("8/a", 2, "p", 1000)?._tag, "Answered")
   })
 
-  it("[H21] answers a refused call with the same refusal whenever it comes again", () => {
+  it("[H21] rejects each retry of a rejected call with the same error", () => {
     const table = new CallTable()
     table.reject(caller, 2)
     for (const known of [table.find(caller, 2), table.receive(caller, 2, "p", 100)]) {
@@ -215,7 +215,7 @@ describe("CallTable", () => {
   })
 
   it.prop(
-    "[H21] executes no call twice, in whatever order calls, answers and floors arrive",
+    "[H21] executes no call twice, in whatever order calls, responses and watermarks arrive",
     [
       list(
         Schema.Struct({ what: Schema.Literals(["call", "call", "answer", "settle", "expire"]), seq: int(1, 9) }),
@@ -279,7 +279,7 @@ describe("CallTable", () => {
     }
   )
 
-  it("finds the answers of a process after a time without moves, too", () => {
+  it("finds the responses of a process after a time without moves, too", () => {
     const table = new CallTable()
     const call = (seq: number, process: string): void => {
       table.receive("1/a", seq, process, 60_000)
@@ -302,7 +302,7 @@ describe("CallTable", () => {
     assert.deepStrictEqual(answersOf("p"), [3])
   })
 
-  it("[H21] keeps the floor of a caller that calls all the time", () => {
+  it("[H21] keeps the watermark of a caller that calls all the time", () => {
     const table = new CallTable()
     for (let now = 0, seq = 1; now <= 11 * 60_000; now += 1000, seq++) {
       table.receive("1/a", seq, "p", now + 5000)

@@ -89,7 +89,7 @@ describe("CastNumbers", () => {
     assert.strictEqual(numbers.size, 0)
   })
 
-  it("states the number of its first cast to the process since that was registered", () => {
+  it("reports the number of its first cast since the process was registered", () => {
     const numbers = new CastNumbers()
     assert.strictEqual(numbers.next("s", "one", 0, 100).first, 1)
     assert.strictEqual(numbers.next("s", "one", 0, 100).first, 1)
@@ -98,7 +98,7 @@ describe("CastNumbers", () => {
     assert.strictEqual(numbers.next("s", "one", 0, 200).first, 3)
   })
 
-  it("treats the first registration that it learns of as the one that it has been casting to", () => {
+  it("attributes its earlier casts to the first registration that it learns of", () => {
     const numbers = new CastNumbers()
     numbers.next("s", "one", 0)
     assert.strictEqual(numbers.next("s", "one", 0, 100).first, 1)
@@ -158,7 +158,7 @@ describe("CastLog", () => {
     assert.strictEqual(log.size, 3)
   })
 
-  it("[H22] starts a new series with 1, after what is left of the one before", () => {
+  it("[H22] starts a new series at 1, after the remaining casts of the previous series", () => {
     const log = logAt(1, 5)
     arrives(log, numbered(3, 5), 53)
     assert.deepStrictEqual(arrives(log, numbered(1, 8), 81), [53, 81])
@@ -181,7 +181,7 @@ describe("CastLog", () => {
     assert.deepStrictEqual(arrives(log, numbered(5, 1, 5), 5), [5, 6])
   })
 
-  it("[H22] starts with 1 for an unknown sender if it knows everything that was ever delivered", () => {
+  it("[H22] expects cast 1 from an unknown sender if its delivery history is complete", () => {
     const log = new CastLog<number>()
     log.mergeProgress([], true, 0)
     assert.deepStrictEqual(arrives(log, numbered(2, 1, 2), 2), [])
@@ -198,7 +198,7 @@ describe("CastLog", () => {
     assert.deepStrictEqual(due(log, 0), [4])
   })
 
-  it("is bounded over all senders: past the limit it gives up the oldest gap", () => {
+  it("is bounded over all senders: past the limit it skips the oldest gap", () => {
     const log = logAt(0)
     for (let i = 0; i < 1024; i++) assert.deepStrictEqual(arrives(log, numbered(2 * i + 2), i), [])
     assert.deepStrictEqual(arrives(log, numbered(1), 1, 0, "7/b"), [1])
@@ -231,7 +231,7 @@ describe("CastLog", () => {
   })
 })
 
-describe("the progress that moves with a process", () => {
+describe("the record of delivered casts that moves with a process", () => {
   it("[H22] covers handled casts, not those that wait in the mailbox", () => {
     const log = logAt(3)
     for (const number of [4, 5, 6]) arrives(log, numbered(number), number)
@@ -260,7 +260,7 @@ describe("the progress that moves with a process", () => {
     assert.strictEqual(log.takeLost(), 0, "that is counted where it was waited for")
   })
 
-  it("[H22] keeps the higher number if two copies have both continued", () => {
+  it("[H22] keeps the higher number if two instances have both continued", () => {
     const log = logAt(3, 2)
     arrives(log, numbered(6, 2), 6)
     log.mergeProgress([{ sender, series: 2, last: 5 }, { sender: "7/b", series: 1, last: 9 }], false, 0)
@@ -301,7 +301,7 @@ describe("CastLog, for any arrivals", () => {
   )
 
   it.prop(
-    "[H22] handles each cast once and in order while the process moves back and forth and moves are undone",
+    "[H22] handles each cast once and in order while the process moves back and forth and moves are rolled back",
     [
       list(
         Schema.Struct({

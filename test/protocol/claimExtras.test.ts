@@ -95,7 +95,7 @@ describe("applyChange", () => {
     ["replaces the link", { _tag: "Link", link: link(["a", "c"], 7) }, { link: link(["a", "c"], 7) }],
     ["removes the link", { _tag: "Link", link: undefined }, { link: undefined }]
   ]
-  it("keeps the failures of a link that is declared again, and doesn't follow them twice", () => {
+  it("keeps the failures of a link that is declared again, and doesn't restart for them twice", () => {
     const before = withExtras(fresh, { link: { ...link(["a", "b"]), failed: 5, answered: 8 } })
     const declare = (link: Link): Link | undefined => extrasOf(applyChange(before, { _tag: "Link", link })).link
     for (const answered of [7, 9]) {
@@ -126,7 +126,7 @@ describe("applyChange", () => {
     assert.strictEqual(applyChange(both, change), both)
   })
 
-  it("drops the field with its last extra", () => {
+  it("removes the field extras when its last entry is removed", () => {
     const steps: ReadonlyArray<readonly [Change, Change]> = [
       [{ _tag: "Alias", alias: "x" }, { _tag: "Unalias", alias: "x" }],
       [{ _tag: "SetTimer", timer: timer("t") }, { _tag: "ClearTimer", id: "t" }],
@@ -161,7 +161,7 @@ describe("applyChange", () => {
   )
 
   it.prop(
-    "takes a change back with its inverse",
+    "reverts a change with its inverse",
     [list(anyChange, 0, 8), word],
     ([before, name]) => {
       const start = apply(before)
@@ -217,14 +217,14 @@ describe("mustRestartForLink", () => {
       mustRestartForLink(name, link(names, stamps[i] ?? 0, strategy), (other) => stamps[names.indexOf(other)])
     )
 
-  it("one_for_all: after a later failure of any member", () => {
+  it("one_for_all: is true after a later failure of any member", () => {
     assert.deepStrictEqual(following("one_for_all", 0, 0, 0), [])
     assert.deepStrictEqual(following("one_for_all", 5, 0, 3), ["b", "c"])
     assert.deepStrictEqual(following("one_for_all", 0, 0, 7), ["a", "b"])
     assert.deepStrictEqual(following("one_for_all", 4, 4, 4), [])
   })
 
-  it("rest_for_one: after a later failure of an earlier member only", () => {
+  it("rest_for_one: is true after a later failure of an earlier member only", () => {
     assert.deepStrictEqual(following("rest_for_one", 5, 0, 3), ["b", "c"])
     assert.deepStrictEqual(following("rest_for_one", 0, 0, 7), [])
     assert.deepStrictEqual(following("rest_for_one", 0, 7, 0), ["c"])
@@ -237,7 +237,7 @@ describe("mustRestartForLink", () => {
     assert.isFalse(mustRestartForLink("a", link([], 0), () => 99))
   })
 
-  describe("when two fail at the same time, and the clock of one is ahead", () => {
+  describe("when two linked processes fail at the same time, and the clock of one is ahead", () => {
     const failures = (b: number, c: number) => (name: string): number => name === "b" ? b : name === "c" ? c : 0
     const first = recordHandledFailures("a", link(names, 10), failures(90, 0), undefined, undefined)
     const both = recordHandledFailures("a", first.link, failures(90, 20), first, undefined)
@@ -252,13 +252,13 @@ describe("mustRestartForLink", () => {
       assert.deepStrictEqual(recordHandledFailures("a", link(names, 10), failures(90, 20), undefined, undefined), both)
     })
 
-    it("does so if it has failed itself", () => {
+    it("restarts for the other's failure even if it has failed itself", () => {
       const own = recordHandledFailures("a", link(names, 10), failures(0, 0), undefined, 95)
       assert.deepStrictEqual(own.link, { ...link(names, 95), failed: 95 })
       assert.isTrue(mustRestartForLink("a", own.link, failures(0, 20), own))
     })
 
-    it("takes along what it has answered when it moves", () => {
+    it("remembers across a move which failures it has already restarted for", () => {
       assert.deepStrictEqual(stampsOf(first.link, first), [90, 90, 10])
       const moved = failuresFromStamps(first.link, stampsOf(first.link, first)!)
       assert.isFalse(mustRestartForLink("a", first.link, failures(90, 0), moved))
@@ -266,7 +266,7 @@ describe("mustRestartForLink", () => {
       assert.isUndefined(stampsOf(first.link, undefined), "the claim says it")
     })
 
-    it("goes by the latest failure where nothing else is known, as if the link has changed since", () => {
+    it("compares only with the latest failure if it has no record, or the link has changed", () => {
       assert.isFalse(mustRestartForLink("a", first.link, failures(90, 20)))
       const changed = [{ ...first.link, answered: 91 }, { ...first.link, names: ["c", "b", "a"] }, {
         ...first.link,
@@ -277,7 +277,7 @@ describe("mustRestartForLink", () => {
     })
   })
 
-  it("follows no failure again under an older link, which arrives after an unlink", () => {
+  it("doesn't restart again for a failure when an outdated link arrives after an unlink", () => {
     const failedAt = (b: number) => (name: string): number => name === "b" ? b : 0
     const followed = recordHandledFailures("a", link(names, 10), failedAt(90), undefined, undefined)
     const late = link(names, 50)

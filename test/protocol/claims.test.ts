@@ -126,7 +126,7 @@ describe("hasOtherInstance", () => {
     ],
     ["is false if another node had given it to this one", [coming, held("1/a", released(2, [r1], self))], false],
     ["is true if another node runs the process", [coming, held("1/a", claim(4, [r1]))], true],
-    ["is true if another node has prepared a copy", [coming, held("1/a", prepared(4, [r1]))], true],
+    ["is true if another node has prepared an instance", [coming, held("1/a", prepared(4, [r1]))], true],
     ["is true if another node gave it to an unknown one", [coming, held("1/a", released(4, [r1], "1/b"))], true],
     ["is true if another node released it to nobody", [coming, held("1/a", released(4, [r1]))], true]
   ])("%s", (_, claims, expected) => assert.strictEqual(hasOtherInstance({ claims }, [source, self]), expected))
@@ -188,7 +188,7 @@ describe("viewOf", () => {
     assert.strictEqual(of.endedEpoch, 3)
   })
 
-  it("[H17] has as ended epoch the highest of tombstones and covered claims, without living claims", () => {
+  it("[H17] takes the deleted epoch from tombstones and deleted claims, and not from live claims", () => {
     const of = view({
       "1/a": entry(claim(3, [r1])),
       "1/b": entry(claim(8, [r2])),
@@ -199,7 +199,7 @@ describe("viewOf", () => {
     assert.deepStrictEqual(sections(of), ["1/b"])
   })
 
-  it("hides lapsed registrations like ended ones, says which have only lapsed, and prefers an end", () => {
+  it("hides lapsed registrations like deleted ones, and lists them as lapsed unless they were deleted", () => {
     const lapse = tombstone(4, [toLapseMarker(r1), r2])
     const of = view({ "1/a": entry(claim(3, [r1, r2])), "1/b": entry(undefined, lapse) })
     assert.deepStrictEqual(sections(of), [])
@@ -268,7 +268,7 @@ describe("decide: nothing to do", () => {
   ])
 })
 
-describe("decide R3: covered", () => {
+describe("decide R3: a tombstone covers the claim", () => {
   check([
     {
       name: "[H3] stops my copy at once, though its epoch is above the tombstone's",
@@ -585,7 +585,7 @@ describe("decide R4: the top claim's holder is gone", () => {
   })
 })
 
-describe("decide R5: my claim is first", () => {
+describe("decide R5: this node's claim ranks first", () => {
   check([
     {
       name: "[H17] a tombstone has the same epoch: raises my epoch above it",
@@ -898,7 +898,7 @@ describe("decide R6: moves", () => {
     }
   ])
 
-  it("[H6] [H7] merges a prepared copy that started to serve below another live copy like any other", () => {
+  it("[H6] [H7] merges a prepared instance that started to serve below another live instance like any other", () => {
     const other = claim(6, [r2])
     const below = { "1/a": entry(released(4, [r1], self)), "1/b": entry(other) }
     const before = { [self]: target, ...below }
@@ -910,7 +910,7 @@ describe("decide R6: moves", () => {
     })
   })
 
-  it("[H6] renews my live copy below another node's released claim", () => {
+  it("[H6] renews this node's live instance below another node's released claim", () => {
     const entries = { [self]: entry(claim(2, [r1])), "1/a": entry(released(4, [r2])) }
     assert.deepStrictEqual(decideIn({ entries, running: "live" }), {
       _tag: "Renew",
@@ -990,7 +990,7 @@ describe("decide R7: merging", () => {
   ])
 })
 
-describe("decide R8: released by a living holder, the record of orphans", () => {
+describe("decide R8: an orphaned claim that a live node has released", () => {
   const orphan = released(4, [r1])
   const handed = released(4, [r1], "1/b")
   check([
@@ -1102,7 +1102,7 @@ describe("decide R8: released by a living holder, the record of orphans", () => 
   ])
 })
 
-describe("decide R6: offers taken back, and claims on their way", () => {
+describe("decide R6: withdrawn moves, and claims in transit", () => {
   const moved = { "1/a": entry(released(6, [r1], "1/b")), "1/b": entry(claim(7, [r1])) }
   check([
     {
@@ -1316,7 +1316,7 @@ const perform = (world: World, decision: Decision): void => {
 
 const serves = ({ claim }: Held): boolean => claim.mode === "live" || claim.mode === "adopted"
 
-describe("decide, for any knowledge", () => {
+describe("decide, for any registry contents", () => {
   const options = { arbitrary: { runs: 1000 } }
 
   it.prop("doesn't depend on the order in which claims became known", [anySituation], ([situation]) => {
@@ -1374,7 +1374,7 @@ describe("decide, for any knowledge", () => {
     options
   )
 
-  it.prop("[H3] stops exactly what is covered, or is adopted and meets a process", [anySituation], ([situation]) => {
+  it.prop("[H3] stops only deleted instances, and adopted ones in a conflict", [anySituation], ([situation]) => {
     const world = worldOf(situation)
     const mine = world.entries.get(self)?.claim
     const ended = new Set([...world.entries.values()].flatMap(({ tombstone }) => tombstone?.registrations ?? []))
@@ -1387,7 +1387,7 @@ describe("decide, for any knowledge", () => {
   }, options)
 
   it.prop(
-    "[H7] [H10] erases claims and starts prepared copies only when that is safe",
+    "[H7] [H10] erases claims and starts prepared instances only when that is safe",
     [anySituation],
     ([situation]) => {
       const world = worldOf(situation)
@@ -1429,7 +1429,7 @@ describe("decide, for any knowledge", () => {
   }, options)
 
   it.prop(
-    "[H6] [H16] leads nodes with the same knowledge to one live copy with every registration",
+    "[H6] [H16] leads nodes with the same knowledge to one live instance with every registration",
     [
       list(Schema.NullOr(anyEntry), 5, 5),
       int(0, 31),
@@ -1534,4 +1534,4 @@ const performAs = (
   running.set(me, world.running)
 }
 
-it("sections of one node differ only in the boot", () => assert.strictEqual(nodeOf("0/m"), nodeOf(self)))
+it("the section ids of one node differ only in the boot", () => assert.strictEqual(nodeOf("0/m"), nodeOf(self)))

@@ -66,7 +66,7 @@ const anyValue = Schema.Struct({
   )
 })
 
-describe("values as bytes", () => {
+describe("the binary codec", () => {
   it("encodes plain data as earlier versions do, and decodes it unchanged", () => {
     for (const value of plain) {
       const bytes = copy(msgpack.encode(value))
@@ -143,7 +143,7 @@ describe("values as bytes", () => {
     }
   })
 
-  it("refuses values that can't be encoded, and continues to work", () => {
+  it("rejects values that can't be encoded, and continues to work", () => {
     const itself: Array<unknown> = []
     itself.push(itself)
     for (const value of [Symbol("a"), 2n ** 64n, itself]) assert.throws(() => msgpack.encode({ value }))
@@ -172,7 +172,7 @@ describe("values as bytes", () => {
     encoded.forEach((bytes, i) => assert.deepStrictEqual(msgpack.decode(bytes), values[i]))
   })
 
-  it("decodes or refuses any bytes, whatever length they announce", () => {
+  it("decodes or rejects any bytes, whatever length they announce", () => {
     const random = seededRandom(7)
     const whole = copy(
       msgpack.encode([1, "text", { a: [true, -0, "é".repeat(40)], date: new Date(5) }, new Uint8Array(9)])

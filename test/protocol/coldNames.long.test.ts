@@ -34,7 +34,7 @@ const unusual: ReadonlyArray<NameEntry> = [
   entry(claim(5, ["1/1/a"], { spec: { type: "T", args: "x".repeat(5000), restart: "transient" } }))
 ]
 
-describe("cold storage of names", () => {
+describe("the compact in-memory storage of names", () => {
   it("returns each entry unchanged, through random histories with removals and compaction", () => {
     for (let seed = 1; seed <= 6; seed++) {
       const random = seededRandom(seed)
@@ -64,7 +64,7 @@ describe("cold storage of names", () => {
     }
   })
 
-  it("refuses entries that it couldn't return unchanged", () => {
+  it("rejects entries that it couldn't return unchanged", () => {
     const cold = new ColdNames([1, 1])
     cold.add(sections[0]!, "Things", "first", 1, entry(claim(5, ["1/1/a"])))
     for (const one of unusual) assert.isUndefined(cold.add(sections[0]!, "Things", "second", 2, one))
@@ -113,7 +113,7 @@ describe("cold storage of names", () => {
   })
 })
 
-describe("a replica with cold storage", () => {
+describe("a registry replica with compact storage", () => {
   /** All readable data of a replica. */
   const said = (replica: Replica, names: ReadonlyArray<string>): unknown => ({
     deltas: replica.deltasFor(new Map(), Infinity),
@@ -124,7 +124,7 @@ describe("a replica with cold storage", () => {
     )
   })
 
-  it("sends the same as one without, through random histories", () => {
+  it("sends the same updates as a plain replica, in random histories", () => {
     let writtenCold = 0
     for (let seed = 1; seed <= 40; seed++) {
       const random = seededRandom(seed)
@@ -182,7 +182,7 @@ describe("a replica with cold storage", () => {
     assert.isAbove(writtenCold, 100)
   })
 
-  it("discards a large section in steps, and tells of each entry once", () => {
+  it("discards a large section in steps, and reports each entry once", () => {
     const writer = new Replica(sections[0]!, () => {})
     const names = Array.from({ length: 3500 }, (_, at) => `thing-${at}`)
     for (const name of names) writer.write(nameKey("Things", name), entry(claim(5, ["1/1/a"])))

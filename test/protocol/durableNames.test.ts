@@ -41,29 +41,29 @@ const ending = (holder: string, epoch: number, ...ended: ReadonlyArray<string>):
 const after = (...writes: ReadonlyArray<NameWrite>): DurableName =>
   writes.reduce<DurableName | undefined>((before, write) => applyWrite(before, write)[0], undefined)!
 
-it("the first of two registrations keeps the record, unless it has ended", () => {
+it("the first of two registrations keeps the stored record, unless it was deleted", () => {
   const second = (...tombed: Array<string>) =>
     applyWrite(after(running(A, 1, "1")), { ...running(B, 9, "2"), tombed })[1]
   assert.deepStrictEqual([second(), second("1")], ["outdated", "written"])
 })
 
-describe("a name with the mark hasSends", () => {
+describe("a process with pending sends (hasSends)", () => {
   const marked: NameWrite = {
     ...running(A, 5, "1"),
     claim: { ...claim(5, "1"), extras: { ...NO_EXTRAS, hasSends: true } }
   }
 
   it.each([
-    ["its end is stored", true, [marked, ending(A, 5, "1")], []],
-    ["only a tombstone has its end", true, [marked], ["1"]],
-    ["its next registration is stored before its end", true, [marked, running(B, 6, "2")], []],
+    ["its deletion is stored", true, [marked, ending(A, 5, "1")], []],
+    ["only a tombstone has its deletion", true, [marked], ["1"]],
+    ["its next registration is stored before its deletion", true, [marked, running(B, 6, "2")], []],
     ["it runs elsewhere", false, [marked, running(B, 6, "1")], []],
-    ["its mark was removed before its end", false, [marked, running(A, 5, "1"), ending(A, 5, "1")], ["1"]]
-  ])("counts as ended by force if %s: %s", (_, isForced, writes, tombed) => {
+    ["its flag was removed before its deletion", false, [marked, running(A, 5, "1"), ending(A, 5, "1")], ["1"]]
+  ])("counts as forcibly deleted if %s: %s", (_, isForced, writes, tombed) => {
     assert.strictEqual(hasEndedByForce(after(...writes), tombed, -1), isForced)
   })
 
-  it.each([true, false])("keeps it until the next holder has stored a snapshot: %s", (preservesMark) => {
+  it.each([true, false])("keeps the flag until the next holder has stored a snapshot: %s", (preservesMark) => {
     const { claim } = after(marked, { ...running(B, 6, "1"), preservesMark })
     assert.strictEqual(claim?.extras?.hasSends === true, preservesMark)
   })
@@ -72,18 +72,18 @@ describe("a name with the mark hasSends", () => {
 describe("a write of a durable name", () => {
   it.each([
     ["the first claim", [], running(A, 5, "1"), "written", 5],
-    ["a change by the same copy", [running(A, 5, "1")], running(A, 5, "1"), "written", 5],
-    ["a higher epoch of another copy", [running(A, 5, "1")], running(B, 6, "1"), "written", 6],
-    ["the same epoch of another copy", [running(A, 5, "1")], running(B, 5, "1"), "outdated", 5],
+    ["a change by the same instance", [running(A, 5, "1")], running(A, 5, "1"), "written", 5],
+    ["a higher epoch of another instance", [running(A, 5, "1")], running(B, 6, "1"), "written", 6],
+    ["the same epoch of another instance", [running(A, 5, "1")], running(B, 5, "1"), "outdated", 5],
     ["a lower epoch", [running(A, 5, "1")], running(B, 4, "1"), "outdated", 5],
     [
-      "an ended registration, at any epoch",
+      "a deleted registration, at any epoch",
       [running(A, 5, "1"), ending(A, 5, "1")],
       running(B, 9, "1"),
       "ended",
       undefined
     ],
-    ["a new registration after the end", [running(A, 5, "1"), ending(A, 5, "1")], running(B, 6, "2"), "written", 6],
+    ["a registration after a deletion", [running(A, 5, "1"), ending(A, 5, "1")], running(B, 6, "2"), "written", 6],
     [
       "a claim with one registration left",
       [running(A, 5, "1"), ending(A, 5, "1")],
@@ -91,19 +91,19 @@ describe("a write of a durable name", () => {
       "written",
       6
     ],
-    ["the end of another registration", [running(A, 5, "1")], ending(B, 4, "0"), "written", 5],
+    ["the deletion of another registration", [running(A, 5, "1")], ending(B, 4, "0"), "written", 5],
     ["its expiry", [running(A, 5, "1")], ending(A, 5, toLapseMarker("1")), "written", undefined],
     ["its expiry after a failover", [running(B, 6, "1")], ending(A, 5, toLapseMarker("1")), "written", 6],
-    ["its expiry and its end", [running(B, 6, "1")], ending(A, 5, toLapseMarker("1"), "1"), "written", undefined],
+    ["its expiry and its deletion", [running(B, 6, "1")], ending(A, 5, toLapseMarker("1"), "1"), "written", undefined],
     ["a failover after its expiry", [ending(A, 5, toLapseMarker("1"))], running(B, 6, "1"), "ended", undefined],
-    ["its end by a node with an older view", [running(A, 5, "1")], ending(B, 3, "1"), "written", undefined]
+    ["its deletion by a node with an older view", [running(A, 5, "1")], ending(B, 3, "1"), "written", undefined]
   ])("%s", (_, before, write, outcome, epoch) => {
     const [record, became] = applyWrite(before.length === 0 ? undefined : after(...before), write)
     assert.strictEqual(became, outcome)
     assert.strictEqual(record.claim?.epoch, epoch)
   })
 
-  it("forgets ends after a week", () => {
+  it("forgets deletions after a week", () => {
     const ended = after(running(A, 5, "1"), ending(A, 5, "1"))
     const later = applyWrite(ended, { ...running(B, 6, "2"), atMs: END_RETENTION_MS })
     assert.deepStrictEqual(later[0].ended, [])
@@ -136,8 +136,8 @@ describe("a write of a durable name", () => {
   })
 })
 
-describe("a record", () => {
-  it("is read as it was written, and nothing else is", () => {
+describe("a durable name's record", () => {
+  it("decodes to what was written, and invalid data is rejected", () => {
     const record = after(ending(A, 5, "1"), running(B, 6, "2"))
     assert.deepStrictEqual(decodeDurableName(encodeDurableName(record)), record)
     assert.throws(() => decodeDurableName(Uint8Array.of(1, 2, 3)))

@@ -76,18 +76,18 @@ describe("[T4] the kinds of decisions", () => {
   })
 })
 
-describe("[H29] a split, one side of which has restarted more", () => {
+describe("[H29] a network partition with more restarts on one side", () => {
   const quiet = held("1/a", claim(5, [r1], { start: 1000, continuity: 1000 }))
   const busy = held("1/b", claim(9, [r1], { start: 1000, continuity: 5000 }))
 
-  it("[H29] puts the copy of the side with more restarts first, whatever its start, node and boot", () => {
+  it("[H29] puts the instance of the side with more restarts first, whatever its start, node and boot", () => {
     assert.isBelow(compareClaims(busy, quiet), 0)
     for (const [start, section] of [[1, "9/b"], [9999, "1/z"]] as const) {
       assert.isBelow(compareClaims(held(section, claim(6, [r1], { start })), quiet), 0)
     }
   })
 
-  it("[H29] doesn't decide by that whose state survives: continuity is no part of the order, and is kept", () => {
+  it("[H29] doesn't let the restarts decide whose state survives, and preserves the continuity", () => {
     const turned = [quiet, busy].map(({ claim, section }) =>
       held(section, { ...claim, continuity: 9000 - claim.epoch })
     )

@@ -67,7 +67,7 @@ describe("the text of a failure", () => {
     assert.match(textOf(error), /^Error: unread \(cause: SyntaxError: .+\)$/)
   })
 
-  it("is short, and computed at once, also for a huge value", () => {
+  it("is short, and computed immediately, also for a huge value", () => {
     // each refers to all others
     const crowd = Array.from({ length: 1000 }, (_, id): Record<string, unknown> => ({ id }))
     for (const one of crowd) one.others = crowd

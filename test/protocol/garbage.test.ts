@@ -40,7 +40,7 @@ const graveyard = (discharged = false): DeadSections => ({
 
 type Told = ReadonlyArray<readonly [SectionId, NameEntry]>
 
-describe("what is left of a dead section", () => {
+describe("the remaining registry entries of a dead node", () => {
   const cases: ReadonlyArray<readonly [what: string, dead: NameEntry, others: Told, expected: string]> = [
     ["[R9] keeps a claim that nobody has taken over", entry(claim(5, ["r"])), [], "Claim"],
     [
@@ -62,7 +62,7 @@ describe("what is left of a dead section", () => {
       [[living, entry(claim(6, ["r"], "prepared"))]],
       "Claim"
     ],
-    ["[R9] [H4] keeps a tombstone that stands nowhere else", entry(undefined, tombstone(5, ["r"])), [], "Tombstone"],
+    ["[R9] [H4] keeps a tombstone that exists nowhere else", entry(undefined, tombstone(5, ["r"])), [], "Tombstone"],
     [
       "[R9] [H4] keeps a tombstone with more registrations than the living ones have",
       entry(undefined, tombstone(5, ["r", "s"])),
@@ -118,7 +118,7 @@ describe("a tombstone", () => {
   })
 })
 
-describe("registrations that have ended within a dead section", () => {
+describe("deleted registrations among a dead node's entries", () => {
   const ends = tombstone(5, ["r"])
   const cases: ReadonlyArray<readonly [what: string, mine: NameEntry, others: Told, expected: boolean]> = [
     ["cover nothing if nothing else is known", entry(undefined, ends), [], false],
@@ -133,7 +133,7 @@ describe("registrations that have ended within a dead section", () => {
   })
 })
 
-describe("a section that was dropped", () => {
+describe("a dead node's dropped registry section", () => {
   const dropped = () => {
     const writer = new Replica(dead, () => {})
     writer.write("key", "value")

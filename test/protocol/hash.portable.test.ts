@@ -79,7 +79,7 @@ const names = Array.from({ length: 10_000 }, (_, i) => `name-${i}`)
 const place = (name: string, members: ReadonlyArray<Node>): string | undefined => rendezvous(hash32(name), members)?.id
 
 describe("hash32", () => {
-  it.each(published)("%j with seed %i", (text, seed, expected) => {
+  it.each(published)("of %j with seed %i has a fixed value", (text, seed, expected) => {
     assert.strictEqual(reference(encoder.encode(text), seed), expected, "the reference itself")
     assert.strictEqual(hash32(text, seed), expected)
   })
@@ -278,7 +278,7 @@ describe("weightedScore", () => {
     [hash32("visits"), hash32("node-1"), 1, "3ff44db2792c6308"],
     [hash32("visits"), hash32("node-2"), 3, "400e3876091fe382"]
   ]
-  it.each(golden)("of %d on %d by %d has the same bits on every runtime", (name, node, weight, expected) => {
+  it.each(golden)("of (%d, %d, %d) has the same bits on every runtime", (name, node, weight, expected) => {
     assert.strictEqual(bits(weightedScore(name, node, weight)), expected)
   })
 
@@ -308,7 +308,7 @@ describe("pointHash", () => {
     [hash32("node-1"), 127, 3485519508]
   ]
   it.each(golden)(
-    "of node %d, point %d",
+    "of node %d, point %d has a fixed value",
     (node, point, expected) => assert.strictEqual(pointHash(node, point), expected)
   )
 

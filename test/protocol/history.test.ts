@@ -34,7 +34,7 @@ describe("the history of a name", () => {
     expect(historyOf([...onB, ...onA].reverse(), again.claim)).toEqual(told)
   })
 
-  it("has the true time of a start also if only a node is left that learned of it late", () => {
+  it("has the true time of a start even if only a node is left that learned of it late", () => {
     const late = seenOn(B, change(90_000, undefined, first))
     expect(historyOf(late, first.claim)).toEqual([{ atMs: 10_000, what: 'started; later on "a"' }])
     const witnessed = seenOn(B, change(10_400, undefined, first))
@@ -44,7 +44,7 @@ describe("the history of a name", () => {
     }])
   })
 
-  it("begins with the registration if nobody remembers an earlier event, and ends with the end", () => {
+  it("begins with the registration if no earlier event is known, and ends with the deletion", () => {
     const seen = seenOn(B, change(30_001, moved, again), change(40_000, again, undefined, "Unregistered"))
     expect(historyOf(seen, again.claim).map(({ what }) => what)).toEqual([
       "registered",

@@ -27,11 +27,11 @@ const roundTrips = (timer: Timer): ReadonlyArray<() => Timer | undefined> => [
 describe("a timer from a peer", () => {
   const hostile = [0, 1e-9, 0.3, 1, SHORTEST_PERIOD_MS - 0.001, -1, -Infinity, NaN]
 
-  it.each(hostile)("with a period of %d ms is refused, since it would fire without end", (everyMs) => {
+  it.each(hostile)("with a period of %d ms is rejected, since it would fire without end", (everyMs) => {
     for (const read of roundTrips(timer(everyMs))) assert.throws(read)
   })
 
-  it.each([-1, -Infinity, NaN])("that is due at %d is refused", (atMs) => {
+  it.each([-1, -Infinity, NaN])("that is due at %d is rejected", (atMs) => {
     for (const read of roundTrips(timer(undefined, atMs))) assert.throws(read)
   })
 

@@ -12,13 +12,13 @@ const keys = [[], ...ASCENDING.flatMap((first) => [[first], ...ASCENDING.map((se
 const all = keys.flatMap((key) => ["\0 t", "~"].map((name) => ({ name, key })))
 const entries = all.map(({ key, name }) => encodeIndexEntry("P", key, name))
 
-it("entries are read back, and sort by key and name", () => {
+it("index entries decode unchanged, and sort by key and name", () => {
   assert.deepStrictEqual(entries.map((entry) => decodeIndexEntry("P", entry)), all)
   assert.deepStrictEqual(entries.toSorted(compareUtf8), entries)
   assert.strictEqual(encodeIndexEntry("P", [-0], "x"), encodeIndexEntry("P", [0], "x"))
 })
 
-it.each([[[]], [["a"]], [[1]]])("a range after %j has the next fields of its type between its bounds", (prefix) => {
+it.each([[[]], [["a"]], [[1]]])("an index range with the prefix %j bounds the next field of its keys", (prefix) => {
   const bounds = [[], [0, 2], [1], [undefined, 1], ["a"], [undefined, "a b"], ["", "\x01a"], [false], [2, 1]]
   for (const [after, before] of bounds) {
     const { from, to } = indexRange("P", prefix, after, before)
@@ -35,6 +35,6 @@ it.each([[[]], [["a"]], [[1]]])("a range after %j has the next fields of its typ
 })
 
 it.each([["a"], [null], [[NaN]], [[null]], [[new Date(0)]], [["\ud800"]], [new Array(1)], [["x".repeat(511)]]])(
-  "%# is no key",
+  "invalid value %# is rejected as an index key",
   (key) => assert.isString(whyNoKey(key))
 )

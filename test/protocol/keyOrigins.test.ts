@@ -13,14 +13,14 @@ const entriesOf = (bytes: Uint8Array): ReadonlyArray<Uint8Array> => {
   return [bytes.subarray(0, end), ...entriesOf(bytes.subarray(end))]
 }
 
-describe("the origin of an answer", () => {
-  it("is not stored unless the message asks for it", () => {
+describe("the caller and payload fingerprint of a stored response", () => {
+  it("are stored only if the message asks for them", () => {
     const answers = new KeyedAnswers()
     answers.add("Pay\n1", [0, "paid"], now)
     assert.deepStrictEqual(msgpack.decode(answers.encode()), ["Pay\n1", 5, 0, "paid"])
   })
 
-  it("is ignored behind another answer than its own", () => {
+  it("are ignored if they follow a different response", () => {
     const answers = new KeyedAnswers()
     for (const id of ["1", "2"]) answers.add(`Pay\n${id}`, [0, id], now, 100, { caller: id, fingerprint: id })
     const [second, , , ofFirst] = entriesOf(answers.encode())
@@ -30,7 +30,7 @@ describe("the origin of an answer", () => {
     assert.strictEqual(read.size, 1)
   })
 
-  it("keeps callers apart whose names and keys join to one text, and expires with the answer", () => {
+  it("distinguish callers whose name and key concatenate alike, and expire with the response", () => {
     const answers = new KeyedAnswers()
     answers.add("b\nc", [0, 1], now, 100, { caller: "a" })
     assert.isUndefined(answers.get("\nc", 0, "ab"))

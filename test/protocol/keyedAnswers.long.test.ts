@@ -33,8 +33,8 @@ const idOf = (key: string): string => `Pay\n${key}`
 
 const valueOf = (bytes: number, nth: number): string => `${nth} ${"x".repeat(bytes)}`
 
-describe("answers to messages with a key", () => {
-  it.prop("are those of the last ten minutes, also after any number of moves", [list(Step, 0, 60)], ([steps]) => {
+describe("stored responses for idempotency keys", () => {
+  it.prop("are kept for ten minutes, across any number of moves", [list(Step, 0, 60)], ([steps]) => {
     let answers = new KeyedAnswers()
     const model = new Map<string, readonly [value: string, untilMs: number]>()
     let nowMs = 0
@@ -56,7 +56,7 @@ describe("answers to messages with a key", () => {
   })
 
   it.prop(
-    "of two copies are joined, and this one's stay where both have one",
+    "of two instances are merged, and the local response wins for a shared key",
     [list(text, 0, 20), list(text, 0, 20)],
     ([mine, theirs]) => {
       const of = (ids: ReadonlyArray<string>, whose: string): KeyedAnswers => {
@@ -92,7 +92,7 @@ describe("answers to messages with a key", () => {
     assert.isFalse(answers.isFull(REMEMBER_MS + count / 2, 4_000_000))
   })
 
-  it("are new, and don't stay for longer, after the clock was set back", () => {
+  it("are kept for ten more minutes, and no longer, after the clock was set back", () => {
     const answers = new KeyedAnswers()
     answers.add("a", [0, 1], { nowMs: 0, wallMs: 10 * REMEMBER_MS })
     const later = KeyedAnswers.decode(answers.encode(), { nowMs: 5, wallMs: 0 })
@@ -101,7 +101,7 @@ describe("answers to messages with a key", () => {
   })
 })
 
-describe("a packed state with answers", () => {
+describe("a packed state with responses", () => {
   const before = { total: 1, rows: Array.from({ length: 2000 }, (_, id) => ({ id, text: `row ${id}` })) }
 
   it("is read by earlier releases as the state", () => {
@@ -113,7 +113,7 @@ describe("a packed state with answers", () => {
     assert.deepStrictEqual(unpack(packed), { state: { n: 1 }, answers: answers.encode() })
   })
 
-  it("differs little from the one before, wherever the state has changed", () => {
+  it("differs little from its previous encoding, wherever the state has changed", () => {
     const answers = new KeyedAnswers()
     let last = packImage(before, { answers })
     let sent = 0
@@ -136,7 +136,7 @@ describe("a packed state with answers", () => {
     assert.isTrue(arePackedStatesEqual(last, packImage(before, { answers })))
   })
 
-  it("can refer to answers that are stored elsewhere", () => {
+  it("can refer to responses that are stored elsewhere", () => {
     const answers = new KeyedAnswers()
     for (let nth = 0; nth < 2000; nth++) answers.add(`order ${nth}`, [0, nth], at(nth))
     const packed = packImage(before, { answers }) as StateWithAnswers

@@ -49,7 +49,7 @@ describe("a large map", () => {
     assert.strictEqual(map.get("name 0")?.turn, -1)
   })
 
-  it("is complete for whoever goes through it while it grows", () => {
+  it("yields all entries to an iteration during which it grows", () => {
     const map = new LargeMap<Item>(1)
     for (let turn = 0; turn < 49_000; turn++) map.set({ name: `name ${turn}`, turn })
     const seen: Array<number> = []

@@ -38,20 +38,20 @@ it.each([
   ["a", "b #5", false],
   ["a", "a #5", true]
 ])(
-  "%j has ended after %j: %s",
+  "whether the registrations %j count as deleted after the deletion of %j: %s",
   (registrations, ended, expected) =>
     assert.strictEqual(haveRegistrationsEnded(idsOf(registrations), idsOf(ended)), expected)
 )
 
 it.each<[string, Array<string>, string, Array<string>]>([
-  ["a later life ends an earlier one at any epoch", ["a #5@90", "b #7@7"], "", ["b #7@7"]],
-  ["so does its tombstone", ["a #5@90"], "b #7", []],
-  ["an earlier tombstone ends no later life", ["b #7@7"], "a #5", ["b #7@7"]],
-  ["copies that were numbered apart are one life", ["a #7@7", "a #5@5"], "", ["a #7@7", "a #5@5"]],
-  ["a life ends an earlier claim without a number", ["a@6", "b #7@7"], "", ["b #7@7"]],
-  ["and none that may be later", ["c@8", "b #7@7"], "", ["c@8", "b #7@7"]],
-  ["an adopted name yields to a life", ["socket@8", "b #7@7"], "", ["b #7@7"]],
-  ["but not to one that has ended", ["socket@8", "b #7@7"], "b #7", ["socket@8"]]
+  ["a later registration supersedes an earlier one at any epoch", ["a #5@90", "b #7@7"], "", ["b #7@7"]],
+  ["a later tombstone deletes an earlier registration", ["a #5@90"], "b #7", []],
+  ["an earlier tombstone deletes no later registration", ["b #7@7"], "a #5", ["b #7@7"]],
+  ["separately numbered instances are one registration", ["a #7@7", "a #5@5"], "", ["a #7@7", "a #5@5"]],
+  ["a numbered registration supersedes an earlier unnumbered claim", ["a@6", "b #7@7"], "", ["b #7@7"]],
+  ["an unnumbered claim that may be later stays", ["c@8", "b #7@7"], "", ["c@8", "b #7@7"]],
+  ["an adopted name yields to a durable one", ["socket@8", "b #7@7"], "", ["b #7@7"]],
+  ["an adopted name doesn't yield to a deleted one", ["socket@8", "b #7@7"], "b #7", ["socket@8"]]
 ])("In the registry, %s", (_, claims, ended, left) => {
   const entries: Array<NameEntry> = [
     ...claims.map((text) => ({ claim: claimOf(text), tombstone: undefined })),
@@ -61,7 +61,7 @@ it.each<[string, Array<string>, string, Array<string>]>([
   assert.deepStrictEqual(view.claims.map(({ claim }) => claim), left.map(claimOf))
 })
 
-describe("a record", () => {
+describe("a durable name's record", () => {
   const recordOf = (claim: string): DurableName => ({
     epoch: 8,
     holder: "1/a",
@@ -81,35 +81,35 @@ describe("a record", () => {
     // as after a restore
     ["b #7@8", "c #9@9", "written"]
   ])(
-    "of %j answers the claim %j with %s",
+    "that holds %j gives a write of the claim %j the outcome %s",
     (stored, claim, outcome) =>
       assert.strictEqual(applyWrite(recordOf(stored), { ...write, claim: claimOf(claim) })[1], outcome)
   )
 
-  it("keeps the epoch of a life through the late end of an earlier one", () => {
+  it("keeps its epoch when the deletion of an earlier registration arrives late", () => {
     const [{ claim, epoch }] = applyWrite(recordOf("b #7@8"), { ...write, ended: idsOf("a #5"), endedEpoch: 90 })
     assert.deepStrictEqual([claim, epoch], [claimOf("b #7@8"), 8])
   })
 
   it.each([[0, "ended"], [1, "written"]])(
-    "that is missing answers a life that was stored at %i ms with %s",
+    "that is missing gives a write of a registration stored at %i ms the outcome %s",
     (livedMs, outcome) =>
       assert.strictEqual(applyWrite(undefined, { ...write, claim: claimOf("a #5@5"), livedMs })[1], outcome)
   )
 })
 
-describe("the row of a life", () => {
+describe("the stored row of a registration", () => {
   const stamp = { holder: "1/a", id: "w.0", wallMs: 0 }
   const row = firstRow(NO_HEAD, undefined, claimOf("b #7@7"), stamp)
 
-  it("shows the end of earlier lives only, also once it has ended itself", () => {
+  it("implies the deletion of earlier registrations, but never of later ones", () => {
     const ends = (head: typeof NO_HEAD) =>
       ["a #5", "b #7", "b #6", "c #9"].map((ids) => headShowsEnded(head, idsOf(ids)))
     assert.deepStrictEqual(ends(row.head), [true, false, false, false])
     assert.deepStrictEqual(ends(endedRow(row.head, claimOf("b #7@7"), stamp).head), [true, true, true, false])
   })
 
-  it("is erased by its own end or a later one, and by no epoch", () => {
+  it("is erased by its own deletion or a later registration's, whatever the epoch", () => {
     assert.deepStrictEqual(["b #7@1", "a #5@90", "a@90"].map((end) => isRowErasedByDeletion(row, claimOf(end))), [
       true,
       false,

@@ -98,7 +98,7 @@ describe("[P73] a member that is not ready", () => {
   })
 })
 
-describe("[P74] a ping without an answer", () => {
+describe("[P74] a ping without a response", () => {
   const asking = (others: number) => {
     const helpers = ["b", "c", "d", "e", "f"].slice(0, others)
     const a = knowing(update("x"), ...helpers.map((id) => update(id)))
@@ -121,7 +121,7 @@ describe("[P74] a ping without an answer", () => {
     return { a, asked, helpers, answer, end }
   }
 
-  it.each([1, 2, 3, 5])("[P74] is repeated through helpers: %i members, three at most, none twice", (others) => {
+  it.each([1, 2, 3, 5])("[P74] is retried through at most three different helpers, with %i members", (others) => {
     const { asked, helpers } = asking(others)
     assert.strictEqual(asked.length, Math.min(3, others))
     assert.strictEqual(new Set(asked).size, asked.length)
@@ -146,7 +146,7 @@ describe("[P74] a ping without an answer", () => {
     assert.strictEqual(end(), expected)
   })
 
-  it("[P74] ignores a helper's answer that is late, or belongs to another ping", () => {
+  it("[P74] ignores a helper's response that is late, or belongs to another ping", () => {
     const { a, answer, asked, end } = asking(3)
     assert.strictEqual(end(), "suspect")
     assert.deepStrictEqual(changed(answer(asked[0]!, "answered")), [])
@@ -176,7 +176,7 @@ describe("[P75] a suspicion", () => {
     assert.isAtMost(alone, config.suspicionMaxMs + 6 * config.probeIntervalMs)
   })
 
-  it("[P75] is refuted by a node that it is about, which stays alive", () => {
+  it("[P75] is refuted by the suspected node, which stays alive", () => {
     const a = knowing(update("b"), update("c"))
     for (let incarnation = 0; incarnation < 5; incarnation++) {
       a.receive("b", { _tag: "Gossip", updates: [update("a", { status: "suspect", incarnation })] }, 0)
@@ -333,7 +333,7 @@ describe("[P77] the list of members", () => {
   })
 })
 
-describe("[P78] updates", () => {
+describe("[P78] membership updates", () => {
   it("[P78] go to a new member in full, and its own state is not sent back as a change", () => {
     const a = knowing(update("b"), update("c", { status: "suspect" }), update("d", { status: "dead" }))
     const fresh = new Swim(update("n"), config, seededRandom(2))
@@ -351,7 +351,7 @@ describe("[P78] updates", () => {
     assert.deepStrictEqual(sent(a.receive("n", answer, 0), "State"), [], "an answer isn't answered")
   })
 
-  it("[P78] [P83] about a suspicion or a death go to all members at once, and to the member itself", () => {
+  it("[P78] [P83] about a suspicion or a death go to all members immediately, and to the member itself", () => {
     const a = knowing(update("b"), update("c"), update("x"))
     const heard = new Map<string, Set<Status>>()
     pass(a, { ms: 20_000, silent: ["x"] }, (_, outputs) => {
@@ -370,7 +370,7 @@ describe("[P78] updates", () => {
   })
 })
 
-describe("[P83] an update of each kind", () => {
+describe("[P83] a membership update of each kind", () => {
   const kinds = ["alive", "suspect", "dead", "left"] as const
   const present = { boot: 3, incarnation: 5 }
 
@@ -434,7 +434,7 @@ describe("[P83] an update of each kind", () => {
 
 describe("[T1] a member", () => {
   it.each(["its connection ends", "dials fail", "it is not heard for long"])(
-    "[T1] stays one until its death is decided, and is dead afterwards: %s",
+    "[T1] stays a member until it is declared dead, and is dead afterwards: %s",
     (what) => {
       const a = knowing(update("b"), update("c"), update("x"))
       const seen: Array<Status | undefined> = []

@@ -41,7 +41,7 @@ describe("[P48] claims, as version vectors", () => {
     assert.isFalse(supersedes(seed, copy) || supersedes(copy, seed))
   })
 
-  it("[P48] with one more event supersede what they were, for other nodes too", () => {
+  it("[P48] supersede their earlier version after one more event, on other nodes too", () => {
     assert.isTrue(isBefore(event(seed), seed) && supersedes(event(seed), seed))
     assert.isFalse(supersedes(seed, event(seed)))
     const known = JSON.parse(JSON.stringify(event(seed))) as Held
@@ -54,7 +54,7 @@ describe("[P48] claims, as version vectors", () => {
     assert.notStrictEqual(compareClaims(event(seed), event(other)), 0, "and yet all agree which stands first")
   })
 
-  it("[P48] that are joined supersede both, and what either side does without knowing of the join", () => {
+  it("[P48] that are merged supersede both originals, and later changes made without the merge", () => {
     const [x, y] = [event(event(seed)), event(other)]
     const joined = join(x, y)
     assert.isTrue(supersedes(joined, x) && supersedes(joined, y) && supersedes(joined, seed))
@@ -87,7 +87,7 @@ const contentOf = ({ replica }: Copy): unknown =>
     [...replica.keysOf(section)].sort().map((key) => [key, replica.get(section, key)])
   ])
 
-describe("[P48] sections, as version vectors", () => {
+describe("[P48] registry sections, as version vectors", () => {
   it("[P48] are equal after a copy, differ after writes on both sides, and are equal again after a merge", () => {
     const [a, b] = nodes("1/a", "1/b") as [Copy, Copy]
     a.replica.write("x", 1)
@@ -193,7 +193,7 @@ describe("[P49] one update of a name", () => {
     )
   })
 
-  it("[P49] [H28] with metadata set on both sides leaves the surviving copy's own metadata, and the groups of both", () => {
+  it("[P49] [H28] with metadata set on both sides leaves the surviving instance's own metadata, and the groups of both", () => {
     const mine = described(2, [r1], "mine", ["red"])
     const theirs = described(3, [r1], "theirs", ["blue"])
     const node = hearing(mine)
@@ -210,7 +210,7 @@ describe("[P49] one update of a name", () => {
   type Case = readonly [string, Claim | undefined, NameEntry, Decision["_tag"] | undefined]
   const cases: ReadonlyArray<Case> = [
     [
-      "with another holder, whose claim is before mine: my copy is merged",
+      "with another holder, whose claim is before mine: my instance is merged",
       claim(1, [r1]),
       entry(claim(2, [r1])),
       "Settle"
@@ -221,27 +221,27 @@ describe("[P49] one update of a name", () => {
       entry(claim(1, [r1])),
       undefined
     ],
-    ["with the end of my registration: stops my copy", claim(1, [r1]), entry(undefined, tombstone(1, [r1])), "Stop"],
+    ["with my registration deleted: stops my process", claim(1, [r1]), entry(undefined, tombstone(1, [r1])), "Stop"],
     [
-      "with the end of my registration from a higher epoch: stops my copy",
+      "with the deletion of my registration from a higher epoch: stops my instance",
       claim(1, [r1]),
       entry(undefined, tombstone(9, [r1])),
       "Stop"
     ],
     [
-      "with the end of an earlier registration, below mine: changes nothing",
+      "with the deletion of an earlier registration, below mine: changes nothing",
       claim(5, [r2]),
       entry(undefined, tombstone(1, [r1])),
       undefined
     ],
     [
-      "with the end of an earlier registration, above mine: raises my epoch above it",
+      "with the deletion of an earlier registration, above mine: raises my epoch above it",
       claim(1, [r2]),
       entry(undefined, tombstone(9, [r1])),
       "Renew"
     ],
     [
-      "with the end of an unknown registration: changes nothing",
+      "with the deletion of an unknown registration: changes nothing",
       undefined,
       entry(undefined, tombstone(1, [r1])),
       undefined
@@ -287,7 +287,7 @@ describe("[P50] a full exchange of state", () => {
     assert.deepStrictEqual([m.changes, JSON.stringify(contentOf(m))], [[], before])
   })
 
-  it("[P50] with a second copy of a process: the later claim is merged, the first continues", () => {
+  it("[P50] with a second instance of a process: the later claim is merged, the first continues", () => {
     for (const [mine, theirs, expected] of [[1, 2, "Settle"], [2, 1, undefined]] as const) {
       const node = hearing(claim(mine, [r1]))
       node.hear("1/a", entry(claim(theirs, [r2])))
@@ -384,7 +384,7 @@ describe("[P61] a replicated map", () => {
 })
 
 describe("[P62] deltas", () => {
-  it("[P62] that start beyond the known version are refused, and no version ever falls", () => {
+  it("[P62] that start beyond the known version are rejected, and no version ever falls", () => {
     const [m, a] = nodes(self, "1/a") as [Copy, Copy]
     const deltas = []
     for (let i = 0; i < 6; i++) {
@@ -405,7 +405,7 @@ describe("[P62] deltas", () => {
     assert.deepStrictEqual([0, 1, 2].map((i) => m.replica.get("1/a", `key ${i}`)), [3, 4, 5])
   })
 
-  it("[P62] about a dead node are sent by those that have its section; a dropped section is stored again once its mark is void", () => {
+  it("[P62] about a dead node come from nodes that have its section, and restore it if its drop was revoked", () => {
     const [a, b, c] = nodes("1/a", "1/b", "1/c") as [Copy, Copy, Copy]
     a.replica.write("x", 1)
     sync(b, a)

@@ -112,8 +112,8 @@ const taking = (): Replica & { readonly stored: () => number } => {
 
 const sent = (replica: Replica): unknown => replica.deltasFor(new Map(), Infinity, SECTION)
 
-describe("entries as bytes", () => {
-  it("are written as their objects are", () => {
+describe("packed registry entries", () => {
+  it("encode to the same bytes as entry objects", () => {
     for (let seed = 1; seed <= 30; seed++) {
       const writer = filled(seed, 150)
       const plain = deltas(writer.deltasFor(new Map(), Infinity))
@@ -122,7 +122,7 @@ describe("entries as bytes", () => {
     }
   })
 
-  it("are read as their objects are, and stored without them", () => {
+  it("decode like entry objects, and are stored without creating objects", () => {
     for (let seed = 1; seed <= 30; seed++) {
       const writer = filled(seed, 400)
       const usual = new Replica(`${BOOT}/usual`, () => {})
@@ -149,7 +149,7 @@ describe("entries as bytes", () => {
     }
   })
 
-  it("are cut where the room ends, without a gap", () => {
+  it("are cut at the size limit, without a gap", () => {
     const writer = filled(3, 500)
     const copy = taking()
     let frames = 0
@@ -163,7 +163,7 @@ describe("entries as bytes", () => {
     assert.deepStrictEqual(sent(copy), sent(writer))
   })
 
-  it("that are announced but missing are refused", () => {
+  it("that are announced but missing are rejected", () => {
     const frame = packSync(deltas(filled(5, 60).packedFor(new Map(), Infinity)))
     const message = unpackSync(frame)
     const entries = message._tag === "Deltas" ? message.deltas[0]!.entries : undefined
@@ -172,7 +172,7 @@ describe("entries as bytes", () => {
     for (const count of [entries.count + 1, 2 ** 30]) assert.throws(() => PackedEntries.check(entries.bytes, count, 0))
   })
 
-  it("are merged in steps with the same result as at once", () => {
+  it("merge to the same result in steps as in one go", () => {
     for (let seed = 1; seed <= 10; seed++) {
       const writer = filled(seed, 3000)
       const message = unpackSync(packSync(deltas(writer.packedFor(new Map(), Infinity))))
@@ -189,7 +189,7 @@ describe("entries as bytes", () => {
     }
   })
 
-  it("that are damaged are refused, or read as their objects are; what was stored can be read", () => {
+  it("that are damaged are rejected or decode like entry objects, and stored entries stay readable", () => {
     const read = (decode: () => SyncMessage): SyncMessage | undefined => {
       try {
         return decode()

@@ -56,7 +56,7 @@ describe("a patch between two states", () => {
     }
   })
 
-  it("can follow many others, which are not joined before", () => {
+  it("applies after many other patches whose results were not yet concatenated", () => {
     const random = seededRandom(8)
     let state = Uint8Array.from({ length: 5000 }, () => Math.floor(random() * 256))
     let kept = new PatchedBytes([state])
@@ -72,7 +72,7 @@ describe("a patch between two states", () => {
     assert.deepStrictEqual(kept.join(), state)
   })
 
-  it("is refused if it doesn't fit the existing state", () => {
+  it("is rejected if it doesn't fit the existing state", () => {
     const part = new Uint8Array(10)
     for (
       const bad of [[10, 11, []], [20, 11, []], [10, 5, [[0, part]]], [101, 0, []], [10, 0, [[-1, part]]], [10, 0, [[

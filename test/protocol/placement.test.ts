@@ -267,7 +267,7 @@ describe("[P86] [D16] a ring", () => {
     assert.isTrue(looks() > before)
   })
 
-  it("answers for the current candidates, however often they alternate", () => {
+  it("uses the current candidates, however often they alternate", () => {
     const ring = Placement.ring()
     const [two, three] = [nodes("a", "b"), nodes("a", "b", "c")]
     const expected = names.slice(0, 100).map((name) => [
@@ -453,7 +453,7 @@ describe("[P85] [P90] [D18] the nodes that may have a name", () => {
     }
   )
 
-  it("where: gets the name", () => {
+  it("where: passes the name to its predicate", () => {
     const even = Placement.where("even", ({ id }, key) => id.endsWith("1") === (key.length % 2 === 0))
     assert.deepStrictEqual(["ab", "abc"].map((key) => even.pick(key, zoned.slice(0, 2))?.id), ["eu-1", "eu-2"])
     assert.strictEqual(Placement.where("nobody", () => false).pick("a", zoned), undefined)
@@ -486,7 +486,7 @@ describe("[P87] a quorum", () => {
   })
 
   it.each([0, -1, 0.5, 1.5, NaN, Infinity, 2 ** 53, "fake", "3", "", null, undefined, {}, [3], 3n])(
-    "[P87] refuses %s",
+    "[P87] rejects %s",
     (size) => assert.throws(() => Placement.quorum(size as number), RangeError, "is not a number of nodes")
   )
 })
@@ -564,7 +564,7 @@ describe("[D18] spread", () => {
     }
   )
 
-  it("accepts an index below 0, and one between two numbers", () => {
+  it("accepts a negative or fractional index", () => {
     const at = (index: number) => Placement.spread({ of: () => ({ key: "k", index }) }).pick("x", six)
     for (const index of [-1, -7, 1.9, 2 ** 53, -0]) assert.isDefined(at(index))
     assert.strictEqual(at(1.9)?.id, at(1)?.id)
@@ -678,7 +678,7 @@ describe("[D18] nested placements", () => {
     }
   })
 
-  it("a limit applies to the nodes that share the names", () => {
+  it("a load limit counts only the nodes that are eligible for the names", () => {
     const loaded = [node("web", { role: "web" }), ...["w1", "w2"].map((id) => node(id, { role: "worker" }, 50))]
     const placement = Placement.labels({ role: "worker" }, Placement.leastLoaded)
     assert.isAtLeast(placement.limit!(loaded[1]!, loaded), 50)

@@ -299,7 +299,7 @@ describe("a relay", () => {
     }
   })
 
-  it("is not used after a single lost connection: the next direct one is used at once", () => {
+  it("is not used after a single lost connection: the next direct one is used immediately", () => {
     const cluster = new TestCluster(["a", "b", "c"])
     cluster.pass(1000)
     cluster.cut("a", "b")

@@ -63,7 +63,7 @@ const converge = (all: ReadonlyArray<Copy>, maxBytes: number): void => {
 
 const sectionIds = ["1/a", "1/b", "2/c"] as const
 
-describe("Replica", () => {
+describe("a registry replica", () => {
   it("reads its own writes, and their versions rise", () => {
     const [a] = copies("1/a")
     assert.strictEqual(a!.replica.version("1/a"), 0)
@@ -144,7 +144,7 @@ describe("Replica", () => {
     assert.deepStrictEqual(all[1]!.content(), all[0]!.content())
   })
 
-  it("[P62] refuses a delta with a gap, and stores nothing of it", () => {
+  it("[P62] rejects a delta with a gap, and stores nothing of it", () => {
     const [a, b, c] = copies("1/a", "1/b", "1/c")
     for (const key of ["x", "y", "z"]) a!.replica.write(key, key)
     const [late] = a!.replica.deltasFor(new Map([["1/a", 2]]), 1e9)
@@ -174,7 +174,7 @@ describe("Replica", () => {
     assert.strictEqual(b!.replica.version("1/a"), 4)
   })
 
-  it("raises the version also if the newest entries were overwritten", () => {
+  it("raises the version even if the newest entries were overwritten", () => {
     const [a, b] = copies("1/a", "1/b")
     a!.replica.write("x", 1)
     a!.replica.write("y", 1)
@@ -234,7 +234,7 @@ describe("Replica", () => {
     assert.deepStrictEqual(c!.changes, [["1/a", "y", undefined, 2]], "what c never had is no change")
   })
 
-  it("[P62] drops the marks of erased keys that all nodes have seen, and nothing else", () => {
+  it("[P62] drops the deletion markers of erased keys that all nodes have seen, and nothing else", () => {
     const [a, b, c] = copies("1/a", "1/b", "1/c")
     a!.replica.write("kept", 1)
     a!.replica.write("early", 2)
@@ -257,7 +257,7 @@ describe("Replica", () => {
     assert.strictEqual(b!.replica.get("1/a", "early"), 4)
   })
 
-  it("drops very many marks in steps, and keeps keys that are written again meanwhile", () => {
+  it("drops very many deletion markers in steps, and keeps keys that are written again meanwhile", () => {
     const [a, b] = copies("1/a", "1/b")
     for (const value of [1, undefined]) for (let at = 0; at < 3500; at++) a!.replica.write(`key ${at}`, value)
     pull(b!, a!)
@@ -280,7 +280,7 @@ describe("Replica", () => {
       entries.flatMap(([key, , value]) => value === undefined ? [key] : [])
     )
 
-  it("[H11] drops such marks from copies with the writer's next delta", () => {
+  it("[H11] drops deletion markers from other replicas with the writer's next delta", () => {
     const [a, b, c] = copies("1/a", "1/b", "1/c")
     for (let i = 0; i < 100; i++) {
       a!.replica.write(`key ${i}`, i)
@@ -310,7 +310,7 @@ describe("Replica", () => {
     assert.deepStrictEqual(marks(b!), ["late"], "nobody sweeps another's section")
   })
 
-  it("drops marks from a copy that is behind only up to that copy's version", () => {
+  it("drops deletion markers from a lagging replica only up to that replica's version", () => {
     const [a, b] = copies("1/a", "1/b")
     a!.replica.write("x", 1)
     a!.replica.write("y", 1)
@@ -326,7 +326,7 @@ describe("Replica", () => {
     assert.deepStrictEqual(marks(b!), [])
   })
 
-  it("doesn't restore a mark from an older delta", () => {
+  it("doesn't restore a deletion marker from an older delta", () => {
     const [a, b] = copies("1/a", "1/b")
     a!.replica.write("x", 1)
     a!.replica.write("x", undefined)
@@ -343,7 +343,7 @@ describe("Replica", () => {
     assert.strictEqual(a!.replica.deltasFor(new Map(), 1e9)[0]!.swept, 2, "an older sweep takes nothing back")
   })
 
-  it("brings a new node to the latest version, also if all marks at the end were dropped", () => {
+  it("brings a new node to the latest version, even if the latest deletion markers were dropped", () => {
     const [a, b] = copies("1/a", "1/b")
     a!.replica.write("x", 1)
     a!.replica.write("x", undefined)
@@ -353,7 +353,7 @@ describe("Replica", () => {
     assert.strictEqual(b!.replica.digestHash(), a!.replica.digestHash())
   })
 
-  it("drops another node's section with a change for each value, and refuses it afterwards unless the mark is void", () => {
+  it("drops another node's section with a change for each value, and rejects it afterwards until the drop is revoked", () => {
     const [a, b] = copies("1/a", "1/b")
     for (const key of ["x", "y", "gone"]) a!.replica.write(key, key)
     a!.replica.write("gone", undefined)
@@ -398,7 +398,7 @@ describe("Replica", () => {
     assert.isTrue(c!.changes.length - before <= 26, "c is told only what has changed since")
   })
 
-  it("[D14] keeps a copy that follows every write as small as its content", () => {
+  it("[D14] doesn't grow beyond its content when it receives every write", () => {
     const [a, b] = copies("1/a", "1/b")
     for (let i = 0; i < 3000; i++) {
       a!.replica.write(`key ${i % 3}`, i)
@@ -529,7 +529,7 @@ describe("Replica", () => {
   )
 })
 
-describe("dropping the marks of erased keys", () => {
+describe("dropping the deletion markers of erased keys", () => {
   const step = Schema.Union([
     Schema.TaggedStruct("Write", { node: int(0, 2), key: int(0, 3), erase: Schema.Boolean }),
     Schema.TaggedStruct("Pull", { to: int(0, 2), from: int(0, 2), maxBytes: int(1, 120) }),
@@ -599,7 +599,7 @@ describe("dropping the marks of erased keys", () => {
   )
 })
 
-it("[R11] a copy that nobody waited for is replaced, since it can't know which keys were erased", () => {
+it("[R11] a replica that has missed dropped markers is replaced, since it can't know which keys were erased", () => {
   const [a, b] = copies("1/a", "1/b")
   for (const key of ["x", "y"]) a!.replica.write(key, 1)
   assert.isTrue(pull(b!, a!))
@@ -614,7 +614,7 @@ it("[R11] a copy that nobody waited for is replaced, since it can't know which k
   assert.deepStrictEqual(b!.believed, a!.believed)
 })
 
-describe("weigh", () => {
+describe("the estimated size of a value", () => {
   it("is close to the encoded size, and never below the size of the bytes and characters inside", () => {
     assert.isTrue(weigh("x".repeat(100)) >= 100)
     assert.isTrue(weigh(new Uint8Array(100)) >= 100)

@@ -71,7 +71,7 @@ describe("RestartWindow", () => {
       assert.isTrue(after(0, 1000).isFresh(6000, limit))
     })
 
-    it("is asked before the crash is counted, as when a crash is handled", () => {
+    it("gives the right result before the crash is counted, as when a crash is handled", () => {
       const window = after(0)
       assert.isTrue(window.isFresh(7000, limit))
       assert.isTrue(window.allow(7000, limit))

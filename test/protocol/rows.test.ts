@@ -16,7 +16,7 @@ const live = rowOf({ version: 8, id: "w.2", registrations: ["r"], ended: ["q"], 
 const ended = rowOf({ version: 9, id: "e.0", ended: ["q"] }, { type: "" })
 const earlier = rowOf({ id: "9/3/5/a.1" })
 
-describe("the condition of a commit", () => {
+describe("the precondition of a commit", () => {
   const over = (id: string, version: number, fence: Rows.Precondition["fence"] = "none", rejectionCount = 0) => ({
     id,
     version,
@@ -30,16 +30,16 @@ describe("the condition of a commit", () => {
     ["a row of an earlier release", earlier, undefined, over(earlier.head.id, 4, "due")],
     ["a row that a fence has read", earlier, over("other.1", 4, "due"), over(earlier.head.id, 4, "set")],
     ["a row that has reached the fence", live, over("w.1", 8, "due"), over("w.2", 9)],
-    ["a refusal by an unknown fence", live, over("w.2", 9), over("w.2", 25, "due", 1)],
-    ["a second such refusal", live, over("w.2", 25, "set", 1), over("w.2", 5000, "due", 2)],
+    ["a rejection by an unknown fence", live, over("w.2", 9), over("w.2", 25, "due", 1)],
+    ["a second such rejection", live, over("w.2", 25, "set", 1), over("w.2", 5000, "due", 2)],
     ["many such refusals", live, over("w.2", 1, "set", 20), over("w.2", 1 + 2 ** 32, "due", 21)]
   ])(
-    "after %s",
+    "is correct after %s",
     (_, row, before, expected) => assert.deepStrictEqual(Rows.preconditionOf(row, before, 5000.5), expected)
   )
 })
 
-describe("the verdict", () => {
+describe("an instance's verdict on a stored row", () => {
   const copy: Rows.InstanceFacts = {
     epoch: 4,
     holder: "5/b",
@@ -57,10 +57,10 @@ describe("the verdict", () => {
     ["the same epoch of another node", "yield", live, { epoch: 3 }],
     ["the same epoch of its own node", "take", live, { epoch: 3, holder: "5/a" }],
     ["another type", "replace", live, { type: "U" }],
-    ["its own end", "end", ended, { registrations: ["q"] }],
-    ["the registration after its end", "end", live, { registrations: ["q"], included: [["w", 2, 2]] }],
-    ["the end of one of its registrations", "replace", ended, { epoch: 1, registrations: ["q", "r"] }],
-    ["an end by an earlier release at a higher epoch", "yield", { ...earlier, type: "" }, { epoch: 2 }]
+    ["its own deletion", "end", ended, { registrations: ["q"] }],
+    ["the registration after its deletion", "end", live, { registrations: ["q"], included: [["w", 2, 2]] }],
+    ["the deletion of one of its registrations", "replace", ended, { epoch: 1, registrations: ["q", "r"] }],
+    ["a deletion by an earlier release at a higher epoch", "yield", { ...earlier, type: "" }, { epoch: 2 }]
   ])("on %s is %s", (_, verdict, row, facts) => assert.strictEqual(Rows.verdictOn(row, { ...copy, ...facts }), verdict))
 })
 
@@ -72,13 +72,13 @@ describe("tombstones", () => {
     ["of a later registration that has stored nothing", true, live, ["q", "s"], 9],
     ["without a registration", false, live, [], 9],
     ["at the epoch of an earlier release", true, earlier, ["q"], 3]
-  ])("%s apply to a row: %s", (_, expected, row, tombed, endedEpoch) => {
+  ])("%s delete a stored row: %s", (_, expected, row, tombed, endedEpoch) => {
     assert.strictEqual(Rows.isRowDeletedByTombstones(row, { tombed, endedEpoch, endReason: "Unregistered" }), expected)
     assert.isFalse(Rows.isRowDeletedByTombstones(row, { tombed, endedEpoch, endReason: "GivenUp" }))
   })
 })
 
-describe("an end", () => {
+describe("a deletion", () => {
   it.each<[string, boolean, Found, Array<string>, number]>([
     ["a missing row", true, undefined, ["r"], 1],
     ["its registration's row of a higher epoch", true, live, ["r"], 1],
@@ -86,16 +86,16 @@ describe("an end", () => {
     ["a later registration's row", false, live, ["s"], 2],
     ["a row that lists it", false, live, ["q"], 9],
     ["a row by its epoch alone", true, live, [], 3],
-    ["the row of another end", true, ended, ["r"], 1],
+    ["the row of another deletion", true, ended, ["r"], 1],
     ["its own row", false, ended, ["q"], 9],
     ["its own row while items are left", true, { ...ended, head: { ...ended.head, garbage: ["k"] } }, ["q"], 1]
   ])(
-    "replaces %s: %s",
+    "erases %s: %s",
     (_, is, row, registrations, epoch) =>
       assert.strictEqual(Rows.isRowErasedByDeletion(row, { registrations, epoch }), is)
   )
 
-  it("leaves no data, and the last eight registrations", () => {
+  it("leaves no data except the ids of the last eight registrations", () => {
     const before = { ...live.head, ended: [..."abcdefgh"], setAside: ["k"] }
     const row = Rows.endedRow(before, { registrations: ["s"], epoch: 3 }, { holder: "5/a", id: "e.0", wallMs: 1.5 })
     assert.deepStrictEqual(row.head, { ...Rows.NO_HEAD, id: "e.0", ended: [..."cdefghsr"] })
@@ -103,7 +103,7 @@ describe("an end", () => {
   })
 })
 
-describe("orders", () => {
+describe("pending changes of a claim", () => {
   const [join, leave] = [{ _tag: "Join", group: "g" }, { _tag: "Leave", group: "g" }] as const
 
   it("replace earlier ones of the same subject", () => {
@@ -112,14 +112,14 @@ describe("orders", () => {
   })
 
   it.each([["r", ["r"], []], ["s", ["s", "r"], ["own"]]])(
-    "apply to the row that a copy of %s takes",
+    "are applied to the row that an instance of the registration %s loads",
     (own, registrations, groups) => {
       const after = Rows.claimAfter(live, claim(1, [own], { metadata: "own", groups: ["own"] }), [leave])
       assert.deepStrictEqual([after.registrations, Rows.detailsOf(after, 6)], [registrations, { ...details, groups }])
     }
   )
 
-  it("amend a row under a new id, which still names the commit of its image", () => {
+  it("give the row a new id, which still identifies the commit of its state", () => {
     const row = Rows.amendedRow(Rows.amendedRow(live, claim(1, ["r"]), [leave], "u"), claim(1, ["r"]), [], "v")
     assert.deepStrictEqual(
       row,
@@ -130,7 +130,7 @@ describe("orders", () => {
   })
 })
 
-describe("the stored form", () => {
+describe("the stored format of a row", () => {
   const head = { ...live.head, setAside: ["s"], garbage: ["k"], collections: new Map([["c", "1"]]) }
   const full = rowOf(head, { handled: [[["5/b", 1, 900, [0, 2]]], [], [["5/b", 1]]] })
   const bytes = encodeRow(full, head)
@@ -148,7 +148,7 @@ describe("the stored form", () => {
     )
   })
 
-  it("has the ten fields that 9e2a6c6 demands, with the head as a call that has expired", () => {
+  it("has the ten fields that release 9e2a6c6 requires, and encodes the head as an expired call", () => {
     const fields = asArray(msgpack.decode(bytes), 10)
     assert.deepStrictEqual(fields.slice(0, -1), [3, 1, "5/a", [], 9, 4, true, "T", Uint8Array.of(7)])
     const calls = asArray(asArray(fields[9], 3)[0]).map((call) => asArray(call, 4))
@@ -163,7 +163,7 @@ describe("the stored form", () => {
   })
 })
 
-describe("in all histories of two copies", () => {
+describe("in all histories of two instances", () => {
   const setup = { hasTransactions: false, hasEarlier: false, changes: 3, faults: 1 }
 
   it.each([[false, false], [true, false], [false, true], [true, true]])(
@@ -177,11 +177,11 @@ describe("in all histories of two copies", () => {
   )
 
   it.each<[string, string, Partial<Rules>, boolean?]>([
-    ["a refused copy keeps its image", "lost", {
+    ["a rejected instance keeps its state", "lost", {
       verdictOn: (row, copy) => Rows.verdictOn(row, { ...copy, resolution: "replace" })
     }],
-    ["an end replaces any row", "lost", { isRowErasedByDeletion: () => true }],
-    ["an end lists no registration", "back after its end", {
+    ["a deletion replaces any row", "lost", { isRowErasedByDeletion: () => true }],
+    ["a deletion lists no registration", "back after its end", {
       endedRow: (...all) => ({ ...Rows.endedRow(...all), head: ended.head })
     }],
     [
@@ -190,7 +190,7 @@ describe("in all histories of two copies", () => {
       { preconditionOf: (...all) => ({ ...Rows.preconditionOf(...all), fence: "none" }) },
       true
     ]
-  ])("a fault shows if %s", (_, fault, broken, hasEarlier = false) => {
+  ])("the search finds a violation if %s", (_, fault, broken, hasEarlier = false) => {
     assert.include(explore({ ...setup, hasEarlier, faults: 0 }, { ...Rows, ...broken }).fault ?? "none", fault)
   })
 })

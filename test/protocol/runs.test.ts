@@ -13,7 +13,7 @@ import {
 const member = (boot: number): Run => ({ boot, hasJoined: true })
 const newcomer = (boot: number): Run => ({ boot, hasJoined: false })
 
-describe("two boots with one node id that meet", () => {
+describe("two running nodes with the same id that meet", () => {
   const cases: ReadonlyArray<readonly [what: string, self: Run, other: Run, isOutside: boolean]> = [
     ["a newcomer gives way to a member", newcomer(2), member(1), true],
     ["a newcomer whose clock was set back gives way to a member", newcomer(1), member(2), true],
@@ -29,7 +29,7 @@ describe("two boots with one node id that meet", () => {
   })
 })
 
-describe("a boot that learns of another with its id", () => {
+describe("a node that learns of another node with its id", () => {
   const told = (change: Partial<ReportedRun> = {}): ReportedRun => ({
     boot: 9,
     status: "alive",
@@ -60,18 +60,22 @@ describe("a boot that learns of another with its id", () => {
       ["ignores an earlier boot", [hear({ boot: 4 })], [], false],
       ["ignores updates about itself", [hear({ boot: 5 })], [], false],
       ["rejoins above a later boot that has left", [hear({ status: "left" })], [comeIn(9)], false],
-      ["steps out and contacts a later boot that members take for alive", [hear()], [out, ask], true],
-      ["rejoins if that one doesn't answer", [hear(), answer("Silent")], [out, ask, comeIn(9)], false],
-      ["rejoins if that one had this node's own address", [hear(), answer("Itself")], [out, ask, comeIn(9)], false],
-      ["stays out if that one refuses it", [hear(), meet(member(9)), answer("Silent")], [out, ask], true],
-      ["stays out if members are connected to that one", [hear(), refuse(), answer("Silent")], [out, ask], true],
-      ["rejoins if that one is silent, also if it is reported again meanwhile", [hear(), hear(), answer("Silent")], [
+      ["withdraws, and contacts a later boot that members consider alive", [hear()], [out, ask], true],
+      ["rejoins if the other node doesn't answer", [hear(), answer("Silent")], [out, ask, comeIn(9)], false],
+      ["rejoins if the other had this node's address", [hear(), answer("Itself")], [out, ask, comeIn(9)], false],
+      ["stays out if the other node rejects it", [hear(), meet(member(9)), answer("Silent")], [out, ask], true],
+      ["stays out if members are connected to the other node", [hear(), refuse(), answer("Silent")], [out, ask], true],
+      ["rejoins if the other node is silent, even if it is reported again meanwhile", [
+        hear(),
+        hear(),
+        answer("Silent")
+      ], [
         out,
         ask,
         comeIn(9)
       ], false],
-      ["waits for the members if that one doesn't listen", [hear({ address: "" })], [out], true],
-      ["rejoins when members report that one as dead", [hear({ address: "" }), hear({ status: "dead" })], [
+      ["waits for the members if the other node doesn't listen", [hear({ address: "" })], [out], true],
+      ["rejoins when members report the other node as dead", [hear({ address: "" }), hear({ status: "dead" })], [
         out,
         comeIn(9)
       ], false],
@@ -79,8 +83,8 @@ describe("a boot that learns of another with its id", () => {
         out,
         ask
       ], true],
-      ["steps out as a newcomer if a member refuses it", [refuse(true)], [out], true],
-      ["joins as a newcomer once nobody has refused it for two rounds", [
+      ["withdraws as a newcomer if a member rejects it", [refuse(true)], [out], true],
+      ["joins as a newcomer once nobody has rejected it for two rounds", [
         refuse(),
         look,
         look,
@@ -92,9 +96,9 @@ describe("a boot that learns of another with its id", () => {
         out,
         comeIn()
       ], false],
-      ["stays in if one member refuses it and others are connected to it", [joined, refuse(true)], [], false],
-      ["stays in if all members refuse it for a moment", [joined, refuse(), refuse(false, 999)], [], false],
-      ["steps out if all members refuse it for a second", [joined, refuse(), refuse(false, 1000)], [out], true],
+      ["stays in if one member rejects it and others are connected to it", [joined, refuse(true)], [], false],
+      ["stays in if all members reject it for a moment", [joined, refuse(), refuse(false, 999)], [], false],
+      ["withdraws if all members reject it for a second", [joined, refuse(), refuse(false, 1000)], [out], true],
       [
         "stays in if a member has connected to it during that second",
         [joined, refuse(), connect, refuse(false, 1000)],
@@ -107,7 +111,7 @@ describe("a boot that learns of another with its id", () => {
         [out, ask, comeIn(9)],
         false
       ],
-      ["steps out as a member for a boot that advertises the same address", [joined, hear(), answer("Itself")], [
+      ["withdraws as a member for a boot that advertises the same address", [joined, hear(), answer("Itself")], [
         out,
         ask
       ], true]
@@ -118,7 +122,7 @@ describe("a boot that learns of another with its id", () => {
     assert.strictEqual(contest.isOutside, isOutside)
   })
 
-  it("counts as displaced if it was a member, until it is one again", () => {
+  it("counts as displaced if it was a member, until it has rejoined", () => {
     const newcomer = new Contest(5)
     newcomer.onRejected(false, 0)
     assert.isFalse(newcomer.isDisplaced)
@@ -134,7 +138,7 @@ describe("a boot that learns of another with its id", () => {
   })
 })
 
-it("a refusal because of the same id is recognised by its text, also if that was cut", () => {
+it("a rejection because of the same id is recognised by its text, even if that was cut", () => {
   const id = "x".repeat(128)
   assert.isTrue(isSameIdReason(sameIdReason("a"), "a"))
   assert.isTrue(isSameIdReason(sameIdReason(id).slice(0, 123), id))

@@ -6,8 +6,8 @@ import { SectionEntries } from "../../src/protocol/table/sectionEntries.ts"
 
 const KINDS = [nameKey, closingKey, (sworm: string): string => swormKey(sworm)]
 
-describe("the entries of a section", () => {
-  it("are those of a plain map, through random histories of names, other keys and several sworms", () => {
+describe("the entries of a registry section", () => {
+  it("match a plain map, through random histories of names, other keys and several sworms", () => {
     for (let seed = 1; seed <= 5; seed++) {
       const random = seededRandom(seed)
       const below = (limit: number): number => Math.floor(random() * limit)

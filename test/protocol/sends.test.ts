@@ -28,12 +28,12 @@ const numbersOf = ({ pending }: Rules.Ledger): ReadonlyArray<number> => pending.
 const handled = (ledger: Rules.Ledger, number: number, series = "one", to = "bo"): Rules.Ledger =>
   Rules.withRecord(ledger, { sworm: "Bank", name: "ada", series, number, to, refusal: undefined })
 
-describe("a sender", () => {
+describe("the sender of a send", () => {
   it.each([
     ["follows the clock", 0, 5.9, 5000],
     ["rises within a millisecond", 5000, 5, 5001],
     ["rises when the clock has gone back", 9000, 5, 9001]
-  ])("has a number that %s", (_, last, wallMs, number) => assert.strictEqual(Rules.nextNumber(last, wallMs), number))
+  ])("picks a number that %s", (_, last, wallMs, number) => assert.strictEqual(Rules.nextNumber(last, wallMs), number))
 
   it("keeps its sends in the order of sending, and the last number when they are gone", () => {
     const ledger = sends(3).reduce(Rules.withSend, EMPTY_LEDGER)
@@ -46,36 +46,36 @@ describe("a sender", () => {
 
   const args = { start: { args: new Uint8Array(1), restart: "transient" } } as const
   it.each([
-    ["the last of 1,000", sends(MAX_PENDING_SENDS - 1), send(0), false, true],
+    ["the 1,000th send", sends(MAX_PENDING_SENDS - 1), send(0), false, true],
     ["one more", sends(MAX_PENDING_SENDS), send(0), false, false],
     ["the last byte", [send(1, sized(MAX_PENDING_BYTES - 1))], send(0, sized(1)), false, true],
     ["one byte more", [send(1, sized(MAX_PENDING_BYTES))], send(0, sized(1)), false, false],
     ["one byte more, of args", [send(1, sized(MAX_PENDING_BYTES))], send(0, args), false, false],
-    ["the last of 2,000 of returned", sends(2 * MAX_PENDING_SENDS - 1), send(0), true, true],
-    ["one more of returned", sends(2 * MAX_PENDING_SENDS), send(0), true, false],
-    ["the last byte of returned", [send(1, sized(2 * MAX_PENDING_BYTES - 1))], send(0, sized(1)), true, true],
-    ["one byte more of returned", [send(1, sized(2 * MAX_PENDING_BYTES))], send(0, sized(1)), true, false]
-  ])("has room, or none, for %s", (_, pending, next, isOfReturned, hasRoom) => {
+    ["the 2,000th send, from `returned`", sends(2 * MAX_PENDING_SENDS - 1), send(0), true, true],
+    ["one more send from `returned`", sends(2 * MAX_PENDING_SENDS), send(0), true, false],
+    ["the last byte from `returned`", [send(1, sized(2 * MAX_PENDING_BYTES - 1))], send(0, sized(1)), true, true],
+    ["one byte more from `returned`", [send(1, sized(2 * MAX_PENDING_BYTES))], send(0, sized(1)), true, false]
+  ])("decides whether its outbox has room for %s", (_, pending, next, isOfReturned, hasRoom) => {
     assert.strictEqual(Rules.hasRoomFor(ledgerOf(...pending), next, isOfReturned), hasRoom)
   })
 
   it.each([
-    ["100 at most", sends(101), 100],
+    ["at most 100 sends", sends(101), 100],
     ["256 KiB at most", [send(1, sized(MAX_SEND_BYTES - 1)), send(2, sized(1)), send(3, sized(1))], 2],
-    ["the first, however large", [send(1, sized(MAX_SEND_BYTES + 1)), send(2)], 1],
-    ["those of one series", [send(1), send(2, { series: "two" }), send(3)], 1],
-    ["those for one process of an alias", [send(1), send(2, { pinned: "cy" })], 1],
-    ["those for one type", [send(1), send(2), send(3, { type: "Shop" })], 2],
-    ["nothing of nothing", [], 0]
-  ])("delivers together %s", (_, all, count) => assert.deepStrictEqual(Rules.nextBatch(all), all.slice(0, count)))
+    ["the first send, however large", [send(1, sized(MAX_SEND_BYTES + 1)), send(2)], 1],
+    ["the sends of one series", [send(1), send(2, { series: "two" }), send(3)], 1],
+    ["the sends for one process of an alias", [send(1), send(2, { pinned: "cy" })], 1],
+    ["the sends for one type", [send(1), send(2), send(3, { type: "Shop" })], 2],
+    ["nothing if no send is pending", [], 0]
+  ])("delivers in one batch %s", (_, all, count) => assert.deepStrictEqual(Rules.nextBatch(all), all.slice(0, count)))
 
-  it("removes a refused send with the earlier ones to that name, and no other", () => {
+  it("removes a rejected send with the earlier ones to that name, and no other", () => {
     const refused = send(4)
     const ledger = ledgerOf(send(1), send(2, { name: "cy" }), send(3, { sworm: "Other" }), refused, send(5))
     assert.deepStrictEqual(numbersOf(Rules.withoutReturned(ledger, refused)), [2, 3, 5])
   })
 
-  it("pins the sends to an alias once", () => {
+  it("resolves the alias of each pending send only once", () => {
     const ledger = ledgerOf(send(1, { pinned: "first" }), send(2), send(3, { name: "cy" }))
     const { pending } = Rules.withPin(ledger, BO, "second")
     assert.deepStrictEqual(pending.map(({ pinned }) => pinned), ["first", "second", undefined])
@@ -88,12 +88,12 @@ describe("a sender", () => {
     ["one of another series", send(5, { series: "two" }), true],
     ["one to another name", send(5, { name: "cy" }), true],
     ["one to another sworm", send(5, { sworm: "Other" }), true]
-  ])("is done with a send, or not, while %s is pending", (_, pending, isDone) => {
+  ])("decides whether a send is complete while %s is pending", (_, pending, isDone) => {
     assert.strictEqual(Rules.hasFinishedSendsUpToNumber(ledgerOf(pending), BO, { series: "one", number: 5 }), isDone)
   })
 })
 
-describe("a receiver", () => {
+describe("the receiver of a send", () => {
   it("has one record for each series of a sender, and each name that it has used", () => {
     const ledger = handled(handled(handled(handled(EMPTY_LEDGER, 1), 2), 3, "two"), 4, "one", "robert")
     const found = [["one", "bo"], ["two", "bo"], ["one", "robert"], ["two", "robert"]]
@@ -111,18 +111,18 @@ describe("a receiver", () => {
     ["a proof for another process of its name", 6, { continuity: 2, ticket: 1 }, false],
     ["a ticket from before it forgot", 5, { continuity: 1, ticket: 0 }, false],
     ["a ticket from after that", 5, { continuity: 1, ticket: 1 }, true]
-  ])("takes a send for new, or doubts it, with %s", (_, number, proof, isNew) => {
+  ])("decides whether a send is new or a possible duplicate, given %s", (_, number, proof, isNew) => {
     assert.strictEqual(Rules.isNew(forgetful, 1, number, proof), isNew)
   })
 
-  it("ends a ticket when a record is forgotten that is older, and has got a send since", () => {
+  it("invalidates a sender's ticket when it forgets a send that it handled after issuing the ticket", () => {
     const before = handled(EMPTY_LEDGER, 1)
     const proof = { continuity: 1, ticket: Rules.issueSenderTicket(before) }
     assert.isTrue(Rules.isNew(Rules.withoutRecords(before, () => true), 1, 1, proof))
     assert.isFalse(Rules.isNew(Rules.withoutRecords(handled(before, 2), () => true), 1, 2, proof))
   })
 
-  it("doubts the senders of a state that was dropped", () => {
+  it("treats earlier sends as possible duplicates after its state was dropped", () => {
     const dropped = Rules.emptiedLedger(handled(EMPTY_LEDGER, 5))
     assert.isFalse(Rules.isNew(dropped, 1, 5, { continuity: 1, ticket: undefined }))
   })
@@ -131,9 +131,9 @@ describe("a receiver", () => {
     ["no pending send", [], undefined],
     ["sends that wait for something else", [0], 1],
     ["one such send among others", [MAX_WAITING_OUTBOXES, 0], 1],
-    ["a row of full outboxes", [MAX_WAITING_OUTBOXES - 1], MAX_WAITING_OUTBOXES],
+    ["a chain of full outboxes", [MAX_WAITING_OUTBOXES - 1], MAX_WAITING_OUTBOXES],
     ["a circle", [MAX_WAITING_OUTBOXES], "Refused"]
-  ])("without room lets a send die, wait or come back, given %s", (_, depths, expected) => {
+  ])("with a full outbox fails, delays or returns a send, given %s", (_, depths, expected) => {
     const obstacle = Rules.fullOutboxObstacle(depths)
     assert.strictEqual(obstacle?._tag === "Full" ? obstacle.depth : obstacle?._tag, expected)
   })
@@ -201,15 +201,15 @@ const history = (seed: number): Record<"doubted" | "forgotten" | "handled", numb
   return counts
 }
 
-it("in random histories each send is handled once and in order, although its receiver forgets", () => {
+it("in random histories each send is handled once and in order, although its receiver drops old records", () => {
   const all = Array.from({ length: 200 }, (_, seed) => history(seed + 1))
   for (const kind of ["doubted", "forgotten", "handled"] as const) {
     assert.isAbove(all.reduce((sum, counts) => sum + counts[kind], 0), 1000, kind)
   }
 })
 
-describe("the first ledger of a process", () => {
-  it("doubts the sends and tickets from before it, and accepts later ones", () => {
+describe("a process's first record of sends", () => {
+  it("treats earlier sends and tickets as possible duplicates, and accepts later ones", () => {
     const [erased, ledger] = [Rules.firstLedger(1000), Rules.firstLedger(2000)]
     const isNew = (sentMs: number, ticket?: number): boolean =>
       Rules.isNew(ledger, 1, Rules.nextNumber(0, sentMs), { continuity: 1, ticket })

@@ -23,17 +23,17 @@ const STORED = [
   "Y2xpbmVkxAEBBAYCwA=="
 ].join("")
 
-describe("a stored snapshot with a ledger", () => {
+describe("a stored snapshot with a record of sends", () => {
   const agenda = { timers: [], ended: [], isStopping: true }
 
-  it("is read", () => {
+  it("is decoded from its fixed format", () => {
     const snapshot = decodeSnapshot(msgpack.decode(Uint8Array.from(atob(STORED), (char) => char.charCodeAt(0))))
     const { answers, state } = unpack(snapshot.state as Uint8Array)
     const attachments = decodeAttachments(undefined, answers, { nowMs: 0, wallMs: 0 })
     assert.deepStrictEqual([state, attachments.agenda, attachments.ledger], [95, agenda, ledger])
   })
 
-  it("is written in the same form", () => {
+  it("is encoded in the same format", () => {
     const state = bytesOf(packImage(95, { agenda, ledger }))
     const rest = { epoch: 3, seq: 2, holder: "1800000000000/a", after: [], takenMs: 1_800_000_000_123, continuity: 9 }
     const bytes = msgpack.encode(encodeSnapshot({ ...rest, isComplete: true, type: "Account", state, handled: null }))
@@ -41,15 +41,15 @@ describe("a stored snapshot with a ledger", () => {
   })
 })
 
-describe("on the wire", () => {
-  it("a delivery has these fields", () => {
+describe("sends on the wire", () => {
+  it("a delivery keeps its fixed fields", () => {
     const [first, second] = delivery.sends.map(({ number, payload, span }) => [number, "Credit", payload, span])
     const fields = ["Bank", "ada", "1800000000000/a/1", "robert", "bo", "Account", [first, second], [9, 4], true]
     assert.deepStrictEqual(Wire.delivery.encode(delivery), fields)
     assert.deepStrictEqual(Wire.delivery.decode(sent([...fields, "a later field"])), delivery)
   })
 
-  it("receipts have these fields", () => {
+  it("receipts keep their fixed fields", () => {
     const refused = [0, [0, "declined", Uint8Array.of(1)]]
     const obstacles = [null, refused, [1, "boom"], [2, "busy"], [3, [9, null]], [4, "bo"], [5, null], [6, 2]]
     assert.deepStrictEqual(receipts.map(Wire.receipt.encode), obstacles.map((obstacle) => [1, obstacle]))
@@ -62,7 +62,7 @@ describe("on the wire", () => {
     ["an unknown reason", () => Wire.refusal.decode([99, "", null])],
     ["a negative count", () => Wire.receipt.decode([-1, null])],
     ["half a ledger", () => Wire.ledgerFormat.decode((Wire.ledgerFormat.encode(ledger) as Array<unknown>).slice(0, 3))]
-  ])("%s is refused", (_, decode) => assert.throws(decode))
+  ])("%s is rejected", (_, decode) => assert.throws(decode))
 
   it("the claim of a process with sends has a type that earlier releases don't host", () => {
     const marked = claim(1, ["1/5/a"], { extras: { ...NO_EXTRAS, hasSends: true } })
@@ -72,7 +72,7 @@ describe("on the wire", () => {
   })
 })
 
-it("random ledgers arrive unchanged, and share no bytes with their frame", () => {
+it("random records of sends arrive unchanged, and share no bytes with their frame", () => {
   const random = seededRandom(1)
   const below = (limit: number): number => Math.floor(random() * limit)
   const pick = <const A>(...all: ReadonlyArray<A>): A => all[below(all.length)]!

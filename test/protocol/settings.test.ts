@@ -70,7 +70,7 @@ describe("[U9] two schemas", () => {
     values
   }))
 
-  it.each(shapes)("$name: can read each other's data as their shapes say", (reader) => {
+  it.each(shapes)("$name: are compatible exactly as their summaries predict", (reader) => {
     const wrong = shapes.flatMap((writer) => {
       const isRead = writer.values.every((value) => {
         const encoded = writer.codec.encode(value)

@@ -39,8 +39,8 @@ const gone = (holder: SectionId, epoch: number, seq = Infinity): HolderState => 
 const small = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 3 }))
 const Goner = Schema.Struct({ holder: Schema.Literals([A, B, "2/a", "1/a/b"]), epoch: small, seq: small })
 
-describe("the list of holders whose state has gone into another", () => {
-  it("covers all of a holder that has stopped", () => {
+describe("the list of earlier instances that a state includes", () => {
+  it("covers all snapshots of an instance that has stopped", () => {
     const after = withMergedStates([], [gone(A, 5)])
     assert.isTrue(includesState(after, gone(A, 5, 1000)))
     assert.isTrue(includesState(after, gone(A, 4, 1)))
@@ -49,7 +49,7 @@ describe("the list of holders whose state has gone into another", () => {
     assert.isFalse(includesState(after, gone("2/a", 5, 1)), "another run of the same node")
   })
 
-  it("covers a holder that may have continued only up to the snapshot that was found", () => {
+  it("covers an instance that may have continued only up to the snapshot that was found", () => {
     const after = withMergedStates([], [gone(A, 5, 7)])
     assert.isTrue(includesState(after, gone(A, 5, 7)))
     assert.isTrue(includesState(after, gone(A, 4, 100)))
@@ -57,7 +57,7 @@ describe("the list of holders whose state has gone into another", () => {
     assert.isFalse(includesState(after, gone(A, 5)))
   })
 
-  it("covers nothing of a holder without a snapshot, and says so", () => {
+  it("covers nothing of an instance without a snapshot, and says so", () => {
     const after = withMergedStates([], [gone(A, 5, 0)])
     assert.isTrue(includesState(after, gone(A, 5, 0)))
     assert.isFalse(includesState(after, gone(A, 5, 1)))
@@ -97,8 +97,8 @@ describe("the list of holders whose state has gone into another", () => {
   )
 })
 
-describe("the lineages among snapshots", () => {
-  it("are the newest snapshots of holders whose state has gone into no other", () => {
+describe("the independent histories among snapshots", () => {
+  it("are the newest snapshots of the instances that no other state includes", () => {
     const old = snapshot({ seq: 1 })
     const own = snapshot({ seq: 2 })
     const next = snapshot({ holder: B, epoch: 2, after: withMergedStates([], [gone(A, 1, 2)]) })
@@ -120,7 +120,7 @@ describe("the lineages among snapshots", () => {
     }
   })
 
-  it.prop("cover every holder, in any order", [Schema.Array(Goner).check(Schema.isMaxLength(6))], ([all]) => {
+  it.prop("cover every instance, in any order", [Schema.Array(Goner).check(Schema.isMaxLength(6))], ([all]) => {
     const found = all.map((one, at) =>
       snapshot({ ...one, seq: at, after: withMergedStates([], all.filter(({ holder }) => holder !== one.holder)) })
     )
@@ -138,7 +138,7 @@ describe("the lineages among snapshots", () => {
 })
 
 describe("a table of snapshots", () => {
-  it("keeps the newest snapshot of each holder, also if it is sent again", () => {
+  it("keeps the newest snapshot of each instance, even if it is sent again", () => {
     const table = new SnapshotTable(1000)
     assert.strictEqual(table.put("n", snapshot({ seq: 2 })), "kept")
     assert.strictEqual(table.put("n", snapshot({ seq: 2 })), "kept")
@@ -149,7 +149,7 @@ describe("a table of snapshots", () => {
     assert.strictEqual(table.size, 2)
   })
 
-  it("refuses snapshots below the epoch that it has promised, which only rises", () => {
+  it("rejects snapshots below the epoch that it has promised, which only rises", () => {
     const table = new SnapshotTable(1000)
     table.put("n", snapshot())
     assert.lengthOf(table.promise("n", 5), 1)
@@ -160,7 +160,7 @@ describe("a table of snapshots", () => {
     assert.strictEqual(table.put("other", snapshot()), "kept")
   })
 
-  it("is bounded, counts the remembered answers, and has room again after a snapshot is dropped", () => {
+  it("is bounded, counts the remembered responses, and has room again after a snapshot is dropped", () => {
     const table = new SnapshotTable(1000)
     assert.strictEqual(table.put("n", snapshot({ state: new Uint8Array(400) })), "kept")
     assert.strictEqual(table.put("m", snapshot({ state: new Uint8Array(1000) })), "full")
@@ -226,7 +226,7 @@ describe("a snapshot in a frame", () => {
     assert.deepStrictEqual(decodeSnapshot(encodeSnapshot(one)), one)
   })
 
-  it("is refused if a part of it is invalid", () => {
+  it("is rejected if a part of it is invalid", () => {
     const fields = encodeSnapshot(snapshot())
     for (let at = 0; at < fields.length; at++) {
       for (const bad of [null, undefined, {}, -1, 0.5, NaN, "x", [{}], [-1], ["1", 256], true, 2 ** 60]) {
@@ -248,7 +248,7 @@ describe("a snapshot in a frame", () => {
     for (const bad of [null, undefined, 1, "x", {}, new Uint8Array(3)]) assert.throws(() => decodeSnapshot(bad))
   })
 
-  it("has a copy of its bytes, and refuses values that are no bytes", () => {
+  it("has a copy of its bytes, and rejects values that are no bytes", () => {
     const bytes = new Uint8Array([1, 2, 3])
     const decoded = decodeSnapshot(encodeSnapshot(snapshot({ state: bytes })))
     bytes[0] = 9
@@ -262,12 +262,12 @@ describe("a snapshot in a frame", () => {
 describe("a snapshot that replaces a row", () => {
   const next = snapshot({ holder: B, epoch: 7, after: withMergedStates([], [gone(A, 5, 2)]) })
 
-  it("covers the later snapshots of the row's holder, below its own epoch", () => {
+  it("supersedes later snapshots of the row's writer, below its own epoch", () => {
     const after = mergedStatesOverRow(next, gone(A, 5, 2))
     assert.deepStrictEqual([5, 6, 7].map((epoch) => includesState(after, gone(A, epoch, 3))), [true, true, false])
   })
 
-  it("covers no more if it lacks the changes of that row", () => {
+  it("supersedes no further snapshots if it lacks that row's changes", () => {
     assert.deepStrictEqual(mergedStatesOverRow(next, gone(A, 5, 3)), next.after)
   })
 })

@@ -23,7 +23,7 @@ describe("HybridClock", () => {
     assert.isTrue(stampMillis(last) - wall < 5, "5,000 stamps lead by less than 5 ms")
   })
 
-  it("tells the last stamp, issued or seen", () => {
+  it("returns the last timestamp that it has issued or seen", () => {
     const clock = new HybridClock()
     assert.strictEqual(clock.last, 0)
     const issued = clock.next(wall)
@@ -55,7 +55,7 @@ describe("HybridClock", () => {
     assert.isTrue(clock.next(wall) > last)
   })
 
-  it("[H30] follows a timestamp at the limit, and refuses one beyond it", () => {
+  it("[H30] follows a timestamp at the limit, and rejects one beyond it", () => {
     const limit = (wall + 60_000) * 1024
     for (const wild of [limit + 1, (wall + 3_600_000) * 1024, Number.MAX_SAFE_INTEGER, Infinity, NaN]) {
       const clock = new HybridClock()

@@ -15,7 +15,7 @@ describe("a tally", () => {
     assert.strictEqual(Tally.total(Tally.empty), 0)
   })
 
-  it("counts once what both copies had before a split, also if they merge twice", () => {
+  it("counts once what both instances had before a partition, even if they merge twice", () => {
     const before = Tally.add(token(1), 10)(Tally.empty)
     const one = Tally.add(token(1), 1)(before)
     const other = Tally.add(token(2, "b"), -2)(before)
@@ -25,7 +25,7 @@ describe("a tally", () => {
     assert.strictEqual(Tally.total(Tally.merge(other, one)), 9)
   })
 
-  it("is right for any history of moves, splits and merges", () => {
+  it("is right for any history of moves, partitions and merges", () => {
     for (let seed = 1; seed <= 200; seed++) {
       const random = seededRandom(seed)
       const pick = (below: number): number => Math.floor(random() * below)
@@ -54,7 +54,7 @@ describe("a tally", () => {
     }
   })
 
-  it("keeps one entry for each node while the state continues, also if some nodes identify copies by epoch", () => {
+  it("keeps one entry for each node while the state continues, even if some nodes identify instances by epoch", () => {
     const nodes = ["a", "b", "c", "old"]
     for (let seed = 1; seed <= 200; seed++) {
       const random = seededRandom(seed)

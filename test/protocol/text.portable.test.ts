@@ -6,7 +6,7 @@ import { int, text } from "./support.ts"
 
 const sizeOf = (value: string): number => new TextEncoder().encode(value).length
 
-describe("the first bytes of a text", () => {
+describe("a string that is truncated to a number of bytes", () => {
   const cases: ReadonlyArray<readonly [string, number, string]> = [
     ["", 0, ""],
     ["abc", 0, ""],
@@ -23,7 +23,7 @@ describe("the first bytes of a text", () => {
       assert.strictEqual(firstBytes(whole, bytes), first))
   }
 
-  it.prop("are as many whole characters as fit", [text, int(0, 40)], ([whole, bytes]) => {
+  it.prop("keeps as many whole characters as fit", [text, int(0, 40)], ([whole, bytes]) => {
     const first = firstBytes(whole, bytes)
     assert.isTrue(whole.startsWith(first))
     assert.isAtMost(sizeOf(first), bytes)

@@ -11,9 +11,9 @@ const times = (timers: List.TimerList | undefined) => timers?.map(({ atMs }) => 
 describe("a timer that has fired", () => {
   it.each([
     ["single: it goes", [at(10)], at(10), []],
-    ["repeated: it skips what it has missed", [at(10, 100)], at(10, 100), [310]],
+    ["skips missed times if it is periodic", [at(10, 100)], at(10, 100), [310]],
     ["replaced: nothing changes", [at(20)], at(10), undefined],
-    ["set again for the same time: one of both goes", List.withTimer([at(10)], at(10), () => true), at(10), [10]]
+    ["is removed once if set again for that time", List.withTimer([at(10)], at(10), () => true), at(10), [10]]
   ])("%s", (_, timers, firing, left) => assert.deepStrictEqual(times(List.consumeTimer(timers, firing, 250)), left))
 
   it("is cancelled by its id, also after another has replaced it", () => {
@@ -25,15 +25,15 @@ describe("a timer of init, at 100 ms,", () => {
   it.each([
     ["replaces one that is not due", at(200), at(500), [500]],
     ["keeps an overdue one beside it", at(50), at(500), [50, 500]],
-    ["keeps the phase of the same repeated one", at(150, 400), at(500, 400), [150]],
-    ["replaces a repeated one with another period", at(150, 300), at(500, 400), [500]]
+    ["keeps the phase of the same periodic timer", at(150, 400), at(500, 400), [150]],
+    ["replaces a periodic timer with another period", at(150, 300), at(500, 400), [500]]
   ])(
     "%s",
     (_, before, set, after) => assert.deepStrictEqual(times(List.withTimerOfInit([before], set, 100)), after)
   )
 })
 
-describe("the timers of two copies", () => {
+describe("the timers of two instances", () => {
   const after = (before: List.TimerList, timers: List.TimerList) => ({
     timers,
     ended: List.withEndedTimers([], before, timers)
@@ -42,28 +42,28 @@ describe("the timers of two copies", () => {
     ["one has consumed it", [at(10)], [], []],
     ["one has replaced it", [at(10)], [at(90)], [90]],
     ["one has had a tick", [at(10, 100)], [at(110, 100)], [110]],
-    ["one has cancelled a repeated timer", [at(10, 100)], [], []],
+    ["one has cancelled a periodic timer", [at(10, 100)], [], []],
     ["one has set another", [at(10)], [at(10), at(20, undefined, "u")], [10, 20]]
-  ])("are merged alike both ways if %s", (_, before, changed, merged) => {
+  ])("are merged the same in either order if %s", (_, before, changed, merged) => {
     const [same, other] = [after(before, before), after(before, changed)]
     assert.deepStrictEqual(times(List.mergedTimers(same, other).timers), merged)
     assert.deepStrictEqual(times(List.mergedTimers(other, same).timers), merged)
   })
 })
 
-describe("encoded attachments", () => {
+describe("the encoded attachments of a state", () => {
   const now = { nowMs: 0, wallMs: 1_800_000_000_000 }
   const answers = new KeyedAnswers()
   answers.add("Pay\n1", [0, "paid"], now)
   const agenda = { timers: [at(10), at(20, 100, "u")], ended: ["5 t"], isStopping: true }
   const bytes = encodeAttachments({ agenda, answers })!
 
-  it("have the agenda and the answers", () => {
+  it("contain the timers and the stored responses", () => {
     const decoded = decodeAttachments(undefined, bytes, now)
     assert.deepStrictEqual([decoded.agenda, decoded.answers?.get("Pay\n1", 0)], [agenda, [0, "paid"]])
   })
 
-  it("are the answers alone for a reader that knows no agenda", () => {
+  it("decode to the responses alone in a release that stores no timers there", () => {
     assert.deepStrictEqual(KeyedAnswers.decode(bytes, now).encode(), answers.encode())
   })
 })

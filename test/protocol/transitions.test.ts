@@ -69,7 +69,7 @@ const table: ReadonlyArray<readonly [Transition, Readonly<Record<string, Claim["
   [{ _tag: "Drop", but: [] }, { ended: "none" }]
 ]
 
-describe("the life of a name", () => {
+describe("the state machine of a registry entry", () => {
   for (const [event, expected] of table) {
     it(`${event._tag} applies to ${Object.keys(expected).join(", ")}`, () => {
       const found = Object.entries(states).flatMap(([name, state]) => {
@@ -89,14 +89,14 @@ describe("the life of a name", () => {
     }
   })
 
-  it("never lowers the epoch of a copy", () => {
+  it("never lowers the epoch of an instance", () => {
     const mine = entry(claim(7, [r1]))
     for (const event of [{ _tag: "Rise", epoch: 6 } as const, restart, merge]) {
       assert.isUndefined(transition(mine, event))
     }
   })
 
-  it("releases the claim as it is by then, not as it was when it was offered", () => {
+  it("releases the current claim, and not the claim from the start of the move", () => {
     const joined = transition(states["live"], join)
     const after = transition(joined, release)?.claim
     assert.deepStrictEqual(after, { ...claim(5, [r1]), groups: ["g"], mode: "released", successor: other })
@@ -107,7 +107,7 @@ describe("the life of a name", () => {
     assert.strictEqual(transition(joined, join), joined)
   })
 
-  it("keeps the last thousand ended registrations in a tombstone", () => {
+  it("keeps the last thousand deleted registrations in a tombstone", () => {
     let mine: NameEntry | undefined
     for (let at = 0; at < 1001; at++) mine = transition(mine, { ...end, registrations: [`1/${at}/a`] })
     assert.lengthOf(mine!.tombstone!.registrations, 1000)
@@ -116,7 +116,7 @@ describe("the life of a name", () => {
 })
 
 describe("a random history of a name", () => {
-  it("never lowers an epoch, undoes no end, changes nothing else, and lets only the copy with the name serve", () => {
+  it("never lowers an epoch, reverts no deletion, changes nothing else, and lets only the instance with the name serve", () => {
     for (let seed = 1; seed <= 300; seed++) {
       const random = seededRandom(seed)
       const below = (limit: number): number => Math.floor(random() * limit)

@@ -34,7 +34,7 @@ it.each<[string, Trials.TrialAdmission, History]>([
   ["after a later start has failed", "trial", [...success, later(false), later(true)]],
   ["if an older start succeeds during a trial", "postpone", [...success, MINUTE, accepted, later(true)]],
   ["if an older start fails after a failed trial", "postpone", [...success, later(false), ...down(), later(false)]]
-])("%s, the decision on an offer is: %s", (_, expected, history) => {
+])("%s, the decision on a proposed move is: %s", (_, expected, history) => {
   expect(Trials.admission(...replay(history))).toBe(expected)
 })
 
@@ -48,7 +48,7 @@ it.each<[string, number, History]>([
   ["one process stays down", 3 * MINUTE, down()],
   ["the second process stays down", 6 * MINUTE, [...returned(), ...down()]],
   ["many processes stay down", 60 * MINUTE, times(600, down())]
-])("if %s, the next trial waits %i ms", (_, pauseMs, history) => {
+])("if %s, the next trial move waits %i ms", (_, pauseMs, history) => {
   const decisions = [pauseMs - 1, pauseMs].map((ms) => Trials.admission(...replay([...history, ms])))
   expect(decisions).toEqual(["postpone", "trial"])
 })

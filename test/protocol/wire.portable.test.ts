@@ -202,7 +202,7 @@ const checkAccepted = (value: unknown): void => {
 const bytes = (...values: ReadonlyArray<number>): Uint8Array => Uint8Array.from(values)
 const utf8 = (text: string): ReadonlyArray<number> => [...new TextEncoder().encode(text)]
 
-describe("encoded and decoded unchanged", () => {
+describe("the wire format round-trips", () => {
   it.prop("every membership message", [anySwim], ([message]) => {
     assert.deepStrictEqual(decodeSwim(throughBytes(encodeSwim(message))), message)
   }, { arbitrary: { runs: 300 } })
@@ -315,7 +315,7 @@ describe("encoded and decoded unchanged", () => {
     assert.isUndefined(sent(without).successor)
   })
 
-  it("text of every length", () => {
+  it("strings of every length", () => {
     for (const unit of ["a", "é", "日", "😀"]) {
       for (const length of [0, 1, 15, 16, 31, 32, 139, 255, 256, 5000, 70_000]) {
         assert.strictEqual(throughBytes(unit.repeat(length)), unit.repeat(length))
@@ -437,11 +437,11 @@ describe("invalid messages", () => {
       ] as const
     )
   ]
-  it.each(sync)("sync: refuses %s", (_, value) => {
+  it.each(sync)("sync: rejects %s", (_, value) => {
     assert.throws(() => decodeSync(value), BadFrame)
   })
 
-  it("sync: accepts the frames that these were made from", () => {
+  it("sync: accepts the valid frames from which the invalid ones were derived", () => {
     assert.strictEqual(decodeSync(delta("ns\nx", 4, [goodClaim, null]))._tag, "Deltas")
     assert.strictEqual(decodeSync(delta("ns\nx", 4, [null, [["1/1/a"], 1, 0]]))._tag, "Deltas")
     assert.strictEqual(decodeSync(delta("ns\nx", 4, [withAt(goodClaim, 9, "1/b"), null]))._tag, "Deltas")
@@ -477,11 +477,11 @@ describe("invalid messages", () => {
     ["an update with a label without its value", [4, [withAt(goodUpdate, 6, ["a", "b", "c"])]]],
     ["an update with labels as an object", [4, [withAt(goodUpdate, 6, { a: "b" })]]]
   ]
-  it.each(swim)("membership: refuses %s", (_, value) => {
+  it.each(swim)("membership: rejects %s", (_, value) => {
     assert.throws(() => decodeSwim(value), BadFrame)
   })
 
-  it("are refused as a whole if one of several updates is invalid", () => {
+  it("are rejected as a whole if one of several updates is invalid", () => {
     assert.throws(() => decodeSwim([4, [goodUpdate, withAt(goodUpdate, 1, -1)]]), BadFrame)
     assert.throws(() => decodeSync([2, [["1/a", 0, 1, 0, []], ["1/b", 5, 1, 0, []]], true, 0, true]), BadFrame)
   })
@@ -539,7 +539,7 @@ describe("invalid bytes", () => {
     })
   ].map((value) => msgpack.encode(value))
 
-  it("a frame that was cut is refused, wherever that was", () => {
+  it("a frame that was cut is rejected, wherever that was", () => {
     for (const frame of frames) {
       assert.isDefined(unpack(frame))
       for (let length = 0; length < frame.length; length++) {
@@ -548,13 +548,13 @@ describe("invalid bytes", () => {
     }
   })
 
-  it("a frame with additional bytes is refused", () => {
+  it("a frame with additional bytes is rejected", () => {
     for (const frame of frames) {
       for (const more of [0, 0x80, 0xc0, 0xff]) assert.isUndefined(unpack(bytes(...frame, more)))
     }
   })
 
-  it("a frame with one changed bit is refused, or is another message", () => {
+  it("a frame with one changed bit is rejected, or is another message", () => {
     for (const frame of frames) {
       for (let bit = 0; bit < 8 * frame.length; bit++) {
         const turned = Uint8Array.from(frame)
@@ -566,7 +566,7 @@ describe("invalid bytes", () => {
   })
 
   it.prop(
-    "a frame with many changed bytes is refused, or is another message",
+    "a frame with many changed bytes is rejected, or is another message",
     [int(0, 0x7fffffff), int(1, 12)],
     ([seed, times]) => {
       const random = seededRandom(seed)
@@ -579,17 +579,17 @@ describe("invalid bytes", () => {
     { arbitrary: { runs: 2000 } }
   )
 
-  it.prop("random bytes are refused, or are a message", [list(int(0, 255), 0, 64)], ([values]) => {
+  it.prop("random bytes are rejected, or are a message", [list(int(0, 255), 0, 64)], ([values]) => {
     const unpacked = unpack(bytes(...values))
     if (unpacked !== undefined) checkAccepted(unpacked.value)
   }, { arbitrary: { runs: 2000 } })
 
-  it.prop("plain data is refused, or is a message", [Schema.Json], ([value]) => {
+  it.prop("plain data is rejected, or is a message", [Schema.Json], ([value]) => {
     checkAccepted(value)
     for (const tag of [0, 1, 2, 3, 4, 5]) checkAccepted([tag, value, value, value, value])
   }, { arbitrary: { runs: 500 } })
 
-  it("the next frame after a refused one is read as usual", () => {
+  it("the next frame after a rejected one is read as usual", () => {
     for (const frame of frames) {
       unpack(frame.slice(0, -1))
       assert.deepStrictEqual(msgpack.decode(frames[0]!), [0, 0xdeadbeef])
@@ -623,7 +623,7 @@ describe("invalid bytes", () => {
     ["a part that contains itself", bytes(0x92, 0x00, 0xd6, 0x69, 0, 0, 0, 1, 0x91, 0xd6, 0x70, 0, 0, 0, 1)],
     ["a reference to nothing", bytes(0x91, 0xd6, 0x70, 0, 0, 0, 1)]
   ]
-  it.each(cyclic)("a reference within the data is refused: %s", (_, frame) => {
+  it.each(cyclic)("a reference within the data is rejected: %s", (_, frame) => {
     assert.throws(() => msgpack.decode(frame))
     assert.deepStrictEqual(msgpack.decode(frames[0]!), [0, 0xdeadbeef], "the next frame is read")
   })
@@ -639,7 +639,7 @@ describe("invalid bytes", () => {
     assert.deepStrictEqual(throughBytes([twice, twice]), [twice, twice])
   })
 
-  it("a mebibyte of nested arrays is refused, and the next frame is read", () => {
+  it("a mebibyte of nested arrays is rejected, and the next frame is read", () => {
     assert.isUndefined(unpack(new Uint8Array(1 << 20).fill(0x91)))
     assert.isUndefined(unpack(new Uint8Array(1 << 20).fill(0x81)))
     assert.deepStrictEqual(msgpack.decode(frames[0]!), [0, 0xdeadbeef])

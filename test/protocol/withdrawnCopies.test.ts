@@ -23,8 +23,8 @@ const s = "1/s"
 const t = "1/t"
 const u = "1/u"
 
-describe("a prepared copy that has the only state", () => {
-  it("1a. may be replaced by a new process of its source, if that wrongly takes this node for dead", () => {
+describe("an instance that a move has prepared, and that has the only state", () => {
+  it("1a. may be replaced by a new process of its source, if that wrongly considers this node dead", () => {
     // how it comes about, and right as such: released to a node that it thinks gone, it is the home
     const decision = decideAt(s, { [s]: entry(released(1, [r1], t)), [t]: entry(prepared(2, [r1])) }, {
       gone: [t],
@@ -32,7 +32,7 @@ describe("a prepared copy that has the only state", () => {
     })
     assert.strictEqual(decision?._tag, "TakeOver")
   })
-  it("1b. doesn't close for that new process, since its own state is older", () => {
+  it("1b. doesn't close for a new process of its source, since its own state is older", () => {
     const anew = claim(3, [r1], { continuity: 5000 }) // the prepared one: 1000
     const decision = decideAt(t, { [s]: entry(anew), [t]: entry(prepared(2, [r1])) }, {
       running: "prepared",
@@ -58,13 +58,13 @@ describe("a prepared copy that has the only state", () => {
     )
     assert.notStrictEqual(decision?._tag, "Erase")
   })
-  it("2. keeps it too if the target has released its prepared claim, but not if another lineage has run since", () => {
+  it("2. keeps the source's claim if the target has released its own, unless an unrelated instance has run since", () => {
     const mine = released(1, [r1])
     const decisionBelow = (continuity: number) =>
       decideAt(s, { [s]: entry(mine), [t]: entry({ ...released(2, [r1], u), continuity }) }, {})?._tag
     assert.deepStrictEqual([decisionBelow(mine.continuity), decisionBelow(mine.continuity + 1)], [undefined, "Erase"])
   })
-  it("3. keeps a claim that was released to nobody, or to a node without a copy", () => {
+  it("3. keeps a claim that was released to nobody, or to a node without an instance", () => {
     for (const mine of [released(1, [r1]), released(1, [r1], u)]) {
       assert.isUndefined(decideAt(s, { [s]: entry(mine), [t]: entry(prepared(2, [r1])) }, {}))
       // once it serves
@@ -74,10 +74,10 @@ describe("a prepared copy that has the only state", () => {
   })
 })
 
-describe("a prepared copy whose offer was taken back", () => {
+describe("an instance that was prepared for a cancelled move", () => {
   const late = { running: "prepared", handoffSourceSection: s } as const
 
-  it("closes also when the node that got the process instead is gone, since all would wait for it otherwise", () => {
+  it("closes even when the node that got the process instead is gone, since all would wait for it otherwise", () => {
     const entries = { [s]: entry(released(3, [r1], u)), [t]: entry(prepared(2, [r1])), [u]: entry(prepared(4, [r1])) }
     assert.strictEqual(decideAt(t, entries, { ...late, gone: [u] })?._tag, "Close")
     // the home waits until the prepared copy has closed
@@ -86,14 +86,14 @@ describe("a prepared copy whose offer was taken back", () => {
     assert.strictEqual(decideAt(s, closed, { gone: [u], isHome: () => true })?._tag, "TakeOver")
   })
 
-  it("closes also when the source has not risen above it, and its own claim is first", () => {
+  it("closes even if the source's epoch is not higher, and its own claim ranks first", () => {
     const entries = { [s]: entry(released(1, [r1], u)), [t]: entry(prepared(2, [r1])), [u]: entry(prepared(2, [r1])) }
     assert.strictEqual(decideAt(t, entries, { ...late, gone: [u], handoffSourceEpoch: 1 })?._tag, "Close")
     const closed = { ...entries, [t]: entry(released(2, [r1])) }
     assert.strictEqual(decideAt(s, closed, { gone: [u], isHome: () => true })?._tag, "TakeOver")
   })
 
-  it("waits while the known claim of the source is older than the offer", () => {
+  it("waits while the known claim of the source is older than the move", () => {
     const entries = { [s]: entry(released(1, [r1], u)), [t]: entry(prepared(4, [r1])) }
     assert.strictEqual(decideAt(t, entries, { ...late, handoffSourceEpoch: 3 }), undefined)
   })
@@ -108,15 +108,15 @@ describe("a prepared copy whose offer was taken back", () => {
     }
   })
 
-  it("doesn't close for one that has continued from an earlier offer", () => {
+  it("doesn't close for a process that has continued from an earlier move", () => {
     const recalled = claim(7, [r1], { continuity: 5000, merged: [`4/${s}`] })
     const entries = { [s]: entry(recalled), [t]: entry(prepared(6, [r1])) }
     assert.notStrictEqual(decideAt(t, entries, late)?._tag, "Close")
   })
 })
 
-describe("a node to which a name was released, and that has no copy", () => {
-  it("says so, also while another copy waits for it", () => {
+describe("a node to which a name was released, and that has no instance", () => {
+  it("declines the name, even while another instance waits for it", () => {
     const left = entry(released(3, [r1], t))
     assert.strictEqual(decideAt(t, { [s]: left }, {})?._tag, "Decline")
     assert.strictEqual(decideAt(t, { [s]: left, [u]: entry(claim(1, [r1])) }, {})?._tag, "Decline")

@@ -124,10 +124,10 @@ const sleepBeside = (release: Release) =>
     assert.strictEqual(yield* failureOf(ask(again, "read", closed)), "NotRegistered")
   })
 
-describe(`[U3] nodes of ${latest} and of this version execute each key once, through moves, sleep and kills`, () => {
+describe(`[U3] nodes of ${latest} and of this version run each idempotency key once, through moves, sleep and kills`, () => {
   it.live("on one SQLite store", () => share(latest, "sqlite"), timeout_ms)
   needing(withPostgres).live("on the PostgreSQL backend", () => share(latest, "backend"), timeout_ms)
-  needing(withPostgres).live("where only this one has sleepingNames", () => sleepBeside(latest), timeout_ms)
+  needing(withPostgres).live("where only this version has sleepingNames", () => sleepBeside(latest), timeout_ms)
 })
 
 needing(withPostgres).live(

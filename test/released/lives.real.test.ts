@@ -208,7 +208,7 @@ const onBothBackends = (title: string, test: (setup: DepotSetup) => Effect.Effec
   })
 
 onBothBackends(
-  `[U3] a rolling upgrade from ${latest}, in which one node goes back, loses no change and undoes no end`,
+  `[U3] a rolling upgrade from ${latest}, with one node rolled back, loses no change or deletion`,
   upgrade
 )
 onBothBackends(
@@ -259,9 +259,9 @@ it.for<readonly [fault: string, ...history: ReadonlyArray<readonly [Kind, Answer
     "read",
     boxOf(0, 0, 0)
   ]],
-  ["an undone end", ["register", "done"], ["stop", boxOf(0)], ["read", boxOf(0)]],
+  ["a reverted deletion", ["register", "done"], ["stop", boxOf(0)], ["read", boxOf(0)]],
   ["an old lease", ["lease", "done"], ["unregister", "done"], ["register", "done"], ["read", "NotRegistered"]]
-])("the model of these upgrades finds %s", ([, ...history]) => {
+])("the checker of these upgrades detects %s", ([, ...history]) => {
   const model = new BoxModel()
   const wrong = history.findIndex(([kind, answer], value) => !model.accepts({ kind, value }, answer))
   assert.strictEqual(wrong, history.length - 1)

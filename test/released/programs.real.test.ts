@@ -60,7 +60,7 @@ for (const release of releases) {
 }
 
 describe("[U1] the released programs", () => {
-  it("have the right types", async () => {
+  it("pass the type checker", async () => {
     const include: Array<string> = []
     const exclude: Array<string> = []
     for (const release of releases) {

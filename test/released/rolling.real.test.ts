@@ -15,7 +15,7 @@ const test = (backend: Backend) => () =>
     latest
   ], ["kill", "today"])
 
-describe(`[U3] nodes of ${latest} and of this version replace each other, and lose no key, send or workflow`, () => {
+describe(`[U3] nodes of ${latest} and of this version replace each other, and lose no idempotency key, send or workflow`, () => {
   it.live("on gossip", test("gossip"), timeout_ms)
   needing(withPostgres).live("on PostgreSQL", test("postgres"), timeout_ms)
   needing(withEtcd).live("on etcd", test("etcd"), timeout_ms)

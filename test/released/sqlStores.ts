@@ -160,7 +160,7 @@ const readsWhole = (release: Release, setup: Setup, copiedTo?: Setup) =>
 
 /** Reads each of the formats that a release has written. */
 export const describeSqlStoresOf = (release: Release): void => {
-  describe.concurrent(`names, states, timers and keyed answers that ${release} has stored`, () => {
+  describe.concurrent(`names, states, timers and responses that ${release} has stored`, () => {
     it.live("are restored from SQLite", () => readsWhole(release, "sqlite"), timeout_ms)
 
     needing(withPostgres).describe("with fenced values", () => {
@@ -177,7 +177,7 @@ export const describeSqlStoresOf = (release: Release): void => {
 /** Uses the SQLite store of a release in further ways, and loads the release's own SQL client. */
 export const describeSqlUsesOf = (release: Release): void => {
   describe(`the SQLite store of ${release}`, () => {
-    it.live("wakes a name for its repeated timer, which fires", () =>
+    it.live("wakes a process for its periodic timer, which fires", () =>
       Effect.gen(function* () {
         const database = yield* makeDatabase("sqlite")
         const writer = yield* startBank(release, database, { id: "writer", clockMs: WRITTEN_MS })

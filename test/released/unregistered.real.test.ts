@@ -74,7 +74,7 @@ const halfUpgraded = async (seed: number) => {
 
 describe.each([1, 2])(`in a rolling upgrade from ${latest} (seed %i), a name stays unregistered`, (seed) => {
   it.for([["ab", "cd", "a"], ["ab", "cd", "c"], ["ac", "bd", "d"]] as const)(
-    "after a split into %s and %s, with the caller on %s",
+    "after a partition into %s and %s, with the caller on %s",
     async ([one, other, caller]) => {
       const cluster = await halfUpgraded(seed)
       await cluster.splitInto(one, other)
@@ -93,7 +93,7 @@ describe.each([1, 2])(`in a rolling upgrade from ${latest} (seed %i), a name sta
     }
   )
 
-  it("if the end of its origin and its continuation first meet on old nodes", async () => {
+  it("if the deletion and the failed-over instance first meet on old nodes", async () => {
     const cluster = await halfUpgraded(seed)
     await cluster.continueOnOldNode()
     await cluster.unregisterOn("d")

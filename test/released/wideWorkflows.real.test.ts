@@ -16,13 +16,13 @@ const restarts: ReadonlyArray<Upgrade> = [
 ]
 const rollingUpgrades: ReadonlyArray<Upgrade> = [
   ["a rolling upgrade", "old1 old2", "+new1 -old1 +new2 -old2"],
-  ["an upgrade that is taken back for a while", "old1", "+new1 -old1 +old2 -new1 +new2 -old2"],
-  ["an upgrade that is taken back", "old1", "+new1 -old1 +old2 -new1"]
+  ["an upgrade that is rolled back for a while", "old1", "+new1 -old1 +old2 -new1 +new2 -old2"],
+  ["an upgrade that is rolled back", "old1", "+new1 -old1 +old2 -new1"]
 ]
 
-describe.each(releasesSince("9e2a6c6"))("wide workflows that %s has begun", (release) => {
+describe.each(releasesSince("9e2a6c6"))("workflows with many parallel steps that release %s has begun", (release) => {
   it.each(release === latest ? [...restarts, ...rollingUpgrades] : restarts)(
-    "end after %s",
+    "finish after %s",
     async (_, first, changes) => {
       const released: Library = {
         Gossip: await importReleased(release, "adapters/gossip/mod.js"),

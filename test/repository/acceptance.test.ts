@@ -57,14 +57,14 @@ describe("the guarantees", () => {
 })
 
 describe("the requirements", () => {
-  it("are described, the failure histories in the protocol", () => {
+  it("each have a description, which for failure histories is in protocol.md", () => {
     const protocol = readFileSync(`${root}docs/internals/protocol.md`, "utf8")
     const isDescribed = (line: string): boolean =>
       line.startsWith("H") ? protocol.includes(`\n| ${line} | `) : rows.get(line)?.what !== ""
     assert.deepStrictEqual(lines.filter((line) => !isDescribed(line)), [])
   })
 
-  it("are all there, and no others", () => {
+  it("are all listed, with no unknown tag", () => {
     assert.deepStrictEqual([...rows.keys()].sort(), [...lines].sort())
   })
 
@@ -79,7 +79,7 @@ describe("the requirements", () => {
     }
   })
 
-  it("[D30] leaves nothing untested: no test is skipped or runs alone, and splits are among them", () => {
+  it("[D30] have no skipped or focused test, and include network partitions", () => {
     const isOff = /\b(?:it|test|describe)(?:\.\w+)*\.(?:skip|only|todo|fails)\b|\b(?:xit|xdescribe|fit|fdescribe)\(/
     // two files mention such tests
     const tests = [...texts].filter(([path]) => !/^test\/repository\/(acceptance|architecture)\./.test(path))

@@ -297,7 +297,7 @@ describe("the architecture", () => {
   it("the good example follows all rules", () => expect(check({})).toEqual([]))
 
   for (const [rule, path, text, message] of bad) {
-    it(`a file that breaks it is found: ${rule}`, () => {
+    it(`a violation is detected: ${rule}`, () => {
       const found = check({ [path]: text })
       expect(found.filter((violation) => violation.includes(message)), found.join("\n")).not.toEqual([])
     })

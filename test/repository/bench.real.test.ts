@@ -64,7 +64,7 @@ afterEach(() => {
   process.exitCode = exitCode
 })
 
-describe("a line of results", () => {
+describe("a benchmark's result line", () => {
   it("has the median, the spread and the ratio, in a fixed order", () => {
     const made = lineOf({ id: "call.local", unit: "ops/s", params: { names: 3 } }, [90, 100, 120], {
       name: "effect-cluster",
@@ -84,12 +84,12 @@ describe("a line of results", () => {
     expect(readRun(`${JSON.stringify(line())}\n\nnoise\n`)).toEqual([line()])
   })
 
-  it("has no ratio if the yardstick is 0, and no spread if the median is 0", () => {
+  it("has no ratio if the baseline is 0, and no spread if the median is 0", () => {
     expect(lineOf({ id: "blip", unit: "names", params: {} }, [0, 0, 0])).toMatchObject({ value: 0, spread: 0 })
     expect("ratio" in lineOf({ id: "x", unit: "ms", params: {} }, [1], { name: "y", values: [0] })).toBe(false)
   })
 
-  it("is printed for each yardstick that succeeds, without the first round", async () => {
+  it("is printed for each baseline that succeeds, without the first round", async () => {
     let [round, other] = [0, 0]
     const lines = await linesOf({
       id: "call.local",
@@ -109,7 +109,7 @@ describe("a line of results", () => {
     ])
   })
 
-  it("waits for its turn before each round, but not between a round and its yardstick's", async () => {
+  it("waits for its turn before each round, but not between a round and its baseline's", async () => {
     const steps: Array<string> = []
     const step = (name: string) => () => Promise.resolve(steps.push(name))
     const yardsticks = [{ name: "other", round: step("yardstick") }]
@@ -119,7 +119,7 @@ describe("a line of results", () => {
     expect(steps).toEqual(["turn", "round", "yardstick", "turn", "round", "yardstick"])
   })
 
-  it("has no ratio if its first yardstick fails, so that its goal isn't applied to another one", async () => {
+  it("has no ratio if its first baseline fails, so that its goal isn't applied to another one", async () => {
     const yardsticks = [
       { name: "broken", round: () => Promise.reject(new Error("out of order")) },
       { name: "nact", round: () => Promise.resolve(1) }
@@ -136,7 +136,7 @@ describe("a line of results", () => {
   })
 })
 
-it("a figure that fails doesn't prevent others, and the program ends with 1", async () => {
+it("a failing benchmark doesn't stop the others, and the exit code is 1", async () => {
   const ran: Array<string> = []
   const figure = (id: string) => () => {
     ran.push(id)
@@ -156,7 +156,7 @@ it("random names are the same in every run, and all of them are used", () => {
   expect(Math.max(...indexes)).toBe(99)
 })
 
-describe("rounds that end by time", () => {
+describe("benchmark rounds with a time limit", () => {
   it("have as many calls as fit at the last rate, in hundreds", async () => {
     const made: Array<number> = []
     const round = lasting(250, 7000, (calls) => Promise.resolve(made.push(calls) * 1000))
@@ -170,7 +170,7 @@ describe("rounds that end by time", () => {
     expect(await timedRound(1, 250, () => Promise.resolve(now += 100))).toEqual({ calls: 3, perSecond: 10 })
   })
 
-  it("call all names, as many at a time as there are callers, and fail at a wrong answer", async () => {
+  it("call all names, as many at a time as there are callers, and fail at a wrong response", async () => {
     const counts = new Map<string, number>()
     const underWay = new Set<string>()
     let [calls, most, step] = [0, 0, 1]
@@ -203,7 +203,7 @@ it("SQLite's transactions are counted only if they write, and are flushed", asyn
   expect(await query("PRAGMA synchronous")).toEqual([{ synchronous: 2 }])
 })
 
-describe("the comparison with a stored run", () => {
+describe("the comparison with a stored benchmark run", () => {
   /** A line of a figure that has no goal. */
   const unrated = (change: Partial<Line> = {}): Line => line({ id: "start.local.many", ...change })
 
@@ -232,14 +232,14 @@ describe("the comparison with a stored run", () => {
     expect(worse(unrated(once), unrated({ ...once, value: 790 }))).toBeDefined()
   })
 
-  it("uses a further yardstick if the figure has a goal for it", () => {
+  it("uses a further baseline if the figure has a goal for it", () => {
     const both = (
       ratio: number
     ) => [line({ id: "stored.sqlite.call.100" }), line({ id: "stored.sqlite.call.100.ideal", ratio })]
     expect(compare(both(2), both(1))).toMatchObject({ compared: 2, worse: [{ id: "stored.sqlite.call.100.ideal" }] })
   })
 
-  it("finds the first lost name", () => {
+  it("reports even a single lost name", () => {
     const lost = { id: "handoff.leave10k.lost", unit: "names", value: 0, spread: 0 } as const
     expect(worse(unrated(lost), unrated(lost))).toBeUndefined()
     expect(worse(unrated(lost), unrated({ ...lost, value: 1 }))?.by).toBe(Infinity)
@@ -276,7 +276,7 @@ const contract = [
   ...["observability.overhead", "blip", "race", "boot", "start.slow", "exit.mass"]
 ]
 
-describe("the docs", () => {
+describe("the benchmark figures in the docs", () => {
   it.each(Object.entries(readQuotes()))("quote the stored run: %s", (path, text) => {
     expect(quotedIn(readFileSync(new URL(`../../${path}`, import.meta.url), "utf8"))).toBe(text)
   })
@@ -300,7 +300,7 @@ describe("the docs", () => {
     expect(readQuotes()["README.md"]).toMatch(/effect\/cluster.*\| 0\.\d+× \(/)
   })
 
-  it("give a figure's value once, and a factor for each of its yardsticks", () => {
+  it("give a figure's value once, and a factor for each of its baselines", () => {
     const rows = [
       { id: "call.local", what: "calls", beside: "one" },
       { id: "call.local.nact", what: "calls", beside: "other" }
@@ -346,7 +346,7 @@ describe("the goals of the benchmarks", () => {
     expect(Object.keys(workloads).filter((id) => !isRelative(workloads[id]!))).toEqual([])
   })
 
-  it("apply to the ratio, and not without a yardstick", () => {
+  it("apply to the ratio, and not without a baseline", () => {
     expect(verdictOf(line({ id: "web.http", value: 1, ratio: 0.8 }))).toBe("met")
     expect(verdictOf(line({ id: "web.http", value: 1e9, ratio: 0.79 }))).toBe("missed")
     expect(verdictOf(line({ id: "call.remote", unit: "us", value: 1, ratio: 1.3 }))).toBe("missed")

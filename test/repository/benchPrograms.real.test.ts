@@ -9,7 +9,7 @@ import { startDelayingProxy } from "../../bench/stored/distant.ts"
 import { type Program, runInTurns } from "../../bench/turns.ts"
 import { currentRuntimeName, findRuntime, findRuntimes, type Runtime } from "../../scripts/runtimes.ts"
 
-describe("programs that take turns", { timeout: 60_000 }, () => {
+describe("benchmark programs that take turns", { timeout: 60_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), "sworm-turns-"))
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
   // the program prints each argument in a turn of its own

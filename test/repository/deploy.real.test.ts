@@ -74,7 +74,7 @@ describe("docs/deploy.md", () => {
 })
 
 describe("examples/deploy, without a database", () => {
-  it("is ready once it has joined, is always alive, and leaves in order", async () => {
+  it("is ready once it has joined, is always alive, and leaves gracefully", async () => {
     const port = await freePort(1, 2, 3)
     const start = (at: number): Server =>
       new Server(

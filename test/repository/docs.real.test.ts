@@ -23,11 +23,11 @@ needing(onNode).describe("the examples that can't run", () => {
     return snippets.flatMap((snippet) => (problems.get(snippet) ?? []).map((text) => `${snippet.where}: ${text}`))
   }
 
-  it("build their layers, or pass the check of their reason", async () => {
+  it("build their layers, or meet their stated reason for not running", async () => {
     expect(await problemsOf(findSnippets(), "no-run")).toEqual([])
   }, compilerTime_ms)
 
-  it("fail for a refused option, also behind a database that isn't there, and without a reason", async () => {
+  it("fail for a rejected option, also behind a database that isn't there, and without a reason", async () => {
     const imports = [
       'import { Effect, Layer } from "effect"',
       'import * as Postgres from "@sworm/sworm/postgres"',
@@ -51,7 +51,7 @@ needing(onNode).describe("the examples that can't run", () => {
   }, compilerTime_ms)
 })
 
-describe("the reading of a docstring", () => {
+describe("the parser of docstring examples", () => {
   const fence = "`".repeat(3)
   const source = [
     "/**",
@@ -64,14 +64,14 @@ describe("the reading of a docstring", () => {
     "const x = 2 * 3"
   ].join("\n")
 
-  it("finds the block, without the stars, at its line", () => {
+  it("finds a code block and its line, and strips the comment's asterisks", () => {
     const [snippet, ...others] = docstringsOf("src/X.ts", source)
     expect(others).toEqual([])
     expect(snippet).toMatchObject({ where: "src/X.ts:4", file: "source/src/X/line-4.ts", code: "console.log(1)\n" })
   })
 })
 
-describe("the reading of a page", () => {
+describe("the checker of a page's examples", () => {
   const fence = "`".repeat(3)
   const page = [
     "# Title",
@@ -96,7 +96,7 @@ describe("the reading of a page", () => {
     `  ${fence}`
   ].join("\n")
 
-  it("finds the blocks, their names and what they promise", () => {
+  it("finds the code blocks, their names and their expected output", () => {
     expect(snippetsOf("docs/x.md", page)).toMatchObject([
       { where: "docs/x.md:2", file: "docs/x/a.ts", runs: true, prints: undefined },
       { where: "docs/x.md:7", file: "docs/x/line-7.ts", runs: false, reason: "layers" },
@@ -104,7 +104,7 @@ describe("the reading of a page", () => {
     ])
   })
 
-  it("refuses a wrong type, and a name that is taken", async () => {
+  it("rejects a wrong type, and a name that is taken", async () => {
     const wrong = page.replace(": number", ": string")
     expect((await checkSnippets(snippetsOf("docs/x.md", wrong), `wrong-${currentRuntimeName}`)).output).toContain(
       "TS2322"
@@ -112,7 +112,7 @@ describe("the reading of a page", () => {
     expect((await checkSnippets(snippetsOf("docs/x.md", page + "\n" + page))).output).toContain("docs/x.md:22: second")
   }, compilerTime_ms)
 
-  it("refuses a block that fails or prints something else", async () => {
+  it("rejects a block that fails or prints something else", async () => {
     const bad = ["throw new Error('no')", "console.log(3) // prints: 2"].map((code) => `${fence}ts\n${code}\n${fence}`)
     const found = snippetsOf("docs/bad.md", bad.join("\n"))
     const folder = writeSnippets(found, `bad-${currentRuntimeName}`)
@@ -120,7 +120,7 @@ describe("the reading of a page", () => {
     expect(found).toHaveLength(2)
   }, runTime_ms)
 
-  it("runs many in one process, and tells which ended well and what each printed", async () => {
+  it("runs many examples in one process, and reports the result and output of each", async () => {
     const programs = [
       "console.log(1)",
       "throw new Error('no')",

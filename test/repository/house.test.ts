@@ -37,14 +37,14 @@ describe("the page about development", () => {
     )
   })
 
-  it("names files that are there, as do the pages on code and tests", () => {
+  it("names files that exist, as do the pages on code and tests", () => {
     const files = [contributing, development, code, read("docs/internals/testing.md")].flatMap(pathsIn)
     expect(files.filter((file) => file.includes("/") && !existsSync(path(file)))).toEqual([])
   })
 })
 
 describe("the page about the code", () => {
-  it("leads from each of the words to files that are there", () => {
+  it("maps each term to files that exist", () => {
     const files = tableOf(code, "| word | file |")
     const onlyInManual = ["backend", "client", "conditional write", "host", "instance", "sleeping", "strict backend"]
     const words = [...files.flatMap(([of]) => of!.split(", ")), ...onlyInManual]
@@ -58,7 +58,7 @@ describe("the page about the code", () => {
 })
 
 describe("the pages about the protocol", () => {
-  it("name files that are there", () => {
+  it("name files that exist", () => {
     const found = pathsIn(protocol + requests).map((file) =>
       /^(adapters|test|scripts)\//.test(file) ? file : `src/${file}`
     )
@@ -66,7 +66,7 @@ describe("the pages about the protocol", () => {
     expect(found.filter((file) => !existsSync(path(file)))).toEqual([])
   })
 
-  it("have the present table of requests: `node scripts/requests.ts` writes it", () => {
+  it("have the current table of requests: `node scripts/requests.ts` writes it", () => {
     expect(requests).toBe(withRequestTable(requests))
   })
 })

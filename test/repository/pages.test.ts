@@ -36,7 +36,7 @@ describe("the links of the pages", () => {
     assert.strictEqual(made, "[a](/start#x) [b](/project/examples/workers) c [d](https://a.b) [e](#f) [g](/b/)")
   })
 
-  it("from docs to the changelog lead to the site's copy, and others stay", () => {
+  it("from docs to the changelog lead to the site's copy, and other links are unchanged", () => {
     const made = withProjectLinks("docs/a.md", "[a](../CHANGELOG.md#x) [b](./start.md) ![c](./scale/c.svg)")
     assert.strictEqual(made, "[a](/project/changelog#x) [b](./start.md) ![c](./scale/c.svg)")
   })

@@ -82,7 +82,7 @@ needing(onNode).describe("the site", () => {
     server?.close()
   })
 
-  it("has a page for each topic, in the part for its readers", () => {
+  it("has a page for each topic, in the right section", () => {
     for (const page of ["index", "start", "api/index", "project/changelog", "project/examples/workers"]) {
       assert.isTrue(existsSync(join(SITE, `${page}.html`)), page)
     }
@@ -176,7 +176,7 @@ needing(onNode).describe("the site", () => {
     assert.include(built("start"), `href="${BASE}/api/sworm/namespaces/SwormClient#ensure"`)
   })
 
-  it("has type hovers on the main path, and in no other page of the manual", () => {
+  it("has type hovers in the introductory pages, and in no other page of the manual", () => {
     const withExamples = mainPath.filter((page) => textOf(page).includes("```ts"))
     assert.deepStrictEqual(manual.filter((page) => built(page).includes("twoslash-hover")), withExamples)
   })

@@ -23,7 +23,7 @@ describe("the soak runner", () => {
     [printed({ kind: "quiet", minutes: 10, changes: { suspect: 1, dead: 0 } }), "1 suspect, 0 dead"],
     [printed({ kind: "web", restarts: 21, calls: 26614, failed: 2 }), "21 restarts, 26,614 calls, 2 failed"],
     [printed({ walks: 1, checks: 2, violation: {} }, { walks: 3, checks: 4 }), "2 worlds, 4 walks, 6 checks, 1 failed"]
-  ])("has words for the output %j", (stdout, result) => {
+  ])("summarizes the output %j", (stdout, result) => {
     expect(resultOf(stdout)).toBe(result)
   })
 })

@@ -18,7 +18,7 @@ describe("the suites", () => {
     ["codec.portable.test.ts", "quick", true],
     ["model.long.test.ts", "long", false],
     ["tls.real.portable.test.ts", "real", true]
-  ])("are read from names: %s is %s", (name, ...expected) => {
+  ])("are derived from file names: %s is %s", (name, ...expected) => {
     const file = `test/folder/${name}`
     expect([suiteOf(file), dependsOnRuntime(file)]).toEqual(expected)
   })
@@ -55,7 +55,7 @@ describe("the commands", () => {
     expect(ciList.filter((prefix) => !runs.some((run) => run.startsWith(`node ${prefix}`)))).toEqual([])
   })
 
-  it("run each file once on the substitute if the machine has no current Node", () => {
+  it("run each file once on another runtime if the machine has no current Node", () => {
     const runs = runsOf(withoutNode(allPlan(files), "deno")).filter((run) => !run.startsWith("bun "))
     expect(runs.toSorted()).toEqual(files.map((file) => `deno ${file}`))
   })

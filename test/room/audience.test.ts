@@ -2,7 +2,7 @@
 import { assert, it } from "vitest"
 import { isInAudience, sortedIds } from "../../adapters/room/protocol.ts"
 
-it("finds exactly the listed ids, in lists of any order and length", () => {
+it("an event's audience matches exactly the listed ids, in any order and number", () => {
   const ids = [10, 9, 100, 2 ** 40, 9, 1, 11]
   for (let length = 0; length <= ids.length; length++) {
     const listed = ids.slice(0, length)
@@ -13,7 +13,7 @@ it("finds exactly the listed ids, in lists of any order and length", () => {
   }
 })
 
-it("reads less than 20 times as many ids for 10 times as many clients", () => {
+it("matching an audience reads fewer than 20 times as many ids for 10 times as many clients", () => {
   const readsFor = (clients: number): number => {
     const ids = Array.from({ length: clients }, (_, at) => at)
     let reads = 0

@@ -118,7 +118,7 @@ const start = async (first: ReturnType<typeof deployment>, ids = ["a", "b", "c"]
 const eventsIn = (frames: ReadonlyArray<string>): ReadonlyArray<string> =>
   (JSON.parse(`[${frames}]`) as ReadonlyArray<{ readonly event?: string }>).flatMap(({ event }) => event ?? [])
 
-it.each(["leave", "crash"] as const)("keeps sockets and connections when the room's node does a %s", async (fault) => {
+it.each(["leave", "crash"] as const)("sockets and connections survive a %s of the room's node", async (fault) => {
   const closes: Array<string> = []
   const { cluster, host, join, others: [web], say } = await start(deployment(1, closes))
   const [frames] = await join(web!)
@@ -131,7 +131,7 @@ it.each(["leave", "crash"] as const)("keeps sockets and connections when the roo
   assert.strictEqual(frames!.join().includes('{"reachable":true}'), true)
 })
 
-it("closes the connections of a web server that has died, after the grace period", async () => {
+it("a room closes the connections of a web server that has died, after the grace period", async () => {
   const closes: Array<string> = []
   const { cluster, join, others: [web, other] } = await start(deployment(1, closes))
   await join(web!)
@@ -142,7 +142,7 @@ it("closes the connections of a web server that has died, after the grace period
   assert.deepStrictEqual(closes, ['{"user":"u1"} Lost'])
 })
 
-it("closes the connections of a cluster that has died, with their data in the new version", async () => {
+it("a room closes the connections of a cluster that has died, with their data in the new version", async () => {
   const closes: Array<string> = []
   const { audit, cluster, join, replace } = await start(deployment(1), ["a"])
   await join("a")
@@ -152,7 +152,7 @@ it("closes the connections of a cluster that has died, with their data in the ne
   assert.deepStrictEqual([closes, (await audit("a")).sweeps], [['{"name":"u1"} Lost'], false])
 })
 
-it("keeps a stored process when a deploy adds Room.from, and when a deploy removes it", async () => {
+it("a stored process survives when a deploy adds Room.from, and when a deploy removes it", async () => {
   const { audit, cluster, join, replace, say } = await start(deployment(0), ["a"])
   await say("a", "without a room")
   await replace(deployment(1))
@@ -166,7 +166,7 @@ it("keeps a stored process when a deploy adds Room.from, and when a deploy remov
 })
 
 it.each(["before", "after"])(
-  "leaves all 64 timers to a program that sets them %s a client has joined",
+  "a room leaves all 64 timers to a program that sets them %s a client has joined",
   async (when) => {
     const { audit, clientOf, join, run } = await start(deployment(1), ["a"])
     const ids = Array.from({ length: 64 }, (_, at) => `seat ${at}`)
@@ -177,7 +177,7 @@ it.each(["before", "after"])(
   }
 )
 
-it("keeps a program's own timer whose tag begins with ~, while a deploy lacks its message", async () => {
+it("a room keeps a program's own timer whose tag begins with ~, while a deploy lacks its message", async () => {
   const { audit, cluster, replace, say } = await start(deployment(0, [], true), ["a"])
   await say("a", "sets the timer")
   await replace(deployment(0))
@@ -186,7 +186,7 @@ it("keeps a program's own timer whose tag begins with ~, while a deploy lacks it
   assert.deepStrictEqual((await audit("a")).timers, ["~Remind"])
 })
 
-it("sends an event once to each node, with 10 clients and with 100", async () => {
+it("a room sends an event once to each node, with 10 clients and with 100", async () => {
   for (const count of [10, 100]) {
     const { cluster, host, join, others: [web], say } = await start(deployment(1))
     const all = await join(web!, count)
@@ -205,7 +205,7 @@ it("sends an event once to each node, with 10 clients and with 100", async () =>
   }
 })
 
-it("erases the events that no connection can replay", async () => {
+it("a room erases the events that no connection can replay", async () => {
   const { clientOf, join, run, say } = await start(deployment(1), ["a"])
   type Hidden =
     & Record<"~Leave", (request: object) => Effect.Effect<void>>
@@ -229,7 +229,7 @@ it("erases the events that no connection can replay", async () => {
   }
 })
 
-it("gives a snapshot to a client whose replay is larger than a frame", async () => {
+it("a room gives a snapshot to a client whose replay is larger than a frame", async () => {
   const { join, others: [web, other], say } = await start(deployment(1))
   const [before] = await join(web!)
   const { id, seq } = JSON.parse(before![0]!)
@@ -238,7 +238,7 @@ it("gives a snapshot to a client whose replay is larger than a frame", async () 
   assert.deepStrictEqual(JSON.parse(after![0]!), { id, seq: seq + 12, snapshot: null })
 })
 
-it("names the snapshot and the limit if a snapshot is larger than a frame", async () => {
+it("the error names the snapshot and the limit if a snapshot is larger than a frame", async () => {
   const { cluster, failures, join, others: [web], say } = await start(deployment(1))
   await join(web!, 1, { input: { user: "hoarder" } })
   assert.match(String(failures[0]), /the snapshot is larger than a frame \(1048576 bytes\).* maxFrameBytes/)

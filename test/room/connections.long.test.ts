@@ -82,7 +82,7 @@ itVirtual("A connection belongs to its user, whichever login the user has", () =
   }))
 
 itVirtual(
-  "Rechecks end a revoked client, and keep the connection of a client that has a new login",
+  "Rechecks disconnect a revoked client, and keep the connection of a client that has a new login",
   () =>
     Effect.gen(function* () {
       let excluded = ""

@@ -36,7 +36,7 @@ it("Room.handlers requires connect if a connection has data", () => {
   assert.property(Room.handlers(makeChat().Chat, { snapshot: () => Effect.succeed(0) }), "~Join")
 })
 
-it("hidden tags, the tags of rooms, and a type that is no room can't be exposed", () => {
+it("hidden tags, the tags of rooms, and a type that is not a room can't be exposed", () => {
   const { Chat, Chats } = makeChat()
   assert.throws(() => Remote.expose(Chat, ["~Join"]), '"~Join" is internal to rooms')
   assert.throws(
@@ -47,7 +47,7 @@ it("hidden tags, the tags of rooms, and a type that is no room can't be exposed"
   assert.throws(() => Web.served(Chats, exposed as never, { allow: allowAll } as never), "the result of Room.from")
 })
 
-it("hashes alike with and without getBuiltinModule, since all nodes must find the same connection", async () => {
+it("connection hashes are the same with and without getBuiltinModule", async () => {
   const expected = createHash("sha256").update("é").digest("hex")
   assert.strictEqual(Effect.runSync(sha256("é")), expected)
   const missing = vi.spyOn(process, "getBuiltinModule").mockReturnValue(undefined)

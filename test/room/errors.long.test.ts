@@ -27,7 +27,7 @@ for (const operation of ["emit", "signal"] as const) {
   )
 }
 
-itVirtual("A signal in a room without that option fails its call, and names the option", () =>
+itVirtual("A signal fails its call if the room lacks the option signal, and says so", () =>
   Effect.gen(function* () {
     const { inTurn, signal } = yield* serveStage({ signal: undefined })
     assert.include((yield* Effect.flip(inTurn(signal("")))).message, "give Room.from the option signal")
@@ -41,7 +41,7 @@ for (
     [{ snapshot: Effect.succeed(0.5) }, "can't send a snapshot"]
   ] as const
 ) {
-  itVirtual(`A failed join logs no hidden name, but: ${expected}`, () =>
+  itVirtual(`A failed join logs no internal name, but logs: ${expected}`, () =>
     Effect.gen(function* () {
       const { code, join, logs } = yield* serveStage()
       Object.assign(code, mistake)

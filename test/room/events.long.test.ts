@@ -12,7 +12,7 @@ const numbered = (count: number, length = 0) => Array.from({ length: count }, (_
 
 for (const protocol of protocols) {
   itVirtual(
-    `Clients get a snapshot and their events in order, also across a break (${protocol})`,
+    `Clients get a snapshot and their events in order, also across a disconnection (${protocol})`,
     () =>
       Effect.gen(function* () {
         const { join, room, wire } = yield* serveChat()
@@ -49,7 +49,7 @@ itVirtual("The events of a turn that is rolled back or crashes are never shown",
   }))
 
 for (const limits of [{ maxReplayEvents: 3 }, { maxReplayBytes: 10 }]) {
-  itVirtual(`A gap beyond ${Object.keys(limits)} is closed by a snapshot`, () =>
+  itVirtual(`A client that has missed more than ${Object.keys(limits)} gets a snapshot`, () =>
     Effect.gen(function* () {
       const { join, room, wire } = yield* serveChat(limits)
       const ada = yield* join("ada")
@@ -75,7 +75,7 @@ itVirtual("A resume never replays events from before its connect", () =>
     assert.notInclude(eve.received.join(), "before eve")
   }))
 
-itVirtual("An event past maxEventBytes rolls its turn back, and the room goes on", () =>
+itVirtual("An event past maxEventBytes rolls its turn back, and the room continues", () =>
   Effect.gen(function* () {
     const { join, room } = yield* serveChat({ maxEventBytes: 10 })
     const ada = yield* join("ada")

@@ -49,7 +49,7 @@ itVirtual("A client has left even if its close hook emits an invalid event", () 
   }))
 
 for (const [fate, turnMs] of [["loses its feed in a crash", 4000], ["times out", 5300]] as const) {
-  itVirtual(`A client is not lost if its claim waits behind a long turn, and ${fate}`, () =>
+  itVirtual(`A client stays if its keep-alive waits behind a long turn, and ${fate}`, () =>
     Effect.gen(function* () {
       const { Chat, chats, raw, room, untilHooks } = yield* serveChat({ grace: "3 seconds" })
       const patient = chats.client(Chat, "r", { timeout: "1 minute" })
@@ -77,7 +77,7 @@ itVirtual("A room that is always busy still closes a lost connection", () =>
     assert.deepStrictEqual(yield* Effect.timeout(untilHooks(2), "20 seconds"), ["connect ada", "close ada Lost"])
   }))
 
-itVirtual("No connection is lost while a web server has yet to send its first claim", () =>
+itVirtual("No connection is lost before its web server first reports its clients", () =>
   Effect.gen(function* () {
     const { raw, room, untilHooks } = yield* serveChat({ grace: "3 seconds" })
     const page = raw("ada")

@@ -99,7 +99,7 @@ itVirtual(
 )
 
 itVirtual(
-  "A retry gets its response after a kick, and a rejected key works on the next connection",
+  "A retry gets its response after a kick, and a rejected idempotency key works on the next connection",
   () =>
     Effect.gen(function* () {
       const { client, expectRejections, handled } = yield* serveShow
@@ -111,7 +111,7 @@ itVirtual(
     })
 )
 
-itVirtual("Member admits nobody to a process that is no room", () =>
+itVirtual("Member admits nobody to a process that is not a room", () =>
   Effect.gen(function* () {
     const { handled, shows } = yield* serveShow
     yield* shows.register("p", Plain, {})

@@ -111,7 +111,7 @@ const serveAssistant = Effect.gen(function* () {
 })
 
 itVirtual(
-  "Each token reaches all tabs, and a tab that reloads catches up during the answer",
+  "Each token of an AI answer reaches all tabs, and a tab that reloads catches up during the answer",
   () =>
     Effect.gen(function* () {
       const { model, openTab, wire } = yield* serveAssistant
@@ -225,7 +225,7 @@ const serveQuiz = Effect.fnUntraced(function* (count: number) {
 })
 
 itVirtual(
-  "Ten times as many viewers learn their number with ten times as many deliveries",
+  "The deliveries of the viewer count grow linearly with the number of viewers",
   () =>
     Effect.gen(function* () {
       const deliveriesFor = Effect.fnUntraced(function* (count: number) {

@@ -36,7 +36,7 @@ for (const count of [3, 30]) {
     }))
 
   itVirtual(
-    `${count} clients get no positions beside broadcasts, and one a second beside private events`,
+    `${count} clients get no position updates for broadcasts, and one a second for private events`,
     () =>
       Effect.gen(function* () {
         const { join, room, wire } = yield* serveChat()

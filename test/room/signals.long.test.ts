@@ -76,7 +76,7 @@ itVirtual("A handler that only sends signals writes nothing, unlike one that emi
   }))
 
 itVirtual(
-  "Signals leave during their turn, and skip a kicked client unless the kick is rolled back",
+  "Signals are sent during their turn, and skip a kicked client unless the kick is rolled back",
   () =>
     Effect.gen(function* () {
       const { inTurn, join, kick, signal } = yield* serveStage()

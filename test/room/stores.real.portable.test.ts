@@ -15,7 +15,7 @@ import { allowAll, makeChat } from "./chat.ts"
 const soon = (holds: () => unknown): Promise<unknown> => vi.waitUntil(holds, { timeout: 30_000, interval: 10 })
 
 it.each(["websocket", "http"] as const)(
-  "a store joins, listens, shows presence and leaves over %s",
+  "a client's room store joins, listens, shows presence and leaves over %s",
   async (protocol) => {
     const { Chat, ChatApi, Chats, layer } = makeChat()
     const scope = Scope.makeUnsafe()

@@ -47,7 +47,7 @@ const startOldCluster = Effect.fnUntraced(function* (snapshot: "eachCall" | unde
 })
 
 for (const snapshot of [undefined, "eachCall"] as const) {
-  tests.live(`the documented steps keep all states, with snapshot: ${snapshot}`, () =>
+  tests.live(`adding a database keeps all states, with snapshot: ${snapshot}`, () =>
     Effect.gen(function* () {
       const { url: database } = yield* startServer()
       const { nodes, peers } = yield* startOldCluster(snapshot)

@@ -38,10 +38,10 @@ for (
 ) {
   const App = Layer.provide(Live, node)
 
-  it.effect(`an idle month takes few sleeps on ${on}`, () => withMonth(Effect.provide(App)))
+  it.effect(`an idle month needs few clock wake-ups on ${on}`, () => withMonth(Effect.provide(App)))
 
   it.effect(
-    `a month with a sleeping name and its timer takes few sleeps on ${on}`,
+    `a month with a sleeping process and its timer needs few clock wake-ups on ${on}`,
     () =>
       withMonth((month) =>
         Effect.gen(function* () {
@@ -54,7 +54,7 @@ for (
     20_000
   )
 
-  it.effect(`a month with a workflow takes few sleeps on ${on}`, () => {
+  it.effect(`a month with a workflow needs few clock wake-ups on ${on}`, () => {
     const Trial = Workflow.make("Trial", keyed)
     const TrialLayer = Trial.toLayer(() => DurableClock.sleep({ name: "trial", duration: "29 days" }))
     return withMonth((month) =>
@@ -66,7 +66,7 @@ for (
     )
   }, 20_000)
 
-  it.effect(`a month with an index takes few sleeps on ${on}`, () => {
+  it.effect(`a month with an index needs few clock wake-ups on ${on}`, () => {
     const Box = Process.make("Box", { state: Schema.Int, protocol: [] })
     const bySize = Index.of(Box, "bySize", (size) => [size])
     class Boxes extends Sworm.Service<Boxes>()("Boxes", { processes: [Box], durable: true }) {}
@@ -80,7 +80,7 @@ for (
     )
   }, 20_000)
 
-  it.effect(`unregister after a send needs no time on ${on}`, () =>
+  it.effect(`unregister after a send doesn't wait for the clock on ${on}`, () =>
     Effect.gen(function* () {
       const bank = yield* Bank
       yield* bank.register("bob", Account, {})
@@ -92,7 +92,7 @@ for (
 }
 
 it.effect(
-  "a call says once that it waits for a TestClock that stands still",
+  "a call warns once that it waits for a TestClock that stands still",
   ({ onTestFinished }) =>
     Effect.gen(function* () {
       const warn = vi.spyOn(console, "warn")
@@ -112,7 +112,7 @@ it.effect(
   20_000
 )
 
-it("one seed gives one history of a workflow with children", async () => {
+it("a workflow with children runs the same way for the same seed", async () => {
   const [Parent, Child] = [Workflow.make("Parent", keyed), Workflow.make("Child", keyed)]
   const App = Layer.merge(
     Parent.toLayer(() => Effect.forEach([..."abcde"], (id) => Child.execute({ id }), { discard: true })),

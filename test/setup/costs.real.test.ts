@@ -59,7 +59,7 @@ const startBank = Effect.fnUntraced(function* (database: string, idleTimeout: "5
 needing(withPostgres).describe("Setup on PostgreSQL", () => {
   const aDatabase = onOneServer()
 
-  logging("takes no more fibers, statements and round trips than its table says", () =>
+  logging("stays within its budget of fibers, statements and round trips", () =>
     Effect.gen(function* () {
       const { server, url } = yield* aDatabase()
       const { clock, countsOf, port } = yield* startLockstep(server.port)

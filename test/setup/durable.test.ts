@@ -21,7 +21,7 @@ itVirtual("a process sleeps after a minute, and wakes with its state by an alias
   }).pipe(Effect.provide(Layer.provide(bankNoting((event) => events.push(event)), Setup.layer({ database }))))
 })
 
-itVirtual("a process with a run stays awake", () => {
+itVirtual("a process with a `run` hook stays awake", () => {
   const Pump = Process.make("Pump", { state: Schema.Int, protocol: [] })
   class Pumps extends Sworm.Service<Pumps>()("Pumps", { processes: [Pump], durable: true }) {}
   let minutes = 0
@@ -46,7 +46,7 @@ for (
   ] as const
 ) {
   itVirtual(
-    `durable: true refuses ${what}`,
+    `durable: true rejects ${what}`,
     () => Effect.map(Effect.exit(Layer.build(Layer.provide(Live, node))), (exit) => expect(String(exit)).toMatch(words))
   )
 }

@@ -43,7 +43,7 @@ for (const limit of [2, 3]) {
 }
 
 tests.live(
-  "a busy node keeps its lease when it loses that connection, and the server refuses a new one",
+  "a busy node keeps its lease when it loses the lease's connection, and the server refuses a new one",
   () =>
     Effect.gen(function* () {
       const { burst, connections, growTo, outlastLease, url, warnings } = yield* startWithLimit(20)

@@ -37,7 +37,7 @@ describe("a fetch handler that closes", () => {
     return { node, begun }
   }
 
-  it("answers what it has begun, ends its streams, and refuses the rest", async () => {
+  it("finishes running calls, ends its streams, and rejects new calls", async () => {
     const { begun, node } = await started()
     const handler = await node.run(Web.fetchHandler(Routes))
     const view = (await handler(new Request(`${url}/ada/Cents`))).text()
@@ -87,7 +87,7 @@ describe("SIGTERM during a call", () => {
     ["ends the program beside signal-exit", "signal-exit", 0],
     ["ends a program whose listener only raises the signal again", "raises again", 0],
     ["ends a program that listens for another signal", "SIGINT", 0],
-    ["leaves the end to the program's own listener", "SIGTERM", 7]
+    ["leaves the exit to the program's own listener", "SIGTERM", 7]
   ] as const
   for (const [title, listener, code] of cases) {
     needing(onLinux).it(`closes all nodes, and ${title}`, async () => {
@@ -112,14 +112,14 @@ describe("SIGTERM during a call", () => {
     expect([by, output.includes("answered")], output).toEqual([0, true])
   })
 
-  needing(onLinux).it("leaves the end to a `once` listener although a parent forwards the signal", async () => {
+  needing(onLinux).it("leaves the exit to a `once` listener although a parent forwards the signal", async () => {
     const { ended, seen, signal } = await signalled("SIGTERM", 900)
     await seen("closing")
     signal()
     expect((await ended).by).toBe(7)
   })
 
-  needing(onLinux).it("ends the program at once when it comes again", async () => {
+  needing(onLinux).it("ends the program immediately on a second signal", async () => {
     const { ended, seen, signal } = await signalled("none", 1e6)
     await seen("closed")
     // within a second, it would count as a duplicate
@@ -134,7 +134,7 @@ describe("a node without peers", () => {
   const deposit = Bank.use((bank) => bank.ensure(Account, "ada", {}).Deposit({ cents: 1 }))
 
   needing(onLinux).live(
-    "has its file alone in the program, by any path, until it has closed",
+    "keeps other nodes of the program from opening its file, by any path, until it closes",
     () =>
       Effect.gen(function* () {
         const file = yield* newFile

@@ -51,7 +51,7 @@ const expectQuietHour = Clock.clockWith((clock) =>
 for (const setting of ["durable", "in memory", "above maxResident"] as const) {
   const { App, Rooms } = appOf(setting)
 
-  it.effect(`streams and a follower of processes ${setting} are quiet until the state changes`, () =>
+  it.effect(`streams and a follower of processes ${setting} stay idle until the state changes`, () =>
     Effect.gen(function* () {
       const rooms = yield* Rooms
       const seen: Array<number> = []
@@ -84,7 +84,7 @@ for (const reader of ["stream", "follower"] as const) {
     }).pipe(Effect.provide(App)))
 }
 
-it.effect("linked processes are quiet, and leave memory soon after they are unlinked", () => {
+it.effect("linked processes stay idle, and leave memory soon after they are unlinked", () => {
   const { App, Rooms } = appOf("durable")
   return Effect.gen(function* () {
     const rooms = yield* Rooms

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs"
 import { expect, it } from "vitest"
 import { knownOptions } from "../../scripts/options/known.ts"
 
-it("the known options are those of the types", () => {
+it("the list of known options matches the option types", () => {
   const written = readFileSync(new URL("../../src/util/knownOptions.ts", import.meta.url), "utf8")
   expect(written, "run node scripts/options.ts").toBe(knownOptions())
 })

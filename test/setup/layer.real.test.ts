@@ -29,7 +29,7 @@ const expectChoice = Effect.fnUntraced(
 it.live(":memory: keeps nothing", () => expectChoice(Setup.layer({ database: ":memory:" }), "nothing survives", 1))
 
 for (const [choice, options] of [["as one node", {}], ["on gossip", gossip]] as const) {
-  it.live(`a file runs ${choice}`, () =>
+  it.live(`a database file selects ${choice}`, () =>
     Effect.flatMap(
       newFile,
       (database) => expectChoice(Setup.layer({ database, ...options }), `${choice} with SQLite in ${database}`)
@@ -45,7 +45,7 @@ needing(withPostgres).live("PostgreSQL runs the strict backend, or gossip with p
     yield* expectChoice(Setup.layer({ database: Redacted.make(database), schema: "other", ...gossip }), `gossip ${at}`)
   }))
 
-it.live("shows no password when the server is away, or its address is wrong", () =>
+it.live("an error shows no password if the database is unavailable, or its URL is wrong", () =>
   Effect.gen(function* () {
     const port = yield* Effect.promise(() => freePort())
     for (const rest of [`${port}/shop`, "port/shop", `${port}/shop?sslmode=maybe`]) {
@@ -61,13 +61,13 @@ it.each<unknown>([
   ...[undefined, null, "", " ", "undefined", 5, { password: PASSWORD }, Redacted.make("")],
   ...[":memory", "sqlite:///app.db", "<url>", "~/app.db", "$DATABASE_URL", `host=127.0.0.1 password=${PASSWORD}`],
   ...["", "mysql://", "postgres:/", "postgres//", '"postgres://', "jdbc:postgresql://"].map((start) => start + account)
-])("refuses the database %j", async (database) => {
+])("Setup rejects the database %j", async (database) => {
   const error = await Setup.start(Live, { database } as never).then((node) => node.close(), (error) => error)
   expect(error).toMatchObject({ _tag: "InvalidInput", what: "option database of Setup" })
   expect(shown(error)).not.toContain(PASSWORD)
 })
 
-it.live("layerConfig runs the node of the environment", () =>
+it.live("layerConfig configures the node from environment variables", () =>
   Effect.flatMap(
     newFile,
     (file) => expectChoice(Layer.provide(Setup.layerConfig, environment({ DATABASE_URL: file })), file)

@@ -74,8 +74,8 @@ const reads = [Rpc.make("Deposit").annotate(Process.Reads, true), Rpc.make("Bala
 const mistakes: Record<string, readonly [RegExp, Program]> = {
   "a database without durable": [/durable: true/, { sworm: {} }],
   "durable misspelt": [/durabel.*durable/, { sworm: { durabel: true } }],
-  "persistent for durable": [/persistent/, { sworm: { persistent: true } }],
-  "durable as a text": [/durable.*"true"/, { sworm: { durable: "true" } }],
+  "`persistent` instead of `durable`": [/persistent/, { sworm: { persistent: true } }],
+  "durable as a string": [/durable.*"true"/, { sworm: { durable: "true" } }],
   "durable on the type": [/option.*durable/i, { sworm: {}, type: { durable: true } }],
   "durable on the handlers": [/option.*durable/i, { sworm: {}, implementation: { durable: true } }],
   "durable on the setup": [/option.*durable/i, { sworm: {}, setup: { durable: true } }],
@@ -92,20 +92,20 @@ const mistakes: Record<string, readonly [RegExp, Program]> = {
     node: (file) =>
       Memory.layer.pipe(Layer.provide(SnapshotStore.layerFencedMemory), Layer.provide(Sql.layerSqlite({ file })))
   }],
-  "url for database": [/url/, { node: (url) => Setup.layer({ url } as never) }],
-  "a path for the options": [/database|options/, { node: (file) => Setup.layer(file as never) }],
+  "`url` instead of `database`": [/url/, { node: (url) => Setup.layer({ url } as never) }],
+  "a path instead of the options": [/database|options/, { node: (file) => Setup.layer(file as never) }],
   "a variable that is not set": [/variable/, { setup: { database: undefined } }],
-  "peers as a text": [/peers.*list/, { setup: { peers: "127.0.0.1:1" } }],
+  "peers as a string": [/peers.*list/, { setup: { peers: "127.0.0.1:1" } }],
   "peers in memory": [/peers.*:memory:/, { setup: { database: ":memory:", peers: [] } }],
-  "filename for file": [/file|"path"/, {
+  "`filename` instead of `file`": [/file|"path"/, {
     node: (filename) => Layer.provide(Memory.layer, Sql.layerSqlite({ filename } as never))
   }],
   "no schema of the state": [/state/, { type: { state: undefined } }],
-  "fields for a schema": [/state/, { type: { state: { cents: Schema.Int } } }],
+  "fields instead of a schema": [/state/, { type: { state: { cents: Schema.Int } } }],
   "a field that the schema lacks": [/cents/, {
     type: { state: Schema.Struct({ note: Schema.optional(Schema.String) }) }
   }],
-  "a value that the schema refuses": [/does not encode/, { deposit: ({ state }) => Ref.set(state, { cents: 0.5 }) }],
+  "a value that the schema rejects": [/does not encode/, { deposit: ({ state }) => Ref.set(state, { cents: 0.5 }) }],
   "a change in place": [/in place/, {
     deposit: ({ state }) => Effect.map(Ref.get(state), (now) => void (now.cents += 5))
   }],
@@ -121,23 +121,23 @@ const mistakes: Record<string, readonly [RegExp, Program]> = {
   "a renamed type": [/Account/, { later: { typeName: "Wallet" } }]
 }
 
-it.live("the right program keeps its deposit without a warning", () =>
+it.live("a correct program keeps its deposit without a warning", () =>
   Effect.map(outcomeOf({}), (outcome) => expect(outcome).toEqual({ isKept: true, said: "" })))
 
-it.live("durable: false loses it without a warning", () =>
+it.live("durable: false loses the deposit without a warning", () =>
   Effect.map(
     outcomeOf({ sworm: { durable: false } }),
     (outcome) => expect(outcome).toEqual({ isKept: false, said: "" })
   ))
 
 for (const [title, [words, program]] of Object.entries(mistakes)) {
-  it.live(title, () =>
+  it.live(`the deposit survives, or a message names the mistake: ${title}`, () =>
     Effect.map(outcomeOf(program), ({ isKept, said }) => {
       if (!isKept) expect(said).toMatch(words)
     }))
 }
 
-it.live("two programs on one file, without peers", () =>
+it.live("two programs on one file without peers never acknowledge conflicting deposits", () =>
   Effect.gen(function* () {
     const database = yield* newFile
     // each program has globals of its own

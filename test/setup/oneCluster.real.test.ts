@@ -40,7 +40,7 @@ const byHand = (url: string, schema: string) =>
   )
 
 tests.live(
-  "the nodes of two sworm runs are one strict cluster, beside which gossip doesn't start",
+  "the nodes of two `sworm run` commands form one strict cluster, and a gossip node can't start",
   () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()
@@ -55,7 +55,7 @@ tests.live(
 )
 
 tests.live(
-  "sworm run keeps the user's peers and host, and layers by hand are refused, too",
+  "sworm run keeps the user's peers and host, and hand-built layers of another backend are rejected",
   () =>
     Effect.gen(function* () {
       const [{ url }, listen] = [yield* startServer(), `127.0.0.1:${yield* newPort}`]
@@ -73,7 +73,7 @@ tests.live(
   timeout_ms
 )
 
-tests.live("the backend changes after a stop, without a wait", () =>
+tests.live("after a clean stop, a node with another backend starts without waiting", () =>
   Effect.gen(function* () {
     const { url: database } = yield* startServer()
     for (const [at, options] of [ON_GOSSIP, {}, ON_GOSSIP].entries()) {
@@ -103,7 +103,7 @@ tests.live("each search_path has a cluster of its own", () =>
     expect(mistyped.warnings().join()).toContain('The search_path names "stagign", which is missing')
   }), timeout_ms)
 
-tests.live("sworm copy takes the schema of the nodes", () =>
+tests.live("sworm copy uses the same schema as the nodes", () =>
   Effect.gen(function* () {
     const [{ url }, file] = [yield* startServer(), yield* newFile]
     yield* depositWith({ database: file }, 42)

@@ -27,19 +27,19 @@ const expectAdvised = Effect.fnUntraced(function* (node: Effect.Success<ReturnTy
   expect(node.warnings()).toEqual([])
 })
 
-it.live("gossip takes what the manual advises", () =>
+it.live("gossip applies the options that the manual recommends", () =>
   Effect.gen(function* () {
     yield* expectAdvised(yield* startWith({ database: yield* newFile, ...ON_GOSSIP, ...advised, expect: 1 }))
   }))
 
-needing(withPostgres).live("PostgreSQL takes it, too, and the lease's length", () =>
+needing(withPostgres).live("PostgreSQL applies the recommended options, and leaseTtl", () =>
   Effect.gen(function* () {
     const { url } = yield* startServer()
     yield* expectAdvised(yield* startWith({ database: url, ...advised, leaseTtl: "30 seconds" }))
     expect(psql(url, "SELECT seconds FROM sworm_leases")).toBe("30")
   }))
 
-it.live("nodes meet by a source, and by an effect that makes one", () =>
+it.live("nodes find each other through a discovery source, or an effect that returns one", () =>
   Effect.gen(function* () {
     const [database, list] = [yield* newFile, yield* newFile]
     const listen = `127.0.0.1:${yield* Effect.promise(() => freePort())}`
@@ -77,7 +77,7 @@ it.live("an option without an effect gets a warning, and neither stops the node 
   }))
 
 for (const wrong of [{ peers: {} }, { peers: [1] }, { etcd: "a" }, { etcd: [] }, { leaseTtl: 10 }, { expect: "all" }]) {
-  it.live(`refuses ${JSON.stringify(wrong)}`, () =>
+  it.live(`Setup rejects ${JSON.stringify(wrong)}`, () =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(startWith({ database: yield* newFile, ...wrong } as never))
       expect(error).toMatchObject({ _tag: "InvalidInput", what: `option ${Object.keys(wrong)} of Setup` })

@@ -52,7 +52,7 @@ const startNode = Effect.fnUntraced(function* (database: string, options: Setup.
   return { deposit: Effect.provide(deposit, services), log: () => lines.join("\n") }
 })
 
-live("a second program warns and works, and the server's next write names that program", () =>
+live("a second program on a file warns and works, and the server's next write names it", () =>
   Effect.gen(function* () {
     const file = yield* newFile
     const server = yield* startNode(file)

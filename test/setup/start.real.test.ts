@@ -26,7 +26,7 @@ const started = async (signals = false) => {
   }
 }
 
-it("gives promises with typed errors", async () => {
+it("Setup.start returns promises with typed errors", async () => {
   const { ada, bank, node } = await started()
   expectTypeOf(await ada.Deposit({ cents: 5 })).toEqualTypeOf<number>()
   expect(await bank.call(Account, "ada", "Balance")).toBe(5)
@@ -39,7 +39,7 @@ it("gives promises with typed errors", async () => {
   expect((await node.run(Effect.fail("no")).result()).error).toBe("no")
 })
 
-it("ends a stream with its loop", async () => {
+it("leaving a for await loop ends its stream", async () => {
   const { ada, bank, seen } = await started()
   const all: Array<string | number> = []
   for await (const { name } of bank.stored()) all.push(name)
@@ -48,7 +48,7 @@ it("ends a stream with its loop", async () => {
   await seen("watched")
 })
 
-it("aborts calls, streams, views and effects", async () => {
+it("an AbortSignal aborts calls, streams, views and effects", async () => {
   const { ada, bank, node, seen } = await started()
   const controller = new AbortController()
   const abort = { signal: controller.signal }
@@ -67,7 +67,7 @@ it("aborts calls, streams, views and effects", async () => {
   await seen("waited")
 })
 
-it("close lets a call finish, refuses later ones, and removes its listeners", async () => {
+it("close lets a call finish, rejects later ones, and removes its listeners", async () => {
   const listeners = process.listenerCount("SIGTERM")
   const { ada, node, seen } = await started(true)
   expect(process.listenerCount("SIGTERM")).toBe(listeners + 1)
@@ -77,7 +77,7 @@ it("close lets a call finish, refuses later ones, and removes its listeners", as
   expect(process.listenerCount("SIGTERM")).toBe(listeners)
 })
 
-it("a stream that is read again after close may have run", async () => {
+it("reading a stream after close fails with mayHaveRun", async () => {
   const { ada, node } = await started()
   const values = ada.Watch()[Symbol.asyncIterator]()
   await values.next()
@@ -88,7 +88,7 @@ it("a stream that is read again after close may have run", async () => {
   await expect(rest()).rejects.toMatchObject({ reason: "Stopped", mayHaveRun: true })
 })
 
-it("rejects with the error of the layer, and names a sworm that it lacks", async () => {
+it("Setup.start rejects with the error of the layer, and names a sworm that it lacks", async () => {
   await expect(Setup.start(Layer.effectDiscard(Effect.fail(new TooLow())), { database })).rejects.toBeInstanceOf(TooLow)
   const node = await Setup.start(Layer.empty, { database })
   onTestFinished(node.close)
@@ -96,7 +96,7 @@ it("rejects with the error of the layer, and names a sworm that it lacks", async
   expect(() => node.sworm(Bank)).toThrow(/"Bank".*merge its layer/)
 })
 
-it("serves calls and views to the default client by a fetch handler", async () => {
+it("a fetch handler serves calls and views to the default client", async () => {
   const { node } = await started()
   const Api = Remote.expose(Account, ["Deposit"], { views: [Cents] })
   const handler = await node.run(

@@ -25,10 +25,10 @@ it.each([
   ...["database", "data/shopdatabase", "todo.db", "100%.db", "C:\\shop\\a.db", "app/[id]/a.db"].map((
     path
   ) => [path, path])
-])("%j is the file %j", (text, file) => expect(locationOf(text)).toMatchObject({ _tag: "Sqlite", file }))
+])("the database %j is the file %j", (text, file) => expect(locationOf(text)).toMatchObject({ _tag: "Sqlite", file }))
 
 it.each(["sqlite::memory:", "sqlite://:memory:", "sqlite:///:memory:", "file::memory:"])(
-  "%j is no file",
+  "the database %j is not a file",
   (text) => expect(locationOf(text)).toEqual({ _tag: "Memory" })
 )
 
@@ -50,7 +50,7 @@ const faults = {
 }
 for (const [detail, texts] of Object.entries(faults)) {
   it.each(texts)(
-    `%j is refused: ${detail}`,
+    `the database %j is rejected: ${detail}`,
     (text) => expect(locationOf(text)).toEqual({ _tag: "Fault", detail: expect.stringContaining(detail) })
   )
 }
@@ -80,20 +80,20 @@ it.each<[string, string, object]>([
   ["SWORM_CLUSTER", "shop\r", { cluster: "shop" }],
   ["SWORM_PEERS", "", { peers: undefined }],
   ["SWORM_SCHEMA", " ", { schema: undefined }]
-])("reads %s=%j", async (name, text, options) => expect(await read({ [name]: text })).toMatchObject(options))
+])("the config reads %s=%j", async (name, text, options) => expect(await read({ [name]: text })).toMatchObject(options))
 
 it.each([
   ["SWORM_CALL_TIMEOUT", "30", "unit"],
   ["SWORM_CALL_TIMEOUT", "1,5s", "unit"],
   ["SWORM_CORDONED", "maybe", "true or false"],
   ["SWORM_LABELS", "zone", "zone=a"]
-])("refuses %s=%j", async (name, text, advice) => {
+])("the config rejects %s=%j", async (name, text, advice) => {
   const error = await read({ [name]: text }).catch(String)
   expect(error).toContain(name)
   expect(error).toContain(advice)
 })
 
-it("warns of SWORM_STATES alone, which opens no port and shows no state", async () => {
+it("the config warns of SWORM_STATES alone, which opens no port and shows no state", async () => {
   const lines: Array<string> = []
   expect(await read({ SWORM_STATES: "True" }, lines)).toMatchObject({ observe: false })
   expect(await read({ SWORM_STATES: "1", SWORM_SHOWN_AT: "a" }, lines)).toMatchObject({ observe: { states: false } })

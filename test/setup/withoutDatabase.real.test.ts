@@ -68,20 +68,20 @@ it.live.each(
     [{ peer: [] }, "peers"],
     [{ peers: "127.0.0.1:4100" }, "give a list"]
   ] as const
-)("rejects %j", ([options, text]) =>
+)("a setup without a database rejects %j", ([options, text]) =>
   Effect.gen(function* () {
     const error = yield* Effect.flip(Layer.build(Setup.layerWithoutDatabase(options as never)))
     assert.strictEqual(error._tag, "InvalidInput")
     assert.include(error.message, text)
   }))
 
-it.live("does not start a durable sworm", () =>
+it.live("a setup without a database doesn't start a durable sworm", () =>
   Effect.gen(function* () {
     const exit = yield* Effect.exit(Layer.build(Layer.provide(Live, Setup.layerWithoutDatabase({ listen }))))
     assert.include(String(exit), "its backend has no store")
   }))
 
-it("starts nodes for promises, which hand their state over when they close", async () => {
+it("the nodes of startWithoutDatabase hand their states over when they close", async () => {
   const listeners = process.listenerCount("SIGINT")
   const first = await Setup.startWithoutDatabase(VisitsLive, { listen, signals: true })
   onTestFinished(first.close)
@@ -98,7 +98,7 @@ it("starts nodes for promises, which hand their state over when they close", asy
   await expect(second.run(Effect.service(SnapshotStore.SnapshotStore))).rejects.toThrow("SnapshotStore")
 })
 
-it("keeps the two ways to start apart", async () => {
+it("start requires a database, and startWithoutDatabase rejects one", async () => {
   // @ts-expect-error: the option belongs to `Setup.start`
   await expect(Setup.startWithoutDatabase(VisitsLive, { database: "app.db" })).rejects.toThrow("Setup.start")
   // @ts-expect-error: `database` is missing

@@ -67,8 +67,8 @@ const asked = (oracle: Oracle, sinceMs: number, operation: Operation, outcome: O
 const n1: unknown = { id: "n1" }
 const done: Outcome = { _tag: "Done", value: undefined }
 
-describe("the checker of the surviving copy", () => {
-  it("requires the copy with the higher epoch", () => {
+describe("the checker of the surviving instance", () => {
+  it("requires the instance with the higher epoch", () => {
     assert.strictEqual(found(settledOf(3, 2)), 0)
     assert.strictEqual(found(settledOf(2, 3)), 1)
   })
@@ -85,14 +85,14 @@ describe("the checker of registrations", () => {
     return isLostInOutage(oracle, { endedMs: 1000, wasAlone, node: { machine: { isDead: false } } } as Asked)
   }
 
-  it("excuses two losses after the request only within one outage", () => {
+  it("excuses two node losses after a registration only if they are in one outage", () => {
     assert.isTrue(isExcused([2000, 3000], { 500: 5 }))
     assert.isTrue(isExcused([2000, 3000], { 2000: 5 }))
     assert.isFalse(isExcused([700, 3000], { 700: 5 }))
     assert.isFalse(isExcused([2000, 20_000], { 2000: 5, 20_000: 4 }))
   })
 
-  it("excuses one loss only of a node that has been alone since the request, or since the last recovery", () => {
+  it("excuses a single node loss only if the node has been alone since the request, or since the last recovery", () => {
     assert.isTrue(isExcused([2000], {}, true))
     assert.isFalse(isExcused([20_000], { 20_000: 2 }, true))
     assert.isTrue(isExcused([2000, 20_000], { 2000: 2, 20_000: 1 }))
@@ -111,7 +111,7 @@ describe("the checker of calls", () => {
     return foundBy(calls, oracle)
   }
 
-  it("accepts a late message at a second copy, but no other order and no repetition in one state", () => {
+  it("accepts a late message at a second instance, but no other order and no repetition in one state", () => {
     assert.strictEqual(handled(["n2", 1], ["n2", 2], ["n1", 1]), 0)
     assert.strictEqual(handled(["n2", 2], ["n2", 1]), 1)
     assert.strictEqual(handled(["n1", 2], ["n2", 1], ["n2", 2]), 1)
@@ -119,7 +119,7 @@ describe("the checker of calls", () => {
   })
 })
 
-describe("the checker of guarded names", () => {
+describe("the checker of names with a quorum", () => {
   /** Of five nodes, n4 handles a message at epoch 3, and n1 a later one at epoch 2; these nodes end at this time. */
   const fallen = (atMs: number, ...ended: ReadonlyArray<string>): number => {
     const oracle = new Oracle(5)
@@ -133,7 +133,7 @@ describe("the checker of guarded names", () => {
     return foundBy(guarded, oracle)
   }
 
-  it("accepts a lower epoch only if the earlier copy was lost in between, together with a quorum", () => {
+  it("accepts a lower epoch only if the earlier instance was lost in between, together with a quorum", () => {
     assert.strictEqual(fallen(200, "n2", "n4", "n5"), 0)
     assert.strictEqual(fallen(200), 1)
     assert.strictEqual(fallen(200, "n4", "n5", "n4"), 1)
@@ -214,7 +214,7 @@ describe("the checker of acknowledged changes", () => {
     assert.strictEqual(after(five, [other("n2", 2000, "evicted")]), FAULT)
   })
 
-  it("excuses the end of the registration, but not that of an earlier one, or one without effect", () => {
+  it("excuses the deletion of the process, but not an earlier or ineffective deletion", () => {
     const ended = (atMs: number, registration: number, outcome: Outcome = done, name = "ant"): string | undefined => {
       const oracle = history(five, registration)
       asked(oracle, atMs, { _tag: "Unregister", sworm: "Cells", name }, outcome)
@@ -270,7 +270,7 @@ describe("the checker of epochs", () => {
   }
 
   // seed 8243 with `--nodes 2`
-  it("excuses a name that has ended here and runs elsewhere, if one of the two nodes was evicted in between", () => {
+  it("excuses a name that was deleted here and runs elsewhere, if one of the two nodes was evicted in between", () => {
     assert.strictEqual(fallen({ back: ["n1", 99_000] }), epochExcuses.evicted)
     assert.strictEqual(fallen({ back: ["n2", 99_000] }), epochExcuses.evicted)
     assert.strictEqual(fallen({}), FAULT)
@@ -281,14 +281,14 @@ describe("the checker of epochs", () => {
     assert.strictEqual(fallen({ back: ["n1", 99_000], holder: "n1" }), FAULT)
   })
 
-  it("excuses a name that has ended here, if its holder is first met after `tombAge`", () => {
+  it("excuses a name that was deleted here, if its holder is first met after `tombAge`", () => {
     assert.strictEqual(fallen({ metMs: 99_000 }), epochExcuses.apart)
     assert.strictEqual(fallen({ metMs: 50_000 }), FAULT)
     assert.strictEqual(fallen({ metMs: 99_000, hasEnded: false }), FAULT)
   })
 
   // seed 45009343 with `--nodes 2`
-  it("excuses a name that has not ended only while the node itself is rejoining", () => {
+  it("excuses a name that was not deleted only while the node itself is rejoining", () => {
     const moment = { hasEnded: false, lowMs: 100_000 }
     assert.strictEqual(fallen({ ...moment, back: ["n1", 99_990] }), epochExcuses.rejoining)
     assert.strictEqual(fallen({ ...moment, back: ["n1", 100_010] }), epochExcuses.rejoining)
@@ -297,8 +297,8 @@ describe("the checker of epochs", () => {
   })
 })
 
-describe("a history with an exception of the guarantees", () => {
-  it.each(excused)("needs the excuse: $excuse", async ({ excuse, ...plan }) => {
+describe("a history that meets a documented exception to the guarantees", () => {
+  it.each(excused)("passes only because of that exception: $excuse", async ({ excuse, ...plan }) => {
     const { counts, violations } = await simulate(plan)
     assert.deepStrictEqual(violations, [])
     assert.include(counts.filter(({ broken }) => broken > 0).map((count) => count.excuse), excuse)
@@ -306,7 +306,7 @@ describe("a history with an exception of the guarantees", () => {
 })
 
 describe("a rolling restart of two nodes", () => {
-  it.each(rollingRestarts)("by $how excuses no change", async ({ how: _, ...plan }) => {
+  it.each(rollingRestarts)("by $how excuses no lost change", async ({ how: _, ...plan }) => {
     const { counts, violations } = await simulate(plan)
     assert.deepStrictEqual(violations, [])
     assert.deepStrictEqual(counts.filter(({ checker }) => checker === "kept"), [
@@ -342,12 +342,12 @@ describe("the checker of leases", () => {
     return foundBy(leases, oracle)
   }
 
-  it("refuses an end before the lease's time", () => {
+  it("rejects a deletion before the lease expires", () => {
     assert.strictEqual(lostAfter(1100), 0)
     assert.strictEqual(lostAfter(800), 1)
   })
 
-  it("accepts a longer life if the caller is cut off", () => assert.strictEqual(lostAfter(800, true), 0))
+  it("accepts a later deletion if the caller is cut off", () => assert.strictEqual(lostAfter(800, true), 0))
 })
 
 describe("the checker of links", () => {
@@ -363,13 +363,13 @@ describe("the checker of links", () => {
     return foundBy(links, oracle)
   }
 
-  it("requires linked processes to follow each failure once", () => {
+  it("requires linked processes to restart once for each failure", () => {
     assert.strictEqual(followed(1), 0)
     assert.isAbove(followed(2), 0)
   })
 })
 
-describe("the checker of closed copies", () => {
+describe("the checker of closed instances", () => {
   const next = (sinceMs: number): number => {
     const oracle = new Oracle(2)
     const machine = { isDead: false } as Copy["machine"]
@@ -379,14 +379,14 @@ describe("the checker of closed copies", () => {
     return foundBy(open, oracle)
   }
 
-  it("requires that the next copy starts when the last one has closed", () => {
+  it("requires that the next instance starts when the last one has closed", () => {
     assert.strictEqual(next(100), 0)
     assert.strictEqual(next(99), 1)
   })
 })
 
 describe("the plan of a seed without faults", () => {
-  it("has rivals for each registration, one of which succeeds", async () => {
+  it("has competing registrations of each name, one of which succeeds", async () => {
     const plan = planOf(8)
     assert.isTrue(plan.script.every((step) => !("fault" in step) || step.fault._tag === "Start"))
     const registers = plan.script.filter((step) => "operation" in step && step.operation._tag === "Register")
@@ -396,7 +396,7 @@ describe("the plan of a seed without faults", () => {
   }, TIMEOUT_MS)
 })
 
-it("the checker of mailboxes finds a call that was overtaken, unless its copy had ended", () => {
+it("the checker of mailboxes finds a call that was overtaken, unless its instance had ended", () => {
   const foundIn = (order: ReadonlyArray<number>, endedMs?: number): number => {
     const oracle = new Oracle(1)
     const place = { sworm: "Cells", name: "mole", node: "n1", epoch: 1 }

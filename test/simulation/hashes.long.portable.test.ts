@@ -5,7 +5,7 @@ import { planOf, simulate } from "./simulate.ts"
 
 const hashes = JSON.parse(readFileSync(new URL("hashes.json", import.meta.url), "utf8")) as Record<string, string>
 
-describe("a seed", () => {
+describe("a simulation seed", () => {
   it("has the same history when it runs again in the same program", async () => {
     const plan = planOf(7)
     assert.strictEqual((await simulate(plan)).hash, (await simulate(plan)).hash)

@@ -139,7 +139,7 @@ const age = async (backend: string): Promise<void> => {
 
 for (const backend of ["a strict backend", "gossip"]) {
   needing(onNode).it(
-    `rows, bytes and heap end a month as on its twentieth day, on ${backend}`,
+    `rows, bytes and heap don't grow after day 20 of a simulated month, on ${backend}`,
     () => age(backend),
     600_000
   )

@@ -3,6 +3,6 @@ import { assert, it } from "@effect/vitest"
 import { simulate } from "./simulate.ts"
 import { regressions } from "./seeds.ts"
 
-it.each(regressions)("$what", async ({ what: _, ...plan }) => {
+it.each(regressions)("fixed bug: $what", async ({ what: _, ...plan }) => {
   assert.deepStrictEqual((await simulate(plan)).violations, [])
 }, 240_000)

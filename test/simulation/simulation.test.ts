@@ -7,7 +7,7 @@ import { quickRegressions } from "./seeds.ts"
 const TIMEOUT_MS = 240_000
 
 describe(
-  "a fault that was found once and doesn't occur any more",
+  "a bug that a simulation once found stays fixed",
   () => {
     it.each(quickRegressions)("$what", async ({ what: _, ...plan }) => {
       assert.deepStrictEqual((await simulate(plan)).violations, [])
@@ -15,7 +15,7 @@ describe(
   }
 )
 
-describe("a history that breaks a promise", () => {
+describe("a history that breaks a guarantee", () => {
   /** A script that breaks a promise: a registered name doesn't run in the end, and no end was reported. */
   const broken = (): Plan => {
     const nodes = ["n1", "n2"]

@@ -41,7 +41,7 @@ describe("the simulated stores of snapshots and names", () => {
     }
   })
 
-  it("answer each method as those in memory do", async () => {
+  it("behave like the in-memory stores in each method", async () => {
     const record = { sworm: "S", name: "ada", revision: 1, data: ONE, aliases: ["x"], groups: ["g"], dueMs: 5 }
     const history = ({ names, snapshots }: Pick<Simulation.NodeStores, "names" | "snapshots">) =>
       Effect.all([
@@ -109,7 +109,7 @@ describe("the simulated stores of snapshots and names", () => {
       [{ away: "refusing" }, "notExecuted", 0],
       [{ away: "silent" }, "notExecuted", 10_000]
     ] as const
-  )("fail with %j, in its scope and until the calm", async (condition, outcome, afterMs) => {
+  )("fail with the fault %j, only in its scope and until it heals", async (condition, outcome, afterMs) => {
     const { ask, exitOf, world } = await twoNodes()
     const outcomes: Array<string> = []
     world.stores.observe((arrival) => outcomes.push(arrival.outcome))
@@ -133,7 +133,7 @@ describe("the simulated strict store", () => {
       event.type === "put" ? `put ${event.kv.key} ${event.kv.modRevision}` : `delete ${event.key} ${event.revision}`
     )
 
-  it("compares, and creates one revision for each transaction that changes something", async () => {
+  it("evaluates conditions, and creates one revision for each transaction that changes something", async () => {
     const { ask } = await twoNodes()
     const txn = (transaction: Parameters<SharedStore["txn"]>[0]) => ask("a", ({ strict }) => strict.txn(transaction))
     const create = { when: [{ key: "k1", createRevision: 0 }], then: [{ put: "k1", value: ONE }] }

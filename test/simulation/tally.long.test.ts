@@ -10,7 +10,7 @@ import { tableOf, Tally } from "./tally.ts"
 
 const TIMEOUT_MS = 240_000
 
-describe("a tally", () => {
+describe("the tally of a simulation's checks", () => {
   it("returns the violations that are not excused", () => {
     const judge = new Tally().judgeOf("kept")
     assert.deepStrictEqual(judge({ unit: "changes", id: 1, violations: ["lost"] }), ["lost"])

@@ -81,14 +81,14 @@ for (const [where, make] of Object.entries(stores)) {
     const given = (text: string, run: (store: Store) => Effect.Effect<void, SwormError.SnapshotStoreError>) =>
       it.live(text, () => Effect.scoped(Effect.flatMap(make, run)))
 
-    given("has nothing at first, and removing that does nothing", (store) =>
+    given("is empty at first, and ignores the removal of a missing snapshot", (store) =>
       Effect.gen(function* () {
         assert.isUndefined(yield* store.get("s", "a"))
         yield* store.remove("s", "a")
         assert.isUndefined(yield* store.get("s", "a"))
       }))
 
-    given("gives back what was put last, byte by byte, until it is removed", (store) =>
+    given("returns the exact bytes of the last put, until it is removed", (store) =>
       Effect.gen(function* () {
         for (const snapshot of [bytes(300), bytes(0), bytes(10, 7), bytes(2_000_000, 3), Uint8Array.of(10, 10, 123)]) {
           yield* store.put("s", "a", snapshot)
@@ -100,7 +100,7 @@ for (const [where, make] of Object.entries(stores)) {
         assert.deepStrictEqual(yield* store.get("s", "a"), bytes(1))
       }))
 
-    given("keeps names apart, whatever they are, and sworms", (store) =>
+    given("keeps all names and sworms separate, whatever their characters", (store) =>
       Effect.gen(function* () {
         const keys = names.flatMap((name) => [["s", name], [name, "s"]] as const)
         for (const [at, [sworm, name]] of keys.entries()) yield* store.put(sworm, name, bytes(20, at))
@@ -121,7 +121,7 @@ for (const [where, make] of Object.entries(stores)) {
       }))
 
     given(
-      "of concurrent puts of a name the last stays, and nobody reads half of one",
+      "keeps the last of concurrent puts, and never returns a partial snapshot",
       (store) =>
         Effect.gen(function* () {
           const puts = Array.from({ length: 50 }, (_, n) => store.put("s", "a", bytes(10_000 + n, n)))
@@ -150,7 +150,7 @@ describe("a snapshot store in files", () => {
       assert.lengthOf(yield* filesIn(directory), 0)
     })))
 
-  it.live("names the owner of a file in it", () =>
+  it.live("records in each file which process it belongs to", () =>
     Effect.scoped(Effect.gen(function* () {
       const directory = yield* temporary
       yield* (yield* inFiles(directory)).put("shop", "cart/7", bytes(5))
@@ -185,7 +185,7 @@ describe("a snapshot store in files", () => {
       "cut off": (file: Uint8Array) => file.subarray(0, file.length - 1),
       "empty": () => new Uint8Array(0),
       "of zeros": (file: Uint8Array) => new Uint8Array(file.length),
-      "with one bit turned": (file: Uint8Array) =>
+      "with one bit flipped": (file: Uint8Array) =>
         Uint8Array.from(file, (byte, at) => at === file.length - 1 ? byte ^ 1 : byte),
       "another name's": (file: Uint8Array) =>
         new TextEncoder().encode(new TextDecoder("latin1").decode(file).replace('"a"', '"b"'))
@@ -304,7 +304,7 @@ describe("a snapshot store on a disk that fails", () => {
       ))
   }
 
-  it.live("flushes the content before the name, and the name before it succeeds", () =>
+  it.live("flushes the file before renaming it, and the directory before succeeding", () =>
     given((store, disk) =>
       Effect.gen(function* () {
         yield* store.put("s", "a", bytes(1))
@@ -342,7 +342,7 @@ describe("a snapshot store on a disk that fails", () => {
       ))
   }
 
-  it.live("doesn't succeed before a name is flushed, nor before a deletion is", () =>
+  it.live("doesn't confirm a write or a deletion before the directory is flushed", () =>
     given((store, disk) =>
       Effect.gen(function* () {
         yield* store.put("s", "a", bytes(1))

@@ -7,7 +7,7 @@ import { GROUPED, itemKeys, plainProgram, upTo } from "../engine/storage/data/sh
 import { newFile } from "../setup/support.ts"
 
 // without expiry, so that the speed of the machine doesn't matter
-needing(onNode).live("30,000 spilled answers take no memory", () => {
+needing(onNode).live("30,000 responses that were moved to the store take almost no memory", () => {
   const { client, layer } = plainProgram(GROUPED)
   const test = Effect.gen(function* () {
     const shelf = yield* client()

@@ -64,9 +64,9 @@ const hasAllUntilItEnds = Effect.fnUntraced(function* (database: string) {
   }))
 })
 
-it.live("collections on SQLite agree with a map", () => Effect.flatMap(newFile, model))
+it.live("collections on SQLite behave like a Map", () => Effect.flatMap(newFile, model))
 
-it.live("a backup has entries and spilled answers", () =>
+it.live("a backup contains collection entries and stored responses", () =>
   Effect.gen(function* () {
     const [file, copy] = [yield* filled, yield* newFile]
     same(yield* Sql.backup({ file, copy }), { names: 1, snapshots: 1 })
@@ -82,7 +82,7 @@ it.live("Setup.layerStore creates no file", () =>
     assert.isFalse(existsSync(file))
   }))
 
-it.live("Setup.layerStore refuses a file without a store, which would pass any check", () =>
+it.live("Setup.layerStore rejects a file without a store, which would pass any check", () =>
   Effect.gen(function* () {
     const file = yield* newFile
     const other = yield* Effect.acquireRelease(Effect.sync(() => new DatabaseSync(file)), (open) =>
@@ -95,7 +95,7 @@ it.live("Setup.layerStore refuses a file without a store, which would pass any c
   }))
 
 needing(withPostgres).live(
-  "a copy to PostgreSQL has them, too, and its collections agree with a map",
+  "a copy to PostgreSQL has entries and responses, and its collections behave like a Map",
   () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()
@@ -106,12 +106,12 @@ needing(withPostgres).live(
     })
 )
 
-needing(withPostgres).live("Setup.layerStore refuses a schema without a store", () =>
+needing(withPostgres).live("Setup.layerStore rejects a schema without a store", () =>
   Effect.gen(function* () {
     assert.isTrue(yield* Effect.isFailure(check((yield* startServer()).url, "mistyped")))
   }))
 
-needing(withPostgres).live("expired answers leave SQLite and PostgreSQL", () =>
+needing(withPostgres).live("expired responses are deleted from SQLite and PostgreSQL", () =>
   Effect.gen(function* () {
     const clock = yield* Clock.Clock
     const tomorrowMs = () => clock.currentTimeMillisUnsafe() + 86_400_000

@@ -25,7 +25,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
 
   transactionSuite("of two programs", Effect.map(aDatabase(), ({ url }) => storesOn(clientAt(url))))
 
-  logging("take one round trip: alone, many at once, and with items and a record", () =>
+  logging("take one round trip: alone, many concurrently, and with items and a record", () =>
     Effect.gen(function* () {
       const { server, url } = yield* aDatabase()
       const wire = wireTo(server.port)
@@ -46,7 +46,7 @@ needing(withPostgres).describe("commits in PostgreSQL", () => {
     }))
 
   logging(
-    "are repeated after a failed statement, which changes nothing if it arrives late",
+    "are retried after a failed statement, which changes nothing if it arrives late",
     () =>
       Effect.gen(function* () {
         const { url } = yield* aDatabase()

@@ -130,7 +130,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
     return { file, url: server.url.replace(/[^/]*$/, name) }
   })
 
-  tests.live("has everything, in any encoding, and is only verified the next time", () =>
+  tests.live("is complete in any encoding, and a second run only verifies it", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth("ENCODING LATIN1 LOCALE 'C' TEMPLATE template0")
       const shop = { prefix: "shop_", schema: "user" }
@@ -148,7 +148,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.isDefined(yield* using(onServer(url, shop), (_, snapshots) => snapshots.get("Rooms", "later")))
     }), TIMEOUT_MS)
 
-  tests.live("takes empty tables, and refuses those of another store", () =>
+  tests.live("accepts empty tables, and rejects those of another store", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth()
       const id = yield* using(
@@ -164,7 +164,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
 
-  tests.live("is of no use to nodes after an interruption, and continues where it was", () =>
+  tests.live("can't be used by nodes after an interruption, and can be resumed", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth()
       assert.isTrue(Exit.hasInterrupts(yield* Effect.exit(copy(file, url, onceAt("copying", Effect.interrupt)))))
@@ -177,7 +177,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
 
-  tests.live("notices a change of the file, and has that the next time", () =>
+  tests.live("notices a changed file, and copies it in the next run", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth()
       for (const [step, name] of [["copying", "room 10"], ["verifying", "room 999"]] as const) {
@@ -188,7 +188,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
 
-  tests.live("finds a value that differs, a row too many, and another copy", () =>
+  tests.live("detects a differing value, an extra row, and another copy", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth()
       const changes = [
@@ -205,7 +205,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* contentOf(onServer(url)), yield* contentOf(inFile(file)))
     }), TIMEOUT_MS)
 
-  tests.live("refuses a file that is in use, unknown or no store, and creates no table", () =>
+  tests.live("rejects a file that is in use, unknown or no store, and creates no table", () =>
     Effect.gen(function* () {
       const { file, url } = yield* makeBoth()
       assert.include(yield* using(inFile(file), () => refusalOf(copy(file, url))), "stop all nodes")
@@ -222,7 +222,7 @@ tests.describe("a copy from SQLite to PostgreSQL", () => {
       assert.deepStrictEqual(yield* inPostgres(url, "SELECT 1 FROM pg_tables WHERE tablename LIKE 'sworm%'"), [])
     }), TIMEOUT_MS)
 
-  tests.live("takes tables on which a node has run without data, once it has stopped", () =>
+  tests.live("accepts tables on which a node has run without data, once it has stopped", () =>
     Effect.gen(function* () {
       const [{ url }, file] = [yield* makeBoth(), yield* newFile]
       yield* depositWith({ database: file }, 5)

@@ -7,7 +7,7 @@ import { Memory } from "@sworm/sworm"
 import * as Sql from "@sworm/sworm/sql"
 import { bankOf } from "../engine/storage/names/accounts.ts"
 
-it("SQLite's files have no trace of an ended name's state after a clean stop", async ({ onTestFinished }) => {
+it("SQLite's files have no trace of a deleted process's state after a clean stop", async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), "sworm-erased-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const { Account, Bank, layer } = bankOf()

@@ -52,7 +52,7 @@ const together = <A, E>(writes: ReadonlyArray<Effect.Effect<A, E, Scope.Scope>>)
   Effect.all(writes, { concurrency: "unbounded" })
 
 describe("group commit", () => {
-  it.effect("writes a thousand at a time, and each key once in a transaction, in order", () =>
+  it.effect("writes a thousand rows at a time, and each key once in a transaction, in order", () =>
     Effect.gen(function* () {
       const { transactions, write } = yield* start()
       const keys = Array.from({ length: 2_500 }, (_, at) => `${at}`)
@@ -77,7 +77,7 @@ describe("group commit", () => {
       assert.closeTo(turns, 10, 3)
     }))
 
-  it.effect("writes no more than some megabytes at a time, and refuses more than it can hold", () =>
+  it.effect("writes no more than some megabytes at a time, and rejects more than it can hold", () =>
     Effect.gen(function* () {
       const { transactions, write } = yield* start()
       const MB = 1024 * 1024
@@ -90,7 +90,7 @@ describe("group commit", () => {
       yield* write("later")
     }))
 
-  it.effect("refuses a row that is too large for PostgreSQL before it is sent", () =>
+  it.effect("rejects a row that is too large for PostgreSQL before it is sent", () =>
     Effect.gen(function* () {
       const { transactions, write } = yield* start("pg")
       assert.include((yield* Effect.flip(write("huge", 2 ** 30))).message, "256 MiB")
@@ -98,7 +98,7 @@ describe("group commit", () => {
       assert.deepStrictEqual(transactions, [["large"]])
     }))
 
-  it.effect("fails those whose transaction has failed, and then goes on", () =>
+  it.effect("fails the writes of a failed transaction, and then continues", () =>
     Effect.gen(function* () {
       const { commits, write } = yield* start()
       const outcomes = yield* together([write("first"), write("bad"), write("other")].map(Effect.result))
@@ -109,7 +109,7 @@ describe("group commit", () => {
       assert.lengthOf(yield* write("good"), 1)
     }))
 
-  it.effect("fails only the row that the database refuses", () =>
+  it.effect("fails only the row that the database rejects", () =>
     Effect.gen(function* () {
       const keys = Array.from({ length: 100 }, (_, at) => at === 37 ? "bad" : `${at}`)
       for (const code of ["22P05", "23514", "54000", "P0001", "XX001", 18, 275]) {
@@ -127,7 +127,7 @@ describe("group commit", () => {
       }
     }))
 
-  it.effect("repeats no transaction that may have been committed", () =>
+  it.effect("retries no transaction that may have been committed", () =>
     Effect.gen(function* () {
       for (const code of ["08006", "57P01", "40003", "XX000", 10, undefined]) {
         const { commits, transactions } = yield* start("pg", storeError("the database", { code, message: "unknown" }))
@@ -137,7 +137,7 @@ describe("group commit", () => {
       }
     }))
 
-  it.effect("leaves out what was interrupted before its turn, and fails what waits when the store closes", () =>
+  it.effect("skips writes that were interrupted while queued, and fails queued writes on close", () =>
     Effect.gen(function* () {
       const { commits, transactions, write } = yield* Effect.scoped(Effect.gen(function* () {
         const started = yield* start()
@@ -174,7 +174,7 @@ describe("a store in SQL", () => {
       Effect.map(({ message }) => message)
     )
 
-  it.effect("refuses databases that it can't use, and prefixes that no table can have", () =>
+  it.effect("rejects databases that it can't use, and prefixes that no table can have", () =>
     Effect.gen(function* () {
       assert.include(yield* failureOf({}, "mysql"), "SQLite and in PostgreSQL")
       assert.include(yield* failureOf({}, "mssql"), "SQLite and in PostgreSQL")

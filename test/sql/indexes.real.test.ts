@@ -66,7 +66,7 @@ const readsTheSame = Effect.forEach(
   (count) => Effect.map(readsAmong(count), (sizes) => same(sizes, [0, 50, 0]))
 )
 
-it.live("an index is built on SQLite, is in a backup, and reads only what it finds", () =>
+it.live("an index is built on SQLite, is in a backup, and reads only matching rows", () =>
   Effect.gen(function* () {
     const [file, copy] = [yield* Effect.tap(newFile, build), yield* newFile]
     yield* Sql.backup({ file, copy })
@@ -74,7 +74,7 @@ it.live("an index is built on SQLite, is in a backup, and reads only what it fin
   }), 120_000)
 
 needing(withPostgres).live(
-  "an index is copied to PostgreSQL, is built there, and reads only what it finds",
+  "an index is copied to PostgreSQL, is built there, and reads only matching rows",
   () =>
     Effect.gen(function* () {
       const { url } = yield* startServer()

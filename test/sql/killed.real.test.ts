@@ -43,7 +43,7 @@ const start = (runtime: Runtime, file: string): Effect.Effect<Counter, never, Sc
   )
 
 it.live(
-  "what a store in a SQLite file has acknowledged is there after all its programs were killed",
+  "acknowledged writes to a SQLite file survive a kill of all its programs",
   () =>
     Effect.scoped(Effect.gen(function* () {
       const file = join(yield* temporary, "store.db")

@@ -39,11 +39,14 @@ const readsOn = (database: string) =>
     Layer.provideMerge(large.layer, Setup.layer({ database }))
   )
 
-it.live("SQLite answers with 4 MiB at a time", () => Effect.flatMap(newFile, readsOn))
+it.live("SQLite returns large results 4 MiB at a time", () => Effect.flatMap(newFile, readsOn))
 
-needing(withPostgres).live("PostgreSQL does, too", () => Effect.flatMap(startServer(), ({ url }) => readsOn(url)))
+needing(withPostgres).live(
+  "PostgreSQL returns large results 4 MiB at a time",
+  () => Effect.flatMap(startServer(), ({ url }) => readsOn(url))
+)
 
-needing(onNode).live("a result that the heap can't hold fails, and the node goes on", () =>
+needing(onNode).live("a result that the heap can't hold fails, and the node continues", () =>
   Effect.gen(function* () {
     const args = ["--max-old-space-size=192", fileURLToPath(new URL("smallHeap.ts", import.meta.url)), yield* newFile]
     const { stdout } = yield* Effect.promise((signal) => promisify(execFile)(process.execPath, args, { signal }))

@@ -35,7 +35,7 @@ describe("a store in a SQLite file stays locked", () => {
       assert.isFalse(yield* isLocked(file))
     }))
 
-  it.live("when several layers create it at once", () =>
+  it.live("when several layers create it concurrently", () =>
     Effect.gen(function* () {
       const folder = yield* temporary
       const file = join(folder, "store.db")
@@ -46,7 +46,7 @@ describe("a store in a SQLite file stays locked", () => {
     }))
 })
 
-it.live("a backup takes the place of no file of its store", () =>
+it.live("a backup can't overwrite a file of its own store", () =>
   Effect.gen(function* () {
     const folder = yield* temporary
     const file = join(folder, "store.partial")

@@ -39,9 +39,9 @@ const start = Effect.fnUntraced(function* (msOf: (rows: number) => number, way =
   return { sizes, run }
 })
 
-describe("a store behind a narrow link", () => {
+describe("a store on a slow network link", () => {
   for (const way of ["transaction", "shortcut", "read"]) {
-    it.effect(`repeats a ${way} that times out in smaller ones`, () =>
+    it.effect(`retries a ${way} that times out in smaller batches`, () =>
       Effect.gen(function* () {
         const { run, sizes } = yield* start((rows) => 1000 * rows, way)
         assert.deepStrictEqual(yield* run(40), rowsOf(40))
@@ -55,14 +55,14 @@ describe("a store behind a narrow link", () => {
       }))
   }
 
-  it.effect("leaves the repetition of unconditional writes to their callers", () =>
+  it.effect("leaves the retry of unconditional writes to their callers", () =>
     Effect.gen(function* () {
       const { run } = yield* start((rows) => 1000 * rows, "unconditional")
       yield* Effect.flip(run(40))
       yield* run(40)
     }))
 
-  it.effect("keeps transactions short, and lets them grow with the link", () =>
+  it.effect("keeps transactions short, and lets them grow as the link gets faster", () =>
     Effect.gen(function* () {
       let rowMs = 20
       const { run, sizes } = yield* start((rows) => rowMs * rows)
@@ -73,7 +73,7 @@ describe("a store behind a narrow link", () => {
       assert.isAbove(Math.max(...sizes), 500)
     }))
 
-  it.effect("keeps reads short, and lets them grow with the link", () =>
+  it.effect("keeps reads short, and lets them grow as the link gets faster", () =>
     Effect.gen(function* () {
       let rowMs = 40
       const { run, sizes } = yield* start((rows) => rowMs * rows, "read")

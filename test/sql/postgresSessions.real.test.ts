@@ -49,7 +49,7 @@ needing(withPostgres).describe("the stores in PostgreSQL", () => {
     }))
 
   logging(
-    "repeat a write whose session ends before its commit, and later only a conditional one",
+    "retry a write whose session ends before its commit, and later only if it is conditional",
     () =>
       Effect.gen(function* () {
         const { administer, url } = yield* aDatabase()

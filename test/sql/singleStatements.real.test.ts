@@ -52,7 +52,7 @@ needing(withPostgres).describe("single statements in PostgreSQL", () => {
 
   transactionSuite("that are prepared", Effect.map(aDatabase(), ({ url }) => storesOn(ownClient({ url }))))
 
-  logging("write and refuse the same random commits and records as transactions", () =>
+  logging("accept and reject the same random commits and records as transactions do", () =>
     Effect.gen(function* () {
       const client = Context.get(yield* Layer.build(ownClient(yield* aDatabase())), SqlClient.SqlClient)
       const { send, ...transacting } = yield* fromClient(client)

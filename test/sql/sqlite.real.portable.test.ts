@@ -41,7 +41,7 @@ describe("a store in a SQLite file", () => {
       assert.deepStrictEqual(levels, [FULL, NORMAL, FULL, NORMAL, FULL].map((synchronous) => ({ synchronous })))
     }))
 
-  given("refuses one that a later release has changed, and says so", (file) =>
+  given("rejects a file that a later release has changed, and says so", (file) =>
     Effect.gen(function* () {
       yield* Effect.scoped(inFile(file))
       const sql = "UPDATE sworm_about SET value = '2' WHERE key = 'neededVersion'"

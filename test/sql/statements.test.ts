@@ -93,7 +93,7 @@ describe("a call to a durable process with a snapshot after each call", () => {
     }))
 })
 
-describe.for([1, 32])("%i callers at once", (callers) => {
+describe.for([1, 32])("%i concurrent callers", (callers) => {
   const names = Array.from({ length: callers }, (_, at) => `${at}`)
   const each = <A, E>(call: (name: string) => Effect.Effect<A, E>) =>
     Effect.forEach(names, (name) => call(name), { concurrency: "unbounded" })
@@ -105,7 +105,7 @@ describe.for([1, 32])("%i callers at once", (callers) => {
       assert.deepStrictEqual(yield* countsOf(each(add)), { reads: 1, transactions: 2, statements: 4 })
     }))
 
-  it.effect("of sleeping names share one read and two statements, whatever their groups", () =>
+  it.effect("of sleeping processes share one read and two statements, whatever their groups", () =>
     Effect.gen(function* () {
       const sqlite = new DatabaseSync(":memory:")
       yield* Effect.scoped(Effect.flatMap(
@@ -119,7 +119,7 @@ describe.for([1, 32])("%i callers at once", (callers) => {
     }))
 })
 
-it.effect("large states that are read at once take a statement for every 4 MiB", () =>
+it.effect("large states that are read concurrently take a statement for every 4 MiB", () =>
   Effect.gen(function* () {
     const { countsOf, snapshots } = yield* start(["a"])
     assert.strictEqual((yield* countsOf(readsLargeStates(snapshots))).reads, 3)

@@ -126,7 +126,7 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
   ) => it.live(text, () => Effect.scoped(Effect.flatMap(make, run)))
 
   describe(`a store, ${where}`, () => {
-    given("counts the living names of a sworm, page by page", (open) =>
+    given("counts the registered names of a sworm, page by page", (open) =>
       Effect.gen(function* () {
         const { names } = yield* open
         const others = [nameOf("ended", 1, { endedMs: 1 }), nameOf("foreign", 1, { sworm: "s" })]
@@ -141,7 +141,7 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
         assert.deepStrictEqual(counts, [9, 9, 9, 0])
       }))
 
-    given("does what one in memory does, in random histories of two programs", (open) =>
+    given("behaves like the in-memory store in random histories of two programs", (open) =>
       Effect.gen(function* () {
         const stores = [yield* open, yield* open]
         const model = inMemory()
@@ -156,7 +156,7 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
       }))
 
     given(
-      "finds aliases that are asked for at once, also after a write that leaves them as they are",
+      "finds aliases that are asked for concurrently, also after a write that leaves them as they are",
       (open) =>
         Effect.gen(function* () {
           const { names } = yield* open
@@ -211,7 +211,7 @@ export const suite = (where: string, make: Effect.Effect<Open, SwormError.Snapsh
         })
     )
 
-    given("accepts one of two copies with the same epoch, and none that is earlier", (open) =>
+    given("accepts one of two instances with the same epoch, and no lower epoch", (open) =>
       Effect.gen(function* () {
         const stores = [yield* open, yield* open]
         const names = Array.from({ length: 20 }, (_, at) => `n${at}`)

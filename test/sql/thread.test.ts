@@ -8,7 +8,7 @@ const countValues = (value: unknown): number =>
     ? Object.values(value).reduce((sum: number, part) => sum + countValues(part), 1)
     : 1
 
-it("a message has no more values for a large state than for a small one", () => {
+it("a message to the SQLite thread has as many values for a large state as for a small one", () => {
   const valuesFor = (length: number) => countValues(packStatements([{ sql: "", params: [new Uint8Array(length)] }]))
   assert.strictEqual(valuesFor(1000), valuesFor(100))
 })

@@ -84,7 +84,7 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       yield* assertWhole(two, "w.2", ["w.1", "w.3"])
     })
 
-    given("look up what the single reads find", function* ({ hasRecords, lookUp, names, snapshots }) {
+    given("look up the same data as single reads", function* ({ hasRecords, lookUp, names, snapshots }) {
       if (!hasRecords) return assert.isUndefined(lookUp)
       const aliases = ["a", "ü\0"]
       yield* names.write([nameOf("c", 1, { aliases }), nameOf("b", 1, { aliases, groups: ["group"], dueMs: 7 })])
@@ -148,7 +148,7 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       }
     })
 
-    given("decide each commit of a batch by itself", function* ({ commit, range }) {
+    given("accept or reject each commit of a batch separately", function* ({ commit, range }) {
       const names = Array.from({ length: 40 }, (_, at) => `${10 + at}`)
       const all = (commits: Array<RowCommit>) => Effect.forEach(commits, commit, { concurrency: "unbounded" })
       const even = names.filter((_, at) => at % 2 === 0)
@@ -162,7 +162,7 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       assert.deepStrictEqual((yield* range(ALL)).map(([key]) => key), even)
     })
 
-    given("take no harm from a commit that is repeated, however late", function* (one) {
+    given("are unaffected by a duplicate commit, however late", function* (one) {
       for (const version of [1, 1, 2, 2]) yield* one.commit(whole(one, version))
       assert.isTrue(yield* one.commit(whole(one, 2, { record: undefined })))
       assert.isTrue(yield* one.commit(commitOf(2)))
@@ -198,7 +198,7 @@ export const transactionSuite = (where: string, make: Effect.Effect<Open, unknow
       )
     })
 
-    given("obey fences, and refuse the conditional writes of others", function* ({ commit, snapshots: { fenced } }) {
+    given("obey fences, and reject the conditional writes of others", function* ({ commit, snapshots: { fenced } }) {
       yield* commit(commitOf(1))
       yield* fenced!.fence("S", "a", 5)
       for (const stale of [commitOf(2), commitOf(4, { over: undefined })]) assert.isFalse(yield* commit(stale))

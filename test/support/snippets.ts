@@ -40,7 +40,7 @@ export const itRuns = (snippets: ReadonlyArray<Snippet>, purpose: string, mistak
     ended = await runSnippets(programs, folder)
   }, batchTime_ms)
 
-  it("have the right types", async () => {
+  it("pass the type checker", async () => {
     const { code, output } = await checkSnippets(snippets, `types-${purpose}`)
     expect(output, `exit code ${code}`).toBe("")
   }, compilerTime_ms)

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest"
 import { inVirtualTime } from "./virtualTime.ts"
 
 describe("an effect in virtual time", () => {
-  it("waits for ten minutes at once, and closes its scope", async () => {
+  it("sleeps ten minutes without a real delay, and closes its scope", async () => {
     let isClosed = false
     const waited = await inVirtualTime(Effect.gen(function* () {
       yield* Effect.addFinalizer(() => Effect.delay(Effect.sync(() => isClosed = true), "1 second"))
@@ -15,7 +15,7 @@ describe("an effect in virtual time", () => {
     expect([waited, isClosed]).toEqual([600_000, true])
   })
 
-  it("has timers that fire beside a fiber that never rests", async () => {
+  it("has timers that fire beside a fiber that is always busy", async () => {
     const busy = Effect.forkChild(Effect.forever(Effect.yieldNow))
     await inVirtualTime(Effect.flatMap(busy, (fiber) => Effect.delay(Fiber.interrupt(fiber), "100 millis")))
   })

@@ -38,7 +38,7 @@ const openWithoutReading = (port: number): void => {
 
 const hasNotWaited = (write: Effect.Effect<void, unknown>): boolean => Effect.runFork(write).pollUnsafe() !== undefined
 
-it.live("Small texts don't suspend their writer, and arrive in order with large ones", () =>
+it.live("Small messages don't suspend their writer, and arrive in order with large ones", () =>
   Effect.gen(function* () {
     const received: Array<string> = []
     const { write } = yield* writerFor((port) =>
@@ -51,7 +51,7 @@ it.live("Small texts don't suspend their writer, and arrive in order with large 
     assert.deepStrictEqual(received, texts)
   }))
 
-it.live("A client that reads nothing stops a writer of small texts", () =>
+it.live("A client that reads nothing suspends a writer of small messages", () =>
   Effect.gen(function* () {
     const { write } = yield* writerFor(openWithoutReading)
     const text = "x".repeat(10_000)
@@ -65,7 +65,7 @@ it.live("A client that reads nothing stops a writer of small texts", () =>
 // Bun's `ws` passes each message to a native buffer immediately.
 const onStreams = needing({ isMet: !("Bun" in globalThis), otherwise: "Bun has its own `ws`" }).live
 
-onStreams("A writer of small texts waits once 16 KB are buffered", () =>
+onStreams("A writer of small messages waits once 16 KB are buffered", () =>
   Effect.gen(function* () {
     const { write } = yield* writerFor(openWithoutReading)
     // Nothing leaves within one tick, as if the client didn't read.
@@ -74,7 +74,7 @@ onStreams("A writer of small texts waits once 16 KB are buffered", () =>
   }))
 
 onStreams(
-  "A close waits for the texts before it, so that the server can cut the connection afterwards",
+  "A close waits for earlier messages, so that the server can cut the connection afterwards",
   () =>
     Effect.gen(function* () {
       const { write } = yield* writerFor(openWithoutReading)

@@ -81,7 +81,7 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.deepStrictEqual(yield* admitted("kitchen").Who(), { user: "ada", address: "" })
     }).pipe(Effect.scoped))
 
-  it.live("follows a view, also when its server leaves", () =>
+  it.live("follows a view, even when its server leaves", () =>
     Effect.gen(function* () {
       const made = yield* node
       const server = yield* serve(made)
@@ -110,7 +110,7 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.instanceOf(yield* Effect.flip(Stream.runHead(rooms.follow(Latest, "private"))), Remote.NotAllowed)
     }).pipe(Effect.scoped))
 
-  it.live("refuses what is too large, and goes on", () =>
+  it.live("rejects an oversized message, and keeps working", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node)
       const kitchen = (yield* Remote.connect(RoomApi, { url, protocol, webSocket }))("kitchen")
@@ -120,7 +120,7 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.strictEqual(yield* kitchen.Say({ text: "é".repeat(30_000) }), 1)
     }).pipe(Effect.scoped))
 
-  it.live("says what is wrong with a payload, and what can be repeated", () =>
+  it.live("says what is wrong with a payload, and which calls can be retried", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node, { timeout: "50 millis" })
       const kitchen = (yield* Remote.connect(RoomApi, { url, protocol, webSocket }))("kitchen")
@@ -134,7 +134,7 @@ describe.for(protocols)("the typed client over %s", (protocol) => {
       assert.deepStrictEqual([reasonOf(unkeyed), unkeyed instanceof SwormError.Repeatable], ["Timeout", false])
     }).pipe(Effect.scoped))
 
-  it.live("says that no server is there", () =>
+  it.live("reports an unreachable server", () =>
     Effect.gen(function* () {
       const { leave, url } = yield* serve(yield* node)
       yield* leave
@@ -224,7 +224,7 @@ describe("plain HTTP", () => {
       assert.strictEqual((yield* read).value, 'data: {"count":1,"last":"hello"}\n\n')
     }).pipe(Effect.scoped))
 
-  it.live("describes itself", () =>
+  it.live("serves its OpenAPI document", () =>
     Effect.gen(function* () {
       const { url } = yield* serve(yield* node)
       const { body } = yield* request(`${url}/openapi.json`)
@@ -279,7 +279,7 @@ describe("plain HTTP", () => {
     }).pipe(Effect.scoped))
 })
 
-it.live("A server stays well when clients send nonsense", () =>
+it.live("A server keeps working when clients send malformed data", () =>
   Effect.gen(function* () {
     const { port, url } = yield* serve(yield* node)
     const upgrade = "connection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\nsec-websocket-key: "

@@ -109,7 +109,7 @@ const conversations: ReadonlyArray<readonly [string, ReadonlyArray<Step>, Readon
   ["an upgrade without a key", [get("/socket/echo", ...upgrade)], ["400 Missing or invalid Sec-WebSocket-Key header"]]
 ]
 
-describe("the response is that of effect's server", () => {
+describe("the response matches that of Effect's HTTP server", () => {
   it.for(conversations)("%s", async ([, steps, expected]) => {
     const seen = await compared(({ port }) => converse(port, steps))
     assert.deepStrictEqual(seen.map(summary), expected)
@@ -126,7 +126,7 @@ describe("the response is that of effect's server", () => {
     assert.deepNestedInclude(seen, { status, "headers.connection": ["close"] })
   })
 
-  it.for(["/endless", "/endless/stream"])("and the handler of %s is interrupted when its client goes", async (path) => {
+  it.for(["/endless", "/endless/stream"])("and a disconnect interrupts the handler of %s", async (path) => {
     await compared(async ({ noted, port }) => {
       const gone = new AbortController()
       const response = fetch(`http://127.0.0.1:${port}${path}`, { signal: gone.signal }).catch(() => {})
@@ -138,12 +138,12 @@ describe("the response is that of effect's server", () => {
   })
 })
 
-it("A connection goes on after an upgrade to h2c, which is ignored", async () => {
+it("A connection continues after an upgrade to h2c, which is ignored", async () => {
   const seen = await converse(ours.port, [chunked("/echo", "one", ...h2c), next])
   assert.deepStrictEqual(seen.map(summary), ["200 one", "200 héllo"])
 })
 
-describe("a WebSocket is that of effect's server", () => {
+describe("a WebSocket behaves as on Effect's HTTP server", () => {
   const talk = (port: number, path: string): Promise<string> =>
     new Promise((done) => {
       const heard: Array<string> = []

@@ -54,7 +54,7 @@ const startProxy = (first: number) =>
   })
 
 describe.for(protocols)("over %s", (protocol) => {
-  it.live("a server that is lost leaves only calls open that may not be repeated", () =>
+  it.live("the loss of a server fails only the calls that are unsafe to retry", () =>
     Effect.gen(function* () {
       const made = yield* node
       const servers = [yield* serve(made), yield* serve(made)] as const
@@ -76,7 +76,7 @@ describe.for(protocols)("over %s", (protocol) => {
       assert.strictEqual(yield* kitchen.Pay({ id: "order 8", ms: 0 }), 2)
     }).pipe(Effect.scoped))
 
-  it.live("a call that takes longer than the notice period is answered", () =>
+  it.live("a leaving server answers a call that outlasts its notice period", () =>
     Effect.gen(function* () {
       const { leave, port, url } = yield* serve(yield* node, {}, { notice: "10 millis" })
       yield* Effect.promise(() => fetch(`http://127.0.0.1:${port}/ready`))
@@ -88,7 +88,7 @@ describe.for(protocols)("over %s", (protocol) => {
       assert.isString(yield* Fiber.join(slow))
     }).pipe(Effect.scoped))
 
-  it.live("another program on the port is not taken for a server", () =>
+  it.live("another program on the port is not mistaken for a server", () =>
     Effect.gen(function* () {
       const pages = createHttpServer((_, response) => void response.end("<h1>It works</h1>"))
       // answers each message with itself
@@ -102,7 +102,7 @@ describe.for(protocols)("over %s", (protocol) => {
     }).pipe(Effect.scoped))
 })
 
-it.live("A client that reads nothing holds up nobody, and the server keeps little for it", () =>
+it.live("A client that reads nothing holds up nobody, and the server buffers little for it", () =>
   Effect.gen(function* () {
     const made = yield* node
     const { url } = yield* serve(made)
@@ -124,7 +124,7 @@ it.live("A client that reads nothing holds up nobody, and the server keeps littl
     assert.isBelow(process.memoryUsage().rss - before, 200e6)
   }).pipe(Effect.scoped))
 
-it.live("Hundreds of clients go on when their server restarts", () =>
+it.live("Hundreds of clients continue when their server restarts", () =>
   Effect.gen(function* () {
     const made = yield* node
     const { leave, port, url } = yield* serve(made)
@@ -161,7 +161,7 @@ describe("Clients and servers of other versions", () => {
       assert.deepInclude(JSON.parse(response), { _tag: "Exit", exit: { _tag: "Success", value: 1 } })
     }).pipe(Effect.scoped))
 
-  it.live("so does a client", () =>
+  it.live("a client ignores kinds of messages and fields that it doesn't know", () =>
     Effect.gen(function* () {
       const server = createHttpServer()
       new WebSocketServer({ server }).on("connection", (socket) => {

@@ -8,9 +8,9 @@ import { node, RoomApi, serve } from "./rooms.ts"
 
 const webSocket = (url: string) => new NodeWebSocket(url) as never
 
-describe("a key that comes again with another payload", () => {
+describe("an idempotency key that is reused with another payload", () => {
   for (const protocol of ["websocket", "http"] as const) {
-    it.live(`is KeyReused for its caller alone, over ${protocol}`, () =>
+    it.live(`fails with KeyReused only for the same caller, over ${protocol}`, () =>
       Effect.gen(function* () {
         const { url } = yield* serve(yield* node)
         const as = (authorization: string) =>

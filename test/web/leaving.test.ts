@@ -29,7 +29,7 @@ itVirtual(
     })
 )
 
-itVirtual("A page that connects while the server leaves is served to its end, too", () =>
+itVirtual("A page that connects while the server leaves also has its calls finished", () =>
   Effect.gen(function* () {
     const leaving = new Leaving()
     yield* part(leaving, 3000, 60_000)

@@ -66,7 +66,7 @@ describe("a node that is short of memory", () => {
       // The server of this test can't upgrade a connection.
       ["other", "GET /docs", 426]
     ] as const
-  )("as the %s, rejects %s until it has room again", async (full, line, usualStatus) => {
+  )("as the %s, rejects %s until it has memory again", async (full, line, usualStatus) => {
     const { cluster, request, useMemory } = await open()
     await useMemory(full, 80)
     expect(await request("other", line)).toMatchObject({
@@ -98,7 +98,7 @@ describe("a node that is short of memory", () => {
 })
 
 it.each(["LargeElement", "LargeError", "LargeReply"])(
-  "a %s arrives locally, and otherwise its size is named",
+  "an oversized %s arrives locally, and fails across nodes with its size in the error",
   async (tag) => {
     const { request } = await open()
     expect((await request("holder", `POST /docs/plans/${tag}`)).text.length).toBeGreaterThan(LARGE.length)

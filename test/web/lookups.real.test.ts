@@ -4,7 +4,7 @@ import { Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { makeLookupLimit } from "../../adapters/web/lookups.ts"
 
-it.effect("Unknown names are looked up at the given rate, and those beyond 2 seconds are refused", () =>
+it.effect("Look-ups of unknown names are rate-limited, and rejected if they would wait over 2 seconds", () =>
   Effect.gen(function* () {
     const lookup = makeLookupLimit(10)
     let looked = 0

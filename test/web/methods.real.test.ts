@@ -39,7 +39,7 @@ itVirtual("Reads are not cached, and their query is UTF-8", () =>
     assert.strictEqual((yield* ask("GET /feeds/a/Find?topics=caf%E9")).status, 400)
   }))
 
-it.live("A body that is not UTF-8 is refused", () =>
+it.live("A body that is not UTF-8 is rejected", () =>
   Effect.gen(function* () {
     const rooms = yield* node
     const { url } = yield* serve(rooms)

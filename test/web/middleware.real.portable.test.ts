@@ -37,7 +37,7 @@ const refused = (port: number, path = "/rooms"): Effect.Effect<string> =>
   })
 
 describe("a login check in the server's middleware", () => {
-  it.live("refuses a WebSocket with its own status, headers and text", () =>
+  it.live("rejects a WebSocket with its own status, headers and text", () =>
     Effect.gen(function* () {
       const { port } = yield* serve(yield* node, {}, {}, login)
       const text = yield* refused(port)

@@ -125,6 +125,6 @@ it.for<readonly [string, string, string, object, ReadonlyArray<unknown>]>([
   ["a key", "feedPay", "a", { body: { id: "1", cents: 1 } }, [204]],
   ["that key with another payload", "feedPay", "a", { body: { id: "1", cents: 2 } }, [409]],
   ["a crash", "feedBreak", "a", { body: {} }, [500]]
-])("The generated client gets what is described: %s", async ([, operation, name, options, expected]) => {
+])("A generated client matches the OpenAPI spec: %s", async ([, operation, name, options, expected]) => {
   assert.deepStrictEqual(await call(operation, name, options), expected)
 })

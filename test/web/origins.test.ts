@@ -9,7 +9,7 @@ import { asking, startFeeds } from "./routes.ts"
 
 const lookalikes = ["https://chat.example.evil", "https://evilchat.example", "https://chatxexample", "null"]
 
-it("An entry admits the origins that it means, and none that look alike", () => {
+it("An entry of origins admits the matching origins, and no lookalikes", () => {
   const entries: ReadonlyArray<readonly [string, ReadonlyArray<string>, ReadonlyArray<string>]> = [
     ...["https://chat.example", "https://chat.example/", " HTTPS://Chat.Example:443", "chat.example"].map((entry) =>
       [entry, ["https://chat.example"], [
@@ -32,14 +32,14 @@ it("An entry admits the origins that it means, and none that look alike", () => 
   }
 })
 
-it("A page is the server's own if its host is that of the request", () => {
+it("A page counts as same-origin if its host matches the request's", () => {
   const trust = (origin: string, host: string) => classifyPageTrust({ origin, host }, parseOrigins([]))
   assert.strictEqual(trust("https://chat.example", "Chat.example:443"), "own")
   assert.strictEqual(trust("https://chat.example:8443", "chat.example"), "refused")
   assert.strictEqual(trust("null", "null"), "refused")
 })
 
-itVirtual("Entries that can never match are logged at the start, and admit nobody", () =>
+itVirtual("Origins that can never match are logged at the start, and admit nobody", () =>
   Effect.gen(function* () {
     const wrong = [
       "https://chat.example/app",
@@ -57,7 +57,7 @@ itVirtual("Entries that can never match are logged at the start, and admit nobod
   }))
 
 itVirtual(
-  "A refused origin is logged with what to set, also at a preflight request, and a flood is counted",
+  "A rejected origin is logged with what to set, also at a preflight request, and a flood is counted",
   () =>
     Effect.gen(function* () {
       const { ask, log } = yield* asking((yield* startFeeds).layer())
@@ -74,7 +74,7 @@ itVirtual(
 const login = { cookie: "session=ada", authorization: "Basic YWRhOg==" }
 const stranger = { origin: "https://any.example" }
 
-itVirtual("The star admits every origin, but without the login of its visitor", () =>
+itVirtual("The origin * admits every page, but without the user's credentials", () =>
   Effect.gen(function* () {
     let seen: ReadonlyArray<string | undefined> = []
     const { ask } = yield* asking((yield* startFeeds).layer({
@@ -97,7 +97,7 @@ itVirtual("The star admits every origin, but without the login of its visitor", 
   }))
 
 itVirtual(
-  "The server's middleware doesn't see that login either, or the request is refused",
+  "Under the origin *, the server's middleware sees no credentials, or the request is rejected",
   () =>
     Effect.gen(function* () {
       const filters = new Set<RequestFilter>()

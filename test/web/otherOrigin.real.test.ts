@@ -33,7 +33,7 @@ const script = (url: string): string =>
   })()`
 
 needing(onNode, withChromium).live(
-  "A page that the star admits calls without cookies, and runs a finished stream once",
+  "A page that the origin * admits calls without cookies, and runs a finished stream once",
   () =>
     Effect.gen(function* () {
       const { layer, runs } = yield* startFeeds

@@ -28,7 +28,7 @@ const source = `
   window.show = (name) => render(h(Last, { name }), document.body)
   show("kitchen")`
 
-needing(onNode, withChromium).it("A Preact component follows a view, and shows none of another name", async () => {
+needing(onNode, withChromium).it("A Preact component follows a view, and never shows a previous one", async () => {
   const { build } = await import("esbuild")
   const { outputFiles } = await build({
     stdin: { contents: source, resolveDir: root },

@@ -40,7 +40,7 @@ describe.for(["websocket", "http"] as const)("the client with promises over %s",
     assert.strictEqual(error?._tag === "Rude" && error.word, "damn")
   })
 
-  it("sends nothing while its headers fail, and its stores go on afterwards", async () => {
+  it("sends nothing while its headers fail, and its stores continue afterwards", async () => {
     let isOnline = false
     const { kitchen, rooms } = await start({
       protocol,
@@ -66,7 +66,7 @@ describe.for(["websocket", "http"] as const)("the client with promises over %s",
     assert.deepStrictEqual(await kitchen.Lines(), [])
   })
 
-  it("iterates over streams and views until the loop is left, aborted or refused", async () => {
+  it("iterates over streams and views until the loop is left, aborted or rejected", async () => {
     const { kitchen, rooms } = await start({ protocol })
     await kitchen.Say({ text: "one" })
     const heard: Array<unknown> = []

@@ -15,7 +15,7 @@ for (const balancer of ["haproxy", "nginx"] as const) {
   const fails = balancer === "haproxy" ? "fails no call" : "fails only calls that meet a closing port"
 
   live(
-    `${balancer} passes the server's own pages, names with a slash, and streams at once`,
+    `${balancer} passes the server's own pages, names with a slash, and streams immediately`,
     () =>
       Effect.gen(function* () {
         const rooms = yield* node
@@ -54,7 +54,7 @@ for (const balancer of ["haproxy", "nginx"] as const) {
   )
 
   live(
-    `A rolling restart behind ${balancer} ${fails}, executes none twice, and interrupts no listener`,
+    `A rolling restart behind ${balancer} ${fails}, runs no call twice, and interrupts no listener`,
     () =>
       Effect.gen(function* () {
         const restarted = yield* restartAll(1, balancer)

@@ -52,7 +52,7 @@ it.live("A silenceTimeout of 0 is rejected", () =>
     assert.match(String(exit), /silenceTimeout.*above 0/)
   }))
 
-it.live("A server without routes refuses with 503, marked as not begun, which any page can read", () =>
+it.live("A server without routes rejects with 503, marked as not begun, which any page can read", () =>
   Effect.gen(function* () {
     const port = yield* portOf(Web.layerServer({ listen: "127.0.0.1:0" }))
     const origin = "origin: https://chat.example"
@@ -67,7 +67,7 @@ it.live("A server without routes refuses with 503, marked as not begun, which an
     }
   }))
 
-it.live("The server refuses a message over its maxBytes, and the WebSocket goes on", () =>
+it.live("The server rejects a message over its maxBytes, and the WebSocket continues", () =>
   Effect.gen(function* () {
     const { url } = yield* serve(yield* node)
     const generous = Remote.expose(Room, ["Say", "Wait"], { maxBytes: 1e6 })
@@ -94,7 +94,7 @@ it.live("A maxBytes above the server's default holds for WebSockets, too", () =>
     assert.strictEqual(yield* rooms("kitchen").Say({ text: "x".repeat(1.5e6) }), 1)
   }))
 
-it.live("The WebSocket of a page that only the star admits has no cookies, for the middleware and for allow", () =>
+it.live("The WebSocket of a page that only the origin * admits has no cookies, for the middleware and for allow", () =>
   Effect.gen(function* () {
     const cookies: Array<string | undefined> = []
     const see = (headers: Readonly<Record<string, string>>) => Effect.sync(() => cookies.push(headers["cookie"]) > 0)
@@ -125,7 +125,7 @@ it.live("A leaving server doesn't wait for the call of a page that is closed", (
     yield* Fiber.join(left)
   }))
 
-it.live("Nor for pipelined requests of a connection that is closed", () =>
+it.live("A leaving server doesn't wait for the pipelined requests of a closed connection", () =>
   Effect.gen(function* () {
     let begun = 0
     const allow = () => Effect.sync(() => ++begun > 0)

@@ -94,7 +94,7 @@ it.each([[1, 1e5], [1, 1e6], [7, 1e6], [100, 70_000]])(
 )
 
 it.each([[1, 1], [10, 10], [1000, 64]])(
-  "A client that vanishes before it has read %i times 128 KiB gets at most %i more limits, although data keeps coming",
+  "A client that vanishes with %i times 128 KiB unread gets at most %i more timeouts, although data keeps coming",
   (size, extraLimits) => {
     const socket = Object.assign(new FakeSocket(new SilenceWatch(LIMIT_MS)), { downloadBytes: size * BYTES_PER_LIMIT })
     vi.advanceTimersByTime(LIMIT_MS / 2)

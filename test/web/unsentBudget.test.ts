@@ -44,7 +44,7 @@ const connectedAfter = (ms: number, clients: ReadonlyArray<FakeChannel>): Readon
   return clients.map(({ isConnected }) => isConnected)
 }
 
-it.each([10, 100, 1000])("Of %i stalled clients, as many stay as fit into the budget", (count) => {
+it.each([10, 100, 1000])("Of %i stalled clients, as many stay as fit into maxUnsentBytes", (count) => {
   const clients = Array.from({ length: count }, () => new FakeChannel(MAX_BYTES / 10))
   assert.lengthOf(connectedAfter(5000, clients).filter(Boolean), 10)
 })
@@ -59,13 +59,13 @@ it("A stalled client is disconnected before a slow reader that has more data", (
   assert.deepStrictEqual(connectedAfter(5000, [new FakeChannel(400), new FakeChannel(800).reading(10)]), [false, true])
 })
 
-it("Far above the budget, a stalled client goes first, a slow reader later, and a client that keeps up never", () => {
+it("Far above maxUnsentBytes, a stalled client goes first, a slow reader later, and a client that keeps up never", () => {
   const clients = [new FakeChannel(5000), new FakeChannel(5000).reading(10), new FakeChannel(5000).reading(6000)]
   assert.deepStrictEqual(connectedAfter(500, clients), [false, true, true])
   assert.deepStrictEqual(connectedAfter(60_000, clients), [false, false, true])
 })
 
-it("A list counts once for all of its clients, and the lists of one client add up", () => {
+it("A shared backlog counts once for all of its clients, and the backlogs of one client add up", () => {
   const list = {}
   const sharing = Array.from({ length: 100 }, () => new FakeChannel(1).lagging(list, 300).lagging(list, 300))
   const inManyRooms = new FakeChannel(1).lagging({}, 400).lagging({}, 400)

@@ -22,7 +22,7 @@ const run = <A>(app: Layer.Layer<A, never, Sworm.Backend>, options: WebSocketTra
     (services) => Context.get(services, Membership.Membership).awaitSynced
   )
 
-describe("a process that is in no memory", () => {
+describe("a sleeping process", () => {
   it.live("is woken by the call of a client, and by that of a visitor", () =>
     Effect.gen(function* () {
       const secret = "the members'"

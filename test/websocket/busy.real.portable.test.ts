@@ -66,7 +66,7 @@ describe("a busy node reads its sockets", () => {
       yield* check
     }))
 
-  it.live("while the handler of an adopted object does", () =>
+  it.live("while the handler of an adopted object yields", () =>
     Effect.gen(function* () {
       const { check, handlers, workers } = yield* makeWork
       yield* workers.adopt("worker", Worker, handlers)

@@ -7,7 +7,7 @@ import { bytes, CHANNEL, open, waitUntil } from "./support.ts"
 const patient = { secret: "open sesame", handshakeTimeout: "1 hour" } as const
 
 describe("dialling", () => {
-  it.live("is undone at once if it is interrupted", () =>
+  it.live("is cancelled immediately if it is interrupted", () =>
     Effect.gen(function* () {
       const node = yield* open({ handshakeTimeout: "1 hour" })
       const ended: Array<string> = []
@@ -24,7 +24,7 @@ describe("dialling", () => {
     }))
 })
 
-describe("two nodes that dial each other at once", () => {
+describe("two nodes that dial each other concurrently", () => {
   it.live("have one connection each time, which isn't replaced", () =>
     Effect.gen(function* () {
       for (let round = 0; round < 10; round++) {

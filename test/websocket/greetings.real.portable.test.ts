@@ -84,9 +84,9 @@ const each: ReadonlyArray<Some> = fieldNames.flatMap((field) =>
 const options = { timeout: 60_000, arbitrary: { runs: 20, maxShrinks: 20 } } as const
 
 describe("a node that is dialled", () => {
-  it.live("answers or refuses a greeting with any text in any field", () => areRefused(each), options)
+  it.live("answers or rejects a handshake message with any string in any field", () => areRefused(each), options)
   it.live.prop(
-    "answers or refuses any greeting",
+    "answers or rejects any handshake message",
     [list(someGreeting, 1, 8)],
     ([greetings]) => areRefused(greetings),
     options
@@ -94,9 +94,9 @@ describe("a node that is dialled", () => {
 })
 
 describe("a node that dials", () => {
-  it.live("ends the dial for a greeting with any text in any field", () => endTheDial(each, "x"), options)
+  it.live("ends the dial for a handshake message with any string in any field", () => endTheDial(each, "x"), options)
   it.live.prop(
-    "ends the dial for any greeting",
+    "ends the dial for any random handshake message",
     [list(someGreeting, 1, 8), someText],
     ([greetings, proof]) => endTheDial(greetings, textOf(proof)),
     options

@@ -37,7 +37,7 @@ const takesFriends = Effect.fnUntraced(function* (node: Listening) {
 describe("before the handshake", () => {
   const says = (say: (peer: RawPeer) => void) => (peer: RawPeer): Effect.Effect<void> => Effect.sync(() => say(peer))
 
-  it.live("random bytes are refused", () =>
+  it.live("random bytes are rejected", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       yield* refuses(node, says((peer) => peer.binary(randomBytes(300))), /protocol|malformed/)
@@ -75,7 +75,7 @@ describe("before the handshake", () => {
     ["a string", "hello"]
   ]
   for (const [what, greeting] of malformed) {
-    it.live(`a malformed greeting is refused: ${what}`, () =>
+    it.live(`a malformed greeting is rejected: ${what}`, () =>
       Effect.gen(function* () {
         const node = yield* open({ id: "node", secret })
         yield* refuses(node, says((peer) => peer.text(JSON.stringify(greeting))), /malformed|protocol/)
@@ -83,7 +83,7 @@ describe("before the handshake", () => {
       }))
   }
 
-  it.live("[P62] [P71] [D21] another cluster, protocol version or hash is refused with the values of both sides", () =>
+  it.live("[P62] [P71] [D21] another cluster, protocol version or hash is rejected with the values of both sides", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       const hello = helloOf({ id: "x" })
@@ -110,7 +110,7 @@ describe("before the handshake", () => {
     }))
 
   for (const [what, boot] of [["an earlier", 1], ["a later", 3]] as const) {
-    it.live(`${what} boot with the id of a connected node is refused with the reason`, () =>
+    it.live(`${what} boot with the id of a connected node is rejected with the reason`, () =>
       Effect.gen(function* () {
         const node = yield* open({ id: "node", secret })
         yield* dialProven(node.address, { id: "twin", boot: 2, secret })
@@ -125,7 +125,7 @@ describe("before the handshake", () => {
       }))
   }
 
-  it.live("a silent client is disconnected after the handshake timeout, also if it never closes", () =>
+  it.live("a silent client is disconnected after the handshake timeout, even if it never closes", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret, handshakeTimeout: "200 millis" })
       yield* refuses(node, () => Effect.void, /time/)
@@ -179,7 +179,7 @@ describe("before the handshake", () => {
 })
 
 describe("a proof of the secret", () => {
-  it.live("[D21] is refused with the wrong secret", () =>
+  it.live("[D21] is rejected with the wrong secret", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       yield* refuses(node, (peer) =>
@@ -190,7 +190,7 @@ describe("a proof of the secret", () => {
       yield* takesFriends(node)
     }))
 
-  it.live("is refused if it belongs to another handshake, also with the same greeting", () =>
+  it.live("is rejected if it belongs to another handshake, also with the same greeting", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       const hello = helloOf({ id: "x" })
@@ -200,7 +200,7 @@ describe("a proof of the secret", () => {
       yield* takesFriends(node)
     }))
 
-  it.live("is refused if it is the acceptor's own, sent back", () =>
+  it.live("is rejected if it is the acceptor's own, sent back", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       yield* refuses(node, (peer) =>
@@ -208,7 +208,7 @@ describe("a proof of the secret", () => {
       yield* takesFriends(node)
     }))
 
-  it.live("is refused for another id or boot than in the greeting", () =>
+  it.live("is rejected for another id or boot than in the greeting", () =>
     Effect.gen(function* () {
       const node = yield* open({ id: "node", secret })
       for (const change of [{ id: "someone else" }, { boot: 99 }, { address: "10.0.0.1:1" }]) {
@@ -220,7 +220,7 @@ describe("a proof of the secret", () => {
     }))
 })
 
-describe("a dial to an acceptor", () => {
+describe("a dial to a node", () => {
   /** Dials an acceptor with the given behaviour; returns the error. */
   const dialling = Effect.fnUntraced(function* (act: (peer: RawPeer) => Effect.Effect<unknown, Error>) {
     const node = yield* open({ id: "node", secret, handshakeTimeout: "500 millis" })
@@ -249,7 +249,7 @@ describe("a dial to an acceptor", () => {
       assert.match(error.detail, /secret/)
     }))
 
-  it.live("that proves itself as a dialler would fails with Handshake", () =>
+  it.live("that sends a dialler's proof instead of its own fails with Handshake", () =>
     Effect.gen(function* () {
       const error = yield* dialling((peer) =>
         answer(peer, (theirs, mine) => prove(secret, "dialler", JSON.parse(theirs), mine))

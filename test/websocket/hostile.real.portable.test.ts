@@ -236,7 +236,7 @@ describe.concurrent("a node that runs processes", () => {
   }
 })
 
-it.live("a peer can be disconnected with a reason, which it gets", () =>
+it.live("a peer that is disconnected receives the reason", () =>
   Effect.gen(function* () {
     const node = yield* open({ id: "node" })
     const peer = yield* dialProven(node.address, { id: "peer" })

@@ -87,7 +87,7 @@ const lies: Readonly<Record<string, SyncMessage>> = {
   }
 }
 
-describe("a member that sends epochs from the future", () => {
+describe("a member that sends impossibly high epochs", () => {
   for (const [what, lie] of Object.entries(lies)) {
     it.live(`in ${what} is disconnected and named in the log, and epochs don't change`, () =>
       Effect.gen(function* () {
@@ -99,7 +99,7 @@ describe("a member that sends epochs from the future", () => {
       }))
   }
 
-  it.live("in a move to a node is refused by that, which writes nothing", () =>
+  it.live("in a move is rejected by the target, which writes nothing", () =>
     Effect.gen(function* () {
       const { goesOn, liar, say, things } = yield* meet
       const answers: Array<unknown> = []

@@ -113,7 +113,7 @@ describe("the health check of a connection", () => {
     assert.isUndefined(a.silentAt ?? b.silentAt)
   })
 
-  it("needs no more pings while requests are answered at once", () => {
+  it("needs no more pings while requests are answered immediately", () => {
     const link = new Link()
     link.run(
       60_000,
@@ -170,7 +170,7 @@ describe("the health check of a connection", () => {
     assert.notInclude([...link.a.verdicts, ...link.b.verdicts], "doubted")
   })
 
-  it("ends a doubt when a large message explains the delay, and doubts again if that doesn't arrive", () => {
+  it("stops suspecting a link if a large message explains the delay, unless that never arrives", () => {
     const link = new Link()
     link.a.out.bytesPerMs = link.b.out.bytesPerMs = 256
     link.b.busyUntil = 1000
@@ -197,7 +197,7 @@ describe("the health check of a connection", () => {
     assert.isUndefined(link.a.silentAt)
   })
 
-  it("needs more than data from the other side, since this node's own may not arrive", () => {
+  it("isn't satisfied by incoming data alone, since outgoing data may be lost", () => {
     const link = new Link()
     link.run(10_000, every(100, () => link.b.send(100)))
     link.a.out.isCut = true
@@ -205,7 +205,7 @@ describe("the health check of a connection", () => {
     assert.isFalse(link.a.pulse.isProven(link.now))
   })
 
-  it("ignores text that a peer puts into its pings and pongs", () => {
+  it("ignores invalid data that a peer puts into its pings and pongs", () => {
     const { a } = new Link()
     a.pulse.ping()
     for (const text of ["", "x", "-1", "1e999 1e999", " ", "NaN 5", "2 -5"]) {

@@ -39,7 +39,7 @@ describe("two nodes", () => {
       }))
   }
 
-  it.live("without a common secret refuse each other", () =>
+  it.live("without a common secret reject each other", () =>
     Effect.gen(function* () {
       const acceptor = yield* open({ id: "acceptor", secret: ["c", "d"] })
       const dialler = yield* open({ id: "dialler", secret: ["a", "b"] })
@@ -118,7 +118,7 @@ describe("a node with several secrets", () => {
 
 describe("a cluster", () => {
   it.live(
-    "of the released version gets another secret in two rounds, under calls, without refusing a node",
+    "of the released version rotates its secret in two rounds, under calls, without rejecting a node",
     () =>
       Effect.gen(function* () {
         const released = join(unpack({}, latest).released, "test/cluster/program.ts")

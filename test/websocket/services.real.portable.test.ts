@@ -151,7 +151,7 @@ describe("a registration", () => {
     }), timeout_ms)
 
   it.live(
-    "under a name that is no string, from a program without types, fails with InvalidInput",
+    "under a name that is not a string, from a program without types, fails with InvalidInput",
     () =>
       Effect.gen(function* () {
         const { goesOn, things } = yield* clients
@@ -203,7 +203,7 @@ describe("a call", () => {
       yield* goesOn
     }), timeout_ms)
 
-  it.live("whose result doesn't fit its schema, there or here, fails with Encoding", () =>
+  it.live("whose result doesn't fit its schema, on either node, fails with Encoding", () =>
     Effect.gen(function* () {
       const { goesOn, others, things } = yield* clients
       const there = yield* failure(things.call(Thing, "thing", "Half", { of: 3 }, { timeout: PATIENCE }))
@@ -213,7 +213,7 @@ describe("a call", () => {
       yield* goesOn
     }), timeout_ms)
 
-  it.live("with a payload larger than a frame fails with Encoding at once", () =>
+  it.live("with a payload larger than a frame fails with Encoding immediately", () =>
     Effect.gen(function* () {
       const { goesOn, things } = yield* clients
       const error = yield* failure(things.call(Thing, "thing", "Echo", { text: TooLong }, { timeout: PATIENCE }))
@@ -222,7 +222,7 @@ describe("a call", () => {
       yield* goesOn
     }), timeout_ms)
 
-  it.live("whose result is larger than a frame fails with Encoding at once", () =>
+  it.live("whose result is larger than a frame fails with Encoding immediately", () =>
     Effect.gen(function* () {
       const { goesOn, things } = yield* clients
       const error = yield* failure(
@@ -241,7 +241,7 @@ describe("a call", () => {
       yield* goesOn
     }), timeout_ms)
 
-  it.live("to a name that nobody has fails with NotRegistered", () =>
+  it.live("to an unregistered name fails with NotRegistered", () =>
     Effect.gen(function* () {
       const { goesOn, things } = yield* clients
       const error = yield* failure(things.call(Thing, "nobody", "Echo", { text: "" }, { timeout: PATIENCE }))

@@ -110,7 +110,7 @@ needing(withOpenssl).describe("a ca file with the issuing authority only, as cer
 })
 
 needing(withOpenssl).describe("while TLS is introduced", () => {
-  it.live("any two nodes of a round can connect, whoever dials", () =>
+  it.live("any two nodes in one step of the rollout can connect, whoever dials", () =>
     Effect.gen(function* () {
       const { ca, issue } = yield* anAuthority
       const required = { ca, name, ...issue() }
@@ -125,7 +125,7 @@ needing(withOpenssl).describe("while TLS is introduced", () => {
     }))
 
   it.live(
-    "a node of the released version can connect, and is refused once TLS is required",
+    "a node of the released version can connect, and is rejected once TLS is required",
     () =>
       Effect.gen(function* () {
         const { ca, issue } = yield* anAuthority
@@ -141,7 +141,7 @@ needing(withOpenssl).describe("while TLS is introduced", () => {
     timeout_ms
   )
 
-  it.live("a node with a foreign certificate is refused in any case", () =>
+  it.live("a node with a foreign certificate is rejected in any case", () =>
     Effect.gen(function* () {
       const [one, other] = [yield* anAuthority, yield* anAuthority]
       const acceptor = yield* open({ id: "acceptor", tls: { ca: one.ca, name, ...one.issue(), optional: true } })
@@ -278,7 +278,7 @@ needing(withOpenssl).describe("a client that never sends a greeting", () => {
 })
 
 needing(withOpenssl).describe("a certificate", () => {
-  it.live("that can't be used is refused at the start, with what to do", () =>
+  it.live("that can't be used is rejected at the start, with what to do", () =>
     Effect.gen(function* () {
       const { ca, issue } = yield* anAuthority
       const own = issue()
@@ -302,7 +302,7 @@ needing(withOpenssl).describe("a certificate", () => {
     }))
 
   needing({ isMet: !("Bun" in globalThis), otherwise: "Bun accepts weak certificates" }).live(
-    "that the runtime takes for too weak is refused at the start, except by Bun",
+    "that the runtime considers too weak is rejected at the start, except by Bun",
     () =>
       Effect.gen(function* () {
         const { ca, issue } = yield* anAuthority
@@ -354,7 +354,7 @@ needing(withOpenssl).describe("a certificate", () => {
       assert.deepStrictEqual(old.reported.down, [])
     }))
 
-  it("is reported in the last fifth of its time, two weeks before its end at most", () => {
+  it("causes a warning in the last fifth of its validity, at most two weeks before it expires", () => {
     const told = (days: number, leftDays: number) =>
       expiryWarning({ fromMs: 0, untilMs: days * DAY_MS, isCa: false }, (days - leftDays) * DAY_MS)
     assert.isUndefined(told(365, 15))
@@ -364,7 +364,7 @@ needing(withOpenssl).describe("a certificate", () => {
     assert.match(told(1, -1)!, /has expired on/)
   })
 
-  it.live("ends with the first in its chain, up to the authority in ca, which is named", () =>
+  it.live("expires with the earliest certificate of its chain, which is named", () =>
     Effect.gen(function* () {
       const root = yield* anAuthority
       const between = root.below(20)

@@ -249,7 +249,7 @@ describe("dialling", () => {
     }))
 })
 
-describe("two nodes that dial each other at once", () => {
+describe("two nodes that dial each other concurrently", () => {
   for (let round = 0; round < 8; round++) {
     it.live(`have one connection in the end, and lose no frame (${round})`, () =>
       Effect.gen(function* () {
@@ -280,7 +280,7 @@ describe("two nodes that dial each other at once", () => {
       }))
   }
 
-  it.live("with connect both get the other at once, and what is sent from then on arrives", () =>
+  it.live("with connect both get the other immediately, and what is sent from then on arrives", () =>
     Effect.gen(function* () {
       for (let round = 0; round < 5; round++) {
         yield* Effect.scoped(Effect.gen(function* () {
@@ -363,7 +363,7 @@ describe("frames", () => {
       assert.deepStrictEqual(texts(b).slice(1000), later)
     }))
 
-  it.live("in lent buffers arrive unchanged and in order, while the buffers are used again", () =>
+  it.live("in reused buffers arrive unchanged and in order, while the buffers are used again", () =>
     Effect.gen(function* () {
       const [a, b] = yield* two()
       yield* a.transport.connect(b.address)

@@ -94,7 +94,7 @@ const idsOf = (services: Context.Context<Membership.Membership>): Effect.Effect<
 const Clients = Layer.mergeAll(Open.layerClient, Hidden.layerClient)
 
 describe("a visitor", () => {
-  it.live("finds, calls and streams as far as it is allowed, and is no member", () =>
+  it.live("finds, calls and streams as far as it is allowed, and is not a member", () =>
     Effect.gen(function* () {
       const { a, common, first } = yield* cluster
       const visit = (id: string, secret: string) =>
@@ -183,7 +183,7 @@ describe("a visitor", () => {
       assert.strictEqual(yield* Context.get(a.services, Open).call(Counter, "count", "Add"), 2)
     }))
 
-  it.live("gets an error at once for what it can't do, and hosts nothing", () =>
+  it.live("gets an error immediately for what it can't do, and hosts nothing", () =>
     Effect.gen(function* () {
       const { first } = yield* cluster
       const options: Options = { visitor: true, secret: "the members'", discovery: seeds([first]) }
@@ -209,7 +209,7 @@ describe("a visitor", () => {
       assert.match(String(hosting), /provide the layerClient of "Open"/)
     }))
 
-  it.live("that sends invalid data is refused and named in the log, and nothing changes", () =>
+  it.live("that sends invalid data is rejected and named in the log, and nothing changes", () =>
     Effect.gen(function* () {
       const { a, first } = yield* cluster
       const registry = Context.get(a.services, Registry.Registry)
@@ -274,7 +274,7 @@ describe("a visitor", () => {
       assert.isBelow((yield* opened.register("last", Counter, {})).epoch, Number.MAX_SAFE_INTEGER)
     }))
 
-  it.live("with an unknown secret, or an address to listen on, is refused with the reason", () =>
+  it.live("with an unknown secret, or an address to listen on, is rejected with the reason", () =>
     Effect.gen(function* () {
       const { first } = yield* cluster
       const stranger = yield* open({ visitor: true, secret: "a guess", listen: undefined })

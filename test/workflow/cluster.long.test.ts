@@ -31,7 +31,7 @@ const otherThan = (node: string): string => node === "a" ? "b" : "a"
 const sleeping = (millis: number) => Effect.delay(Effect.succeed(""), millis)
 
 describe.each(backends)("workflows on %s", (backend) => {
-  it("run only on nodes that have them, for a client without a store", async () => {
+  it("run only on nodes that host them, for a client without a store", async () => {
     const cluster = await new Cluster(
       (id) => id === "c" ? "client" : (id === "a" ? Flow : Other as never).toLayer(() => Effect.succeed(id)),
       { backend }
@@ -49,7 +49,7 @@ describe.each(backends)("workflows on %s", (backend) => {
     assert.strictEqual(await cluster.get("c", listed), 8)
   })
 
-  it("wait for a node that has them, and a poll doesn't take that for no execution", async () => {
+  it("wait for a node that hosts them, and a poll meanwhile doesn't report them as missing", async () => {
     const cluster = await new Cluster((id) => id === "c" ? "client" : Flow.toLayer(() => Effect.succeed("done")), {
       backend
     })
@@ -72,7 +72,7 @@ describe.each(backends)("workflows on %s", (backend) => {
     ])
   })
 
-  it("finish their running activities on a node that leaves, and go on elsewhere", async () => {
+  it("finish their running activities on a node that leaves, and continue elsewhere", async () => {
     const notes = new Notes()
     const cluster = await new Cluster(
       (id) =>
@@ -104,7 +104,7 @@ describe.each(backends)("workflows on %s", (backend) => {
     assert.include(cluster.warnings.join(), "raise finishWithin")
   })
 
-  it("go on unasked after restarts of all nodes: activities, clocks, signals and queued items", async () => {
+  it("continue by themselves after restarts of all nodes: activities, clocks, signals and queued items", async () => {
     const notes = new Notes()
     const body = Effect.gen(function* () {
       yield* notes.step("work", sleeping(1000))
@@ -131,7 +131,7 @@ describe.each(backends)("workflows on %s", (backend) => {
   })
 
   it.each(["before", "after"])(
-    "undo an activity that a crash cuts off %s their interrupt, and begin no other",
+    "compensate an activity that a crash cuts off %s their interrupt, and begin no other",
     async (when) => {
       const notes = new Notes()
       const charge = Flow.withCompensation(
@@ -153,7 +153,7 @@ describe.each(backends)("workflows on %s", (backend) => {
     }
   )
 
-  it("end as interrupted after a crash in their compensations, when their child has ended so", async () => {
+  it("end as interrupted after a crash in their compensations, if their child was interrupted", async () => {
     const notes = new Notes()
     const slowToUndo = Flow.withCompensation(
       notes.step("book"),
@@ -191,8 +191,8 @@ describe.each(backends)("workflows on %s", (backend) => {
   })
 })
 
-describe("an execution in a split", () => {
-  it("begins no step on the copy that is outdated", async () => {
+describe("an execution in a partition", () => {
+  it("begins no step on the instance that is outdated", async () => {
     const notes = new Notes()
     let first: string | undefined
     const cluster = await new Cluster((id) =>
@@ -214,7 +214,7 @@ describe("an execution in a split", () => {
 
 describe("a release with another schema", () => {
   it.each(["payload", "activity", "deferred"])(
-    "leaves the execution stuck at its %s, until the right one resumes it",
+    "leaves the execution stuck at its %s, until a compatible release resumes it",
     async (what) => {
       const notes = new Notes()
       let changed = ""

@@ -50,7 +50,7 @@ const travel = async (plan: Plan, whileStored?: (cluster: Cluster, id: string) =
 describe("an activity that has ended is compensated, and its branch goes no further,", () => {
   const plans: Readonly<Record<string, Plan>> = {
     "a sibling fails": ({ booking, flight, next }) => both(flight, Effect.andThen(booking, next), next),
-    "code that is no step fails": ({ booking }) => both(Effect.delay(Effect.fail("no"), 1200), booking),
+    "code that is not a step fails": ({ booking }) => both(Effect.delay(Effect.fail("no"), 1200), booking),
     "the body ends before its fork": ({ booking, flight }) => Effect.andThen(Effect.forkChild(booking), flight),
     "it loses a race": ({ booking, next, train }) => replayed(Effect.race(train, Effect.andThen(booking, next))),
     "a timeout around the compensation is due": ({ booking }) => Effect.timeout(booking, 1200),

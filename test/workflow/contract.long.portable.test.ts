@@ -36,7 +36,7 @@ describe("an execution", () => {
     assert.deepStrictEqual(notes.lines, ["work one"])
   })
 
-  onBothEngines("gives its id with discard, and has no result while it runs", function* (notes) {
+  onBothEngines("returns its id with discard, and has no result while it runs", function* (notes) {
     const door = yield* Latch.make()
     yield* Layer.build(Flow.toLayer(() => notes.step("work", Effect.as(door.await, "done"))))
     const id = yield* start
@@ -283,7 +283,7 @@ describe("a child", () => {
     assert.deepStrictEqual([yield* Child.execute({ key: "detached" }), notes.count("undo child")], ["yes", 1])
   })
 
-  onBothEngines("gives its error to its parent, among many others", function* (notes) {
+  onBothEngines("passes its error to a parent that has many other children", function* (notes) {
     const child = Child.toLayer(({ key }) =>
       Effect.andThen(durableSleep("nap"), notes.step(key, key === "7" ? Effect.fail("seven") : undefined))
     )

@@ -41,7 +41,7 @@ const onSworm = (
   itVirtual(title, () => Effect.provide(Effect.scoped(Effect.gen(() => test(new Notes()))), layerSworm(options)))
 
 describe("a list of executions", () => {
-  onSworm("has each with its status, and wakes none", function* (notes) {
+  onSworm("shows each with its status, and wakes none", function* (notes) {
     const bodies = {
       Running: notes.step("hang", Effect.never),
       Suspended: DurableDeferred.await(Approval),
@@ -65,7 +65,7 @@ describe("a list of executions", () => {
     assert.deepStrictEqual([(yield* listed()).length, yield* registry.count("workflow/Flow")], [7, 1])
   }, { finishWithin: 0 })
 
-  onSworm("refuses a status that doesn't exist", function* () {
+  onSworm("rejects a status that doesn't exist", function* () {
     assert.include(
       defectOf(yield* Effect.exit(listed("Done" as Workflows.ExecutionStatus))),
       '"Done" is none of NotStarted, Running'
@@ -156,7 +156,7 @@ describe("a value that can't be stored", () => {
     })
   }
 
-  onSworm("can be mended before a resume, or the execution interrupted", function* (notes) {
+  onSworm("can be fixed before a resume, or the execution interrupted", function* (notes) {
     let result = HUGE
     const body = Effect.andThen(notes.undoable("first"), notes.step("big", Effect.sync(() => result)))
     yield* Layer.build(Flow.toLayer(() => body))
@@ -170,7 +170,7 @@ describe("a value that can't be stored", () => {
     assert.strictEqual(notes.count("undo first"), 1)
   })
 
-  onSworm("is refused at once outside a workflow", function* () {
+  onSworm("is rejected immediately outside a workflow", function* () {
     yield* Layer.build(Flow.toLayer(() => DurableDeferred.await(Approval)))
     assert.include(defectOf(yield* Effect.exit(Flow.execute({ key: HUGE }))), 'Invalid payload of "Flow": it takes')
     assert.include(
@@ -203,7 +203,7 @@ describe("an execution", () => {
     assert.deepStrictEqual([yield* Effect.flip(Flow.execute(KEY)), notes.count("undo first")], ["no", 1])
   })
 
-  onSworm("offers no item after its interrupt", function* (notes) {
+  onSworm("enqueues no job after its interrupt", function* (notes) {
     const queue = DurableQueue.make({
       name: "Mails",
       payload: { key: Schema.String },
@@ -237,7 +237,7 @@ describe("the layers", () => {
     Effect.map(Effect.exit(Effect.scoped(Layer.build(layer))), defectOf)
 
   itVirtual(
-    "refuse a backend without a store with conditional writes",
+    "reject a backend without a store with conditional writes",
     Effect.fnUntraced(function* () {
       for (const backend of [Memory.layer, Layer.provide(Memory.layer, SnapshotStore.layerMemory)]) {
         const app = FlowLive.pipe(Layer.provide(Workflows.layer()), Layer.provide([backend, layerInstantHash]))
@@ -247,7 +247,7 @@ describe("the layers", () => {
   )
 
   itVirtual(
-    "refuse a keepFor that is short or no duration, and two workflows of one name",
+    "reject a keepFor that is short or no duration, and two workflows of one name",
     Effect.fnUntraced(function* () {
       for (const keepFor of ["5 seconds", "soon", NaN]) {
         assert.include(yield* refusalOf(layerSworm({ keepFor: keepFor as number })), "Invalid keepFor")

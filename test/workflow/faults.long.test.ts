@@ -15,7 +15,7 @@ const FOUND = [404, 494]
 const isWrite = ({ args, method, store }: Simulation.StoreArrival): boolean =>
   store !== "strict" && /put|write|remove/.test(method) && args[1] !== "used by cluster"
 
-describe.each(backends)("an order on %s", (backend) => {
+describe.each(backends)("an order workflow on %s", (backend) => {
   /** Runs an order on one node, which is killed when the write of this number reaches the store; `false` if there are fewer. */
   const killAt = async (write: number, fate: Fate): Promise<boolean> => {
     const shop = new Shop(backend, 1)
@@ -52,16 +52,16 @@ describe.each(backends)("an order on %s", (backend) => {
   })
 })
 
-describe("orders in a storm", () => {
+describe("order workflows under random faults", () => {
   it.each([...Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at), ...FOUND])(
-    "end as they should: seed %i",
+    "end with the expected result: seed %i",
     async (seed) => {
       assert.deepStrictEqual(await simulate(seed), [])
     }
   )
 })
 
-describe("the judge of orders", () => {
+describe("the checker of order workflows", () => {
   const historyOf = (text: string): ReadonlyArray<BegunStep> =>
     text.split(" ").map((word, at) => {
       const [step = "", ...saw] = word.split(":")

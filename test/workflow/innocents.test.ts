@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { KEY, untilResult } from "./support.ts"
 import { Load, MINUTE, open } from "./suspects.ts"
 
-it("a healthy execution goes on 5 seconds after five kills, and a failed one waits", async () => {
+it("a healthy execution continues 5 seconds after five kills, and a failed one waits", async () => {
   const { cluster, logs, notes, start } = await open("strict")
   await start("fails")
   const id = await start(KEY.key)
@@ -21,7 +21,7 @@ it("a healthy execution goes on 5 seconds after five kills, and a failed one wai
 })
 
 it.each([["refusing", 6000], ["silent", 6000], ["silent", 10_000]] as const)(
-  "outages make no suspect: %s for %i ms",
+  "database outages put no execution in quarantine: %s for %i ms",
   async (away, ms) => {
     const { cluster, notes, start } = await open("strict", "abc")
     await start("x")

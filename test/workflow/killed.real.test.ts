@@ -64,7 +64,7 @@ const killAfter = Effect.fnUntraced(function* (write: number) {
   return true
 }, Effect.scoped)
 
-it.live("an order ends after a kill at each write", () =>
+it.live("an order workflow finishes after a kill at each write", () =>
   Effect.gen(function* () {
     const AT_ONCE = 4
     const killsFrom = (first: number): Effect.Effect<number, unknown> =>
@@ -74,7 +74,7 @@ it.live("an order ends after a kill at each write", () =>
   }), timeout_ms)
 
 it.live(
-  "orders end through a split, a locked store, a kill, and a kill of all nodes",
+  "order workflows finish despite a partition, a locked store, a kill, and a kill of all nodes",
   () =>
     Effect.scoped(Effect.gen(function* () {
       const [folder, ids] = [yield* temporary, ["a", "b", "c"]]

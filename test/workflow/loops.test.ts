@@ -46,7 +46,7 @@ it.each([[10, 8, 1], [100, 8, 2], [12, 500, 2]])(
   }
 )
 
-it("a loop that continues as a new execution reads no more in later rounds", async () => {
+it("a loop that continues as a new execution doesn't read more in later rounds", async () => {
   const notes = new Notes()
   const body = Effect.fnUntraced(function* ({ key }: typeof KEY) {
     const next = Number(key) + 3

@@ -61,7 +61,7 @@ describe("a job", () => {
   const slow = (notes: Notes, node: string) =>
     Layer.merge(WithJob, DurableQueue.worker(Jobs, () => Effect.tap(notes.note(node), Effect.sleep(8000))))
 
-  it("is given up after ten attempts, and offered again by a resume", async () => {
+  it("fails permanently after ten attempts, and a resume enqueues it again", async () => {
     const { notes, result, resumeStuck, warning } = await begin((notes) => {
       const work = Effect.map(notes.note("job"), () => notes.count("job") > 10 ? "done" : "x".repeat(600_000))
       return Layer.merge(WithJob, DurableQueue.worker(Jobs, () => work))
@@ -91,7 +91,7 @@ describe("a job", () => {
     assert.deepStrictEqual(notes.lines, [...new Set(["a", node])])
   })
 
-  it("runs again for a key that is free again", async () => {
+  it("runs again for the same key once the earlier execution has expired", async () => {
     const { cluster, notes, result } = await begin(slow, { keepFor: "1 minute" })
     await cluster.get("a", until(Effect.map(Effect.delay(listed, 5000), ({ length }) => length === 0)))
     assert.deepStrictEqual([await result(), notes.count("a")], ["a", 2])
@@ -181,7 +181,7 @@ describe("with SuspendOnFailure", () => {
     assert.deepStrictEqual([await result(), notes.lines], ["ok", ["first", "flaky", "flaky"]])
   })
 
-  it("failures within a retry stay", async () => {
+  it("a resume doesn't rerun an activity that has failed within Activity.retry", async () => {
     const { cluster, id, notes, resumeStuck } = await begin((notes) =>
       Careful.toLayer(() => Activity.retry(flaky(notes), { times: 0 }))
     )
@@ -210,7 +210,7 @@ it("null is an error like any other", async () => {
   assert.strictEqual(await result(), "null")
 })
 
-it.each([true, false])("a list has keys if ShowsKey says so: %s", async (shows) => {
+it.each([true, false])("a list of executions shows their keys only with ShowsKey: %s", async (shows) => {
   const Shown = shows ? Flow.annotate(Workflows.ShowsKey, true) : Flow
   const cluster = await new Cluster(() => Shown.toLayer(() => Effect.succeed(""))).form("a")
   const [entry] = await cluster.get("a", Effect.andThen(Shown.execute({ key: "k".repeat(300) }), listed))

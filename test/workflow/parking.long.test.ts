@@ -62,7 +62,7 @@ it.each<readonly [string, (at: number) => Step, number]>([
   ["jobs", job, Infinity],
   ["races", race, Infinity],
   ["jobs, five at a time,", job, 5]
-])("%s that end one by one replay no more steps among ten times as many", async (_, step, concurrency) => {
+])("ten times as many %s that end one by one cause no more replayed steps", async (_, step, concurrency) => {
   const replayedAmong = async (count: number): Promise<number> => {
     let calls = 0
     const all = Effect.forEach(range(count), (at) => (calls++, step(at)), { concurrency })
@@ -80,7 +80,7 @@ it.each<readonly [string, (at: number) => Step, number]>([
   expect(await replayedAmong(600)).toBeLessThanOrEqual(few)
 })
 
-it("a ring examines no more clocks among ten times as many", () => {
+it("the work of firing one durable clock stays flat with ten times as many clocks", () => {
   const examinedPerRing = (count: number): number => {
     let [examined, rung] = [0, 0]
     const queue = new ClockQueue((key) => (examined++, Number(key) < rung))
@@ -93,7 +93,7 @@ it("a ring examines no more clocks among ten times as many", () => {
   expect(examinedPerRing(1000)).toBeLessThan(1.1 * examinedPerRing(100))
 })
 
-describe("a large pass", () => {
+describe("a large execution that waits", () => {
   const permit = Semaphore.makeUnsafe(Infinity)
   const withPermit = (step: Step): Step => permit.withPermit(step)
   const acquiring = (step: Step): Step => Effect.acquireUseRelease(Effect.void, () => step, () => Effect.void)
@@ -126,7 +126,7 @@ describe("a large pass", () => {
     ["acquireUseRelease around a child", acquiring(child(50))],
     ["a scope of its own", Effect.scoped(Effect.andThen(Effect.addFinalizer(() => Effect.void), signal(0)))],
     ["the scope of its body", Effect.andThen(Effect.addFinalizer(() => Effect.void), signal(0)) as Step]
-  ])("is not parked within %s", async (_, body) => {
+  ])("is not kept in memory within %s", async (_, body) => {
     expect(await isParked(body)).toBe(false)
   })
 
@@ -147,7 +147,7 @@ describe("a large pass", () => {
     ["Effect.partition of a Set", Effect.partition(new Set([0]), signal)],
     ["a race", Effect.race(signal(0), signal(1))],
     ["no finalizer any more", Effect.andThen(withPermit(ensuring(Effect.yieldNow)), signal(0))]
-  ])("is parked within %s", async (_, body) => {
+  ])("is kept in memory within %s", async (_, body) => {
     expect(await isParked(body)).toBe(true)
   })
 
@@ -160,11 +160,11 @@ describe("a large pass", () => {
   })
 })
 
-describe("a parked pass", () => {
+describe("a waiting execution that is kept in memory", () => {
   const indexes = range(200)
   const all = Effect.forEach(indexes, signal, { concurrency: "unbounded" })
 
-  it("is polled like a pass that has suspended", async () => {
+  it("is polled like a suspended execution", async () => {
     const [parked, replayed] = [await start(signal(0), true), await start(signal(0))]
     expect([parked.notes.count("ended"), replayed.notes.count("ended")]).toEqual([0, 1])
     expect(parked.suspended).toStrictEqual(replayed.suspended)
@@ -185,7 +185,7 @@ describe("a parked pass", () => {
     expect(notes.count("pass")).toBe(1)
   })
 
-  it("expires without a compensation, even if the execution is polled", async () => {
+  it("leaves memory without a compensation, even if the execution is polled", async () => {
     const { cluster, id, notes, succeed, untilNoted } = await start(all)
     await cluster.get("a", Effect.repeat(Effect.delay(Parent.poll(id), 1000), { times: 30 }))
     expect(notes.lines).toEqual(["pass", "first", "ended"])
@@ -194,7 +194,7 @@ describe("a parked pass", () => {
     expect([notes.count("pass"), notes.count("undo first")]).toEqual([2, 0])
   })
 
-  it("is replaced by a replay after a resume", async () => {
+  it("is replayed after a resume", async () => {
     const { cluster, id, notes } = await start(all)
     await cluster.get("a", Effect.andThen(Parent.resume(id), untilResult(Parent, id, "Suspended")))
     expect(notes.lines).toEqual(["pass", "first", "ended", "pass"])
@@ -211,7 +211,7 @@ describe("a parked pass", () => {
     expect(exits.lines).toEqual(["Success"])
   })
 
-  it("ends its execution if other code interrupts its fiber", async () => {
+  it("ends if other code interrupts its fiber", async () => {
     let body!: Fiber.Fiber<unknown, unknown>
     const { cluster, id, notes, succeed } = await start(Effect.withFiber((fiber) => (body = fiber, all)))
     await cluster.get("a", Effect.andThen(Fiber.interrupt(body), Effect.delay(succeed(0), 1000)))
@@ -219,7 +219,7 @@ describe("a parked pass", () => {
     expect(notes.lines).toEqual(["pass", "first", "ended", "undo first"])
   })
 
-  it("ends without a compensation when its node leaves", async () => {
+  it("stops without a compensation when its node leaves", async () => {
     const { cluster, notes, succeed, untilNoted } = await start(all)
     await cluster.leave("a")
     expect(notes.lines).toEqual(["pass", "first", "ended"])
@@ -229,7 +229,7 @@ describe("a parked pass", () => {
     expect([notes.count("first"), notes.count("undo first")]).toEqual([1, 0])
   })
 
-  it("is replaced by a replay after a crash", async () => {
+  it("is replayed after a crash", async () => {
     const { cluster, notes, succeed, untilNoted } = await start(all)
     await cluster.get("a", Effect.forEach(indexes.slice(0, 50), succeed))
     await cluster.restart("b")
@@ -253,7 +253,7 @@ describe("a parked pass", () => {
     }
   })
 
-  it("doesn't replace a suspension that cancels a timeout", async () => {
+  it("still suspends if the suspension cancels a timeout", async () => {
     const { cluster, notes } = await start(Effect.ignore(Effect.timeout(all, "2 seconds")))
     await cluster.pass(4000)
     expect(notes.lines).toEqual(["pass", "first", "ended"])

@@ -8,7 +8,7 @@ import { Load, MINUTE, open } from "./suspects.ts"
 import { backends } from "./world.ts"
 
 it.each([["x", 5], ["xy", 7]])(
-  "the culprits %s are found by %i deaths, and each costs four more in an hour",
+  "the node-killing executions %s are identified after %i crashes, and each causes four more in an hour",
   async (keys, found) => {
     const { cluster, deadly, deaths, notes, start } = await open("strict")
     for (const key of keys) deadly.add(key)
@@ -21,7 +21,7 @@ it.each([["x", 5], ["xy", 7]])(
 )
 
 describe.each(backends)("on %s", { timeout: 120_000 }, (backend) => {
-  it("signals don't clear a culprit", async () => {
+  it("signals don't release an execution from quarantine", async () => {
     const { cluster, deadly, deaths, logs, start } = await open(backend)
     deadly.add("x")
     const executionId = await start("x")
@@ -33,7 +33,7 @@ describe.each(backends)("on %s", { timeout: 120_000 }, (backend) => {
     assert.lengthOf(deaths, 7)
   })
 
-  it.each(["resume", "interrupt"] as const)("a culprit is shown as stuck, and obeys %s at once", async (poke) => {
+  it.each(["resume", "interrupt"] as const)("a quarantined execution is stuck, but obeys %s", async (poke) => {
     const { cluster, deadly, deaths, logs, notes, start } = await open(backend)
     deadly.add("x")
     const id = await start("x")
@@ -51,7 +51,7 @@ describe.each(backends)("on %s", { timeout: 120_000 }, (backend) => {
   })
 })
 
-it("the log says that a suspect waits for the trials of others", async () => {
+it("the log says that a suspected execution waits while other suspects are tried", async () => {
   const { deadly, logs, start } = await open("strict")
   deadly.add("x")
   for (const key of "xyz") await start(key)

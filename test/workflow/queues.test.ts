@@ -34,7 +34,7 @@ for (const [name, layer] of Object.entries(stores)) {
       assert.isTrue(yield* isEmpty(queue))
     })
 
-    withQueue("ignores an id that it has had, until a cleanup", function* (queue) {
+    withQueue("ignores a duplicate id until a cleanup", function* (queue) {
       yield* Effect.andThen(queue.offer("first", { id: "x" }), queue.offer("second", { id: "x" }))
       assert.strictEqual(yield* next(queue), "first 1")
       yield* queue.offer("third", { id: "x" })
@@ -70,7 +70,7 @@ for (const [name, layer] of Object.entries(stores)) {
       assert.strictEqual(yield* next(queue), "slow 1")
     })
 
-    withQueue("passes over an item that doesn't fit its schema", function* (queue) {
+    withQueue("skips an item that doesn't fit its schema", function* (queue) {
       yield* (yield* PersistedQueue.make({ name: "mail", schema: Schema.Int })).offer(1)
       yield* Effect.delay(queue.offer("fits"), 5)
       assert.strictEqual(yield* next(queue), "fits 1")

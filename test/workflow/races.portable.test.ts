@@ -49,7 +49,7 @@ describe("a deferred", () => {
     assert.strictEqual(yield* Flow.execute(KEY), "first")
   })
 
-  onBothEngines("wins against a branch that runs", function* (notes) {
+  onBothEngines("wins a race against a running branch", function* (notes) {
     yield* Layer.build(Flow.toLayer(() => race(awaited("signal"), notes.step("hang", Effect.never))))
     yield* start
     yield* notes.has("hang")
@@ -57,7 +57,7 @@ describe("a deferred", () => {
     assert.strictEqual(yield* Flow.execute(KEY), "signal")
   })
 
-  onBothEngines("loses against a branch that runs, and changes nothing later", function* (notes) {
+  onBothEngines("loses a race against a running branch, and changes nothing later", function* (notes) {
     const winner = race(awaited("late"), notes.step("work", Effect.delay(Effect.succeed("work"), 1000)))
     yield* Layer.build(Flow.toLayer(() => Effect.tap(winner, awaited("end"))))
     yield* untilResult(Flow, yield* start, "Suspended")
@@ -65,14 +65,14 @@ describe("a deferred", () => {
     assert.deepStrictEqual([yield* Flow.execute(KEY), notes.lines], ["work", ["work"]])
   })
 
-  onBothEngines("wins against a clock", function* () {
+  onBothEngines("wins a race against a durable clock", function* () {
     yield* Layer.build(Flow.toLayer(() => race(clock, awaited("signal"))))
     yield* untilResult(Flow, yield* start, "Suspended")
     yield* signal("signal")
     assert.strictEqual(yield* Flow.execute(KEY), "signal")
   })
 
-  onBothEngines("loses against a clock", function* () {
+  onBothEngines("loses a race against a durable clock", function* () {
     yield* Layer.build(Flow.toLayer(() => race(awaited("signal"), clock)))
     assert.strictEqual(yield* Flow.execute(KEY), "clock")
   })
@@ -97,7 +97,7 @@ describe("a deferred", () => {
     assert.strictEqual(yield* Flow.execute(KEY), "second")
   })
 
-  onBothEngines("is not missed while the run unwinds", function* (notes) {
+  onBothEngines("is not missed while the execution is suspending", function* (notes) {
     const door = yield* Latch.make()
     yield* Layer.build(
       Flow.toLayer(() => Effect.ensuring(awaited("signal"), Effect.andThen(notes.note("unwinds"), door.await)))

@@ -115,7 +115,7 @@ it.each<[string, Schema.Top, unknown, unknown]>([
   ["a value", Schema.RedactedFromValue(Schema.Struct({ a: Schema.Int })), Redacted.make({ a: 1 }), HIDDEN],
   ["an option", Schema.Option(Card), Option.some(card), HIDDEN],
   ["a renamed field", Card.pipe(Schema.encodeKeys({ pin: "code" })), card, HIDDEN],
-  ["a text of JSON", Schema.fromJsonString(Schema.toCodecJson(Card)), card, HIDDEN],
+  ["a JSON string", Schema.fromJsonString(Schema.toCodecJson(Card)), card, HIDDEN],
   ["a transformed class", Swapped, new Holder(card), HIDDEN],
   ["a recursive schema", Schema.Array(Nested), [[card.pin]], [HIDDEN]]
 ])("a secret in %s is hidden", (_, schema, value, wanted) => {

@@ -14,7 +14,7 @@ const FlowLive = Flow.toLayer(({ key }) => key.startsWith("bad") ? Effect.fail(k
 const startScan = Effect.suspend(() => Scope.provide(makeExecutionScan, Scope.makeUnsafe()))
 const present = (counts: object) => Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
 
-it.each(backends)("a scan finds sleeping executions, and follows changes at once: %s", async (backend) => {
+it.each(backends)("a scan finds sleeping executions, and follows changes immediately: %s", async (backend) => {
   const cluster = await new Cluster(() => FlowLive, { backend, transactions: true, keepFor: "10 minutes" })
     .form("a", "b")
   const start = (key: string) => cluster.get("a", Effect.delay(Flow.execute({ key }, { discard: true }), 10))
@@ -34,7 +34,7 @@ it.each(backends)("a scan finds sleeping executions, and follows changes at once
   await has({ Stuck: 1 }, 600_000)
 })
 
-it("a scan of 100,000 executions is paced, goes on after an outage, and then rests", async () => {
+it("a scan of 100,000 executions is paced, continues after an outage, and then rests", async () => {
   const cluster = await new Cluster(() => FlowLive).form("a")
   const reads: Array<number> = []
   const stored = (at: number): Registry.DurableEntry => ({

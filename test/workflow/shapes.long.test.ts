@@ -17,11 +17,11 @@ const run = async (backend: Backend, fault?: Fault) => {
   return runs.finish(cluster)
 }
 
-it.each(backends)("the shapes take their paths without a fault on %s", async (backend) => {
+it.each(backends)("each shape of workflow has its expected effects and result on %s", async (backend) => {
   assert.deepStrictEqual(await run(backend), expected)
 })
 
-it("the shapes keep their paths through resumes", async () => {
+it("each shape of workflow has the same effects and result after resumes", async () => {
   const seen = await run("strict", async (cluster, runs) => {
     for (const ms of [1500, 1500, 9000]) {
       await cluster.pass(ms)
@@ -31,11 +31,11 @@ it("the shapes keep their paths through resumes", async () => {
   assert.deepStrictEqual(seen, expected)
 })
 
-describe("the shapes keep their paths", () => {
+describe("each shape of workflow has the same effects and result", () => {
   // most timeouts fire after 2 seconds, and their writes follow
   const kills = [1500, 2010, 2050, 3500].map((ms) => ["kill", ms] as const)
 
-  it.each([...kills, ["leave", 1990] as const])("through a %s after %i ms", async (fault, ms) => {
+  it.each([...kills, ["leave", 1990] as const])("despite a %s after %i ms", async (fault, ms) => {
     const seen = await run("strict", async (cluster) => {
       await cluster.pass(ms)
       if (fault === "leave") await cluster.leave("a")

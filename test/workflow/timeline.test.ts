@@ -13,7 +13,7 @@ const Card = Schema.Struct({ key: Schema.String, pin: Schema.Redacted(Schema.Str
 const cardOf = (key: string) => ({ key, pin: Redacted.make("hunter2") })
 const shown = (key: string): string => JSON.stringify({ key, pin: "<redacted>" })
 
-it.each(backends)("has each step with its duration and attempts, also after a restart: %s", async (backend) => {
+it.each(backends)("a timeline has each step's duration and attempts, across a restart: %s", async (backend) => {
   const flaky = Effect.flatMap(
     Activity.CurrentAttempt,
     (n) => n < 3 ? Effect.fail(`busy ${n}`) : Effect.succeed("paid")
@@ -53,7 +53,7 @@ it.each(backends)("has each step with its duration and attempts, also after a re
   same([steps[1]!.error?.text, steps[1]!.result?.text], ['"busy 2"', '"paid"'])
 })
 
-it("shows the values of all kinds of steps without their secrets, and only on request", async () => {
+it("a timeline shows the values of all kinds of steps without their secrets, and only on request", async () => {
   const typed = { payload: Card, success: Card, error: Card, idempotencyKey: ({ key }: typeof Card.Type) => key }
   const [Outer, Inner] = [Workflow.make("Outer", typed), Workflow.make("Inner", typed)]
   const Jobs = DurableQueue.make({ name: "Jobs", ...typed })
@@ -81,7 +81,7 @@ it("shows the values of all kinds of steps without their secrets, and only on re
   assert.notInclude(JSON.stringify(await cluster.get("a", timeline("Outer", "one", { showsValues: false }))), "pin")
 })
 
-it("has the step at which an execution is stuck, on any page, until a resume", async () => {
+it("a timeline has the step at which an execution is stuck, on any page, until a resume", async () => {
   const Halting = Flow.annotate(Workflow.SuspendOnFailure, true)
   let isBroken = true
   const execute = Effect.suspend(() => isBroken ? Effect.fail(cardOf("").pin) : Effect.void)

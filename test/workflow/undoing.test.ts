@@ -36,7 +36,7 @@ const replay = async (first: Plan, second: Plan, by: "crash" | "resume" = "crash
 }
 
 describe("an execution whose compensations have begun", () => {
-  it("fails by a timeout again, and doesn't repeat the activity that it has cut off", async () => {
+  it("times out again in a replay, and doesn't rerun the interrupted activity", async () => {
     const ship = (ms: number): Plan => (notes) =>
       Effect.mapError(Effect.timeout(notes.step("ship", Effect.delay(Effect.succeed(""), ms)), 3000), () => "late")
     const { exit, lines } = await replay(ship(9000), ship(0))

@@ -21,7 +21,7 @@ const edit = ({ text }: Editor): void => {
 }
 
 for (let seed = 1; seed <= SEEDS; seed++) {
-  it(`Three editors end with all edits and with the text of a new page, with seed ${seed}`, async () => {
+  it(`Three editors end with all edits and the same text as a newly opened page, with seed ${seed}`, async () => {
     const site = await Site.start({ nodes: 2, seed })
     const { stores } = site.cluster.world
     /** This document receives each edit directly from its author. */

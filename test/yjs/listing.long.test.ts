@@ -5,7 +5,7 @@ import { Site, updatesOf } from "./site.ts"
 
 const adapter = () => makeProgram({ hasLogin: false })
 
-it("A document of the listing opens whole, and its open page edits through the deploy and a later snapshot", async () => {
+it("A document of the 0.4.0 recipe opens whole, and its open page edits through the deploy and a snapshot", async () => {
   const site = await Site.start({ nodes: 2, program: listedProgram })
   const [old, witness] = [await site.openLegacy(), await site.openLegacy()]
   for (let edit = 0; edit < 250; edit++) old.text.insert(0, `${edit}`.padEnd(1000))
@@ -26,7 +26,7 @@ it("A document of the listing opens whole, and its open page edits through the d
   assert.isTrue(await site.storedText() === old.text.toString())
 })
 
-it("A new page that reaches the listing's servers keeps its edits until the deploy has finished", async () => {
+it("A new page that reaches servers of the 0.4.0 recipe keeps its edits until the deploy has finished", async () => {
   const site = await Site.start({ nodes: 2, program: listedProgram })
   const program = adapter()
   const ada = site.bind("ada", { program })
@@ -53,7 +53,7 @@ it("Edit accepts updates in any order, and compaction keeps those that wait for 
   assert.strictEqual(await site.storedText(), "bc")
 })
 
-it("In a document whose page of the listing has lost an edit, a user who keeps typing needs only one load", async () => {
+it("After a page of the 0.4.0 recipe has lost an edit, a user who keeps typing needs only one load", async () => {
   const site = await Site.start({ program: adapter() })
   const old = await site.openLegacy()
   const [, orphan] = updatesOf(site.newDoc(), (text) => [text.insert(0, "lost"), text.insert(4, "later")])
@@ -67,7 +67,7 @@ it("In a document whose page of the listing has lost an edit, a user who keeps t
   assert.strictEqual(site.count("Load"), 1)
 })
 
-it("An open page of the listing keeps typing through a minute without the database, and through a kill", async () => {
+it("An open page of the 0.4.0 recipe keeps typing through a minute without the database, and through a kill", async () => {
   const site = await Site.start({ nodes: 2, program: adapter() })
   const [old, ada] = [await site.openLegacy(), await site.open("ada")]
   const typing = setInterval(() => old.text.insert(0, "o"), 2000)
@@ -81,7 +81,7 @@ it("An open page of the listing keeps typing through a minute without the databa
   await site.synchronized(ada, old)
 })
 
-it("An open page of the listing receives a paste of 2 MB, and the log reports a paste that is too large for it", async () => {
+it("An open page of the 0.4.0 recipe receives a paste of 2 MB, and an oversized paste is logged", async () => {
   const site = await Site.start({ nodes: 2, program: adapter() })
   const [old, ada] = [await site.openLegacy(), await site.open("ada")]
   ada.text.insert(0, textOf(2_400_000))
@@ -94,7 +94,7 @@ it("An open page of the listing receives a paste of 2 MB, and the log reports a 
   await site.until("the old page's edit arrives", () => ada.text.length === 5_400_001)
 })
 
-it("A rollback to the listing, which compacts in its own way, loses no edit", async () => {
+it("A rollback to the 0.4.0 recipe, which compacts in its own way, loses no edit", async () => {
   const site = await Site.start({ program: adapter() })
   const ada = await site.open("ada")
   for (const length of [300_000, 100_000, 10]) {

@@ -52,14 +52,14 @@ const right = runOf(deposited, has(100, DEPOSIT))
 
 const cases: ReadonlyArray<readonly [title: string, run: Run, kind?: Kind]> = [
   ["an acknowledged deposit that is there", right],
-  ["an unknown deposit that is there", runOf(doubtful, has(100, DEPOSIT))],
-  ["an unknown deposit that is missing", runOf(doubtful, has(0))],
-  ["a repetition with the first answer", runOf([...deposited, at(20, deposit, ok(0))], has(100, DEPOSIT))],
+  ["a deposit with an unknown outcome that is there", runOf(doubtful, has(100, DEPOSIT))],
+  ["a deposit with an unknown outcome that is missing", runOf(doubtful, has(0))],
+  ["a retry with the first response", runOf([...deposited, at(20, deposit, ok(0))], has(100, DEPOSIT))],
   ["a timer that has fired", runOf(armed, has(3, ARM, FIRE))],
   ["an unknown timer that was never set", runOf([opened, at(10, arm, unknown)], has(0))],
   ["a closed account that is gone", runOf([...closed, at(30, other, absent)], "NotRegistered")],
   ["an unknown close that has happened", runOf([...deposited, at(20, close, unknown)], "NotRegistered")],
-  ["an unknown close that has not", runOf([...deposited, at(20, close, unknown)], has(100, DEPOSIT))],
+  ["an unknown close that has not happened", runOf([...deposited, at(20, close, unknown)], has(100, DEPOSIT))],
   ["a repeated close", runOf([opened, at(20, close, unknown), at(30, close, absent)], "NotRegistered")],
   ["an unknown opening that has not happened", runOf([at(0, open, unknown)], "NotRegistered")],
   [
@@ -72,7 +72,7 @@ const cases: ReadonlyArray<readonly [title: string, run: Run, kind?: Kind]> = [
   ["a deposit that only the second audit misses", runOf(deposited, has(100, DEPOSIT), has(0)), "lost"],
   ["a missing timer", runOf(armed, has(0)), "lost"],
   [
-    "a lost deposit that its repetition has booked again",
+    "a lost deposit that its retry has booked again",
     runOf([...deposited, at(20, other, ok(0)), at(30, deposit, ok(1))], has(120, OTHER, DEPOSIT)),
     "lost"
   ],
@@ -98,14 +98,14 @@ const cases: ReadonlyArray<readonly [title: string, run: Run, kind?: Kind]> = [
   ["a run without an audit", runOf(deposited), "idle"]
 ]
 
-describe("the judge of the bank", () => {
+describe("the checker of the bank's runs", () => {
   for (const [title, run, kind] of cases) {
     it(`${kind === undefined ? "accepts" : `reports "${kind}" for`} ${title}`, () => {
       expect([...new Set(judge(run, {}).violations.map(({ kind }) => kind))]).toEqual(kind === undefined ? [] : [kind])
     })
   }
 
-  it("counts each order once, and none of an audit", () => {
+  it("counts a retried operation once, and ignores the operations of the audit", () => {
     const log = [
       ...[...doubtful, at(20, deposit, ok(0)), at(30, deposit, ok(0)), at(40, other, unknown), at(50, arm, ok(1))],
       ...[at(60, close, ok()), at(AUDIT_MS, { ...deposit, id: 4 }, unknown)]
@@ -114,13 +114,13 @@ describe("the judge of the bank", () => {
       .toMatchObject({ deposits: 1, timers: 1, closed: 1, retried: 1, unknown: 1 })
   })
 
-  it("refuses a run in which too little was acknowledged", () => {
+  it("rejects a run in which too little was acknowledged", () => {
     expect(judge(right, { deposits: 1 }).violations).toEqual([])
     expect(judge(right, { deposits: 2 }).violations).toEqual([{ kind: "idle", detail: "deposits: 1, fewer than 2" }])
   })
 })
 
-describe("the judge of the bank's transfers", () => {
+describe("the checker of the bank's transfers", () => {
   const manner = { slowMs: 0, diesOnce: false }
   const payment: Payment = { id: 7, to: "till1", cents: 5, ending: "succeeds", onward: null, ...manner }
   const transfer: Order = { what: "transfer", account, id: 8, payments: [payment], ...manner }
@@ -153,14 +153,14 @@ describe("the judge of the bank's transfers", () => {
     ["a reported loss with a closed account", [], ofClosed(dropped)],
     ["a silent loss with a closed account", ["undelivered", "sum"], ofClosed()],
     ["a credit that was never stored", ["undelivered", "sum"], withFacts(writing, arrived, empty)],
-    ["a delivery before the store's answer", ["premature"], withFacts(writing, arrived, written(40), credited)],
-    ["a delivery after a refused write", ["premature"], withFacts(writing, written(13, false), arrived, credited)],
+    ["a delivery before the store's response", ["premature"], withFacts(writing, arrived, written(40), credited)],
+    ["a delivery after a rejected write", ["premature"], withFacts(writing, written(13, false), arrived, credited)],
     ["an acknowledged transfer that is missing", ["lost", "made up", "sum"], withAudit(has(0))],
     ["a debit that the balance lacks", ["balance"], withAudit({ ...debited, balance: 0 })],
-    ["a mark that stays", ["unsettled"], { ...paid, remains: [{ name: account, what: "hasSends in its record" }] }]
+    ["a leftover flag", ["unsettled"], { ...paid, remains: [{ name: account, what: "hasSends in its record" }] }]
   ])("for %s, finds %j", (_, kinds, run) => expect(judge(run, {}).violations.map(({ kind }) => kind)).toEqual(kinds))
 
-  it("counts stored transfers, the tills that they have started, and excuses", () => {
+  it("counts stored transfers, the tills that they have started, and excused violations", () => {
     expect(judge(paid, {}).counts).toMatchObject({ transfers: 1, returns: 0, tills: 1, excused: 0 })
     expect(judge(ofClosed(dropped), {}).counts).toMatchObject({ transfers: 1, tills: 0, excused: 1 })
   })

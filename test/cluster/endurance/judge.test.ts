@@ -48,18 +48,18 @@ const withRecount = (changes: Partial<Tallies>): Partial<Run> => ({ recounted: {
 const replaced = ({ atMs }: Sample): number => Math.floor(atMs / 300_000)
 const { calls, timers } = hour.ordered
 
-describe("the judge of the endurance run", () => {
+describe("the checker of the endurance run", () => {
   it.each<[string, Partial<Run>]>([
     ["a healthy hour", {}],
     ["one high sample of a heap", withNode(({ atMs }) => ({ heapBytes: atMs === 50 * 60_000 ? 9e7 : 3e7 }))],
     ["a pool that is often full late in the run", withNode(({ atMs }) => ({ sessions: atMs > 45 * 60_000 ? 8 : 4 }))]
-  ])("passes %s", (_, changes) => {
+  ])("accepts %s", (_, changes) => {
     const { levels, violations } = judge({ ...hour, ...changes })
     expect(violations).toEqual([])
     expect(levels).toHaveLength(12)
   })
 
-  it("only recounts a run that is too short for its warm-up", () => {
+  it("skips the resource checks if a run is shorter than its warm-up", () => {
     expect(judge(healthyFor(12))).toEqual({ violations: [], levels: [] })
   })
 
@@ -114,7 +114,7 @@ describe("the judge of the endurance run", () => {
     ["a missing fault", { faults: hour.faults.slice(1) }, "tooLittle: only 5 faults"],
     ["missing samples", { samples: hour.samples.slice(0, 39) }, "tooLittle: only 0 samples in third 3"],
     ["a node whose sessions are not found", withNode(() => ({ sessions: 0 })), "tooLittle: no node on bun"]
-  ])("fails %s", (_, changes, start) => {
+  ])("rejects %s", (_, changes, start) => {
     const found = judge({ ...hour, ...changes }).violations.map(({ detail, kind }) => `${kind}: ${detail}`)
     expect([...new Set(found.map((text) => text.slice(0, start.length)))]).toEqual([start])
   })

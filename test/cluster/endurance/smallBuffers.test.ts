@@ -4,6 +4,6 @@ import { root } from "../../../scripts/run.ts"
 import { whyNot } from "../../mutants/copy.ts"
 import { SMALL_BUFFERS } from "./smallBuffers.ts"
 
-it("the source has each capacity that the endurance run reduces", () => {
+it("each buffer size that the endurance run reduces still exists in the source", () => {
   expect(whyNot(root, SMALL_BUFFERS)).toBeUndefined()
 })

@@ -14,7 +14,7 @@ describe(`[U3] nodes of ${latest} and of this version`, () => {
 
   // `../rolling.real.test.ts` has kills, the way back, and the strict backends
   it.live(
-    "lose no key, send or workflow in a rolling upgrade",
+    "lose no idempotency key, send or workflow in a rolling upgrade",
     () => replaceNodes(latest, "gossip", ["terminate", "today"], ["terminate", "today"]),
     timeout_ms
   )

@@ -108,7 +108,7 @@ for (const builder of ["22978dd", "today"] as const) {
   )
 }
 
-it.live("[U2] an index is built on the rows of 9e2a6c6, which have no head", () =>
+it.live("[U2] an index is built on the rows of release 9e2a6c6, which have no header", () =>
   Effect.gen(function* () {
     const database = yield* newFile
     const library = yield* Effect.promise(() => importReleased<typeof today>("9e2a6c6", "mod.js"))

@@ -147,7 +147,7 @@ describe("in a browser", () => {
   afterAll(() => void vi.unstubAllGlobals())
 
   describe.for(pairs)("a page of $clientVersion with a server of $serverVersion", (pair) => {
-    it("has a wrong code checked once, and may then call as a spectator", async (context) => {
+    it("has a wrong access code checked once, and may then call as a spectator", async (context) => {
       const { connect, connects } = await start(pair, context)
       const shows = connect({ headers: { authorization: "ada" } })
       const [room, rejected] = [shows.join(NAME, { code: CODES.right }), shows.join(NAME, { code: CODES.wrong })]

@@ -59,7 +59,7 @@ const readsWhole = Effect.fnUntraced(function* (release: Release, setup: DepotSe
 
 for (const release of releasesSince("7753f74")) {
   // at the same time, since the reader on PostgreSQL waits until the lease of its writer has expired
-  describe.concurrent(`[U2] versioned states, collections, answers and ends that ${release} has stored`, () => {
+  describe.concurrent(`[U2] versioned states, collections, responses and deletions that ${release} has stored`, () => {
     it.live("are restored from SQLite", () => readsWhole(release, "sqlite"), timeout_ms)
     needing(withPostgres).live("are restored from PostgreSQL", () => readsWhole(release, "postgres"), timeout_ms)
   })

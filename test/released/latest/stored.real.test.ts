@@ -74,7 +74,7 @@ const kept = (release: Release, store: string, endpoint = "") =>
 describe.concurrent("[U2] data in etcd", () => {
   for (const release of releases) {
     needing(withEtcd).live(
-      `of ${release}: names, args, metadata, groups, aliases and timers are restored, too`,
+      `of ${release}: names, args, metadata, groups, aliases and timers are restored`,
       () =>
         Effect.gen(function* () {
           const { endpoints } = yield* startServers()

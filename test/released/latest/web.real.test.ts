@@ -109,7 +109,7 @@ for (const versions of pairs) {
   const { client = "this version", server = "this version" } = versions
   for (const protocol of ["http", "websocket"] as const) {
     describe.concurrent(`the web client of ${client} over ${protocol}, with a server of ${server}`, () => {
-      it.live("gets answers and declared errors", () =>
+      it.live("gets responses and declared errors", () =>
         Effect.gen(function* () {
           const { room } = yield* open(versions, protocol)
           assert.deepStrictEqual(yield* room.Say(lineOf("hello")), [lineOf("hello")])
@@ -139,13 +139,13 @@ for (const versions of pairs) {
           )
         }))
 
-      it.live("has a key executed once", () =>
+      it.live("runs a call with an idempotency key once", () =>
         Effect.gen(function* () {
           const { room } = yield* open(versions, protocol)
           assert.deepStrictEqual(yield* Effect.forEach(["a", "b", "a", "c"], (key) => room.Once({ key })), [1, 2, 1, 3])
         }))
 
-      it.live("gets a reply that is larger than a part", () =>
+      it.live("gets a response that is large enough to be sent in parts", () =>
         Effect.gen(function* () {
           const { room } = yield* open(versions, protocol)
           const line = lineOf("😀 large".repeat(4000))
@@ -173,7 +173,7 @@ for (const versions of pairs) {
 }
 
 describe("a server of 7371b6d", () => {
-  it.live("serves a store, and executes nothing that is meant for one of several process types", () =>
+  it.live("serves a view, and executes nothing that is meant for one of several process types", () =>
     Effect.gen(function* () {
       const { RoomApi, Texts, url } = yield* open({ server: "7371b6d" }, "websocket")
       const options = { url, headers: { authorization: TOKEN } }

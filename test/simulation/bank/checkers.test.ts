@@ -92,9 +92,9 @@ const cases: ReadonlyArray<readonly [checker: string, what: string, kind: string
 ]
 
 describe("the checkers of the bank", () => {
-  it.each(checkers)("$name accepts a right history", ({ name }) => assert.deepStrictEqual(kindsOf(name, {}), []))
+  it.each(checkers)("$name accepts a correct history", ({ name }) => assert.deepStrictEqual(kindsOf(name, {}), []))
 
-  it.each(cases)("%s, for %s, finds %s", (checker, _, kind, history) => {
+  it.each(cases)("%s, given %s, reports %s", (checker, _, kind, history) => {
     assert.deepStrictEqual(kindsOf(checker, history), kind === undefined ? [] : [kind])
   })
 })

@@ -6,9 +6,9 @@ import { simulate } from "./simulate.ts"
 const TIMEOUT_MS = 240_000
 const faults: ReadonlyArray<Feature> = ["crash", "leave", "roll", "hold", "cut", "part", "weather", "store"]
 
-describe("a seed of the bank", () => {
+describe("the bank simulation", () => {
   it.each(["gossip", "strict"] as const)(
-    "has one history, and keeps its promises in a calm, without %s",
+    "is deterministic, and keeps its guarantees without faults and without %s",
     async (other) => {
       const without = [...faults, "blackout", "deaths", "impatience", "distant", "merges", "safes", other] as const
       const plan = planOf(1, { nodes: 2, steps: 30, without })
@@ -21,7 +21,7 @@ describe("a seed of the bank", () => {
     TIMEOUT_MS
   )
 
-  it("has one history with safes, which keep their promises in a calm", async () => {
+  it("is deterministic with safes, which keep their guarantees without faults", async () => {
     const plan = planOf(16, { nodes: 2, steps: 4, without: [...faults, "distant", "reset"] })
     const { counts, hash, violations } = await simulate(plan)
     assert.deepStrictEqual(violations, [])
@@ -30,7 +30,7 @@ describe("a seed of the bank", () => {
   }, TIMEOUT_MS)
 
   it.each([["reads", "Read"], ["transfers", "Transfer"], ["streams", "Stream"]] as const)(
-    "keeps the rest of its script without %s",
+    "generates an otherwise identical script without %s",
     (feature, tag) => {
       const rest = planOf(1).script.filter((step) => !("operation" in step) || step.operation._tag !== tag)
       assert.isBelow(rest.length, planOf(1).script.length)

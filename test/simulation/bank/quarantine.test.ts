@@ -5,7 +5,7 @@ import { simulate } from "./simulate.ts"
 
 const TIMEOUT_MS = 240_000
 
-it("the bank waits for a timer in quarantine, which then fires by itself", async () => {
+it("the bank simulation waits for a timer in quarantine, which then fires by itself", async () => {
   const [node, account] = ["n1", "ada"]
   const timer = { id: 1, afterMs: 500, turns: 1, slowMs: 4000, diesOnce: false }
   const kills = [1, 2, 3, 4, 5].flatMap((round): ReadonlyArray<Step> => [

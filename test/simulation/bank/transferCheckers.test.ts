@@ -72,16 +72,16 @@ const sentLate = ({ transfers }: Ledger): void => {
 describe("the checkers of transfers", () => {
   it.each<readonly [string, ReadonlyArray<string>, Case]>([
     ["handled transfers", [], {}],
-    ["one that fails and comes back", [], { bob, reason: "Failed", second: { ending: "fails" } }],
-    ["one that is lost", ["undelivered", "sum"], { bob }],
-    ["one that waits for the audit", ["undelivered"], { change: (ledger) => ledger.auditMs = 200 }],
-    ["one that is handled twice", ["repeated", "sum"], { bob: [...bob, credited(2), credited(2, 30)] }],
-    ["one that is handled and comes back", ["both", "sum"], { reason: "NotRegistered", change: closing("bob") }],
-    ["one that comes back from an open account", ["misreturned"], { bob, reason: "NotRegistered" }],
-    ["one that comes back though its handler can succeed", ["misreturned"], { bob, reason: "Crashed" }],
+    ["a transfer that fails and is returned", [], { bob, reason: "Failed", second: { ending: "fails" } }],
+    ["a lost transfer", ["undelivered", "sum"], { bob }],
+    ["a transfer that waits for the audit", ["undelivered"], { change: (ledger) => ledger.auditMs = 200 }],
+    ["a transfer that is handled twice", ["repeated", "sum"], { bob: [...bob, credited(2), credited(2, 30)] }],
+    ["a transfer that is handled and returned", ["both", "sum"], { reason: "NotRegistered", change: closing("bob") }],
+    ["a transfer that an open account returns", ["misreturned"], { bob, reason: "NotRegistered" }],
+    ["a returned transfer whose handler can succeed", ["misreturned"], { bob, reason: "Crashed" }],
     ["a credit whose handler fails", ["half"], { second: { ending: "fails" } }],
     ["an unknown outcome", ["undelivered", "misreturned", "sum"], { bob, reason: "OutcomeUnknown" }],
-    ["the same at a closed account", [], { bob, reason: "OutcomeUnknown", change: closing("bob") }],
+    ["an unknown outcome at a closed account", [], { bob, reason: "OutcomeUnknown", change: closing("bob") }],
     ["a silent loss with a closed sender", ["undelivered", "sum"], { bob, change: closing("ada") }],
     ["a reported loss with an open sender", ["undelivered", "sum"], { bob, change: dropping }],
     ["a reported loss with a closed sender", [], {
@@ -94,7 +94,7 @@ describe("the checkers of transfers", () => {
     ["credits in the order of sends, not of debits", [], { bob: [credited(2), credited(1)], change: sentLate }],
     ["credits in the order of debits, not of sends", ["reordered"], { change: sentLate }],
     ["a till that has stopped and started again", [], toTill("stops")],
-    ["one that was replaced while it ran", ["undelivered", "sum"], toTill("succeeds")],
-    ["a mark that stays", ["unsettled"], { change: (ledger) => ledger.remains = [{ name: "ada", what: "hasSends" }] }]
-  ])("for %s, find %j", (_, kinds, history) => assert.deepStrictEqual(kindsOf(history), kinds))
+    ["a till that was replaced while it ran", ["undelivered", "sum"], toTill("succeeds")],
+    ["a leftover flag", ["unsettled"], { change: (ledger) => ledger.remains = [{ name: "ada", what: "hasSends" }] }]
+  ])("given %s, report %j", (_, kinds, history) => assert.deepStrictEqual(kindsOf(history), kinds))
 })

@@ -40,8 +40,8 @@ const open = async (setup: Setup) => {
   }
 }
 
-describe("by default", () => {
-  it("a free port evicts a neighbour immediately", async () => {
+describe("eviction by default", () => {
+  it("a node on the same machine is evicted immediately once its port is free", async () => {
     const { b, evicts, fault } = await open(NEIGHBOURS)
     fault("kill")
     await evicts("b", 150)
@@ -54,34 +54,34 @@ describe("by default", () => {
     await evicts("a", 300)
   })
 
-  it("an eviction is repeated after an outage of the store", async () => {
+  it("an eviction is retried after an outage of the store", async () => {
     const { evicts, fault } = await open(NEIGHBOURS)
     fault("storeRefuses", { forMs: 300, hitsAll: true })
     fault("kill")
     await evicts("b", 1500)
   })
 
-  it("a refusing port is no proof", async () => {
+  it("a refused connection alone evicts nobody", async () => {
     const { evicts, fault } = await open(NEIGHBOURS)
     fault("isolate")
     await evicts("", 3000)
   })
 
-  it("a last frame evicts once the connection has ended", async () => {
+  it("a node's exit notice evicts it once its connection has ended", async () => {
     const { evicts, fault } = await open(APART)
     fault("slowExit")
     await evicts("", SLOW_EXIT_MS - 1)
     await evicts("b", 100)
   })
 
-  it("the last frame of a visitor is ignored", async () => {
+  it("the exit notice of a visitor is ignored", async () => {
     const { cluster, evicts, fault } = await open(APART)
     cluster.senderOf = (peer) => ({ ...peer, visitor: {} as Visitor })
     fault("exit")
     await evicts("", 2000)
   })
 
-  it("a node begins no message after its last frame", async () => {
+  it("a node begins no message after its exit notice", async () => {
     const { b, cluster, fault } = await open(APART)
     const { name } = cluster.holdings.findLast(({ run }) => run === b)!
     const before = cluster.holdings.length
@@ -91,7 +91,7 @@ describe("by default", () => {
     assert.strictEqual(cluster.holdings.length, before)
   })
 
-  it("a prevented exit leads to a new lease, which the last frame doesn't end", async () => {
+  it("a prevented exit leads to a new lease, which the exit notice doesn't end", async () => {
     const { b, cluster, evicts, fault } = await open(APART)
     const { lease } = b
     fault("preventedExit", { lateMs: 300 })
@@ -101,7 +101,7 @@ describe("by default", () => {
     await evicts("", 2000)
   })
 
-  it("a member without a presence prevents all evictions", async () => {
+  it("a member of an older release, without a presence key, prevents all evictions", async () => {
     const { evicts, fault } = await open({ ...NEIGHBOURS, older: "c" })
     fault("exit")
     await evicts("", 3000)
@@ -115,7 +115,7 @@ describe("by default", () => {
     await evicts("", 2000)
   })
 
-  it("the lease is revoked, also if the first attempt fails", async () => {
+  it("an evicted node's lease is revoked, even if the first attempt fails", async () => {
     const { b, cluster, evicts, fault } = await open(NEIGHBOURS)
     const asked: Array<string | undefined> = []
     cluster.intercept = (_, store) => ({
@@ -135,7 +135,7 @@ describe("with evictOnSuspicion", () => {
     await evicts("b", 100)
   })
 
-  it("a later run at the address counts as a refusal", async () => {
+  it("a killed node is evicted if a new node answers at its address", async () => {
     const { b, evicts, fault } = await open(SUSPICIOUS)
     b.isForgotten = true
     fault("kill", { forMs: 0 })
@@ -172,14 +172,14 @@ describe("with evictOnSuspicion", () => {
     assert.lengthOf(cluster.evictions, 0)
   })
 
-  it("a suspect that reaches the store stays", async () => {
+  it("a suspect that reaches the store is not evicted", async () => {
     const { evicts, fault, presenceWriters } = await open(SUSPICIOUS)
     fault("reject")
     await evicts("", 4000)
     assert.include(presenceWriters, "a")
   })
 
-  it("a suspect repeats an answer that fails", async () => {
+  it("a suspect retries its refutation if the write fails", async () => {
     const { cluster, evicts, fault } = await open(SUSPICIOUS)
     fault("reject")
     await cluster.pass(400)
@@ -191,14 +191,14 @@ describe("with evictOnSuspicion", () => {
     await evicts("", 3000)
   })
 
-  it("a node that loses a peer renews its presence twice, without its watch", async () => {
+  it("a node that loses a peer renews its presence key twice, without its watch", async () => {
     const { cluster, fault, presenceWriters } = await open(SUSPICIOUS)
     fault("kill", {}, "c")
     await cluster.pass(400)
     assert.deepStrictEqual(presenceWriters, ["b", "b"])
   })
 
-  it("a suspect that reconnects stays", async () => {
+  it("a suspect that reconnects is not evicted", async () => {
     const { b, cluster, evicts, fault } = await open(SUSPICIOUS)
     fault("storeRefuses")
     fault("reject", { forMs: 100 })
@@ -214,7 +214,7 @@ describe("with evictOnSuspicion", () => {
     await evicts("b", 600)
   })
 
-  it.each(["b", "c"])("a late write doesn't bring back a presence (from %s)", async (late) => {
+  it.each(["b", "c"])("a late write doesn't bring back an evicted node's presence key (from %s)", async (late) => {
     const { cluster, evicts, fault, presenceWriters } = await open(SUSPICIOUS)
     cluster.intercept = (node, store) => ({
       revoke: () => unreachable,

@@ -55,35 +55,39 @@ const failed = call(1, "renew", "Unavailable")
 type Case = readonly [title: string, kind: string, calls: ReadonlyArray<Call>, more?: Partial<History>]
 
 const cases: ReadonlyArray<Case> = [
-  ["a life after an end", "right", [...ended, begins(3)]],
-  ["a life without an end", "lost", [...one, begins(3)]],
+  ["a new registration after a deletion", "right", [...ended, begins(3)]],
+  ["a new registration without a deletion", "lost", [...one, begins(3)]],
   ["a missing value", "lost", [...two, call(3, "append", saw(1, [1, 3]))]],
   ["a late value", "right", [...one, call(2, "append", "Timeout"), call(4, "read", saw(1, [1, 2]))]],
-  ["a refused value", "forked", [...one, call(2, "append", "Stopped"), call(3, "append", saw(1, [1, 2, 3]))]],
+  ["a rejected value", "forked", [...one, call(2, "append", "Stopped"), call(3, "append", saw(1, [1, 2, 3]))]],
   ["an overtaken call", "right", [call(1, "append", saw(2, [2, 1]), { toMs: 3000 }), begins(2)]],
   ["a value from the future", "forked", [call(1, "append", saw(2, [2, 1])), begins(2)]],
   ["a stop in run on the latest state", "right", [...two, begins(3)], runStops(1, 2)],
   ["a stop in run on an earlier state", "lost", [...two, begins(3)], runStops(1)],
   ["a late unregister", "right", [...one, call(2, "unregister", "Unavailable"), begins(3)]],
-  ["a late unregister of the next life", "lost", [call(1, "unregister", "Unavailable"), begins(2), begins(3)]],
-  ["a life that returns", "undone", [...ended, call(3, "append", saw(1, [1, 3]))]],
+  ["a late unregister of the next registration", "lost", [call(1, "unregister", "Unavailable"), begins(2), begins(3)]],
+  ["a deleted process that returns", "undone", [...ended, call(3, "append", saw(1, [1, 3]))]],
   ["a reset", "right", [...one, call(2, "reset"), call(3, "append", saw(1, [3]))]],
   ["a reset without effect", "undone", [...one, call(2, "reset"), call(3, "append", saw(1, [1, 3]))]],
   ["a reset that revives", "undone", [...ended, call(3, "reset"), call(4, "append", saw(1, [4]))]],
-  ["NotRegistered after an end", "right", [...ended, call(3, "read", "NotRegistered")]],
-  ["NotRegistered in a life", "denied", [...one, call(3, "read", "NotRegistered", inFault)]],
+  ["NotRegistered after a deletion", "right", [...ended, call(3, "read", "NotRegistered")]],
+  ["NotRegistered while registered", "denied", [...one, call(3, "read", "NotRegistered", inFault)]],
   ["an old read in a fault", "right", [...two, call(3, "read", saw(1, [1]), inFault)]],
   ["an old read", "stale", [...two, call(3, "read", saw(1, [1]))]],
   ["a read of no state", "dirty", [...two, call(3, "read", saw(1, [2]), inFault)]],
-  ["NameTaken after an end", "stale", [...ended, call(3, "register", taken)]],
+  ["NameTaken after a deletion", "stale", [...ended, call(3, "register", taken)]],
   ["NameTaken with an effect", "taken stale", [call(1, "register", taken), call(2, "read", saw(1))]],
   ["an expiry", "right", [...leased, begins(5)]],
   ["an early expiry", "lost", [...leased, begins(3)]],
   ["an expiry after a renewal", "expired", [...leased, call(3, "renew"), begins(5)]],
-  ["an expiry of the next life", "lost", [...leased, call(2, "unregister"), begins(3), begins(9)]],
-  ["ensureAll after an end", "right", [...ended, call(3, "ensureAll"), call(4, "read", saw(3))]],
+  ["an expiry of the next registration", "lost", [...leased, call(2, "unregister"), begins(3), begins(9)]],
+  ["ensureAll after a deletion", "right", [...ended, call(3, "ensureAll"), call(4, "read", saw(3))]],
   ["ensureAll without effect", "phantom", [...ended, call(3, "ensureAll"), begins(4)]],
-  ["the same in a fault", "cut phantom", [...ended, call(3, "whereisOrRegister", "ok", inFault), begins(4)]],
+  ["ensureAll without effect in a fault", "cut phantom", [
+    ...ended,
+    call(3, "whereisOrRegister", "ok", inFault),
+    begins(4)
+  ]],
   ["a value twice", "doubled forked", [call(1, "ensure", saw(1, [1, 1]))]],
   ["an old entry", "torn", [...ended, call(3, "ensure", saw(3, [3], { entries: [1, 3] }))]],
   ["old args", "mixed", [...ended, call(3, "ensure", saw(3, [3], { args: 1 }))]],
@@ -100,21 +104,21 @@ const cases: ReadonlyArray<Case> = [
   ["a send twice", "repeated", [...sent, notes(2, 2)]],
   ["a send that unregister drops", "undelivered", [...sent, call(3, "unregister"), notes()]],
   ["a send that reset drops", "right", [...sent, call(3, "reset"), notes()]],
-  ["a send of a refused call", "executed", [call(1, "send", "Stopped"), notes(1)]],
+  ["a send of a rejected call", "executed", [call(1, "send", "Stopped"), notes(1)]],
   ["an open socket", "right", [...open, call(2, "ping", pong), call(3, "adopt", taken)]],
   ["a replaced socket that answers", "outlived", [...replaced, call(3, "ping", pong)]],
   ["a replaced socket that is not told", "outlived", [...replaced, call(3, "close", "ok", { id: 1 })]],
-  ["one that is told", "right", [...replaced, call(3, "close", "ok", { id: 1, wasTold: true })]],
+  ["a replaced socket that is told", "right", [...replaced, call(3, "close", "ok", { id: 1, wasTold: true })]],
   ["the newest socket is told", "deaf", [...replaced, call(3, "close", "ok", { id: 2, wasTold: true })]],
-  ["an earlier socket that refuses a replacement", "locked out", [...open, call(2, "adopt", taken, replacing)], split],
+  ["an earlier socket that rejects a replacement", "locked out", [...open, call(2, "adopt", taken, replacing)], split],
   ["a silent socket", "deaf", [...open, call(2, "ping", "Timeout")]],
-  ["a silent socket in a split", "right", [...open, call(2, "ping", "Timeout")], split],
+  ["a silent socket in a partition", "right", [...open, call(2, "ping", "Timeout")], split],
   ["a closed socket that answers", "outlived", [...closed, call(3, "ping", pong)]],
-  ["a closed socket that refuses its node", "locked out", [...closed, call(3, "adopt", taken)], split],
-  ["one that refuses the other side", "right", [...closed, call(3, "adopt", taken, { node: "b" })], split]
+  ["a closed socket that rejects its node", "locked out", [...closed, call(3, "adopt", taken)], split],
+  ["a closed socket that rejects the other side", "right", [...closed, call(3, "adopt", taken, { node: "b" })], split]
 ]
 
-describe("the checkers of lives", () => {
+describe("the checkers of deletion and re-registration", () => {
   for (const [title, expected, calls, more] of cases) {
     it(`judge ${title}: ${expected}`, () => {
       const kinds = checkers.flatMap(({ check }) => check(historyOf(calls, more))).map(({ kind }) => kind)

@@ -24,8 +24,8 @@ const replay = async (seed: number, setup: Partial<Setup>, lines: ReadonlyArray<
   return history
 }
 
-describe("a script of lives", () => {
-  it("erases nothing by the late stop of a node that was cut off", async () => {
+describe("a scripted deletion and re-registration", () => {
+  it("loses no data to the late stop of a node that was cut off", async () => {
     const history = await replay(1, { runMs: 2000 }, [
       [0, "a", { kind: "ensure", name: "x", id: 1 }],
       [100, "a", { kind: "doom", name: "x", id: 2 }],
@@ -38,8 +38,8 @@ describe("a script of lives", () => {
   })
 })
 
-describe("a seed of lives", () => {
-  it("has the same history each time", async () => {
+describe("the simulation of deletion and re-registration", () => {
+  it("is deterministic", async () => {
     const plan = planOf(3, { steps: 40 })
     assert.deepStrictEqual(await play(plan, true), await play(plan, true))
   })

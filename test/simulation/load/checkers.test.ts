@@ -13,7 +13,7 @@ describe("the checkers of load", () => {
     ["echo", ({ entries }) => entries.set("x", [1])],
     ["executed", ({ calls }) => calls.get(1)!.end = { atMs: 1, outcome: "MailboxFull" }],
     ["innocent", ({ quarantined }) => quarantined.add("x")]
-  ])("find %j and nothing else", (kind, spoil) => {
+  ])("report %j and nothing else", (kind, spoil) => {
     const journal = new Journal()
     journal.calls.set(1, { name: "x", echo: "x", sentMs: 0, runs: 1, end: { atMs: 1, outcome: "answered" } })
     journal.entries.set("x", [1, -1]).set(CULPRIT, [])

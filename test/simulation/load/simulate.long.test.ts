@@ -4,12 +4,12 @@ import { simulate } from "./simulate.ts"
 
 const TIMEOUT_MS = 120_000
 
-describe("a seed with load", () => {
-  it.each([1, 3, 5, 11, 15, 16, 23, 24, 42, 5055].map(planOf))("stays up: $trouble on $backend", async (plan) => {
+describe("the load simulation", () => {
+  it.each([1, 3, 5, 11, 15, 16, 23, 24, 42, 5055].map(planOf))("survives $trouble on $backend", async (plan) => {
     assert.deepStrictEqual((await simulate(plan)).violations, [])
   }, TIMEOUT_MS)
 
-  it("has one history", async () => {
+  it("is deterministic", async () => {
     assert.strictEqual((await simulate(planOf(8))).hash, (await simulate(planOf(8))).hash)
   }, TIMEOUT_MS)
 })

@@ -51,7 +51,7 @@ class Draft extends History {
 
 const REPLICATED = { options: { snapshot: { every: "call", replicas: 1 } } } as const
 
-describe("the model", () => {
+describe("the model of generated programs", () => {
   it.each<[FaultKind, Span["outcome"], string, boolean]>([
     ["fullAll", "error", "TooManyProcesses", true],
     ["fullAll", "error", "OutcomeUnknown", false],
@@ -61,7 +61,7 @@ describe("the model", () => {
     ["failingInit", "error", "StartFailed", false],
     ["kill", "open", "", true],
     ["kill", "died", "", false]
-  ])("decides whether %s explains the crowd's outcome %s %s", (kind, outcome, error, isExplained) => {
+  ])("decides whether %s explains a mass wake-up's outcome %s %s", (kind, outcome, error, isExplained) => {
     const draft = new Draft({ backend: "alone", nodes: 1 }).fault(kind, "a", 10, 20)
     expect(explainsCrowdFailure(draft, { outcome, error, ...seconds(9, 11) })).toBe(isExplained)
     expect(explainsCrowdFailure(draft, { outcome, error, ...seconds(8, 9) })).toBe(false)
@@ -73,7 +73,7 @@ describe("the model", () => {
     expect(draft.facts.crashes.map(({ place }) => place)).toEqual(["cast"])
   })
 
-  it("blames the loss of a moved state on no later kill of the target", () => {
+  it("doesn't excuse the loss of a moved state by a later kill of the target", () => {
     const isExcused = (killedAt: number): boolean => {
       const draft = new Draft({ durable: false }).fault("kill", "a", 20).fault("kill", "b", killedAt)
       const mark = draft.step(draft.run("call", 1), { kind: "mark" }, 1)
@@ -98,13 +98,13 @@ describe("the model", () => {
     expect([10.5, 20].map(countMissed)).toEqual([0, 1])
   })
 
-  it("sees a lack of room only if no node can help at the same moment", () => {
+  it("accepts a lack of capacity only if all nodes lack it at the same moment", () => {
     const lacksRoom = (kind: FaultKind, from: number): boolean =>
       new Draft().fault("fullNode", "a", 10, 20).fault(kind, "b", from, 30).facts.faults.lacksRoom(seconds(10, 30))
     expect([lacksRoom("kill", 15), lacksRoom("kill", 25), lacksRoom("deployIndex", 15)]).toEqual([true, false, false])
   })
 
-  it("takes a node whose init fails for a possible replica", () => {
+  it("counts a node whose init fails as a possible replica", () => {
     const draft = new Draft({ ...REPLICATED, nodes: 3 }).fault("fullNode", "b", 10, 50).fault(
       "failingInit",
       "c",

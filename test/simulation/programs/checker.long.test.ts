@@ -38,8 +38,8 @@ describe("a generated program", () => {
   })
 })
 
-describe("the model", () => {
-  it.each(rules)("quotes the manual for $id and its allowances", (rule) => {
+describe("the model of generated programs", () => {
+  it.each(rules)("quotes the manual for $id and its exceptions", (rule) => {
     const lacking = [rule, ...rule.unless ?? []].filter(({ cites: [page, sentence] }) =>
       !textOf(page).includes(sentence)
     )
@@ -200,7 +200,7 @@ describe("the model", () => {
       expect(judgeHistory(history).violations.map(({ rule }) => rule)).toEqual(["init-before-stop"])
     })
 
-    it("takes no event for a report that doesn't name the loss", async () => {
+    it("doesn't accept an event as a report of a loss unless it names the loss", async () => {
       const history = await playWith()
       for (const tag of ["Crashed", "Restored"] as const) history.report({ node: "a", tag, name: "x", text: "" })
       expect(brokenRules(history)).toEqual(["state-lost", "silent-loss"])

@@ -49,7 +49,7 @@ it("a process keeps the changes of a short wake while it leaves memory", async (
   for (const seed of [1, 2, 3, 4]) expect(await violationsOf({ ...program, seed })).toEqual([])
 })
 
-it("stop is not called without a state", async () => {
+it("the stop hook doesn't run for a process that has no state yet", async () => {
   const program: Program = {
     ...ONE_NODE,
     options: { ensure: true },
@@ -175,7 +175,7 @@ it("alias and unregister reach a process that keeps falling asleep", async () =>
   for (const seed of [14, 24, 33, 38, 39]) expect(await violationsOf({ ...program, seed })).toEqual([])
 }, 60_000)
 
-it("a watch reports the end of a sleeping name", async () => {
+it("a watch reports the deletion of a sleeping process", async () => {
   const program: Program = {
     seed: 104490,
     backend: "alone",
@@ -194,7 +194,7 @@ it("a watch reports the end of a sleeping name", async () => {
   for (const seed of [104490]) expect(await violationsOf({ ...program, seed })).toEqual([])
 }, 60_000)
 
-it("a failure on an offline node of a strict backend doesn't end its successor", async () => {
+it("a failure on an offline node of a strict backend doesn't delete its successor", async () => {
   const program: Program = {
     seed: 112469,
     backend: "strict",
@@ -262,7 +262,7 @@ it("a process moves on if its home has changed during its move", async () => {
   expect(await violationsOf(program)).toEqual([])
 }, 60_000)
 
-it("a stream whose finalizer changes the state is not reported as safe to repeat", async () => {
+it("a stream whose finalizer changes the state is not reported as safe to retry", async () => {
   const program: Program = {
     seed: 110295,
     backend: "alone",

@@ -6,7 +6,7 @@ import type { Program } from "./program.ts"
 const holds = (title: string, program: Program): void =>
   it(title, async () => expect(await violationsOf(program)).toEqual([]))
 
-holds("a node that has started during a database outage fetches the parked states", {
+holds("a node that has started during a database outage fetches the states left on other nodes", {
   seed: 140304,
   backend: "strict",
   durable: false,
@@ -476,7 +476,7 @@ holds("a middleware that a restart has overtaken can't set a timer by a reentran
   ]
 })
 
-holds("ensure uses a running process although its registrar has left without answering", {
+holds("ensure uses a running process although the registering node has left without answering", {
   seed: 261202,
   backend: "gossip",
   durable: true,
@@ -517,7 +517,7 @@ holds("a registration is retried if its host loses the quorum during init", {
   clients: [{ node: 0, atMs: 0, body: [{ kind: "call", target: "x", body: [] }] }]
 })
 
-holds("the calls of a later instance acknowledge nothing of a handler that has outlived its own", {
+holds("the calls of a new instance acknowledge no change by a handler of the previous instance", {
   seed: 263525,
   backend: "strict",
   durable: true,
@@ -619,7 +619,7 @@ holds("a change reaches a process that maxResident passivates as soon as it wake
   }, { node: 0, atMs: 0, body: [{ kind: "adopt", target: "connection", ms: 0, variant: "replace" }] }]
 })
 
-holds("a watch reports that a node which was cut off has ended a sleeping process", {
+holds("a watch reports that a node which was cut off has deleted a sleeping process", {
   seed: 277422,
   backend: "strict",
   durable: true,
@@ -668,7 +668,7 @@ holds("a node that has missed the departure of other nodes regains its majority"
   }]
 })
 
-holds("a leaving node lets a prepared copy serve before it closes that copy", {
+holds("a leaving node lets a prepared instance serve before it closes that instance", {
   seed: 299085,
   backend: "strict",
   durable: true,
@@ -946,7 +946,7 @@ holds("a link waits for a name that is deleted again and again", {
   }]
 })
 
-holds("a monitor of an alias reports no end while the claim on its node is behind the store", {
+holds("a monitor of an alias reports no deletion while the claim on its node is behind the store", {
   seed: 404933,
   backend: "strict",
   durable: true,
@@ -1098,7 +1098,7 @@ holds("the target of a move serves when the database becomes unavailable", {
   }]
 })
 
-holds("a claim from a newer record doesn't hide the node with the parked state", {
+holds("a claim from a newer record doesn't hide the node that still has the last state", {
   seed: 1000,
   backend: "strict",
   durable: true,
@@ -1217,7 +1217,7 @@ holds("a stream shows no change that a move leaves behind", {
   }]
 })
 
-holds("a process serves before an outage keeps its first claim from the store", {
+holds("the guarantees hold if a process serves before an outage keeps its first claim from the store", {
   seed: 815691,
   backend: "strict",
   durable: false,
@@ -1274,7 +1274,7 @@ holds("a link waits for a move that an uninterruptible fork holds up", {
   }, { node: 0, atMs: 0, body: [{ kind: "link", key: 1 }] }]
 })
 
-holds("a stalled node doesn't repeat the order of its first turn", {
+holds("a stalled node doesn't apply the group change of its first turn twice", {
   seed: 822278,
   backend: "gossip",
   durable: true,
@@ -1358,7 +1358,7 @@ holds("a stream that removes an empty range has no effect", {
   }]
 })
 
-holds("a timer is due exactly when the postponed alarm of its predecessor rings", {
+holds("the guarantees hold if a timer is due exactly at the postponed wake-up for the timer that it replaced", {
   seed: 854420,
   backend: "alone",
   durable: true,
@@ -1388,7 +1388,7 @@ holds("a timer is due exactly when the postponed alarm of its predecessor rings"
   }]
 })
 
-holds("the finalizer of a child fiber calls its own process", {
+holds("the guarantees hold if the finalizer of a child fiber calls its own process", {
   seed: 866998,
   backend: "strict",
   durable: false,
@@ -1564,7 +1564,7 @@ holds("a send is not delivered while its slow returned hook runs", {
   ]
 })
 
-holds("a correction cuts off a stream whose reader has all its elements", {
+holds("the guarantees hold if a state correction ends a stream that was fully read", {
   seed: 501449,
   backend: "alone",
   durable: true,
@@ -1600,7 +1600,7 @@ holds("a correction cuts off a stream whose reader has all its elements", {
   ]
 })
 
-holds("the handler of one overdue timer replaces another overdue timer", {
+holds("the guarantees hold if the handler of one overdue timer replaces another overdue timer", {
   seed: 502399,
   backend: "alone",
   durable: true,
@@ -1637,7 +1637,7 @@ holds("the handler of one overdue timer replaces another overdue timer", {
   clients: [{ node: 0, atMs: 0, body: [{ kind: "follow", target: "p" }] }]
 })
 
-holds("a waiting cast fills the mailbox", {
+holds("the guarantees hold if a waiting cast fills the mailbox", {
   seed: 502743,
   backend: "alone",
   durable: true,
@@ -1663,7 +1663,7 @@ holds("a waiting cast fills the mailbox", {
   clients: [{ node: 1, atMs: 9500, body: [{ kind: "call", target: "s", body: [] }] }]
 })
 
-holds("the handler of a send unregisters the sender from a race", {
+holds("the guarantees hold if the handler of a send unregisters the sender from a race", {
   seed: 502916,
   backend: "alone",
   durable: true,
@@ -1766,7 +1766,7 @@ holds("a change that outlives its node is logged", {
   ]
 })
 
-holds("a call to another sworm times out after a restart", {
+holds("the guarantees hold if a call to another sworm times out after a restart", {
   seed: 502975,
   backend: "alone",
   durable: true,
@@ -1992,7 +1992,7 @@ holds("a brutal shutdown logs the changes that outlive their node", {
   ]
 })
 
-holds("a change of metadata precedes the second instance of a partition", {
+holds("the guarantees hold if a change of metadata precedes the second instance of a partition", {
   seed: 71083,
   backend: "gossip",
   durable: false,
@@ -2039,7 +2039,7 @@ holds("a change of metadata precedes the second instance of a partition", {
   ]
 })
 
-holds("two of three nodes leave a sworm that needs a quorum", {
+holds("the guarantees hold if two of three nodes leave a sworm that needs a quorum", {
   seed: 71389,
   backend: "gossip",
   durable: false,
@@ -2236,7 +2236,7 @@ holds("a process fails with a process that it has linked after the crash", {
   ]
 })
 
-holds("a node begins to leave while a move waits for its stop hook", {
+holds("the guarantees hold if a node begins to leave while a move waits for its stop hook", {
   seed: 509113,
   backend: "strict",
   durable: false,
@@ -2285,7 +2285,7 @@ holds("a node begins to leave while a move waits for its stop hook", {
   ]
 })
 
-holds("a lost lease interrupts a handler before its nested call", {
+holds("the guarantees hold if a lost lease interrupts a handler before its nested call", {
   seed: 509467,
   backend: "strict",
   durable: false,
@@ -2455,7 +2455,7 @@ holds("a stop on a node that is cut off deletes the instance that has taken over
   ]
 })
 
-holds("a stalled node is killed before it can report its state", {
+holds("the guarantees hold if a stalled node is killed before it can report its state", {
   seed: 510902,
   backend: "strict",
   durable: false,
@@ -2489,7 +2489,7 @@ holds("a stalled node is killed before it can report its state", {
   ]
 })
 
-holds("a node is killed before a crash reaches the linked process", {
+holds("the guarantees hold if a node is killed before a crash reaches the linked process", {
   seed: 510951,
   backend: "alone",
   durable: true,
@@ -2557,7 +2557,7 @@ holds("a rejected write rolls the memo back after a wake", {
   ]
 })
 
-holds("a stalled handler finishes its nested call after a takeover", {
+holds("the guarantees hold if a stalled handler finishes its nested call after a takeover", {
   seed: 511385,
   backend: "strict",
   durable: false,
@@ -2948,7 +2948,7 @@ holds("a stream whose changes are discarded doesn't list its timer", {
   ]
 })
 
-holds("a read that was interrupted in an earlier life waits for the first start", {
+holds("the guarantees hold if a read that a deletion has interrupted waits for the next start", {
   seed: 600556,
   backend: "gossip",
   durable: false,
@@ -3098,7 +3098,7 @@ holds("a deletion doesn't wait for a sender that pauses after too many crashes",
   ]
 })
 
-holds("a move has ended although the stop hook of its source is still running", {
+holds("the guarantees hold if a move has ended although the stop hook of its source is still running", {
   seed: 603874,
   backend: "strict",
   durable: false,
@@ -3319,7 +3319,7 @@ holds("the stop hook of a reset that is never stored changes nothing", {
   ]
 })
 
-holds("a shutdown closes a linked process before it can follow a crash", {
+holds("the guarantees hold if a shutdown closes a linked process before it can follow a crash", {
   seed: 610162,
   backend: "alone",
   durable: true,
@@ -3384,7 +3384,7 @@ holds("an interrupted call doesn't wait for the cleanup of its first start", {
   ]
 })
 
-holds("a read before the commit doesn't date the loss of a change", {
+holds("the model doesn't treat a change as stored because a read saw it before its commit", {
   seed: 611271,
   backend: "strict",
   durable: false,
@@ -3452,7 +3452,7 @@ holds("a late write of the previous instance doesn't reject the first turn of th
   ]
 })
 
-holds("the node of a stop is killed before its hook, and the next life falls asleep", {
+holds("the guarantees hold if a node is killed before a stop hook, and the re-registered process sleeps", {
   seed: 613663,
   backend: "strict",
   durable: true,
@@ -3490,7 +3490,7 @@ holds("the first call after a failover fits into a mailbox without capacity", {
   clients: []
 })
 
-holds("a timer from init fires on the side of a partition that can't store it", {
+holds("the guarantees hold if a timer from init fires on the side of a partition that can't store it", {
   seed: 700792,
   backend: "gossip",
   durable: true,
@@ -3525,7 +3525,7 @@ holds("a timer from init fires on the side of a partition that can't store it", 
   }]
 })
 
-holds("the node of a link is killed while one of its processes pauses", {
+holds("the guarantees hold if the node of a link is killed while one of its processes pauses", {
   seed: 701328,
   backend: "alone",
   durable: true,
@@ -3553,7 +3553,7 @@ holds("the node of a link is killed while one of its processes pauses", {
   }, { node: 0, atMs: 8005, body: [{ kind: "call", target: "v", body: [{ kind: "die", count: 1 }] }] }]
 })
 
-holds("a failover finds a stale claim while the previous instance waits for its removal", {
+holds("the guarantees hold if a failover finds a stale claim while the previous instance waits for its removal", {
   seed: 705551,
   backend: "strict",
   durable: true,
@@ -3614,7 +3614,7 @@ holds("a failover finds a stale claim while the previous instance waits for its 
   }]
 })
 
-holds("a shutdown interrupts the prefetch for which a registration waits", {
+holds("the guarantees hold if a shutdown interrupts the prefetch for which a registration waits", {
   seed: 705616,
   backend: "gossip",
   durable: true,
@@ -3640,7 +3640,7 @@ holds("a shutdown interrupts the prefetch for which a registration waits", {
   ]
 })
 
-holds("a turn sets a timer, and crashes with a call that is nested twice", {
+holds("the guarantees hold if a turn sets a timer, and crashes with a call that is nested twice", {
   seed: 706434,
   backend: "gossip",
   durable: false,
@@ -3664,7 +3664,7 @@ holds("a turn sets a timer, and crashes with a call that is nested twice", {
   }]
 })
 
-holds("a timer comes due while an unregister waits for a send", {
+holds("the guarantees hold if a timer comes due while an unregister waits for a send", {
   seed: 706567,
   backend: "alone",
   durable: true,
@@ -3688,7 +3688,7 @@ holds("a timer comes due while an unregister waits for a send", {
   }]
 })
 
-holds("a stream sets a timer after a correction of the state has ended the stream", {
+holds("the guarantees hold if a stream sets a timer after a correction of the state has ended the stream", {
   seed: 702768,
   backend: "alone",
   durable: true,
@@ -3720,7 +3720,7 @@ holds("a stream sets a timer after a correction of the state has ended the strea
   }]
 })
 
-holds("a crashed temporary process moves while its deletion waits for a send", {
+holds("the guarantees hold if a crashed temporary process moves while its deletion waits for a send", {
   seed: 704405,
   backend: "strict",
   durable: true,
@@ -3755,7 +3755,7 @@ holds("a crashed temporary process moves while its deletion waits for a send", {
   clients: [{ node: 0, atMs: 0, body: [{ kind: "call", target: "r", body: [] }] }]
 })
 
-holds("the handler of a send dies in a linked process", {
+holds("the guarantees hold if the handler of a send dies in a linked process", {
   seed: 709004,
   backend: "alone",
   durable: true,
@@ -3780,7 +3780,7 @@ holds("the handler of a send dies in a linked process", {
   }]
 })
 
-holds("a node leaves while the only replica of its process is full", {
+holds("the guarantees hold if a node leaves while the only replica of its process is full", {
   seed: 704830,
   backend: "strict",
   durable: true,
@@ -3801,7 +3801,7 @@ holds("a node leaves while the only replica of its process is full", {
   }]
 })
 
-holds("a node leaves a strict backend while a partition hides the only replica of its process", {
+holds("the guarantees hold if a node leaves a strict backend while a partition hides the only replica of its process", {
   seed: 704830,
   backend: "strict",
   durable: true,
@@ -3826,7 +3826,7 @@ holds("a node leaves a strict backend while a partition hides the only replica o
   }]
 })
 
-holds("the target of a move is killed after a slow init, and run has made a last change", {
+holds("the guarantees hold if the target of a move is killed after a slow init, and run has made a last change", {
   seed: 711012,
   backend: "strict",
   durable: true,
@@ -3846,7 +3846,7 @@ holds("the target of a move is killed after a slow init, and run has made a last
   clients: [{ node: 0, atMs: 12000, body: [{ kind: "fault", target: "s", fault: { kind: "move", forMs: 15000 } }] }]
 })
 
-holds("the renewal of a later life doesn't extend the lease of an earlier one", {
+holds("renewing a later registration doesn't extend the lease of an earlier one", {
   seed: 730119,
   backend: "strict",
   durable: true,
@@ -3866,7 +3866,7 @@ holds("the renewal of a later life doesn't extend the lease of an earlier one", 
   clients: [{ node: 1, atMs: 0, body: [{ kind: "call", target: "q", body: [] }] }]
 })
 
-holds("a fork outlives a process whose run delays the stop hook", {
+holds("the guarantees hold if a fork outlives a process whose run delays the stop hook", {
   seed: 740043,
   backend: "alone",
   durable: true,
@@ -3886,7 +3886,7 @@ holds("a fork outlives a process whose run delays the stop hook", {
   clients: []
 })
 
-holds("a cycle of calls fails in the millisecond of a shutdown", {
+holds("the guarantees hold if a cycle of calls fails in the millisecond of a shutdown", {
   seed: 741243,
   backend: "alone",
   durable: true,
@@ -3958,7 +3958,7 @@ holds("a repeated delivery doesn't block the deletion of its sender", {
   }]
 })
 
-holds("a removal from an empty collection doesn't make a call half done", {
+holds("a removal from an empty collection doesn't count as a partly applied call", {
   seed: 755721,
   backend: "strict",
   durable: true,
@@ -3994,7 +3994,7 @@ holds("a removal from an empty collection doesn't make a call half done", {
   }]
 })
 
-holds("a fork sets a timer after a move has captured the timers", {
+holds("the guarantees hold if a fork sets a timer after a move has captured the timers", {
   seed: 751893,
   backend: "strict",
   durable: false,
@@ -4039,7 +4039,7 @@ holds("a fork sets a timer after a move has captured the timers", {
   }]
 })
 
-holds("a node shuts down during the pause of a linked process", {
+holds("the guarantees hold if a node shuts down during the pause of a linked process", {
   seed: 756977,
   backend: "alone",
   durable: true,
@@ -4065,7 +4065,7 @@ holds("a node shuts down during the pause of a linked process", {
   ]
 })
 
-holds("a lease expires during the cleanup", {
+holds("the guarantees hold if a lease expires during the cleanup", {
   seed: 752203,
   backend: "gossip",
   durable: true,
@@ -4085,7 +4085,7 @@ holds("a lease expires during the cleanup", {
   clients: []
 })
 
-holds("a handler responds while its process fails through a link", {
+holds("the guarantees hold if a handler responds while its process fails through a link", {
   seed: 754580,
   backend: "strict",
   durable: false,
@@ -4137,7 +4137,7 @@ holds("a handler responds while its process fails through a link", {
   ]
 })
 
-holds("the messages of due timers fill a mailbox", {
+holds("the guarantees hold if the messages of due timers fill a mailbox", {
   seed: 759136,
   backend: "alone",
   durable: true,
@@ -4157,7 +4157,7 @@ holds("the messages of due timers fill a mailbox", {
   clients: [{ node: 0, atMs: 5000, body: [{ kind: "read", target: "v", body: [] }] }]
 })
 
-holds("the only node that knows a removed alias stops while the other node is stalled", {
+holds("the guarantees hold if the only node that knows a removed alias stops while the other node is stalled", {
   seed: 780901,
   backend: "gossip",
   durable: false,

@@ -37,7 +37,7 @@ describe.each(["layerServer" as const, ...userHosts])("In %s", (kind) => {
       })
   )
 
-  it.live("the responses that wait in front of a socket count, and the responses that were read don't", () =>
+  it.live("queued responses count toward maxUnsentBytes, and responses that were read don't", () =>
     Effect.gen(function* () {
       const { clientOver, port, stalledCount } = yield* serveShows(kind, { maxUnsentBytes: 12e6, silenceTimeout })
       const reader = (yield* clientOver("websocket"))("a")

@@ -55,7 +55,7 @@ describe.each(userHosts)("In %s", (kind) => {
       }
     }))
 
-  it.live("a socket above maxConnections is rejected until another has closed, and an invalid handshake takes no place", () =>
+  it.live("a socket above maxConnections is rejected until another has closed, and an invalid handshake takes no slot", () =>
     Effect.gen(function* () {
       const { port } = yield* serveShows(kind, { maxConnections: 1 })
       const untilFree = waitUntil(

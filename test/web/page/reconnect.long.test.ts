@@ -10,7 +10,7 @@ import { outcomeOf, serveSite, untilAll } from "./site.ts"
 describe.for(protocols)("over %s", (protocol) => {
   for (const kind of ["cookie", "token"]) {
     itVirtual(
-      `with the next user's ${kind}, all stores are cleared at once, and the room has a new connection`,
+      `with the next user's ${kind}, all stores are cleared immediately, and the room has a new connection`,
       () =>
         Effect.gen(function* () {
           const { hooks, open, setCookie } = yield* serveSite(protocol)
@@ -86,7 +86,7 @@ describe.for(protocols)("over %s", (protocol) => {
 
   for (const isCut of [false, true]) {
     itVirtual(
-      `a call that the server has ${isCut ? "is not sent again" : "finishes as the previous user"}`,
+      `a call that has reached the server ${isCut ? "is not sent again" : "finishes as the previous user"}`,
       () =>
         Effect.gen(function* () {
           const { Api, checked, connect, rules, setCookie, wire } = yield* serveSite(protocol)
@@ -104,7 +104,7 @@ describe.for(protocols)("over %s", (protocol) => {
     )
   }
 
-  itVirtual("the stream of a message ends", () =>
+  itVirtual("reconnect ends the stream of a message", () =>
     Effect.gen(function* () {
       const { remote } = yield* office(protocol)
       const ticks = yield* reading(remote("a").Ticks({ ms: 100 }))
@@ -115,5 +115,5 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 })
 
-it("rejects an object that is not a client", () =>
+it("reconnect rejects an object that is not a client", () =>
   assert.throws(() => Remote.reconnect({}), /result of client or connect/))

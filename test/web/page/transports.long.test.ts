@@ -7,7 +7,7 @@ import { historyOf, outcomeOf, serveSite, untilAll } from "./site.ts"
 
 const headers = { authorization: "ada" }
 
-describe("the shared stream", () => {
+describe("the shared HTTP stream", () => {
   for (const count of [6, 60]) {
     itVirtual(
       `carries ${count} views in one request, and is the only request after a restart`,
@@ -70,7 +70,7 @@ describe("the shared stream", () => {
   }
 
   for (const status of [400, 403, 500]) {
-    itVirtual(`gives way to single requests if a server rejects it with ${status}`, () =>
+    itVirtual(`falls back to separate requests if a server rejects it with ${status}`, () =>
       Effect.gen(function* () {
         const { open } = yield* serveSite("http")
         const { histories, stores } = yield* open({ headers }, {

@@ -27,7 +27,7 @@ const officeWithPage = (options: Partial<Web.LayerOptions> = {}) =>
 
 for (const count of [90, 900]) {
   itVirtual(
-    `another client waits for one window of a page's ${count} calls, which all run in order`,
+    `another client waits for only one call window of a page's ${count} calls, which run in order`,
     () =>
       Effect.gen(function* () {
         const { handled, note, remote } = yield* officeWithPage()
@@ -40,7 +40,7 @@ for (const count of [90, 900]) {
   )
 }
 
-itVirtual("a backend's plain calls all enter the mailbox", () =>
+itVirtual("a server-side client's calls have no call window", () =>
   Effect.gen(function* () {
     const { handled, note, remote } = yield* office("websocket")
     yield* burst(90, (text) => remote("a").Note({ text, ms: text === "0" ? 500 : 0 }))
@@ -62,7 +62,7 @@ itVirtual("calls through a room's connection have a window, even without an orig
   }))
 
 itVirtual(
-  "a full window delays no call to another process, and admits a call each second",
+  "a full call window delays no call to another process, and admits a call each second",
   () =>
     Effect.gen(function* () {
       const { handled, remote } = yield* officeWithPage()

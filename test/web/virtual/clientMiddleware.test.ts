@@ -59,7 +59,7 @@ for (
   ]] as const
 ) {
   itVirtual(
-    `A client side that doesn't run has ${advice.length} warnings with the option ${clientMiddleware}`,
+    `Client middleware that doesn't run causes ${advice.length} warnings with the option ${clientMiddleware}`,
     () =>
       Effect.gen(function* () {
         const { Door, doors, logged, logger } = yield* start
@@ -75,7 +75,7 @@ for (
   )
 }
 
-itVirtual("Web.layer neither runs the client side nor warns", () =>
+itVirtual("Web.layer neither runs client middleware nor warns", () =>
   Effect.gen(function* () {
     const { logged, logger, routes } = yield* start
     const { ask, log } = yield* asking(routes)

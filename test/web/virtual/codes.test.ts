@@ -10,7 +10,7 @@ const fails = (call: Effect.Effect<unknown, object>, code: string, mayHaveRun: b
   Effect.map(Effect.flip(call), (error) => assert.include(error, { code, mayHaveRun }))
 
 describe.for(protocols)("over %s", (protocol) => {
-  itVirtual("only a refused call has not run", () =>
+  itVirtual("mayHaveRun is false only for a rejected call", () =>
     Effect.gen(function* () {
       const { remote } = yield* office(protocol, { timeout: "1 second" })
       yield* fails(remote("nobody").Notes(), "NotRegistered", false)
@@ -18,7 +18,7 @@ describe.for(protocols)("over %s", (protocol) => {
       yield* fails(remote("a").Note({ text: "slow", ms: 2000 }), "Timeout", true)
     }))
 
-  itVirtual("a stream has run if allow is late for a recheck", () =>
+  itVirtual("a stream fails with mayHaveRun if a recheck of allow times out", () =>
     Effect.gen(function* () {
       let checks = 0
       const { remote } = yield* office(protocol, { allow: () => checks++ === 0 ? Effect.succeed(true) : Effect.never })
@@ -28,7 +28,7 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 })
 
-itVirtual("a refusal proves nothing after a lost attempt, or from a server of 0.2.0", () =>
+itVirtual("a rejection has mayHaveRun after a lost attempt, or from a server of 0.2.0", () =>
   Effect.gen(function* () {
     const { remote, wire } = yield* office("http")
     let lost = 1
@@ -38,7 +38,7 @@ itVirtual("a refusal proves nothing after a lost attempt, or from a server of 0.
     yield* fails(remote("nobody").Notes(), "NotRegistered", true)
   }))
 
-itVirtual("plain HTTP has both fields in the body", () =>
+itVirtual("plain HTTP has code and mayHaveRun in the body", () =>
   Effect.gen(function* () {
     const { ask } = yield* asking((yield* startFeeds).layer())
     assert.include(JSON.parse((yield* ask("POST /feeds/nobody/Clear")).text), {

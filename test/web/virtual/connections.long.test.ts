@@ -25,7 +25,7 @@ describe.for(protocols)("over %s", (protocol) => {
         assert.strictEqual(wire.received.some((text) => text.includes("Heartbeat")), !isOld)
       }))
 
-    itVirtual(`a large value from ${server} passes a slow link`, () =>
+    itVirtual(`a large value from ${server} arrives over a slow link`, () =>
       Effect.gen(function* () {
         const { note, remote, wire } = yield* office(protocol)
         yield* note(LARGE)
@@ -36,7 +36,7 @@ describe.for(protocols)("over %s", (protocol) => {
       }))
   }
 
-  itVirtual("a connection that is silent ends its call, and its view goes on", () =>
+  itVirtual("a silent connection fails its call, and its view continues", () =>
     Effect.gen(function* () {
       const { handled, note, remote, wire } = yield* office(protocol)
       const view = yield* reading(remote.follow(Last, "a"))
@@ -50,7 +50,7 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 
   itVirtual(
-    "a view goes on after a long time without a server, and after one that is not ready",
+    "a view continues after a long time without a server, and after one that is not ready",
     () =>
       Effect.gen(function* () {
         const { desks, note, remote, wire } = yield* office(protocol, {}, { connectTimeout: "5 seconds" })
@@ -86,7 +86,7 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 
   itVirtual(
-    "what an old page can't read is a CallError, and so is a payload that doesn't fit",
+    "a response that an old page can't decode is a CallError, and so is an invalid payload",
     () =>
       Effect.gen(function* () {
         const { note, remote, wire } = yield* office(protocol)
@@ -120,7 +120,7 @@ describe.for(protocols)("over %s", (protocol) => {
   )
 
   itVirtual(
-    "a call fails at once if its url is none, and after connectTimeout without a server",
+    "a call fails immediately if its url is invalid, and after connectTimeout without a server",
     () =>
       Effect.gen(function* () {
         const { remote, wire } = yield* office(protocol, {}, { connectTimeout: "7 seconds" })
@@ -163,7 +163,7 @@ describe("a WebSocket", () => {
       yield* Effect.timeout(Fiber.join(leaving), "1 second")
     }))
 
-  itVirtual("whose page reads a stream slowly doesn't either", () =>
+  itVirtual("whose page reads a stream slowly doesn't hold up a leaving server", () =>
     Effect.gen(function* () {
       const { remote, wire } = yield* office("websocket")
       yield* reading(Stream.tap(remote("a").Ticks({ ms: 1 }), () => Effect.never))

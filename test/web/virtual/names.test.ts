@@ -93,7 +93,7 @@ describe.for(protocols)("over %s", (protocol) => {
     }))
 
   itVirtual(
-    "a client creates a process once, with checked input, where the server agrees",
+    "a client creates a process once, with checked input, if the server allows it",
     () =>
       Effect.gen(function* () {
         const { lots, market, options } = yield* open(protocol)
@@ -146,7 +146,7 @@ itVirtual("A call that is sent right after create finds the process", () =>
     assert.deepStrictEqual(yield* both, [true, "Vase by ada"])
   }))
 
-describe("a list", () => {
+describe("a web client's list of processes", () => {
   const fill = (market: Market["Service"]) =>
     Effect.gen(function* () {
       for (const name of ["a1", "a2", "a2-private", "a3", "b1", "b2-private"]) {
@@ -189,7 +189,7 @@ describe("a list", () => {
       assert.deepStrictEqual(yield* remote.list(), { entries: [entry("a3")] })
     }))
 
-  itVirtual("and create are plain HTTP, too, as the document says", () =>
+  itVirtual("and create also work over plain HTTP, as the OpenAPI document says", () =>
     Effect.gen(function* () {
       yield* open("http")
       const json = (path: string, body?: object) =>
@@ -208,7 +208,7 @@ describe("a list", () => {
     }))
 })
 
-it("Declarations that can't work are refused", () => {
+it("Declarations that can't work are rejected", () => {
   const Named = Process.make("Named", { protocol: [Rpc.make("list")] })
   assert.throws(() => Remote.expose(Named, ["list"], { list: true }), /exposed as "list" already/)
   assert.throws(() => Web.layerAll([lots(), lots()], { path: "/api" }), /"Lot" is among them twice/)

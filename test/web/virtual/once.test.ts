@@ -9,7 +9,7 @@ const NOT_BEGUN = { "sworm-refused": "not-begun" }
 
 describe("a status over HTTP", () => {
   itVirtual(
-    "without Sworm's mark leaves the outcome unknown, and the call is not repeated",
+    "without Sworm's not-begun header leaves the outcome unknown, and the call is not retried",
     () =>
       Effect.gen(function* () {
         const { handled, remote, wire } = yield* office("http")
@@ -28,7 +28,7 @@ describe("a status over HTTP", () => {
       })
   )
 
-  itVirtual("with the mark means not begun: 503 is tried again, 403 is final", () =>
+  itVirtual("with the not-begun header is retried for 503, and final for 403", () =>
     Effect.gen(function* () {
       const { handled, remote, wire } = yield* office("http")
       const statuses = [503, 503, undefined, 403]
@@ -41,7 +41,7 @@ describe("a status over HTTP", () => {
       assert.deepStrictEqual(handled, ["one"])
     }))
 
-  itVirtual("of 503 doesn't stop a message with a key", () =>
+  itVirtual("of 503 doesn't prevent the retry of a message with an idempotency key", () =>
     Effect.gen(function* () {
       const { handled, remote, wire } = yield* office("http")
       let lost = 2
@@ -60,7 +60,7 @@ describe.for(protocols)("a call over %s that may have run", (protocol) => {
     return { ...made, outcome: Fiber.join(call), withdraw: () => isAllowed = false }
   })
 
-  itVirtual("stays so when its repetitions find no server", () =>
+  itVirtual("keeps mayHaveRun when its retries find no server", () =>
     Effect.gen(function* () {
       const { outcome, wire } = yield* begun
       wire.server = undefined
@@ -68,7 +68,7 @@ describe.for(protocols)("a call over %s that may have run", (protocol) => {
       assert.strictEqual(yield* outcome, "may have run")
     }))
 
-  itVirtual("stays so when its repetition is refused", () =>
+  itVirtual("keeps mayHaveRun when its retry is rejected", () =>
     Effect.gen(function* () {
       for (const by of ["allow", "middleware", "registry"]) {
         const { desks, outcome, tokens, wire, withdraw } = yield* begun
@@ -85,7 +85,7 @@ describe.for(protocols)("a call over %s that may have run", (protocol) => {
 })
 
 itVirtual(
-  "A call that may have run stays so when the next server leaves before it has begun it",
+  "A call keeps mayHaveRun when the next server leaves before beginning its retry",
   () =>
     Effect.gen(function* () {
       const { handled, remote, wire } = yield* office("websocket", {}, { connectTimeout: "2 seconds" })
@@ -102,7 +102,7 @@ itVirtual(
 describe("calls of one connection", () => {
   const texts = Array.from({ length: 20 }, (_, at) => `${at}`)
 
-  itVirtual("keep their order for a name when allow waits, and when it refuses some", () =>
+  itVirtual("keep their order for a name when allow waits, and when it rejects some", () =>
     Effect.gen(function* () {
       let asked = 0
       const allow = () => Effect.delay(Effect.succeed(asked !== 5), 100 - (asked++ * 37) % 100)
@@ -124,7 +124,7 @@ describe("calls of one connection", () => {
     }))
 
   itVirtual(
-    "wait neither for other names, nor for an earlier handler's end, nor for ever for allow",
+    "don't wait for other processes, for an earlier handler to end, or forever for allow",
     () =>
       Effect.gen(function* () {
         let isFirst = true

@@ -36,7 +36,7 @@ itVirtual(
 )
 
 itVirtual(
-  "calls with one key share a limit across sockets and HTTP, and calls without a key use their socket's",
+  "calls with one rate limit key share a limit across sockets and HTTP, and calls without a key use their socket's",
   () =>
     Effect.gen(function* () {
       const { wire } = yield* office("websocket", {
@@ -108,7 +108,7 @@ for (const [mistake, key] of Object.entries(failingKeys)) {
   )
 }
 
-itVirtual("an invalid limit fails the layer, and the error names the field", () =>
+itVirtual("an invalid rate limit fails the layer, and the error names the field", () =>
   Effect.gen(function* () {
     const { layer } = yield* startFeeds
     const cases = [

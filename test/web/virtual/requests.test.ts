@@ -7,7 +7,7 @@ import { itVirtual } from "../../support/virtualTime.ts"
 import { DeskApi, office } from "./desks.ts"
 import { protocols, until } from "./wire.ts"
 
-it.effect("a turn waits for all earlier ones of its name, in whatever order these end", () =>
+it.effect("a call waits for all earlier calls to its process, in whatever order these end", () =>
   Effect.gen(function* () {
     const turns = new CallTurns()
     const [first, second, third, fourth] = [turns.take("a"), turns.take("a"), turns.take("a"), turns.take("a")]

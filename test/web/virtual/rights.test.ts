@@ -9,7 +9,7 @@ import { Auth, DeskApi, failureOf, Guarded, Last, office, reading } from "./desk
 import { protocols, until } from "./wire.ts"
 
 describe.for(protocols)("over %s", (protocol) => {
-  itVirtual("a view and a stream end within 15 seconds once allow no longer agrees", () =>
+  itVirtual("a view and a stream end within 15 seconds once allow denies them", () =>
     Effect.gen(function* () {
       let isAllowed = true
       const { note, remote } = yield* office(protocol, { allow: () => Effect.succeed(isAllowed) })
@@ -22,7 +22,7 @@ describe.for(protocols)("over %s", (protocol) => {
       assert.deepStrictEqual([view.values, view.end, ticks.end], [[""], "NotAllowed", "NotAllowed"])
     }))
 
-  itVirtual("a view goes on with a renewed token, and recheckEvery sets the interval", () =>
+  itVirtual("a view continues with a renewed token, and recheckEvery sets the interval", () =>
     Effect.gen(function* () {
       let token = "first"
       const { note, remote } = yield* office(

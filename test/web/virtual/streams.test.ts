@@ -61,7 +61,7 @@ itVirtual(
     })
 )
 
-itVirtual("A stream whose right is withdrawn ends without an acknowledgement", () =>
+itVirtual("A revoked stream ends even if its client acknowledges nothing", () =>
   Effect.gen(function* () {
     let asked = 0
     const { wire } = yield* office("websocket", { allow: () => Effect.succeed(asked++ === 0) })

@@ -15,7 +15,7 @@ const FOUND = [14, 152, 205, 715, 1023, 1605]
 const seeds = [...new Set([...Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at), ...FOUND])]
 
 it.each(seeds.flatMap((seed) => [[seed, "replayed"], [seed, "parked"]] as const))(
-  "a generated workflow ends as it should: seed %i, %s",
+  "a generated workflow has the expected result: seed %i, %s",
   async (seed, passes) => {
     const found = await simulate(seed, passes === "parked")
     assert(found.length === 0, found.join("\n"))

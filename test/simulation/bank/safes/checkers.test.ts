@@ -26,30 +26,30 @@ const left = (isPart: boolean, mayBeOrphan: boolean): Facts => ({
 })
 
 const cases: ReadonlyArray<readonly [what: string, kind: string | undefined, Partial<Content> | undefined, Facts]> = [
-  ["a right history", undefined, { logged: [1, 2] }, {}],
+  ["a correct history", undefined, { logged: [1, 2] }, {}],
   ["a failed audit", "stuck", {}, { failures: ["stuck: no answer"] }],
-  ["a life that no row has had", "unstored", {}, { erasedMs: new Map() }],
+  ["a registration that no row has had", "unstored", {}, { erasedMs: new Map() }],
   ["two puts on one state", "forked", {}, { puts: [ONE, { ...TWO, count: 1 }] }],
   ["a forgotten key", "put twice", { puts: [1, 2, 1] }, {}],
-  ["a missing put, though an end was tried", "put lost", { puts: [1] }, ended(300, Infinity)],
-  ["a loss after an earlier end", "put lost", GONE, ended(10, 20)],
+  ["a missing put, though a deletion was tried", "put lost", { puts: [1] }, ended(300, Infinity)],
+  ["a loss after an earlier deletion", "put lost", GONE, ended(10, 20)],
   ["the same without its acknowledgement", undefined, GONE, ended(10, Infinity)],
   ["a stop of an outdated run", "stale stop", GONE, stopped(1)],
-  ["one of a current run", undefined, GONE, stopped(2)],
-  ["an end without effect", "revived", {}, ended(300, 310)],
+  ["a stop of a current run", undefined, GONE, stopped(2)],
+  ["a deletion without effect", "revived", {}, ended(300, 310)],
   ["a committed change that is undone", "old metadata", {}, { changes: [{ ...change, confirmedBy: TWO }] }],
-  ["one that was not committed", undefined, {}, { changes: [change] }],
+  ["an uncommitted change that is undone", undefined, {}, { changes: [change] }],
   ["an early expiry", "expired", GONE, expiredAt(LEASE_MS + 100)],
-  ["one in time", undefined, GONE, expiredAt(LEASE_MS + 150)],
+  ["a timely expiry", undefined, GONE, expiredAt(LEASE_MS + 150)],
   ["a missing line", "wrong log", { logged: [2] }, {}],
   ["a cleared line that is back", "wrong log", { logged: [1, 2] }, { clears: [{ life, count: 1, doneMs: 150 }] }],
-  ["a state after the end", "state left", {}, left(false, false)],
-  ["a part after the end", "part left", {}, left(true, false)],
+  ["a state after the deletion", "state left", {}, left(false, false)],
+  ["a part after the deletion", "part left", {}, left(true, false)],
   ["an orphan", undefined, {}, left(true, true)]
 ]
 
 describe("the checkers of safes", () => {
-  it.each(cases)("for %s, find %s", (_, kind, found, facts) => {
+  it.each(cases)("given %s, report %s", (_, kind, found, facts) => {
     const content = found && { life, puts: [1, 2], logged: null, metadata: 0, group: 0, alias: 0, ...found }
     const audits = [{ when: "in the end", atMs: 60_000, content }]
     const usual: Facts = { opensMs: [0], puts: [ONE, TWO], erasedMs: new Map([[life, Infinity]]), audits }
