@@ -1,6 +1,7 @@
 /** Synchronizes a `Y.Doc` with a stored document, one request at a time, and reports the status. */
 import type { Awareness } from "y-protocols/awareness"
 import type * as Y from "yjs"
+import { asLine } from "../../src/protocol/wire/text.ts"
 import type * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import { shareAwareness } from "./awareness.ts"
@@ -264,7 +265,7 @@ class DocumentBinding {
     this.#doc.off("destroy", this.store.close)
     if (this.#edits.isEmpty) return true
     console.warn(
-      `The document ${JSON.stringify(this.#name)} was closed with unsaved edits, which unsavedUpdate() returns`
+      `The document "${asLine(this.#name)}" was closed with unsaved edits, which unsavedUpdate() returns`
     )
     return false
   }

@@ -2,6 +2,7 @@
 import { Effect, Ref, Stream } from "effect"
 import * as Y from "yjs"
 import { Process, type Sworm, SwormError } from "../../mod.ts"
+import { asLine } from "../../src/protocol/wire/text.ts"
 import * as Remote from "../remote/mod.ts"
 import * as Room from "../room/mod.ts"
 import type { AnyDocument, DocumentRoom } from "./definition.ts"
@@ -210,9 +211,7 @@ class DocumentHost {
       const slices = sliceUpdate(update)
       if (slices === undefined) {
         return yield* Effect.logWarning(
-          `The document ${
-            JSON.stringify(self.name)
-          } has stored an edit of ${update.length} bytes, which is too large for ` +
+          `The document "${asLine(self.name)}" has stored an edit of ${update.length} bytes, which is too large for ` +
             `the ${to.length} open pages that don't use Yjs.bind. Their users must reload to see this edit and those that build on it`
         )
       }
