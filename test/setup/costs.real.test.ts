@@ -59,6 +59,17 @@ const startBank = Effect.fnUntraced(function* (database: string, idleTimeout: "5
 needing(withPostgres).describe("Setup on PostgreSQL", () => {
   const aDatabase = onOneServer()
 
+  logging("acquires more than 60 names in one transaction during a burst", () =>
+    Effect.gen(function* () {
+      const { administer, url } = yield* aDatabase()
+      const { add, asleep } = yield* startBank(url, "50 millis")
+      const callAll = Effect.forEach(Array(240).keys(), (n) => add(`sleeper-${n}`), { concurrency: "unbounded" })
+      yield* Effect.all([callAll, asleep, callAll])
+      const [largest] = yield* administer(`select count(*)::int as names from sworm_changes
+        where position('/n/' in key) > 0 and value is not null group by revision order by 1 desc limit 1`)
+      assert.isAbove(Number(largest!["names"]), 60)
+    }))
+
   logging("stays within its budget of fibers, statements and round trips", () =>
     Effect.gen(function* () {
       const { server, url } = yield* aDatabase()

@@ -1,5 +1,6 @@
 /** Helpers for the steps of a transaction. */
-import type { Step, StepResult } from "./sharedStore.ts"
+import { utf8Length } from "../../protocol/wire/text.ts"
+import type { Compare, Step, StepResult } from "./sharedStore.ts"
 
 type StepList = ReadonlyArray<Step>
 
@@ -17,7 +18,12 @@ export const keyOf = (step: Step): string => {
   return "deleteRange" in step && "key" in step.deleteRange ? step.deleteRange.key : JSON.stringify(step)
 }
 
-export const bytesOf = (step: Step): number => "put" in step ? step.value.length : 0
+const lengthOf = (value: string | Uint8Array): number => typeof value === "string" ? utf8Length(value) : value.length
+
+export const bytesOfStep = (step: Step): number => utf8Length(keyOf(step)) + ("put" in step ? lengthOf(step.value) : 0)
+
+export const bytesOfCondition = (condition: Compare): number =>
+  utf8Length(condition.key) + ("value" in condition ? condition.value.length : 0)
 
 /** Returns only the last step for each key, since a transaction may write a key only once. */
 export const lastOfEachKey = (

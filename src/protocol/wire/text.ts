@@ -36,3 +36,9 @@ export const asLine = (text: string): string => {
     (control) => control === "\n" ? "\\n" : `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
   )
 }
+
+const NON_ASCII = /[\u0080-\uffff]/
+
+/** Returns the number of bytes that a string takes in UTF-8. */
+export const utf8Length = (text: string): number =>
+  NON_ASCII.test(text) ? new TextEncoder().encode(text).length : text.length
